@@ -21,7 +21,7 @@ class Networked(Cluster):
 
 def test_a_slow_network():
     """What the gateway hears of the cluster's time is old: nobody is refused after the opening all the same."""
-    for delay_ms, refuses in ((100, True), (400, False)):
+    for delay_ms, refuses in ((50, True), (400, False)):
         with Networked() as c:
             c.stage.put_sku("A", 1000000)
             nodes = [n.id for n in c.nodes]
