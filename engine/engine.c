@@ -231,6 +231,8 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
         return credential_revoke(e, c, r);
     case COMMAND_AUTHOR_ERASE:
         return author_erase(e, c, r);
+    case COMMAND_PAGE_SET:
+        return page_set(e, c, r);
     }
     CHECK_UNREACHABLE();
 }

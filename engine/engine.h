@@ -414,6 +414,13 @@ size_t engine_read_audit_log(const struct engine *e, uint64_t before, struct aud
 size_t engine_read_audit_log_after(const struct engine *e, uint64_t after, struct audit_view *out,
                                    size_t max);
 
+/* ---- what the pages of sales show ---- */
+
+/* Of a sale, with what all show where it says nothing itself; sale empty: what all show. False: there is no such sale. Texts
+ * borrow from the engine. */
+struct sale_page;
+bool engine_get_page(const struct engine *e, struct str sale, struct sale_page *out);
+
 /* ---- credentials that are refused ---- */
 
 /* Changes when there is another one. */

@@ -23,6 +23,10 @@ enum result author_erase(struct engine *e, const struct command *c, struct reply
 
 enum result credential_revoke(struct engine *e, const struct command *c, struct reply *r);
 
+/* ---- sale_page.c ---- */
+
+enum result page_set(struct engine *e, const struct command *c, struct reply *r);
+
 /* ---- precondition.c ---- */
 
 /* Whether the thing that the command is about is as c->if_version says. False: r->version is what it is. */

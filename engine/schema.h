@@ -72,6 +72,7 @@
     SIDE(44, EVENT_TEXTS,   event_texts,   4, EVENT, 3) \
     KEPT(45, AUDIT_ENTRY,   audit_entry,   2, AUDIT_ENTRIES + 1, 4) \
     KEPT(46, REVOKED,       revoked,       8, REVOKED_MAX + 1, 4) \
+    KEPT(47, PAGE_PART,     page_part,     1, (r->sales_max + 1) * PAGE_PARTS, 4) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

@@ -549,6 +549,13 @@ struct revoked {
 };
 _Static_assert(sizeof(struct revoked) == 96, "no padding");
 
+/* Of what a sale's page shows: see sale_page.c. Since format 4. */
+#define PAGE_PARTS 4
+
+struct page_part {
+    uint8_t bytes[1024];
+};
+
 /* The strikes of a user have numbers, so that one can be taken back: see denial.c. */
 struct user_strikes {
     uint32_t last;         /* number of the last one ever given */

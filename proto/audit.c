@@ -16,6 +16,7 @@ static const char *const names[UINT8_MAX + 1] = {
     [COMMAND_SALE_CLOSE] = "sale.close",
     [COMMAND_SALE_CLEAR] = "sale.clear",
     [COMMAND_SALE_DRAW] = "sale.draw",
+    [COMMAND_PAGE_SET] = "page.set",
     [COMMAND_ELIGIBILITY_GRANT] = "eligibility.grant",
     [COMMAND_ELIGIBILITY_REVOKE] = "eligibility.revoke",
     [COMMAND_LINE_ENTER] = "line.enter",

@@ -34,6 +34,21 @@ void code_prose(struct codec *c, struct str *s, uint32_t size_max)
     code_rule(c, s->len <= size_max && str_is_utf8(*s));
 }
 
+void code_long_prose(struct codec *c, struct str *s, uint32_t size_max)
+{
+    uint16_t len = c->reading ? 0 : (uint16_t)s->len;
+    code_bytes(c, &len, sizeof len);
+    code_only_if(c, len <= codec_left(c) && (c->reading || len == s->len));
+    len = c->failed ? 0 : len;
+    if (c->reading) {
+        *s = (struct str){(const char *)c->at, len};
+    } else if (len > 0) {
+        memcpy(c->at, s->ptr, len);
+    }
+    c->at += len;
+    code_rule(c, s->len <= size_max && str_is_utf8(*s));
+}
+
 void code_flag(struct codec *c, bool *v)
 {
     uint8_t byte = !c->reading && *v ? 1 : 0;

@@ -133,6 +133,8 @@ void code_key(struct codec *c, struct str *s); /* of a payment, or its event */
 void code_key_or_none(struct codec *c, struct str *s);
 void code_reference(struct codec *c, struct str *s);
 void code_prose(struct codec *c, struct str *s, uint32_t size_max);
+void code_long_prose(struct codec *c, struct str *s,
+                     uint32_t size_max); /* its length has two bytes */
 void code_flag(struct codec *c, bool *v);
 void code_time(struct codec *c, int64_t *ms);
 void code_currency(struct codec *c, char v[static CURRENCY_SIZE + 1]);

@@ -251,6 +251,24 @@ static void code_order_describe(struct codec *c, struct command *p)
     }
 }
 
+/* Which fields change, a bit each, and then these. */
+static void code_page_set(struct codec *c, struct command *p)
+{
+    struct sale_page *page = &p->page_set.page;
+    code_id_or_none(c, &p->page_set.sale);
+    code_u32(c, &page->named, 1, UINT32_MAX);
+    if (c->reading) {
+        p->newer_bits |= page->named >> PAGE_FIELD_COUNT;
+    }
+    for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+        if ((page->named >> i & 1) != 0) {
+            code_long_prose(c, &page->texts[i], page_rules[i].size_max);
+        } else if (c->reading) {
+            page->texts[i] = no_text;
+        }
+    }
+}
+
 static bool is_partial_refund(const struct command *c)
 {
     return c->order_refund.lines_count > 0 || c->order_refund.amount != 0;
@@ -471,6 +489,9 @@ static void code_body(struct codec *c, struct command *p)
         code_u8(c, &p->author_erase.as, PERSON_STAFF, PERSON_STAFF | PERSON_BUYER);
         code_rule(c, p->author_erase.person.len > 0 && p->author_erase.pseudonym.len > 0);
         return;
+    case COMMAND_PAGE_SET:
+        code_page_set(c, p);
+        return;
     case COMMAND_LIMITS_RAISE:
         if (c->reading) {
             p->limits_raise = (struct command_limits){.skus_max = 0};
@@ -614,7 +635,8 @@ bool command_is_newer(const void *data, size_t size)
     bool authored = size > 0 && (*(const uint8_t *)data & KIND_HAS_AUTHOR) == KIND_HAS_AUTHOR;
     if (authored || c.kind == COMMAND_ORDER_PLACE || c.kind == COMMAND_SALE_PUT ||
         c.kind == COMMAND_ORDER_REPLACE || c.kind == COMMAND_ORDER_DESCRIBE ||
-        c.kind == COMMAND_ORDER_RECALL) { /* the others have no mask */
+        c.kind == COMMAND_ORDER_RECALL ||
+        c.kind == COMMAND_PAGE_SET) { /* the others have no mask */
         code_command(&r, &c);
     }
     return c.newer_bits != 0;

@@ -24,6 +24,7 @@
 #include "proto/limits.h"
 #include "proto/order_view.h"
 #include "proto/sale_definition.h"
+#include "proto/sale_page.h"
 
 #define COMMAND_IF_PRESENT UINT64_MAX
 #define COMMAND_IF_ABSENT  (UINT64_MAX - 1)
@@ -248,6 +249,10 @@ struct command {
             struct str person, pseudonym; /* that takes its place */
             uint8_t as;                   /* PERSON_STAFF, PERSON_BUYER */
         } author_erase;
+        struct {
+            struct str sale;       /* empty: all sales */
+            struct sale_page page; /* only the fields that it names change, and at least one */
+        } page_set;
     };
 };
 

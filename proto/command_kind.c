@@ -80,6 +80,7 @@ static const struct {
                       .reason = AT(note.reason), .number = AT(note.amount)},
     [COMMAND_CREDENTIAL_REVOKE] = {4, KIND_REPEATABLE, .about = AT(credential_revoke.name)},
     [COMMAND_AUTHOR_ERASE] = {4, KIND_REPEATABLE, .about = AT(author_erase.pseudonym)},
+    [COMMAND_PAGE_SET] = {4, KIND_GROWS | KIND_REPEATABLE, .about = AT(page_set.sale)},
 };
 
 bool command_kind_is(enum command_kind k, enum kind_trait trait)

@@ -48,8 +48,9 @@ enum command_kind {
     COMMAND_NOTE = 39,             /* an entry of the audit log about what is no command */
     COMMAND_CREDENTIAL_REVOKE = 40,
     COMMAND_AUTHOR_ERASE = 41, /* the audit log names a person no longer */
+    COMMAND_PAGE_SET = 42,     /* what the page of a sale shows, or that of all */
 };
-#define COMMAND_KIND_MAX 41
+#define COMMAND_KIND_MAX 42
 
 enum kind_trait {
     KIND_GROWS = 1, /* takes memory and disk: refused while the leader's disk is short of space */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/sale_page.h"
 #include "proto/views.h"
 
 #define ROWS(name, descriptor, table)                                                              \
@@ -107,6 +108,11 @@ static const struct record_field sale[] = {
     {SALE(NULL, draw_value, SHOW_PLAIN)},
 };
 ROWS(record_sale, holdfast__sale__descriptor, sale);
+
+#define PAGE(json, member)                    RECORD_FIELD(struct sale_page, Holdfast__Page, json, member, SHOW_FILLED)
+#define PAGE_TEXT(ID, name, syntax, size_max) {PAGE(#name, name)},
+static const struct record_field page[] = {PAGE_FIELDS(PAGE_TEXT){PAGE(NULL, named)}};
+ROWS(record_page, holdfast__page__descriptor, page);
 
 /* ---- orders ---- */
 
@@ -302,7 +308,7 @@ static const struct record *const records[] = {
     &record_sku,          &record_sale,        &record_order,         &record_eligibility,
     &record_entry,        &record_lease,       &record_denial,        &record_payment,
     &record_stock_change, &record_sale_change, &record_missing_order, &record_audit_entry,
-    &record_revoked,
+    &record_revoked,      &record_page,
 };
 
 const struct record *records_in(const Holdfast__Response *r, void *const **items, size_t *count)

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "proto/records.h"
 #include "proto/reply.h"
+#include "proto/sale_page.h"
 
 /* Calls of an engine list for one page: bounds the time of one request. */
 #define LIST_ROUNDS_MAX 1024
@@ -85,6 +86,7 @@ union view {
     struct denial_view denial;
     struct return_view payment;
     struct revoked_view revoked;
+    struct sale_page page;
 };
 
 static const struct resource {
@@ -111,6 +113,8 @@ static const struct resource {
     ONLY_LISTED(ENTRIES, &record_entry),
     ONLY_LISTED(PAYMENTS, &record_payment),
     ONLY_LISTED(REVOKED, &record_revoked),
+    {HOLDFAST__REQUEST__BODY_GET_PAGE, HOLDFAST__REQUEST__BODY__NOT_SET,
+     HOLDFAST__RESPONSE__BODY_PAGES, &record_page},
 };
 
 /* What a get_* names. */
@@ -121,6 +125,8 @@ static bool get(const struct engine *e, const Holdfast__Request *r, union view *
         return engine_get_sku(e, str_from(r->get_sku->id), &v->sku);
     case HOLDFAST__REQUEST__BODY_GET_SALE:
         return engine_get_sale(e, str_from(r->get_sale->id), &v->sale);
+    case HOLDFAST__REQUEST__BODY_GET_PAGE:
+        return engine_get_page(e, str_from(r->get_page->sale), &v->page);
     case HOLDFAST__REQUEST__BODY_GET_ORDER:
         return engine_get_order(e, r->get_order->id, &v->order);
     case HOLDFAST__REQUEST__BODY_GET_ELIGIBILITY:
@@ -230,6 +236,12 @@ static void answer_one(struct answer *a, const struct resource *r)
     }
     void **items = arena_alloc(a->arena, sizeof items[0]);
     items[0] = message_of(r->record, &view, a->arena);
+    if (r->record ==
+        &record_sale) { /* so that a gateway's copy has all that the sale's page needs */
+        Holdfast__Sale *sale = items[0];
+        CHECK(engine_get_page(a->engine, str_from(sale->id), &view.page));
+        sale->page = record_message(&record_page, &view.page, a->arena);
+    }
     views_put_list(a->response, r->body_case, items, 1, a->arena);
 }
 

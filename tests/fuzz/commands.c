@@ -354,6 +354,13 @@ bool commands_example(unsigned i, struct command *c)
         c->if_version = 2;
         c->order_cancel.order = order;
         return true;
+    case 46:
+        c->kind = COMMAND_PAGE_SET;
+        c->page_set.sale = T("t");
+        c->page_set.page.named = 1u << PAGE_SHOP | 1u << PAGE_ACCENT | 1u << PAGE_TERMS_URL;
+        c->page_set.page.shop = T("Halden");
+        c->page_set.page.terms_url = T("https://shop.example/terms");
+        return true;
     default:
         return false;
     }

@@ -234,6 +234,10 @@ static void make_command(struct run *r, struct reader *in, struct command *c)
     case COMMAND_AUTHOR_ERASE:
         c->author_erase.person = word(3 + a % 3u);
         break;
+    case COMMAND_PAGE_SET:
+        c->page_set.sale = a % 3u == 0 ? STR_LITERAL("") : word(6 + a % 2u);
+        c->page_set.page.named = 1u + b;
+        break;
     case COMMAND_CREDENTIAL_REVOKE:
         break;
     case COMMAND_PERSIST_ACK:

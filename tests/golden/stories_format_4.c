@@ -72,8 +72,27 @@ static void story_endings(struct life *l)
     (void)life_submit(l, &erase);
 }
 
+/* The shop says what pages show: for all sales, for this one, and for one that there is not. */
+static void story_pages(struct life *l)
+{
+    static char letters[DESCRIPTION_SIZE_MAX];
+    const struct str sales[] = {str_from(""), l->sale.id, l->sale.id, str_from("none")};
+    struct command c = {.kind = COMMAND_PAGE_SET, .page_set.sale = sales[below(l, 4)]};
+    for (size_t i = 0; i < sizeof letters; i++) {
+        letters[i] = (char)('a' + i % 26);
+    }
+    c.page_set.page.named = 1 + (uint32_t)below(l, (1u << PAGE_FIELD_COUNT) - 1);
+    for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+        const uint32_t sizes[] = {0, 5, page_rules[i].size_max};
+        c.page_set.page.texts[i] = (struct str){letters, sizes[below(l, 3)]};
+    }
+    sign(l, &c);
+    (void)life_submit(l, &c);
+}
+
 void (*const stories_format_4[STORIES_FORMAT_4])(struct life *l) = {
     story_people,
     story_notes,
     story_endings,
+    story_pages,
 };

@@ -4,7 +4,7 @@
 
 #include "tests/golden/life.h"
 
-#define STORIES_FORMAT_4 3
+#define STORIES_FORMAT_4 4
 extern void (*const stories_format_4[STORIES_FORMAT_4])(struct life *l);
 
 #endif

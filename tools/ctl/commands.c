@@ -68,6 +68,7 @@ const struct ctl_group ctl_groups[] = {
     {"context", "clusters by names of your own"},
     {"sku", "products and their units"},
     {"sale", "what is on offer, when, and to which users"},
+    {"page", "what the sale page shows of the shop"},
     {"eligibility", "the right to order in a sale"},
     {"line", "people who wait for units of a sale"},
     {"order", "purchases"},

@@ -19,6 +19,10 @@ static const char one_columns[] =
     "draws_at=DRAWS, draw_source, token_claims, changed_at=CHANGED, changed_by, "
     "eligibility_granted_by";
 
+static const char page_columns[] = "shop, description, picture_url, picture_text, logo_url, "
+                                   "accent, home_url, help_url, returns_url, "
+                                   "terms_url, language, robots";
+
 #define ELIGIBILITY_COLUMNS "sale, user, granted, granted_at=SINCE, orders, units, use_by"
 #define ENTRY_COLUMNS                                                                              \
     "user_id=USER, state, sku, quantity, people_ahead, units_ahead, entered_at=SINCE, "            \
@@ -172,6 +176,34 @@ static const struct ctl_command rows[] = {
        {"entry", CTL_TEXT, "ID", "show the place of this entry only", .min = 16, .max = 16},
        LIST_OPTIONS),
      .role = CTL_LOCAL, .run = sale_verify_draw},
+
+    {"page set", "say what the sale page shows: name, picture, colour, links",
+     "Changes what the flags name, for one sale, or without SALE for all. What is set for a sale wins over\n"
+     "what is set for all. An empty value ('') takes a field away. Caches may show the old page for some minutes.\n"
+     "\n"
+     "Pictures stay on your host. The gateways' option picture-hosts must name it.",
+     "holdfastctl page set --shop Halden --accent '#7a1f5c' --home-url https://halden.example\n"
+     "holdfastctl page set launch --picture-url https://halden.example/t7.jpg --picture-text 'A small radio'\n",
+     OPERANDS({"SALE", CTL_ID, NULL, "the sale; default: all"}), OPTIONS(
+       {"shop", CTL_TEXT, "TEXT", "the shop's name"},
+       {"description", CTL_TEXT, "TEXT", "what is sold: plain text of up to 1000 bytes"},
+       {"picture-url", CTL_TEXT, "URL", "a picture of it"},
+       {"picture-text", CTL_TEXT, "TEXT", "what the picture shows, for those who cannot see it"},
+       {"logo-url", CTL_TEXT, "URL", "a picture in place of the shop's name"},
+       {"accent", CTL_TEXT, "COLOUR", "the shop's colour, such as '#7a1f5c'"},
+       {"home-url", CTL_TEXT, "URL", "where the logo leads, and the button after paying"},
+       {"help-url", CTL_TEXT, "URL", "a link under the button"},
+       {"returns-url", CTL_TEXT, "URL", "likewise"},
+       {"terms-url", CTL_TEXT, "URL", "likewise"},
+       {"language", CTL_TEXT, "CODE",
+        "for browsers that ask for none that there is, and for previews of links (en)"},
+       {"robots", CTL_TEXT, "WORD", "index: search engines may list the page (noindex)"}),
+     .role = CTL_WRITER, .run = page_set_run, .columns = page_columns},
+    {"page get", "show what the sale page shows of the shop",
+     "Prints what the page of a sale shows, with what is set for all sales; without SALE, only that.",
+     "holdfastctl page get\n"
+     "holdfastctl page get launch\n",
+     OPERANDS({"SALE", CTL_ID, NULL, "the sale; default: what all show"}), READS(GET_PAGE, page_columns)},
 
     {"line enter", "let a user wait for units of a sale",
      "A user has one entry in a sale. When it is its turn, it becomes an order by itself.",

@@ -69,7 +69,7 @@ ctl_lib = static_library('ctl', files('../../gateway/api/api_keys.c', '../../gat
   'prune.c',
   'record.c',
   'refusal.c',
-  'sale.c',
+  'sale.c', 'sale_page.c',
   'sale_prune.c',
   'sale_put.c',
   'servers.c',

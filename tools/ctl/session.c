@@ -373,6 +373,7 @@ static const struct answer {
     {ANSWER(LIST_SKUS, SKUS)},
     {ANSWER(GET_SALE, SALES), .one = true},
     {ANSWER(LIST_SALES, SALES)},
+    {ANSWER(GET_PAGE, PAGES), .one = true},
     {ANSWER(GET_ORDER, ORDERS), .one = true},
     {ANSWER(LIST_ORDERS, ORDERS)},
     {ANSWER(GET_ELIGIBILITY, ELIGIBILITIES), .one = true},

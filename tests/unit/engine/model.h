@@ -266,6 +266,7 @@ struct model {
     int audit_count;
     struct str revoked[MODEL_LEASES_MAX];
     int revoked_count;
+    struct sale_page pages[MODEL_SALES_MAX + 1]; /* of all sales, then of each */
     bool no_database;
     uint64_t forgotten; /* orders that left since */
     uint64_t pruned_before;

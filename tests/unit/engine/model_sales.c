@@ -514,3 +514,17 @@ enum result model_eligibility_revoke(struct model *m, const struct command *c, s
     r->created_ms = m->members[member].granted_ms;
     return RESULT_OK;
 }
+
+enum result model_page_set(struct model *m, const struct command *c, struct reply *r)
+{
+    int sale = c->page_set.sale.len > 0 ? model_find_sale(m, c->page_set.sale) : -1;
+    if (c->page_set.sale.len > 0 && sale < 0) {
+        return model_not_found(r, SUBJECT_SALE);
+    }
+    for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+        if ((c->page_set.page.named >> i & 1) != 0) {
+            m->pages[sale + 1].texts[i] = c->page_set.page.texts[i];
+        }
+    }
+    return RESULT_OK;
+}

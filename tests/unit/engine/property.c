@@ -444,6 +444,24 @@ static void compare_audit_log(struct run *r)
     }
 }
 
+static void compare_pages(struct run *r)
+{
+    const struct model *m = r->model;
+    for (int sale = -1; sale < m->sales_count; sale++) {
+        const struct sale_page *own = &m->pages[sale + 1];
+        struct sale_page v;
+        EXPECT(r, engine_get_page(r->engine, sale < 0 ? str_from("") : m->sales[sale].now.id, &v),
+               "page");
+        for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+            bool said = own->texts[i].len > 0;
+            bool of_own_picture = i == PAGE_PICTURE_TEXT && own->picture_url.len > 0;
+            struct str text = said || of_own_picture ? own->texts[i] : m->pages[0].texts[i];
+            EXPECT(r, str_equal(v.texts[i], text), "page");
+            EXPECT(r, (v.named >> i & 1) == (sale >= 0 && said), "page");
+        }
+    }
+}
+
 static void compare_state(struct run *r)
 {
     const struct model *m = r->model;
@@ -460,6 +478,7 @@ static void compare_state(struct run *r)
     compare_events(r);
     compare_returns(r);
     compare_audit_log(r);
+    compare_pages(r);
     EXPECT(r, engine_next_due_ms(r->engine) == model_next_due(m), "next due");
     struct engine_stats s;
     engine_get_stats(r->engine, &s);

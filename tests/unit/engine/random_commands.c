@@ -468,6 +468,21 @@ static void make_recall(struct random_commands *r, struct command *c)
     }
 }
 
+/* A few fields, some as long as they may be: pages come to fill several records. */
+static void make_page(struct random_commands *r, struct command *c)
+{
+    static char letters[DESCRIPTION_SIZE_MAX + 26];
+    for (size_t i = 0; i < sizeof letters; i++) {
+        letters[i] = (char)('a' + i % 26);
+    }
+    c->page_set.sale = one_in(r, 3) ? str_from("") : some_sale(r);
+    for (int n = 0; n < 3; n++) {
+        uint32_t i = below(r, PAGE_FIELD_COUNT), sizes[] = {0, 5, page_rules[i].size_max};
+        c->page_set.page.named |= 1u << i;
+        c->page_set.page.texts[i] = (struct str){letters + below(r, 26), sizes[below(r, 3)]};
+    }
+}
+
 static enum command_kind some_kind(struct random_commands *r)
 {
     static const uint8_t weights[COMMAND_KIND_MAX + 1] = {
@@ -512,6 +527,7 @@ static enum command_kind some_kind(struct random_commands *r)
         [COMMAND_NOTE] = 2,
         [COMMAND_CREDENTIAL_REVOKE] = 1,
         [COMMAND_AUTHOR_ERASE] = 1,
+        [COMMAND_PAGE_SET] = 3,
     };
     uint32_t total = 0;
     for (int i = 0; i <= COMMAND_KIND_MAX; i++) {
@@ -700,6 +716,9 @@ static void make_body(struct random_commands *r, struct command *c)
         c->note.user = one_in(r, 2) ? PICK(r, users) : str_from("");
         c->note.order = one_in(r, 2) ? some_order(r) : 0;
         c->note.amount = (int64_t)below(r, 9) - 4;
+        return;
+    case COMMAND_PAGE_SET:
+        make_page(r, c);
         return;
     case COMMAND_CREDENTIAL_REVOKE:
         c->credential_revoke.name = PICK(r, credentials);

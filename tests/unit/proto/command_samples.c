@@ -8,7 +8,7 @@
 
 struct str id_sample(char c, uint32_t len)
 {
-    static char text[8][256];
+    static char text[8][512];
     static unsigned next;
     char *at = text[next++ % 8];
     memset(at, c, len);
@@ -200,6 +200,12 @@ struct command command_sample(enum command_kind kind)
         c.note.user = STR_LITERAL("mallory");
         c.note.order = 77;
         c.note.amount = -5;
+        break;
+    case COMMAND_PAGE_SET:
+        c.page_set.sale = STR_LITERAL("sale");
+        c.page_set.page.named = 1u << PAGE_SHOP | 1u << PAGE_DESCRIPTION | 1u << PAGE_ROBOTS;
+        c.page_set.page.description = id_sample('d', 300);
+        c.page_set.page.robots = STR_LITERAL("index");
         break;
     case COMMAND_CREDENTIAL_REVOKE:
         c.credential_revoke.name = STR_LITERAL("gateway/berlin-1");

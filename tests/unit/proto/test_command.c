@@ -301,6 +301,11 @@ static void test_newer_fields(void **state)
     data[size - 2] = 0x80; /* the highest bit of the mask */
     judge_newer(data, size, COMMAND_SALE_PUT);
 
+    c = command_sample(COMMAND_PAGE_SET);
+    c.page_set.page.named |= 1u << PAGE_FIELD_COUNT;
+    size = command_encode(&c, data, sizeof data);
+    judge_newer(data, size, COMMAND_PAGE_SET);
+
     c = command_sample(COMMAND_DENY_REMOVE);
     c.author.from = STR_LITERAL("::1");
     size = command_encode(&c, data, sizeof data);
@@ -481,6 +486,9 @@ static void test_out_of_range(void **state)
     REFUSED(COMMAND_NOTE, c.note.action = 0);
     REFUSED(COMMAND_NOTE, c.note.about = id_sample('a', KEY_SIZE_MAX + 1));
     REFUSED(COMMAND_CREDENTIAL_REVOKE, c.credential_revoke.name = STR_LITERAL("ann"));
+    REFUSED(COMMAND_PAGE_SET, c.page_set.page.named = 0);
+    REFUSED(COMMAND_PAGE_SET, c.page_set.page.shop = id_sample('s', TITLE_SIZE_MAX + 1));
+    REFUSED(COMMAND_PAGE_SET, c.page_set.page.shop = STR_LITERAL("M\xfcller"));
     REFUSED(COMMAND_AUTHOR_ERASE, c.author_erase.person = STR_LITERAL(""));
     REFUSED(COMMAND_AUTHOR_ERASE, c.author_erase.as = 0);
     REFUSED(COMMAND_AUTHOR_ERASE, c.author_erase.as = 4);
