@@ -29,6 +29,7 @@
 #include "gateway/api/gateway.h"
 #include "gateway/api/secrets.h"
 #include "gateway/api/trace.h"
+#include "gateway/pages/pages.h"
 #include "proto/address.h"
 #include "proto/client.h"
 
@@ -40,7 +41,8 @@ static struct {
     const char *client_address, *access_log_format, *trace_file;
     uint64_t trace_one_in;
     const char *listen, *listen_admin, *listen_monitoring, *log_level;
-    struct option_list nodes;
+    const char *words_dir, *time_zone;
+    struct option_list nodes, picture_hosts;
     bool reuse_port;
     uint64_t drain_delay_ms, drain_timeout_ms, queue_max, window_frames;
 } given;
@@ -97,6 +99,16 @@ static const struct option table[] = {
      0, true},
     {"checkout-secret-file", 0, OPTION_TEXT, &secret_files.checkout_secret, NULL, "FILE",
      "secret of the {token} in it, which the shop verifies (HS256)", 0, 0, true},
+    {"picture-hosts", 0, OPTION_LIST, &given.picture_hosts, NULL, "ORIGIN",
+     "hosts from which the sale page may load pictures, such as https://cdn.shop.example; can be "
+     "repeated",
+     0, 0, true},
+    {"words-dir", 0, OPTION_TEXT, &given.words_dir, NULL, "DIR",
+     "the shop's own sentences for the sale page: a file for each language, such as de.json", 0, 0,
+     true},
+    {"time-zone", 0, OPTION_TEXT, &given.time_zone, NULL, "ZONE",
+     "of the opening time in shared links, such as Europe/Berlin; default: that of this host", 0,
+     0},
     {"wait", 0, OPTION_DURATION, &gateway.wait_ms, "5s", "TIME",
      "how long to wait for an outcome, unless the caller asks for another time", 1, 60000},
     {"wait-max", 0, OPTION_DURATION, &gateway.wait_max_ms, "60s", "TIME",
@@ -250,7 +262,7 @@ static bool can_write(const char *what, const char *path)
     return error == 0;
 }
 
-/* SIGHUP: secrets, limits, origins, log level and what is traced are read again, and replaced together or not at all.
+/* SIGHUP: secrets, limits, origins, sentences, log level and what is traced are read again, and replaced together or not at all.
  * The access log is opened again in any case: logrotate has moved it away. */
 static void reload_cb(uv_signal_t *handle, int number)
 {
@@ -267,7 +279,11 @@ static void reload_cb(uv_signal_t *handle, int number)
         log_error("not reloaded: the options are wrong; the previous ones stay in force");
         return;
     }
-    if (secrets_read(&next, &secret_files) != 0) {
+    struct pages *pages = pages_create(given.words_dir, &given.picture_hosts);
+    if (pages == NULL) {
+        log_error("not reloaded: words-dir or picture-hosts cannot be used; the previous settings "
+                  "stay in force");
+    } else if (secrets_read(&next, &secret_files) != 0) {
         log_error("not reloaded: a secret cannot be used; the previous settings stay in force");
     } else if (set_origins(NULL) != 0) {
         log_error("not reloaded: an origin cannot be used; the previous settings stay in force");
@@ -278,6 +294,9 @@ static void reload_cb(uv_signal_t *handle, int number)
     } else {
         (void)tracing_set(g->tracing, given.trace_file, given.trace_one_in);
         CHECK(set_origins(g) == 0);
+        struct pages *before = g->pages;
+        g->pages = pages;
+        pages = before;
         secrets_use(g, &next);
         jwks_watch_set(&jwks_watch, secret_files.user_jwks);
         client_set_key(g->client, &next.cluster);
@@ -286,6 +305,7 @@ static void reload_cb(uv_signal_t *handle, int number)
                  secrets_count_user(&g->tokens), secrets_credential(&next),
                  given.trace_file != NULL ? given.trace_file : "none");
     }
+    pages_destroy(pages);
     secrets_close(&next);
 }
 
@@ -380,6 +400,7 @@ static void close_gateway(struct gateway *g)
     uv_run(g->http.loop, UV_RUN_DEFAULT);
     CHECK(uv_loop_close(g->http.loop) == 0);
     access_log_close(g->access_log);
+    pages_destroy(g->pages);
     gateway_free(g);
 }
 
@@ -441,8 +462,12 @@ static int check_config(void)
             return 1;
         }
     }
-    if (set_admission(NULL) != 0 || set_origins(NULL) != 0 || !choose_access_log_format() ||
-        !can_write("access log", access_log.path) || !can_write("trace file", given.trace_file)) {
+    struct pages *pages = pages_create(given.words_dir, &given.picture_hosts);
+    bool pages_work = pages != NULL;
+    pages_destroy(pages);
+    if (!pages_work || set_admission(NULL) != 0 || set_origins(NULL) != 0 ||
+        !choose_access_log_format() || !can_write("access log", access_log.path) ||
+        !can_write("trace file", given.trace_file)) {
         return 1;
     }
     options_print_values(&options);
@@ -467,7 +492,9 @@ static int start(struct gateway *g)
     /* One request of each connection may be on its way in, or be answered with a refusal. */
     g->http.limits.requests_max = g->admission.places + g->http.limits.connections_max;
     gateway_start(g);
-    if (set_admission(g) != 0 || set_origins(g) != 0 || !choose_access_log_format() ||
+    g->pages = pages_create(given.words_dir, &given.picture_hosts);
+    if (g->pages == NULL || set_admission(g) != 0 || set_origins(g) != 0 ||
+        !choose_access_log_format() ||
         access_log_open(&g->access_log, g->http.loop, &access_log) != 0 ||
         tracing_set(g->tracing, given.trace_file, given.trace_one_in) != 0) {
         return -1;
@@ -532,6 +559,9 @@ int main(int argc, char **argv)
     }
     log_init("holdfast-gateway", level);
     CHECK(sodium_init() >= 0);
+    if (pages_set_time_zone(given.time_zone) != 0) {
+        return 1;
+    }
     if (options_check_only()) {
         return check_config();
     }

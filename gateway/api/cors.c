@@ -35,7 +35,7 @@ static const char *origin_trouble(const char *origin)
         return "it must be *, or begin with a scheme: https://shop.example";
     }
     host += 3;
-    if (host[0] == '\0' || strpbrk(host, "/?#@ ") != NULL) {
+    if (host[0] == '\0' || strpbrk(host, "/?#@ ;") != NULL) {
         return "it must end with the host, or its port: https://shop.example";
     }
     if (strchr(host, '*') != NULL &&
@@ -76,7 +76,7 @@ static bool matches(struct str origin, const char *listed)
            strncasecmp(star + 1, origin.ptr + origin.len - back, back) == 0;
 }
 
-static bool is_allowed(const struct cors *c, struct str origin)
+bool cors_allows(const struct cors *c, struct str origin)
 {
     bool allowed = c->any && origin.len > 0;
     for (size_t i = 0; !allowed && origin.len > 0 && i < c->origins.count; i++) {
@@ -97,7 +97,7 @@ static bool write_origin(struct exchange *x)
     const struct cors *c = cors_of(x);
     struct str origin = x->http.request.fields[FIELD_ORIGIN];
     struct out *h = &x->http.head;
-    if (!c->any && !is_allowed(c, origin)) {
+    if (!c->any && !cors_allows(c, origin)) {
         return false;
     }
     out_literal(h, "Access-Control-Allow-Origin: ");
@@ -144,7 +144,7 @@ void cors_put_options(struct exchange *x, struct str methods)
     struct str wanted = fields[FIELD_ACCESS_CONTROL_REQUEST_HEADERS];
     response_field(x, "Allow", methods);
     if (fields[FIELD_ACCESS_CONTROL_REQUEST_METHOD].ptr != NULL &&
-        is_allowed(cors_of(x), fields[FIELD_ORIGIN])) {
+        cors_allows(cors_of(x), fields[FIELD_ORIGIN])) {
         response_field(x, "Access-Control-Allow-Methods", methods);
         if (wanted.len > 0) { /* what is not known here is read over, so a page may send it */
             response_field(x, "Access-Control-Allow-Headers", wanted);

@@ -21,6 +21,9 @@ struct cors {
 /* Returns 0, or -1 after logging which origin is none. The texts are lent for good. */
 int cors_set(struct cors *c, const struct option_list *origins);
 
+/* Whether an origin is among them. */
+bool cors_allows(const struct cors *c, struct str origin);
+
 /* Vary, and what any answer to a page of an allowed origin says. */
 void cors_write_fields(struct exchange *x);
 

@@ -10,6 +10,9 @@
 /* Who has no API key sees what is announced, unless the administration listener is asked. */
 bool sales_is_public(const struct exchange *x);
 #define SALE_CACHE_CONTROL "public, max-age=1, stale-while-revalidate=5"
+#define PAGE_CACHE_CONTROL "public, max-age=60, stale-while-revalidate=600"
+/* What the page of a sale shows of the shop; s may be NULL. */
+const Holdfast__Page *sale_page_of(const Holdfast__Sale *s);
 /* Answers a change of the sale's phase. */
 void sales_answer_phase(struct exchange *x, struct str sale, const struct reply *r);
 

@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <xxhash.h>
-#include <zlib.h>
 
 #include "gateway/api/claims.h"
+#include "gateway/api/gzip.h"
 #include "gateway/api/handlers.h"
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
@@ -94,21 +94,6 @@ static Holdfast__Sale *copy_sale(const Holdfast__Sale *s)
     return copy;
 }
 
-static void compress_bytes(struct rendering *r)
-{
-    z_stream z = {0};
-    CHECK(deflateInit2(&z, 6, Z_DEFLATED, 15 + 16 /* gzip */, 8, Z_DEFAULT_STRATEGY) == Z_OK);
-    uLong capacity = deflateBound(&z, r->size);
-    r->compressed = check_malloc(capacity);
-    z.next_in = (Bytef *)r->bytes;
-    z.avail_in = (uInt)r->size;
-    z.next_out = (Bytef *)r->compressed;
-    z.avail_out = (uInt)capacity;
-    CHECK(deflate(&z, Z_FINISH) == Z_STREAM_END);
-    r->compressed_size = z.total_out < r->size ? z.total_out : 0;
-    deflateEnd(&z);
-}
-
 static struct rendering *render(const Holdfast__Response *response, int64_t now_ms,
                                 uint64_t loop_ms)
 {
@@ -133,7 +118,8 @@ static struct rendering *render(const Holdfast__Response *response, int64_t now_
     /* Other bytes need another tag: RFC 9110 §8.8.3. */
     snprintf(r->compressed_tag, sizeof r->compressed_tag, "%.*s.gzip\"", (int)strlen(r->tag) - 1,
              r->tag);
-    compress_bytes(r);
+    r->compressed = gzip_bytes((struct str){r->bytes, (uint32_t)r->size}, &r->compressed_size);
+    r->compressed_size = r->compressed_size < r->size ? r->compressed_size : 0;
     return r;
 }
 
@@ -289,6 +275,26 @@ bool hot_sales_find(struct exchange *x, struct sale_in_copy *out)
         *out = (struct sale_in_copy){r->sale, {r->bytes, (uint32_t)r->size}, r->phase, r->index};
     }
     return r != NULL;
+}
+
+bool hot_sales_await(struct exchange *x, void (*renewed)(struct exchange *x))
+{
+    uint64_t now_ms = uv_now(x->gateway->http.loop);
+    struct sale_copy *copy = ask(x->gateway->hot_sales, x->params[0], now_ms);
+    bool waits = copy != NULL && !is_young(copy, now_ms) && copy->reading;
+    if (waits) {
+        wait_begin(x, x->deadline_ms, &copy->waiters, renewed);
+    }
+    return waits;
+}
+
+bool hot_sales_peek(struct exchange *x, const Holdfast__Sale **sale)
+{
+    uint64_t now_ms = uv_now(x->gateway->http.loop);
+    const struct sale_copy *copy = find(x->gateway->hot_sales, x->params[0], now_ms);
+    bool there = copy != NULL && is_young(copy, now_ms);
+    *sale = there && copy->now != NULL ? copy->now->sale : NULL;
+    return there;
 }
 
 bool hot_sales_now(struct exchange *x, struct str sale, struct sale_now *out)

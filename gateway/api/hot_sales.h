@@ -39,6 +39,12 @@ struct sale_in_copy {
 };
 bool hot_sales_find(struct exchange *x, struct sale_in_copy *out);
 
+/* For answers that caches keep for a minute anyway, and so need not have what was shown a moment ago.
+ * await: counts as a request for the sale. True: its copy is on its way, and `renewed` is called then, or at the deadline.
+ * peek: whether there is a copy; *sale is NULL if the public sees no such sale. Good until the next turn of the loop. */
+bool hot_sales_await(struct exchange *x, void (*renewed)(struct exchange *x));
+bool hot_sales_peek(struct exchange *x, const Holdfast__Sale **sale);
+
 /* A copy so young that the gateway may refuse orders by it (early_refusal.h). */
 struct sale_now {
     const Holdfast__Sale *sale;

@@ -30,6 +30,7 @@ static const struct {
     [HOLDFAST__REQUEST__BODY_##what] = {HOLDFAST__RESPONSE__BODY_##answer, one, subject}
     QUESTION(GET_SKU, SKUS, true, "sku"),
     QUESTION(GET_SALE, SALES, true, "sale"),
+    QUESTION(GET_PAGE, PAGES, true, "sale"),
     QUESTION(GET_ORDER, ORDERS, true, "order"),
     QUESTION(GET_ELIGIBILITY, ELIGIBILITIES, true, "eligibility"),
     QUESTION(GET_LEASE, LEASES, true, "lease"),

@@ -8,11 +8,10 @@
 /* The order of the modules is that in the file that is sent: the style sheet first makes it smallest. */
 import { build, CHOOSING, ENTERING, isToPay, paint } from "./paint.js"
 import { Clock } from "./clock.js"
-import { call, outcome } from "./gateway.js"
+import { call, listen, outcome } from "./gateway.js"
 import { Intent, userOf } from "./intent.js"
 import { endOf, stateAt } from "./view.js"
 
-const LANGUAGES = { en: "./@{words-en.js}", zh: "./@{words-zh.js}" }
 const LANGUAGE_NAME = "holdfast-language"
 const TOKEN_MS = 8000 /* so long a shop may take to hand out a token before a visitor is told that one is missing */
 /* In which a buyer is asked first for the proof that the sale wants. The gateway says when it is early enough. */
@@ -38,6 +37,7 @@ class HoldfastSale extends HTMLElement {
     asked = 0 /* questions; an answer to an older one than the last is not looked at */
     user = null /* the token */
     filled = {} /* by paint.js */
+    page = {} /* what the shop says of itself */
     dismissed /* the end of an order from which the buyer went on to the sale */
 
     connectedCallback() {
@@ -51,13 +51,14 @@ class HoldfastSale extends HTMLElement {
         addEventListener("online", again, { signal })
         addEventListener("offline", () => this.paint(), { signal })
         addEventListener("pageshow", event => event.persisted && again(), { signal })
-        document.addEventListener("visibilitychange", again, { signal })
+        document.addEventListener("visibilitychange", () => document.hidden ? this.hearResume() : again(), { signal })
         this.begin()
     }
 
     disconnectedCallback() {
         this.listening.abort()
         this.run = null
+        this.hearResume()
         clearTimeout(this.next)
         clearTimeout(this.beat)
     }
@@ -86,9 +87,11 @@ class HoldfastSale extends HTMLElement {
             sale, buyer, path: `v1/sales/${encodeURIComponent(sale)}`, intent: new Intent(sale, buyer), failed: 0,
             since: performance.now(), ...same && { data: before.data, index: before.index, over: before.over, knowsHow: before.knowsHow },
         } : null
+        this.hearResume()
         if (!run) return
         this.dismissed ??= run.intent.kept?.dismissed
         this.ask()
+        this.askPage()
         setTimeout(() => {
             run.data ??= { state: "asking" }
             this.paint()
@@ -128,23 +131,44 @@ class HoldfastSale extends HTMLElement {
         if (this.run?.data && this.words) paint(this)
     }
 
-    /* ---- the language ---- */
+    /* Whether a part of the form shows something else than it will now. */
+    isNew(selector, items) {
+        const text = JSON.stringify(items), changed = this.filled[selector] !== text
+        this.filled[selector] = text
+        return changed
+    }
 
-    async speak(lang) {
-        this.words = (await import(LANGUAGES[lang])).default
+    /* What the shop says of itself. The gateway's own page has it in an attribute. Nobody waits for it, and without an
+     * answer it is asked for again with the next state. */
+    async askPage() {
+        const { sale, path } = this.run, known = this.getAttribute("page")
+        if (this.pageOf === sale) return
+        this.pageOf = sale
+        const { status, body } = known ? { status: 200, body: JSON.parse(known) } : await call("GET", `${path}/page`, { lasting: true })
+        if (sale !== this.pageOf) return
+        this.page = status === 200 ? body : {}
+        if (status !== 200) this.pageOf = null
         this.paint()
     }
 
-    async speakFirst() {
-        const wanted = [this.closest("[lang]")?.lang ?? "", ...navigator.languages]
-        try {
-            wanted.unshift(sessionStorage.getItem(LANGUAGE_NAME) ?? "")
-        } catch { /* nothing is kept */ }
-        await this.speak(wanted.map(l => l.split("-")[0]).find(l => LANGUAGES[l]) ?? "en").catch(() => {})
+    /* ---- the language ---- */
+
+    /* The gateway knows which there are: for another one it chooses by the browser's settings. */
+    async speak(lang) {
+        const { status, body } = await call("GET", `pages/words-${encodeURIComponent(lang)}.json`, { lasting: true })
+        if (status === 200) this.words = body
+        this.paint()
     }
 
-    changeLanguage() {
-        const lang = this.words.lang === "en" ? "zh" : "en"
+    speakFirst() {
+        let lang = this.closest("[lang]")?.lang || navigator.language
+        try {
+            lang = sessionStorage.getItem(LANGUAGE_NAME) ?? lang
+        } catch { /* nothing is kept */ }
+        return this.speak(lang)
+    }
+
+    changeLanguage(lang) {
         this.speak(lang).then(() => sessionStorage.setItem(LANGUAGE_NAME, lang)).catch(() => {})
     }
 
@@ -169,7 +193,25 @@ class HoldfastSale extends HTMLElement {
         }
         const wait_ms = !this.words || answer.status !== 200 ? this.takeFailure(run, answer)
             : user ? this.takeState(run, answer) : await this.takeSale(run, answer)
-        if (run === this.run) this.askIn(wait_ms)
+        if (run !== this.run) return
+        this.askIn(wait_ms)
+        this.hearResume()
+        if (answer.status === 200) this.askPage()
+    }
+
+    /* Nobody knows when a pause ends, so the gateway tells: who waits is as early as who loads the page again. Not in a tab
+     * that nobody looks at: a browser has few connections. */
+    hearResume() {
+        const { run } = this
+        if (run?.data?.sale?.phase === "paused" && !document.hidden) {
+            this.stream ??= listen(`${run.path}/events`, ({ phase }) => {
+                if (phase === "paused") return
+                this.stream = this.stream.close()
+                this.ask()
+            })
+        } else {
+            this.stream = this.stream?.close()
+        }
     }
 
     askIn(wait_ms) {
@@ -261,7 +303,8 @@ class HoldfastSale extends HTMLElement {
     finish({ index, code, body }) {
         const { run, clock } = this
         if (code && !this.words.notes[code]) console.error(body.detail) /* for who made the page */
-        if (code === "SOLD_OUT") this.refused = run.intent.kept?.body?.lines?.[0].sku /* also where the shop hides what is left */
+        /* Also where the shop hides what is left. */
+        if (code === "SOLD_OUT") this.refused = run.intent.kept?.body?.lines?.[(body.line ?? 1) - 1]?.sku
         run.intent.end(index, clock.now())
         run.note = code
         run.notedIn = null
@@ -333,11 +376,11 @@ class HoldfastSale extends HTMLElement {
     /* ---- what the buttons do ---- */
 
     press() {
-        const { run, state, offer, quantity } = this, wish = { sku: offer?.sku, quantity }
+        const { run, state, choice } = this, { lines, amount, gone } = choice
+        if (ENTERING.includes(state) || state === "open" && gone) this.want(`${run.path}/entries`, lines[0])
         /* The price on the button, and not another one that has just come. */
-        if (state === "open") this.want(ORDERS, { sale_id: run.sale, lines: [wish], amount_max: offer.unit_price * quantity })
+        else if (state === "open") this.want(ORDERS, { sale_id: run.sale, lines, amount_max: amount })
         if (state === "eligibility") this.want(`${run.path}/eligibilities`)
-        if (ENTERING.includes(state)) this.want(`${run.path}/entries`, wish)
         if (state === "signin" || state === "claim") this.needToken(true)
         if (state === "expired" || state === "refunded") this.dismiss()
         if (isToPay(state)) {

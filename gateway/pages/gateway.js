@@ -4,7 +4,7 @@ const PATIENCE_MS = 10000
 
 /* Gives {status, body, code, index, asked}. Only the gateway's own answers count: from anything else, such as an error
  * page of a proxy or no answer at all, nobody can tell what happened, and status is 0. */
-export async function call(method, path, { token, key, body, first } = {}) {
+export async function call(method, path, { token, key, body, first, lasting } = {}) {
     const asked = performance.now(), headers = {}
     if (token) headers.Authorization = `Bearer ${token}`
     if (key) headers["Idempotency-Key"] = key
@@ -14,7 +14,7 @@ export async function call(method, path, { token, key, body, first } = {}) {
     setTimeout(() => end.abort(), PATIENCE_MS) /* without any effect on an answer that is there */
     try {
         const answer = await fetch(new URL(path, BASE), {
-            method, headers, body: body && JSON.stringify(body), cache: "no-store", signal: end.signal,
+            method, headers, body: body && JSON.stringify(body), cache: lasting ? "default" : "no-store", signal: end.signal,
         })
         const content = answer.status === 204 ? {} : await answer.json()
         const good = answer.ok || content.code
@@ -25,6 +25,13 @@ export async function call(method, path, { token, key, body, first } = {}) {
     } catch {
         return { status: 0, asked }
     }
+}
+
+/* Calls `heard` with the sale, at first and after each change. Gives what has close(). */
+export function listen(path, heard) {
+    const stream = new EventSource(new URL(path, BASE))
+    stream.addEventListener("sale", event => heard(JSON.parse(event.data)))
+    return stream
 }
 
 /* What an answer says of a write: "done"; "refused", for good; "later": nothing happened, try again;

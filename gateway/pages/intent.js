@@ -29,6 +29,15 @@ try {
     store = localStorage
 } catch { /* the buyer forbids it */ }
 
+function keep(name, value) {
+    const text = JSON.stringify(value)
+    try {
+        store[name] = text
+    } catch { /* it is full */
+        store = { ...store, [name]: text }
+    }
+}
+
 export class Intent {
     constructor(sale, user) {
         this.name = `holdfast-order ${sale} ${user}`
@@ -39,12 +48,15 @@ export class Intent {
     }
 
     write(value) {
-        const text = JSON.stringify(value)
-        try {
-            store[this.name] = text
-        } catch { /* it is full */
-            store = { [this.name]: text }
-        }
+        keep(this.name, value)
+    }
+
+    /* So many people were ahead of an entry when this browser first heard of its place. */
+    firstPlace({ entry_id, people_ahead }) {
+        const name = `holdfast-line ${this.name}`, kept = JSON.parse(store[name] ?? null)
+        if (kept?.entry_id === entry_id) return kept.people_ahead
+        keep(name, { entry_id, people_ahead })
+        return people_ahead
     }
 
     /* decide: finds out whether to begin, and begins. One tab at a time does this, where the browser has locks. */

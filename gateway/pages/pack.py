@@ -1,10 +1,10 @@
 """Packs the pages for the gateway: pack.py ESBUILD ZOPFLI FOLDER OUTPUT.
 
 Joins the modules of the element to one file and makes all sources small, both by esbuild; gives each file a name with
-its hash, and writes all of them as C (pages.h), plain and with gzip. What buyers load is made smallest by zopfli.
+its hash, and writes all of them as C (page_files.h), plain and with gzip. What buyers load is made smallest by zopfli.
 Comments go, but for those that state a licence.
 
-In a source, `@{words-en.js}` stands for the full name of that file, and SALE_CSS for the element's style sheet.
+In a source, `@{draw.js}` stands for the full name of that file, and SALE_CSS for the element's style sheet.
 """
 import gzip
 import hashlib
@@ -17,18 +17,14 @@ import tempfile
 
 import problems
 
-TYPES = {".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".html": "text/html; charset=utf-8"}
-LANGUAGES = {  # and what the page says without JavaScript
-    "en": "This page needs JavaScript: it counts by the shop’s clock and places your order.",
-    "zh": "本页需要 JavaScript：它按商店时间倒计时，并为您提交订单。",
-}
-
+TYPES = {".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".html": "text/html; charset=utf-8",
+         ".json": "application/json"}
 
 # Names that only the modules of the element use for their parts: they get short ones. None is the name of a state or a
 # text, a field of an answer, or kept in the browser.
 OWN_NAMES = """
     alone asked askIn beat begin buyer came changeLanguage device dismiss doubt drop due emit end failed filled
-    finish giveUp indexNeeded intent isBehind kept knowsHow largest leads listening loud mark money needToken note
+    finish giveUp hearResume indexNeeded intent isBehind kept knowsHow largest leads listening loud mark money needToken note
     notedIn off offer offered press range reject rejected said settle span speak speakFirst spoken stateNow
     stoodStill suffices takeFailure takeSale takeState ticked took waits wake want
 """.split()
@@ -42,6 +38,15 @@ def compress(zopfli: str, files: dict[str, bytes]) -> dict[str, bytes]:
             path.write_bytes(files[name])
         subprocess.run([zopfli, *paths.values()], check=True)
         return {name: pathlib.Path(f"{path}.gz").read_bytes() for name, path in paths.items()}
+
+
+def shape(words: object, place: str = "") -> set[str]:
+    """The place of each sentence, and each name that is filled in there. Of the forms for numbers, all have "other"."""
+    if isinstance(words, str):
+        return {place, *(place + name for name in re.findall(r"\{\w+\}", words))}
+    assert isinstance(words, (dict, list)), place
+    parts = words.items() if isinstance(words, dict) else enumerate(words)
+    return {found for key, part in parts if key not in ("one", "many") for found in shape(part, f"{place}/{key}")}
 
 
 class Sources:
@@ -63,6 +68,14 @@ class Sources:
         return self.small("element.js", "--bundle", "--format=esm", "--external:./@*",
                           f"--mangle-props=^({'|'.join(OWN_NAMES)})$",
                           f"--define:SALE_CSS={json.dumps(self.small('sale.css'))}")
+
+    def languages(self) -> dict[str, str]:
+        """English first. Each has all its sentences, with the same names to fill in."""
+        found = {path.stem: json.loads(path.read_bytes()) for path in sorted((self.folder / "words").glob("*.json"))}
+        for language, words in found.items():
+            if different := shape(words) ^ shape(found["en"]):
+                sys.exit(f"words/{language}.json differs from English in: {', '.join(sorted(different))}")
+        return {language: json.dumps(found[language], ensure_ascii=False, separators=(",", ":")) for language in ("en", *found)}
 
     def html(self, name: str) -> str:
         """Without indentation."""
@@ -86,7 +99,7 @@ class Pack:
         packed = {name: gzip.compress(data, mtime=0) for name, data in plain.items()}
         packed |= compress(zopfli, {name: data for name, data in plain.items() if self.files[name][0]})
         with open(target, "w", encoding="ascii") as f:
-            f.write('#include "gateway/pages/pages.h"\n')
+            f.write('#include "gateway/pages/page_files.h"\n')
             rows = []
             for i, (name, (lasting, _)) in enumerate(self.files.items()):
                 for array, data in ((f"plain{i}", plain[name]), (f"packed{i}", packed[name])):
@@ -101,8 +114,8 @@ class Pack:
 def main() -> None:
     esbuild, zopfli, folder, target = sys.argv[1:]
     sources, pack = Sources(esbuild, folder), Pack()
-    for language in LANGUAGES:
-        pack.add(f"words-{language}.js", sources.small(f"words/{language}.js"))
+    for language, words in sources.languages().items():
+        pack.add(f"words-{language}.json", words, lasting=False)
     for name in ("draw.js", "calendar.js"):
         pack.add(name, sources.small(name))
     pack.add("sale.js", sources.element())
@@ -111,9 +124,7 @@ def main() -> None:
         pack.add(name, sources.small(name))
     pack.add("holdfast-sale.js", sources.small("holdfast-sale.js"), lasting=False)
     pack.add("dashboard.html", sources.html("dashboard.html"), lasting=False)
-    for language, notice in LANGUAGES.items():
-        page = sources.html("sale.html").replace("{language}", language).replace("{noscript}", notice)
-        pack.add(f"sale.{language}.html", page.replace("{words}", pack.names[f"words-{language}.js"]), lasting=False)
+    pack.add("sale.html", sources.html("sale.html"), lasting=False)
     pack.add("problem.css", sources.small("problem.css"))
     for name, page in problems.pages(sources.folder / "../../docs/problems.md").items():
         pack.add(f"problem.{name}.html", page, lasting=False)

@@ -6,7 +6,7 @@
 import "./@{sale.js}"
 
 const NAME = "holdfast-token"
-const sale = document.querySelector("holdfast-sale")
+const sale = document.querySelector("holdfast-sale"), query = new URLSearchParams(location.search)
 
 function takeToken() {
     const found = /^#token=([\w.-]+)$/.exec(location.hash)
@@ -25,13 +25,15 @@ if (!takeToken()) {
         sale.token = sessionStorage.getItem(NAME)
     } catch { /* as above */ }
 }
-sale.setAttribute("paying", new URLSearchParams(location.search).get("paying"))
-/* A cache may have given the page of another language. */
-document.documentElement.lang = navigator.languages.map(l => l.split("-")[0]).find(l => l === "en" || l === "zh") ?? "en"
+sale.setAttribute("paying", query.get("paying"))
+/* A cache may have given the page of another language. The first one is for browsers that ask for none of them. */
+const page = document.documentElement, languages = page.dataset.languages.split(" "), primary = tag => tag.split("-")[0]
+const fitting = tag => [tag, primary(tag)].find(l => languages.includes(l)) ?? languages.find(l => primary(l) === primary(tag))
+page.lang = [query.get("lang") ?? "", ...navigator.languages].map(fitting).find(Boolean) ?? languages[0]
 addEventListener("hashchange", takeToken)
 sale.addEventListener("holdfast-state", event => {
     const { headline, title, lang } = event.detail
     document.title = title ? `${headline} · ${title}` : headline
-    document.documentElement.lang = lang
+    page.lang = lang
 })
 sale.setAttribute("sale", decodeURIComponent(location.pathname.split("/").pop()))

@@ -1,27 +1,92 @@
 /* Owns: how the pages are served: which language, how long caches keep them, what a browser may do in them.
  *
- * Happy path: /s/launch → the page in the language that the browser prefers → the files that it names.
- * The page is the same for every sale and user, so that caches can keep it; it asks the API for the rest.
+ * Happy path: /s/launch → the sale, from the copy of a hot one or from a node → the page in the language that the browser
+ * prefers → the files that it names. The page is the same for every user, so that caches can keep it; it asks the API for the
+ * rest.
  *
- * Failure modes: while gateways are upgraded, a page of one release asks a gateway of another for its files. It gets
- * those of that gateway's release, and no cache keeps them. */
+ * Failure modes: no node tells of the sale in time, or it is a draft → the page without it, which caches keep for a second.
+ * While gateways are upgraded, a page of one release asks a gateway of another for its files. It gets those of that gateway's
+ * release, and no cache keeps them. */
 #include "gateway/pages/pages.h"
 
+#include <limits.h>
 #include <stdio.h>
-#include <strings.h>
+#include <sys/stat.h>
+#include <time.h>
 
+#include "base/log.h"
+#include "base/text.h"
 #include "gateway/api/handlers.h"
+#include "gateway/api/hot_sales.h"
 #include "gateway/api/response.h"
 #include "gateway/api/route.h"
+#include "gateway/api/upstream.h"
+#include "gateway/pages/page_files.h"
+#include "gateway/pages/sale_html.h"
+#include "proto/sale_page.h"
 
 /* Nothing from other hosts, no script or style within the page, and nobody puts the page into a frame to have
- * buyers press what they do not see. Pictures may stand in the shop's style sheet as data. */
+ * buyers press what they do not see. The sale page adds the hosts of the shop's pictures at the end. */
 #define POLICY                                                                                     \
-    "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; "               \
-    "form-action 'none'; frame-ancestors 'none'"
+    "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none'; "                 \
+    "frame-ancestors 'none'; img-src 'self' data:"
 
-#define CACHE_SHORTLY  "public, max-age=60, stale-while-revalidate=600"
+#define CACHE_A_MOMENT "public, max-age=1"
 #define CACHE_FOR_GOOD "public, max-age=31536000, immutable"
+
+#define SALE_MS    300   /* so long the page waits for a node: then its script has to */
+#define WARNING_MS 60000 /* between two warnings about pictures */
+#define ZONES      "/usr/share/zoneinfo"
+
+struct pages {
+    struct words words;
+    struct cors picture_hosts;
+    struct text policy; /* of the sale page */
+    uint64_t warned_ms;
+};
+
+/* ---- what the options say ---- */
+
+struct pages *pages_create(const char *words_dir, const struct option_list *picture_hosts)
+{
+    struct pages *p = check_calloc(1, sizeof *p);
+    if (cors_set(&p->picture_hosts, picture_hosts) != 0 || words_open(&p->words, words_dir) != 0) {
+        free(p);
+        return NULL;
+    }
+    text_append_str(&p->policy, STR_LITERAL(POLICY));
+    for (size_t i = 0; i < picture_hosts->count; i++) {
+        text_appendf(&p->policy, " %s", picture_hosts->items[i]);
+    }
+    return p;
+}
+
+void pages_destroy(struct pages *p)
+{
+    if (p != NULL) {
+        words_close(&p->words);
+        text_close(&p->policy);
+        free(p);
+    }
+}
+
+int pages_set_time_zone(const char *name)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    if (name != NULL) {
+        snprintf(path, sizeof path, ZONES "/%s", name);
+        if (stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
+            log_error("time-zone: '%s' is not in " ZONES "; write it as Europe/Berlin", name);
+            return -1;
+        }
+        CHECK(setenv("TZ", name, 1) == 0);
+    }
+    tzset();
+    return 0;
+}
+
+/* ---- files ---- */
 
 /* Up to where the hash begins: of "sale-1f2e3d4c.js", 5. 0: there is none. */
 static size_t stem_size(struct str name)
@@ -52,73 +117,135 @@ static const struct page_file *find(struct str name)
     return similar;
 }
 
-static void answer(struct exchange *x, const struct page_file *f, const char *cache)
+/* Returns whether the answer is sent with gzip. */
+static bool choose_encoding(struct exchange *x)
 {
     bool packed = route_accepts_gzip(&x->http.request);
-    out_lend(&x->http.body, packed ? f->packed : f->bytes, packed ? f->packed_size : f->size);
     if (packed) {
         response_field(x, "Content-Encoding", STR_LITERAL("gzip"));
     }
     x->varies_by_encoding = true;
+    return packed;
+}
+
+static void answer(struct exchange *x, const struct page_file *f, const char *cache)
+{
+    bool packed = choose_encoding(x);
+    out_lend(&x->http.body, packed ? f->packed : f->bytes, packed ? f->packed_size : f->size);
     x->content_type = f->type;
     response_field(x, "Cache-Control", str_from(cache));
     response_send_versioned(x, 1);
 }
 
-/* ---- the language ---- */
+/* ---- the sale page ---- */
 
-struct language_search {
-    const char *best;
-    unsigned weight; /* in thousandths */
-};
-
-/* Of "en-GB;q=0.8", 800. */
-static unsigned weight_of(struct str element)
+/* Of "/s/launch?from=mail&lang=de", "de". */
+static struct str language_in(struct str target)
 {
-    unsigned weight = 0, unit = 1000;
-    const char *q = memchr(element.ptr, '=', element.len);
-    if (q == NULL) {
-        return 1000;
-    }
-    for (const char *c = q + 1; c < element.ptr + element.len && unit > 0; c++) {
-        if (*c >= '0' && *c <= '9') {
-            weight += (unsigned)(*c - '0') * unit;
-            unit /= 10;
+    for (const char *c = target.ptr, *end = c + target.len; end - c > 6; c++) {
+        if ((*c == '?' || *c == '&') && memcmp(c + 1, "lang=", 5) == 0) {
+            const char *and = memchr(c + 6, '&', (size_t)(end - c - 6));
+            return (struct str){c + 6, (uint32_t)((and != NULL ? and : end) - c - 6)};
         }
     }
-    return weight < 1000 ? weight : 1000;
+    return STR_LITERAL("");
 }
 
-static bool look_at_language(void *ctx, struct str element)
+/* The one that is named, else the browser's, else the fallback. */
+static const struct language *choose_language(struct exchange *x, struct str named,
+                                              const struct language *fallback)
 {
-    static const char *const names[] = {"en", "zh"};
-    struct language_search *s = ctx;
-    unsigned weight = weight_of(element);
-    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
-        bool meant = element.len >= 2 && strncasecmp(element.ptr, names[i], 2) == 0 &&
-                     (element.len == 2 || strchr("-; \t", element.ptr[2]) != NULL);
-        if (meant && weight > s->weight) {
-            *s = (struct language_search){names[i], weight};
-        }
+    const struct words *w = &x->gateway->pages->words;
+    const struct language *l = words_find(w, named);
+    if (l == NULL) {
+        x->varies_by_language = true;
+        l = words_negotiate(w, &x->http.request);
     }
-    return true;
+    l = l != NULL ? l : fallback;
+    response_field(x, "Content-Language", str_from(l->tag));
+    return l;
 }
 
-/* ---- routes ---- */
+/* A browser would show a broken picture, and only its console would say why. */
+static void drop_if_forbidden(struct gateway *g, char **url)
+{
+    static char none[] = "";
+    struct pages *p = g->pages;
+    struct str origin = url_origin(str_from(*url));
+    if ((*url)[0] == '\0' || cors_allows(&p->picture_hosts, origin)) {
+        return;
+    }
+    if (p->warned_ms == 0 || uv_now(g->http.loop) - p->warned_ms >= WARNING_MS) {
+        p->warned_ms = uv_now(g->http.loop);
+        log_warn("a sale's page is shown without a picture: add %.*s to picture-hosts",
+                 (int)origin.len, origin.ptr);
+    }
+    *url = none;
+}
+
+/* sale NULL: it is not known. */
+static void answer_sale(struct exchange *x, const Holdfast__Sale *sale)
+{
+    struct gateway *g = x->gateway;
+    const struct page_file *f = find(STR_LITERAL("sale.html"));
+    CHECK(f != NULL);
+    sale = sale != NULL && !sale->draft ? sale : NULL;
+    Holdfast__Page page = *sale_page_of(sale);
+    drop_if_forbidden(g, &page.picture_url);
+    drop_if_forbidden(g, &page.logo_url);
+    struct sale_html h = {.form = {(const char *)f->bytes, (uint32_t)f->size},
+                          .words = &g->pages->words,
+                          .fallback = words_find(&g->pages->words, str_from(page.language)),
+                          .sale = sale,
+                          .page = &page,
+                          .now_ms = client_time_ms(g->client)};
+    h.fallback = h.fallback != NULL ? h.fallback : h.words->languages;
+    h.language = choose_language(x, language_in(x->http.request.target), h.fallback);
+    sale_html_write(&x->http.body, &h);
+    x->content_type = f->type;
+    response_field(x, "Content-Security-Policy", str_from(text_cstring(&g->pages->policy)));
+    response_field(x, "Referrer-Policy", STR_LITERAL("same-origin"));
+    response_field(x, "Cache-Control",
+                   str_from(sale != NULL ? PAGE_CACHE_CONTROL : CACHE_A_MOMENT));
+    response_send_versioned(x, 1);
+}
+
+static void got_sale(struct exchange *x, const Holdfast__Response *r)
+{
+    answer_sale(x, upstream_is_there(r) ? r->sales->items[0] : NULL);
+}
+
+static void copy_renewed(struct exchange *x)
+{
+    const Holdfast__Sale *sale;
+    answer_sale(x, hot_sales_peek(x, &sale) ? sale : NULL);
+}
 
 void pages_sale(struct exchange *x)
 {
-    struct language_search search = {"en", 0};
-    http_field_list(&x->http.request, FIELD_ACCEPT_LANGUAGE, look_at_language, &search);
-    const struct page_file *f = find(strcmp(search.best, "zh") == 0 ? STR_LITERAL("sale.zh.html")
-                                                                    : STR_LITERAL("sale.en.html"));
-    CHECK(f != NULL);
-    x->varies_by_language = true;
-    response_field(x, "Content-Language", str_from(search.best));
-    response_field(x, "Content-Security-Policy", STR_LITERAL(POLICY));
-    response_field(x, "Referrer-Policy", STR_LITERAL("same-origin"));
-    answer(x, f, CACHE_SHORTLY);
+    const Holdfast__Sale *sale;
+    x->deadline_ms = uv_now(x->gateway->http.loop) + SALE_MS;
+    if (hot_sales_await(x, copy_renewed)) {
+        return;
+    }
+    if (hot_sales_peek(x, &sale)) {
+        answer_sale(x, sale);
+    } else {
+        upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SALE, UPSTREAM_ALL, got_sale);
+    }
 }
+
+/* Copied, not lent: a reload may replace them while the answer is on its way. */
+static void answer_words(struct exchange *x, struct str tag)
+{
+    const struct language *l = choose_language(x, tag, x->gateway->pages->words.languages);
+    bool packed = choose_encoding(x);
+    out_bytes(&x->http.body, packed ? l->packed : l->json, packed ? l->packed_size : l->json_size);
+    response_field(x, "Cache-Control", STR_LITERAL(PAGE_CACHE_CONTROL));
+    response_send_versioned(x, 1);
+}
+
+/* ---- other routes ---- */
 
 void pages_dashboard(struct exchange *x)
 {
@@ -133,7 +260,7 @@ void pages_element(struct exchange *x)
 {
     const struct page_file *f = find(STR_LITERAL("holdfast-sale.js"));
     CHECK(f != NULL);
-    answer(x, f, CACHE_SHORTLY);
+    answer(x, f, PAGE_CACHE_CONTROL);
 }
 
 /* What the `type` of a problem leads to. */
@@ -147,15 +274,21 @@ void pages_problem(struct exchange *x)
         return;
     }
     response_field(x, "Content-Security-Policy", STR_LITERAL(POLICY));
-    answer(x, f, CACHE_SHORTLY);
+    answer(x, f, PAGE_CACHE_CONTROL);
 }
 
 void pages_file(struct exchange *x)
 {
-    const struct page_file *f = find(x->params[0]);
+    struct str name = x->params[0];
+    if (strncmp(name.ptr, "words-", 6) == 0 && name.len >= 11 &&
+        strcmp(name.ptr + name.len - 5, ".json") == 0) {
+        answer_words(x, (struct str){name.ptr + 6, name.len - 11});
+        return;
+    }
+    const struct page_file *f = find(name);
     if (f == NULL || !f->lasting) {
         problem_send(x, PROBLEM_NOT_FOUND, NULL, "There is no such file.");
         return;
     }
-    answer(x, f, str_equal(str_from(f->name), x->params[0]) ? CACHE_FOR_GOOD : "no-store");
+    answer(x, f, str_equal(str_from(f->name), name) ? CACHE_FOR_GOOD : "no-store");
 }

@@ -1,20 +1,20 @@
-/* pages: files for browsers, embedded at build time (pack.py): the sale page and the element <holdfast-sale>.
- *
- * A name with a hash in it (sale-1f2e3d4c.js) never stands for other bytes, so caches keep it for good. */
+/* pages: what the gateway's options say of the pages that it serves. Its owner gives it to the gateway, and another one after
+ * a reload: no answer borrows from it. */
 #ifndef GATEWAY_PAGES_H
 #define GATEWAY_PAGES_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "base/options.h"
 
-struct page_file {
-    const char *name, *type;
-    bool lasting; /* its name has a hash */
-    const unsigned char *bytes, *packed /* with gzip */;
-    size_t size, packed_size;
-};
+struct pages;
 
-extern const struct page_file page_files[];
-extern const size_t page_files_count;
+/* words_dir: of the shop's sentences, or NULL. picture_hosts: origins; their texts are lent for good. NULL after logging what
+ * is wrong with them. */
+struct pages *pages_create(const char *words_dir, const struct option_list *picture_hosts);
+/* NULL is allowed. */
+void pages_destroy(struct pages *p);
+
+/* The zone, such as Europe/Berlin, of the times that pages have before their script runs; NULL: the host's. Once, before there
+ * are threads. Returns 0, or -1 after logging that there is no such zone. */
+int pages_set_time_zone(const char *name);
 
 #endif

@@ -2,35 +2,27 @@
  *
  * Nodes are filled, never replaced, and only if something changed, so that the focus and the thumb stay where they are.
  * Texts of the shop and of users get in as text, never as HTML. */
+import { choose, nameOf } from "./choice.js"
+import { hasPicture, homeOf, paintFace } from "./face.js"
 import { HTML, SHEET } from "./form.js"
+import { node, setText } from "./node.js"
 import { formatter, viewOf } from "./view.js"
 
 const UNITS = [86400, 3600, 60, 1] /* in seconds */
 const SPOKEN = [600, 300, 60, 10] /* seconds left that are worth a word */
+const NEWS_MS = 30000 /* so often a new place in a line is spoken, the last ones always */
 export const CHOOSING = ["before", "granted", "waiting", "open", "enter_line", "enter_draw"]
 export const ENTERING = ["enter_line", "enter_draw", "sold_out"] /* the button leads to a place in the line: also for what is sold out */
+const ENDED = ["paid", "closed"] /* the button leads back to the shop */
 const WAITING = ["line", "draw", "drawing"]
 const ORDERED = ["pending", "turn", "paying", "paid", "expired", "refunded", "signin"] /* in all others an order is an earlier one */
 
 export const isToPay = state => state === "pending" || state === "turn"
 
-function node(tag, className, ...content) {
-    const e = document.createElement(tag)
-    if (className) e.className = className
-    e.append(...content)
-    return e
-}
-
-function setText(e, text) {
-    text ||= ""
-    if (e.textContent !== text) e.textContent = text
-    e.hidden = !text
-}
-
 /* What is asked before something is given up; nothing is given up in most states. */
-const askOf = ({ words, state }) => words.ask[isToPay(state) ? "pending" : state]
+const askOf = ({ words, state }) => words.ask[{ turn: "pending", not_drawn: "line" }[state] ?? state]
 
-const mustChoose = ({ $, offer }) => !offer && !$(".choice").hidden
+const mustChoose = ({ $, choice }) => !choice.lines.length && !$(".choice").hidden
 
 /* Gives a function that finds nodes. */
 export function build(element) {
@@ -39,25 +31,21 @@ export function build(element) {
     try {
         const sheet = new CSSStyleSheet()
         sheet.replaceSync(SHEET)
-        root.adoptedStyleSheets = [sheet]
+        element.colour = new CSSStyleSheet()
+        root.adoptedStyleSheets = [sheet, element.colour]
     } catch { /* older browsers; where the page's policy forbids this, it looks plain and works */
         root.append(node("style", "", SHEET))
+        element.colour = { replaceSync() {} }
     }
     const $ = selector => root.querySelector(selector), main = $(".main"), dialog = $("dialog"), [, , stay, go] = dialog.children
-    const shown = () => $(".sale").classList.toggle("pictured", !!element.querySelector("[slot=picture]"))
-    $("[name=picture]").onslotchange = shown
-    shown()
+    $(".sale").classList.toggle("pictured", hasPicture(element))
     new MutationObserver(() => element.paint()).observe(element, { childList: true, subtree: true, characterData: true })
-    $(".lang").onclick = () => element.changeLanguage()
-    $("select").onchange = () => {
-        element.lost = element.run.note = null
-        element.paint()
-    }
+    $(".lang").onchange = event => element.changeLanguage(event.target.value)
     main.onclick = () => {
         /* The second tap of a double tap never meets a button that has just changed its meaning. */
         if (main.ariaDisabled === "true" || element.state !== "open" && performance.now() - element.since < 500) return
-        if (element.state === "paid") copyNumber(element)
-        else if (mustChoose(element)) $("select").focus()
+        if (ENDED.includes(element.state)) leave(element)
+        else if (mustChoose(element)) $(".choice input:not(:disabled), .choice button").focus()
         else element.press()
     }
     $(".more").onclick = () => {
@@ -65,6 +53,7 @@ export function build(element) {
         else if (["paid", "paying"].includes(element.state)) element.dismiss()
         else import("./@{calendar.js}").then(({ saveDate }) => saveDate(titleOf(element), element.run.sale, element.until)).catch(() => {})
     }
+    $(".print").onclick = () => print()
     $("details").ontoggle = () => import("./@{draw.js}").then(draw => draw.explain(element, formatter)).catch(() => $("details").open = false)
     stay.onclick = () => dialog.close()
     go.onclick = () => {
@@ -74,13 +63,16 @@ export function build(element) {
     return $
 }
 
-async function copyNumber({ $, words, run }) {
+/* From a paid order back to the shop; if nobody knows the way, with the number. */
+async function leave(element) {
+    const { $, words, run } = element, { order } = run.data, number = order.reference || order.order_id
+    if (homeOf(element)) return location.assign(homeOf(element))
     try {
-        await navigator.clipboard.writeText(run.data.order.order_id)
+        await navigator.clipboard.writeText(number)
         setText($(".main"), words.copied)
         say($, words.copied)
     } catch { /* a page without TLS, or a browser that forbids it */
-        getSelection().selectAllChildren($(".number b"))
+        getSelection().selectAllChildren([...$("dl").querySelectorAll("dd")].find(e => e.textContent === number))
     }
 }
 
@@ -93,31 +85,23 @@ function say($, text, loud) {
 /* ---- filling ---- */
 
 /* Makes the children of a node anew if what they show has changed. */
-function fill({ $, filled }, selector, items, make) {
-    const text = JSON.stringify(items)
-    if (filled[selector] !== text) {
-        filled[selector] = text
-        $(selector).replaceChildren(...items.map(make))
-    }
-    $(selector).hidden = !items.length
+function fill(element, selector, items, make) {
+    if (element.isNew(selector, items)) element.$(selector).replaceChildren(...items.map(make))
+    element.$(selector).hidden = !items.length
 }
-
-/* An <option value="SKU"> in the element names a SKU; without it, its title does. */
-const nameOf = (element, sku) => element.querySelector(`option[value="${CSS.escape(sku)}"]`)?.textContent ??
-    element.offers.find(offer => offer.sku === sku)?.title
 
 /* Empty while the sale is not known. */
 function titleOf(element) {
-    const { sale } = element.run.data
-    return sale ? element.querySelector("[slot=title]")?.textContent || sale.title || nameOf(element, element.offer?.sku) || sale.id : ""
+    const { sale } = element.run.data, [only, another] = element.offers
+    return sale ? element.querySelector("[slot=title]")?.textContent || sale.title || only && !another && nameOf(element, only.sku) || sale.id : ""
 }
 
 /* Of the order, or of what the buyer waits for, and which of several things it is; else of what can be ordered, from the
  * lowest to the highest as long as nothing is chosen. */
-function priceOf(element, { sale, offer, order, entry }, state, f) {
+function priceOf(element, { sale, choice, order, entry }, state, f) {
     const { offers } = element, sku = order ? order.lines?.[0].sku : WAITING.includes(state) && entry?.sku
-    const name = sku && offers.length > 1 && (nameOf(element, sku) ?? sku)
-    const amount = order?.amount ?? (offers.find(o => o.sku === sku) ?? offer)?.unit_price, prices = offers.map(o => o.unit_price)
+    const name = sku && offers.length > 1 && !order?.lines?.[1] && nameOf(element, sku)
+    const amount = order?.amount ?? (offers.find(o => o.sku === sku) ?? choice.offer)?.unit_price, prices = offers.map(o => o.unit_price)
     const range = amount === undefined ? [Math.min(...prices), Math.max(...prices)] : [amount]
     return offers.length || amount ? (name ? name + " · " : "") + [...new Set(range)].map(x => f.money(x, sale)).join(" – ") : ""
 }
@@ -127,33 +111,13 @@ const sumOf = offers => offers.reduce((all, o) => ({
     available: all.available + o.available, reserved: all.reserved + o.reserved, sold: all.sold + o.sold,
 }))
 
-/* The only offer, or the buyer's choice. Nothing is chosen for a buyer: a wrong size is worse than one more press. Who
- * chose what is gone by now has to choose again, and is told. */
-function chooseOffer(element, state) {
-    const { $, words, offers, run } = element, select = $("select"), before = select.value, enters = ENTERING.includes(state)
-    fill(element, "select", [["", words.pick], ...offers.map(o => [o.sku, nameOf(element, o.sku) ?? o.sku, !element.suffices(o), enters])], ([sku, name, gone]) => {
-        const option = node("option", "", gone ? words.gone.replace("{name}", () => name) : name)
-        option.value = sku
-        option.disabled = gone && !enters
-        return option
-    })
-    const stays = enters || !CHOOSING.includes(state) /* also for what is sold out */
-    const chosen = offers.find(o => o.sku === before && before !== element.refused && (stays || element.suffices(o)))
-    const offer = offers.length > 1 ? chosen : offers[0]
-    if (before && !offer && offers.length) element.lost = nameOf(element, before) ?? before
-    element.refused = null
-    select.value = offer?.sku ?? ""
-    $(".choice").hidden = offers.length < 2 || !(CHOOSING.includes(state) || state === "sold_out" && run.data.can_enter)
-    return element.offer = offer
-}
-
 const hidden = e => {
     e.ariaHidden = "true"
     return e
 }
 
-/* {bar}, {units} of a timer, or {number, words, large}: see view.js. */
-function makeFigure({ bar, units, number, words, large }) {
+/* {bar}, {units} of a timer, or {number, words, large, way}: see view.js. */
+function makeFigure({ bar, units, number, words, large, way }) {
     if (bar) {
         return node("div", "", hidden(node("div", "bar", ...bar.map(([kind, amount]) => {
             const part = node("i", kind)
@@ -162,8 +126,13 @@ function makeFigure({ bar, units, number, words, large }) {
         }))), node("div", "key", ...bar.map(([kind, , text]) => node("span", "", node("i", kind), text))))
     }
     if (!units) {
-        const box = node("div", large ? "number large" : "number", node("b", "", number), node("small", "", words))
+        const box = node("div", `number ${large ? "large" : ""} ${words ? "" : "said"}`, node("b", "", number), node("small", "", words))
         box.style.setProperty("--length", number.length)
+        if (way >= 0) {
+            const done = node("i")
+            done.style.width = `${way * 100}%`
+            box.append(hidden(node("div", "way", done)))
+        }
         return box
     }
     const timer = node("div", `timer units${units.length}`, ...units.map(unit => hidden(node("div", "", node("b"), node("small", "", unit)))))
@@ -182,32 +151,72 @@ function paintFigure(element, figure, fresh, now) {
     fill(element, ".figure", figure ? [figure] : [], makeFigure)
 }
 
+/* What was bought, for whoever keeps or prints the page. */
+function paintReceipt(element, { order }, state) {
+    const lines = state === "paid" ? order?.lines ?? [] : [], { $, words } = element, paid = state === "paid"
+    const named = lines.map(({ sku, quantity }) => [quantity > 1 ? `${quantity} × ` : "", element.offers.length > 1 || lines[1] ? nameOf(element, sku) : ""])
+    fill(element, ".receipt", paid ? [["", titleOf(element)], ...named.filter(line => line.join(""))] : [],
+        ([count, name], i) => node(i ? "p" : "b", "", count + name))
+    $(".now").classList.toggle("bought", paid)
+    setText($(".print"), paid && words.receipt.print)
+}
+
+/* On a wide screen the button stands below the text. It must not jump up when the countdown goes. */
+function holdHeight(panel) {
+    if (getComputedStyle(panel).flexGrow === "0") panel.style.setProperty("--tallest", `${panel.getBoundingClientRect().height}px`)
+}
+
+/* A place in the line that has changed is spoken now and then; a new state, and another headline, at once. */
+function speak(element, view, state, fresh, now) {
+    const { $, words, run } = element, place = state === "line" ? run.data.entry.people_ahead : undefined
+    const moved = place !== element.place && (place < 4 || now - element.spokeAt > NEWS_MS)
+    if (!fresh && element.said === view.head && !moved) return
+    Object.assign(element, { said: view.head, place, spokeAt: now })
+    const figure = $("[role=timer]")?.ariaLabel ?? $(".key, .number")?.innerText.replace(/\s+/g, " ")
+    say($, [view.head, figure, moved && !fresh ? "" : $(".lead").textContent].filter(Boolean).join(". ").replace("..", "."), view.loud)
+    if (fresh || !moved) element.emit("state", { state, headline: view.head, title: titleOf(element), lang: words.lang })
+}
+
 export function paint(element) {
-    const { $, run, words, clock } = element, now = clock.now(), state = element.stateNow(), fresh = state !== element.state
+    const { $, run, words, clock, offers } = element, now = clock.now(), state = element.stateNow(), fresh = state !== element.state
     if (fresh) Object.assign(element, { since: element.state ? performance.now() : -1000, state, spoken: 0 })
-    if (fresh && !run.over && !CHOOSING.includes(state)) element.lost = null
+    if (fresh && !run.over && !CHOOSING.includes(state)) run.lost = null
     if (fresh && state === "claim") element.needToken()
-    const offer = chooseOffer(element, state) ?? (element.offers.length ? sumOf(element.offers) : undefined)
-    const d = { ...run.data, ...run.over, offer, quantity: element.quantity, now }, { sale } = d
+    const f = formatter(words, now), d = { ...run.data, ...run.over, quantity: element.quantity, now }, { sale } = d
+    const enters = ENTERING.includes(state), chooses = CHOOSING.includes(state) || state === "sold_out" && d.can_enter
+    const choice = d.choice = element.choice = choose(element, chooses, enters, d, f)
+    d.chooses = !$(".choice").hidden
+    d.offer = choice.offer ?? (offers.length ? sumOf(offers) : undefined)
+    d.lost = run.lost
+    d.first_ahead = state === "line" && run.intent.firstPlace(d.entry)
     if (!ORDERED.includes(state)) delete d.order
-    const toPay = isToPay(state), f = formatter(words, now), ask = askOf(element) ?? []
+    const toPay = isToPay(state), ask = askOf(element) ?? []
     d.leads = toPay ? d.checkout_url !== null || element.hasAttribute("own-checkout") : run.knowsHow
     /* What became of the last press is said until the state changes. */
     if (run.note && !run.over && (run.notedIn ??= state) !== state) run.note = null
     const view = viewOf(state, d, words, f)
-    const waits = view.off || d.waits || toPay && d.checkout_url === undefined, main = $(".main")
+    const waits = view.off || d.waits || toPay && d.checkout_url === undefined, main = $(".main"), mustPick = !view.off && mustChoose(element)
     $(".sale").lang = words.lang
-    $(".sale").hidden = false
+    $(".sale").classList.remove("early")
+    paintFace(element)
     const texts = {
-        h1: titleOf(element), "slot p": sale && priceOf(element, d, state, f), ".lang": words.other, h2: view.head,
-        ".lead": !CHOOSING.includes(state) ? view.lead : element.lost ? words.lost.replace("{name}", () => element.lost)
-            : run.note ? words.notes[run.note] ?? words.notes.other : view.lead,
-        ".main": !view.off && mustChoose(element) ? words.pick : view.main, ".more": !d.waits && view.more, ".choice span": words.choose,
-        summary: words.proof, "dialog h2": ask[0], "dialog p": ask[1], "dialog .link": ask[2], "dialog .main": ask[3],
+        h1: titleOf(element), "slot p": sale && priceOf(element, d, state, f), h2: view.head,
+        ".lead": CHOOSING.includes(state) && run.note && !run.lost ? words.notes[run.note] ?? words.notes.other : view.lead,
+        ".main": ENDED.includes(state) && homeOf(element) ? words.receipt.home : state === "paid" ? words.receipt.copy : mustPick && !run.lost ? words.pick
+            : state === "sold_out" && choice.name ? f.fill(words.wait_for, choice) : view.main,
+        ".more": !d.waits && view.more, summary: words.proof.question, "dialog h2": ask[0], "dialog p": ask[1], "dialog .link": ask[2], "dialog .main": ask[3],
     }
     for (const selector in texts) setText($(selector), texts[selector])
     main.ariaDisabled = String(!!waits)
     main.classList.toggle("busy", !!(view.busy || waits && !view.off))
+    main.classList.toggle("calm", mustPick)
+    fill(element, ".lang", words.languages?.[1] ? words.languages : [], ([lang, name]) => {
+        const option = node("option", "", name)
+        option.value = option.lang = lang
+        return option
+    })
+    $(".lang").value = words.lang
+    $(".lang").ariaLabel = words.language
     fill(element, ".steps", view.steps, ([text, place]) => {
         const step = node("li", place < 0 ? "done" : "", place < 0 ? node("span", "heard", words.done) : "", text)
         if (!place) step.ariaCurrent = "step"
@@ -215,15 +224,12 @@ export function paint(element) {
     })
     fill(element, "dl", view.facts, ([name, value]) => node("div", "", node("dt", "", name), node("dd", "", value)))
     $("details").hidden = sale?.allocation !== "draw"
+    paintReceipt(element, d, state)
     paintFigure(element, view.figure, fresh, now)
     tick(element)
-    if (fresh || element.said !== view.head) {
-        element.said = view.head
-        if (state === "absent" && sale) console.error(`${sale.id} has no such sku`)
-        const figure = $("[role=timer]")?.ariaLabel ?? $(".key, .number")?.innerText.replace(/\s+/g, " ")
-        say($, [view.head, figure, $(".lead").textContent].filter(Boolean).join(". ").replace("..", "."), view.loud)
-        element.emit("state", { state, headline: view.head, title: texts.h1, lang: words.lang })
-    }
+    if (!$("details").open) holdHeight($(".panel"))
+    if (fresh && state === "absent" && sale) console.error(`${sale.id} has no such sku`)
+    speak(element, view, state, fresh, now)
 }
 
 /* ---- time ---- */
@@ -253,7 +259,9 @@ export function tick(element) {
         paint(element)
         return
     }
-    setText($(".foot"), !navigator.onLine || run.failed > 1 ? words.offline : now && words.clock.replace("{t}", formatter(words, now).second(now)))
+    const offline = !navigator.onLine || run.failed > 1
+    setText($(".foot span"), offline ? words.offline : now && words.clock.replace("{t}", formatter(words, now).second(now)))
+    $("nav").hidden = offline
     if (until) {
         const left_s = Math.max(0, Math.ceil((until - now) / 1000))
         count(element, left_s)

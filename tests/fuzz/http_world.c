@@ -14,6 +14,7 @@
 #include "gateway/api/sale_events.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/socket_batch.h"
+#include "gateway/pages/pages.h"
 #include "proto/arena.h"
 #include "proto/order_id.h"
 #include "server/group/views.h"
@@ -317,6 +318,7 @@ void http_world_begin(void)
     memset(g->payment_secrets.secrets[0].bytes, 'p', 32);
     make_user_token();
     arena_init(&arena);
+    g->pages = pages_create(NULL, &(const struct option_list){{"https://shop.example"}, 1});
     gateway_start(g);
     end_handles(g);
     snprintf(g->request_id_prefix, sizeof g->request_id_prefix, "0123456789abcdef");

@@ -290,7 +290,7 @@ def test_commands_of_the_page(stage):
     for command in commands:
         done = subprocess.run(["bash", "-c", command], env=environment, capture_output=True, text=True, timeout=60)
         assert done.returncode == 0, (command, done.stderr)
-        answer = json.loads(done.stdout)  # there is no such order
+        answer = json.loads(done.stdout or "{}")  # 204, or there is no such order
         assert answer.get("status") in (None, 404), (command, answer)
 
 

@@ -160,8 +160,10 @@ if find_program('chromium', required: false).found() and find_program('chromedri
     args: [files('gateway_browser.py'), holdfast_gateway, holdfastd],
     suite: 'integration', timeout: 300, depends: [holdfast_gateway, holdfastd])
   # Buyers at the sale page. One test: /usr/bin/python3 tests/integration/sale_page.py build test_answer_is_lost
-  test('sale-page', find_program('/usr/bin/python3'), args: [files('sale_page.py'), meson.project_build_root()],
-    suite: 'integration', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+  foreach name : ['page', 'looks', 'brand']
+    test('sale-' + name, find_program('/usr/bin/python3'), args: [files('sale_' + name + '.py'), meson.project_build_root()],
+      suite: 'integration', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
+  endforeach
   test('dashboard', find_program('/usr/bin/python3'), args: [files('dashboard.py')], suite: 'integration', timeout: 300)
   test('dashboard-sizes', find_program('/usr/bin/python3'), args: [files('dashboard_sizes.py')], suite: 'integration',
     timeout: 300)

@@ -3,6 +3,7 @@ shells and programs are told; the others are `gateway-2` and so on.
 
 They remember nothing, so a cluster can have more or fewer of them each time it is started.
 """
+import os
 import typing
 
 import programs
@@ -38,6 +39,7 @@ def choose(demo: "Demo") -> None:
 
 def start(demo: "Demo") -> None:
     s, more = demo.state, ["--drain-timeout=10s"]  # less than GRACE_S
+    more += ["--picture-hosts=*", *([f"--words-dir={demo.path('words')}"] if os.path.isdir(demo.path("words")) else [])]
     if "shop" in s:
         if "shop_url" not in s["addresses"]:
             s["addresses"]["shop_url"] = f"http://127.0.0.1:{demo.port('shop-server')}"

@@ -136,6 +136,25 @@ ORDER_POST: Fields = {
 ORDER_CHANGED: Fields = {"order_id!": "OrderId", "status!": "OrderStatus"}
 MONEY: Fields = {"amount": INT, "currency": "Currency"}
 
+# ---- what the pages of sales show: proto/sale_page.h ----
+
+URL = field(TEXT, format="uri", maxLength=400)
+PAGE_CONTENT: Fields = {
+    "shop": field(TEXT, "the shop's name", maxLength=120),
+    "description": field(TEXT, "what is sold: plain text of up to 1000 bytes, with line breaks", maxLength=1000),
+    "picture_url": field(URL, "the gateway's picture-hosts must name its host"),
+    "picture_text": field(TEXT, "what the picture shows, for those who cannot see it", maxLength=120),
+    "logo_url": field(URL, "stands in place of the shop's name; picture-hosts must name its host"),
+    "accent": field(TEXT, "the shop's colour, such as #7a1f5c", maxLength=7),
+    "home_url": field(URL, "the logo leads there, and the button after paying"),
+    "help_url": URL,
+    "returns_url": URL,
+    "terms_url": URL,
+    "language": field(TEXT, "for browsers that ask for none that there is, and for previews of links; absent: en", maxLength=8),
+    "robots": field(one_of("index", "noindex"), "whether search engines may list the page; absent: noindex"),
+}
+PAGE_OWN: Fields = {"own": field(list_of(TEXT), "to callers with an API key: the fields that are set for this sale, not for all")}
+
 # ---- payments ----
 
 TEXT_OR_INT: Schema = {"type": ["string", "integer", "null"]}
@@ -396,6 +415,9 @@ SCHEMAS: dict[str, Schema] = {
     "LeasePost": body({"name!": "Id", "owner!": "Id", "ttl_ms!": DURATION_MS}),
     "LeaseRenew": body({"owner!": "Id", "fencing_token!": field(INT, minimum=1), "ttl_ms!": DURATION_MS}),
     "Lease": record({"name!": "Id", "owner!": "Id", "fencing_token!": INT, "expires_at": TIME}),
+
+    "PageContent": record({**PAGE_CONTENT, **PAGE_OWN}, "what the shop has not set is absent"),
+    "PageContentPatch": patch(PAGE_CONTENT, PAGE_OWN),
 
     "Denial": record(DENIAL),
     "DenialPut": body({"reason": REASON, "until": TIME}, answer={**DENIAL, "user_id": "UserName"}),
