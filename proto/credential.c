@@ -70,6 +70,11 @@ bool credential_name_is_valid(struct str name)
            is_part((struct str){slash + 1, name.len - kind - 1});
 }
 
+void credential_node_name(uint64_t node_id, char out[static CREDENTIAL_NAME_SIZE])
+{
+    snprintf(out, CREDENTIAL_NAME_SIZE, "node/%llu", (unsigned long long)node_id);
+}
+
 /* The label keeps what is made of a root key for one purpose apart from all others. */
 static void make(uint8_t out[static CREDENTIAL_KEY_SIZE],
                  const uint8_t root[static CREDENTIAL_KEY_SIZE], const char *label, struct str name)

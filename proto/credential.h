@@ -46,6 +46,9 @@ const char *credential_kind_at(size_t index);
 /* A kind, a slash, and a name: letters, digits, dots, hyphens and underscores. */
 bool credential_name_is_valid(struct str name);
 
+/* The name of a node's own credential: "node/2". */
+void credential_node_name(uint64_t node_id, char out[static CREDENTIAL_NAME_SIZE]);
+
 /* By the first root key. The name is valid. */
 void credential_derive(struct credential *c, const struct credential_roots *roots, struct str name);
 

@@ -186,6 +186,18 @@ static void link_refuse(struct link *l, enum link_handshake_result result)
     l->state = LINK_REFUSED;
 }
 
+/* Every credential opens an encrypted link, so the id in a hello proves nothing: only "node/2" is node 2. A plain link
+ * has no names, and the cluster key opens everything. */
+static bool link_peer_owns_id(const struct link *l)
+{
+    char name[CREDENTIAL_NAME_SIZE];
+    if (l->tls == NULL || link_peer_id(l) == 0) { /* Raft takes no hello without an id */
+        return true;
+    }
+    credential_node_name(link_peer_id(l), name);
+    return strcmp(link_peer_name(l), name) == 0;
+}
+
 static void link_on_hello(struct link *l, const uint8_t *hello)
 {
     uint8_t nonce[LINK_NONCE_SIZE];
@@ -205,6 +217,13 @@ static void link_on_hello(struct link *l, const uint8_t *hello)
             snprintf(l->refusal, sizeof l->refusal,
                      "it has a credential, and this node no root key yet");
         }
+        return;
+    }
+    if (!link_peer_owns_id(l)) {
+        link_refuse(l, LINK_HANDSHAKE_IDENTITY);
+        snprintf(l->refusal, sizeof l->refusal,
+                 "it says that it is node %llu, but its credential is %s",
+                 (unsigned long long)link_peer_id(l), link_peer_name(l));
         return;
     }
     l->state = LINK_AWAIT_PROOF;

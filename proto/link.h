@@ -16,6 +16,8 @@
  * common version the server still sends its hello, so that the client can say which versions there
  * are.
  *
+ * Within TLS a client that names a node id must have proved that node's credential ("node/2"), on both ports.
+ *
  * Frame: u32 size of payload (at most the limit given at init), u32 crc32c of payload, payload,
  * zeros up to the next multiple of 8 (so that every payload lies aligned in the receive buffer).
  *

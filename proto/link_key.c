@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -138,7 +137,7 @@ int link_read_root(struct link_keys *keys, const char *path, uint64_t node_id)
     if (link_read_key(path, roots->keys) != 0) {
         return -1;
     }
-    snprintf(name, sizeof name, "node/%llu", (unsigned long long)node_id);
+    credential_node_name(node_id, name);
     credential_derive(&keys->credential, roots, str_from(name));
     return 0;
 }

@@ -46,7 +46,7 @@ struct transport_callbacks {
      * removed. The two alternate. A newer connection that replaces an older one is no
      * disconnection. */
     void (*peer_disconnected)(void *ctx, uint64_t id);
-    /* A node that holds the cluster key but was not added connects, and says that it listens on
+    /* A node that has proved its id but was not added connects, and says that it listens on
      * `address`: a leader that wants to add us, before we know any configuration. May call
      * transport_set_peer; otherwise the connection is closed. NULL: always closed. */
     void (*stranger)(void *ctx, uint64_t id, const char *address);

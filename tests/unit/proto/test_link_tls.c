@@ -21,6 +21,14 @@ static void use_credential(struct fixture *f, const char *name)
     credential_derive(&f->client_identity.keys.credential, &root_a, str_from(name));
 }
 
+/* As a gateway or a person connects: to the node service, and without a node id. */
+static void use_client_credential(struct fixture *f, const char *name)
+{
+    use_credential(f, name);
+    f->server_identity.service = f->client_identity.service = LINK_SERVICE_NODE;
+    f->client_identity.id = 0;
+}
+
 static void echo_much(struct fixture *f)
 {
     static uint8_t body[300000];
@@ -40,12 +48,12 @@ static void echo_much(struct fixture *f)
 static void test_with_a_credential(void **state)
 {
     struct fixture *f = *state;
-    use_credential(f, "gateway/berlin-1");
+    use_client_credential(f, "gateway/berlin-1");
     forget_plain_key(&f->client_identity);
     fixture_open_pair(f);
     assert_string_equal(link_peer_name(f->accepted[0].link), "gateway/berlin-1");
     assert_string_equal(link_peer_name(f->client.link), "");
-    assert_int_equal(link_peer_id(f->accepted[0].link), 2);
+    assert_int_equal(link_peer_id(f->accepted[0].link), 0);
     echo_much(f);
 }
 
@@ -76,6 +84,7 @@ static void test_both_kinds_meet_encrypted(void **state)
     RUN_UNTIL(f, f->client.opened == 1 && f->accepted_count == 2 && f->accepted[1].opened == 1);
     assert_int_equal(f->accepted[0].opened, 0);
     assert_string_equal(link_peer_name(f->accepted[1].link), "node/2");
+    assert_int_equal(link_peer_id(f->accepted[1].link), 2);
     echo_much(f);
 }
 
@@ -134,6 +143,53 @@ static void test_credential_under_another_name(void **state)
     refused(f, "does not accept this credential", "is not of this cluster's root key");
 }
 
+/* A good credential that is not node 2's does not make its owner node 2, on either port. All connect at once, because
+ * each refusal takes the time of a handshake. */
+static void only_node_2_is_node_2(struct fixture *f, enum link_service service)
+{
+    static const char *const names[] = {"gateway/g", "viewer/v", "admin/a", "admin/2",
+                                        "node/3",    "node/22",  "node/02"};
+    struct end clients[ARRAY_COUNT(names)] = {{0}};
+    use_credential(f, "node/2");
+    forget_plain_key(&f->client_identity);
+    f->server_identity.service = f->client_identity.service = service;
+    fixture_open_pair(f);
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        struct link_identity other = f->client_identity;
+        credential_derive(&other.keys.credential, &root_a, str_from(names[i]));
+        clients[i].link = link_connect(&f->loop, "127.0.0.1", f->port, &other, &f->options,
+                                       &callbacks, &clients[i]);
+    }
+    RUN_UNTIL(f, f->accepted_count == 1 + ARRAY_COUNT(names));
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        const struct end *accepted = &f->accepted[1 + i];
+        RUN_UNTIL(f, clients[i].opened + clients[i].closed > 0 &&
+                         accepted->opened + accepted->closed > 0);
+        assert_int_equal(clients[i].opened + accepted->opened, 0);
+        assert_non_null(strstr(accepted->reason, "it says that it is node 2, but its credential"));
+    }
+    assert_true(link_is_open(f->accepted[0].link));
+}
+
+static void test_raft_needs_the_credential_of_that_node(void **state)
+{
+    only_node_2_is_node_2(*state, LINK_SERVICE_RAFT);
+}
+
+static void test_a_node_id_needs_the_credential_of_that_node(void **state)
+{
+    only_node_2_is_node_2(*state, LINK_SERVICE_NODE);
+}
+
+static void test_raft_needs_a_node_id(void **state)
+{
+    struct fixture *f = *state;
+    use_credential(f, "gateway/g");
+    forget_plain_key(&f->client_identity);
+    f->client_identity.id = 0;
+    refused(f, "handshake", "peer sent no node id");
+}
+
 static void test_plain_links_are_over(void **state)
 {
     struct fixture *f = *state;
@@ -158,7 +214,7 @@ static void test_change_over_is_finished_at_the_server(void **state)
 static void test_second_root(void **state)
 {
     struct fixture *f = *state;
-    use_credential(f, "relay/r1");
+    use_client_credential(f, "relay/r1");
     forget_plain_key(&f->client_identity);
     f->server_identity.keys.roots = root_b;
     memcpy(f->server_identity.keys.roots.keys + CREDENTIAL_KEY_SIZE, root_a.keys,
@@ -225,6 +281,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_credential_of_another_root, setup, teardown),
         cmocka_unit_test_setup_teardown(test_credential_with_a_wrong_key, setup, teardown),
         cmocka_unit_test_setup_teardown(test_credential_under_another_name, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_raft_needs_the_credential_of_that_node, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_node_id_needs_the_credential_of_that_node, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_raft_needs_a_node_id, setup, teardown),
         cmocka_unit_test_setup_teardown(test_plain_links_are_over, setup, teardown),
         cmocka_unit_test_setup_teardown(test_change_over_is_finished_at_the_server, setup,
                                         teardown),
