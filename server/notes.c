@@ -171,6 +171,16 @@ void notes_begin(struct session *s, const Holdfast__Request *request)
     }
 }
 
+/* A node's message can be longer than a reason. It is cut between characters, or no command could carry it. */
+static void set_reason(struct note *note, struct str message)
+{
+    message.len = message.len < REASON_SIZE_MAX ? message.len : REASON_SIZE_MAX;
+    while (!str_is_utf8(message)) {
+        message.len--;
+    }
+    CHECK(str_copy(note->reason, sizeof note->reason, message));
+}
+
 void notes_answer(struct session *s, const Holdfast__Response *r)
 {
     struct notes *all = s->node->notes;
@@ -188,7 +198,7 @@ void notes_answer(struct session *s, const Holdfast__Response *r)
             drop(all, note); /* it is asked again */
         } else if (r->status != HOLDFAST__STATUS__STATUS_OK) {
             note->outcome = AUDIT_REFUSED;
-            (void)str_copy(note->reason, sizeof note->reason, str_from(r->message));
+            set_reason(note, str_from(r->message));
         }
     }
 }
@@ -268,11 +278,16 @@ static void submit(struct notes *all, struct note *note)
     struct node *n = all->node;
     uint8_t encoded[COMMAND_SIZE_MAX];
     bool leads = node_takes_submits(n);
-    struct command c = {
-        .kind = COMMAND_NOTE,
-        .scope = STR_LITERAL("sys"),
-        .key = str_from(note->key),
-        .note = {note->action, note->outcome, str_from(note->about), str_from(note->reason)}};
+    struct command c = {.kind = COMMAND_NOTE,
+                        .scope = STR_LITERAL("sys"),
+                        .key = str_from(note->key),
+                        .note = {.action = note->action,
+                                 .outcome = note->outcome,
+                                 .about = str_from(note->about),
+                                 .user = str_from(note->user),
+                                 .reason = str_from(note->reason),
+                                 .order = note->order,
+                                 .amount = note->amount}};
     if (leads) {
         c.author = note->author.author;
     }

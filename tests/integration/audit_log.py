@@ -5,12 +5,15 @@ and to the leader, and a person's name goes.
 Usage: audit_log.py BUILD [TEST]
 """
 import json
+import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import harness  # noqa: F401
+import programs
 from cluster import Cluster
 from private_pg import PrivatePostgres
 
@@ -156,6 +159,51 @@ class AuditLog(unittest.TestCase):
         ctl("user", "erase", who, "--only", "buyer", "--yes", "--postgres-url", self.url)
         self.assertEqual(self.did("--about", who), [])
         self.assertEqual([a for a, _ in self.did("--by", who)], ["denylist.remove", "person.erase"])
+
+    def start_with_credentials(self):
+        """Three nodes without a database. Returns holdfastctl as the owner of a credential runs it."""
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "root.key"
+        programs.write_private(str(root), os.urandom(32).hex() + "\n")
+        self.start(3, "--root-key-file", str(root))
+        self.cluster.ctl("cluster", "database", "none", "--yes")
+        self.raise_format()
+
+        def ctl_of(name, *words):
+            file = root.with_name(name.replace("/", "-"))
+            if not file.exists():
+                self.cluster.ctl("credential", "create", name, file, "--root-key-file", root)
+            return self.cluster.ctl(*words, "--cluster-key-file", file, check=False)
+        return ctl_of
+
+    def noted(self, count, *options):
+        """Entries about the cluster and about refusals follow their request; the oldest first."""
+        self.cluster.wait(f"{count} entries of {options}", lambda: len(self.entries(*options)) >= count, PATIENCE_S)
+        return self.entries(*options)[::-1]
+
+    def test_refusals_have_their_details(self):
+        ctl_of = self.start_with_credentials()
+        self.cluster.shop("sale", "A", 10)
+        order = json.loads(self.cluster.ctl("order", "place", "sale", "--user", "u", "--line", "A=1", "-o", "json").stdout)["order_id"]
+        reason = "the buyer has called twice, and says that the parcel was wet, open and empty"
+        for words in (("order", "refund", order, "--amount", 100, "--reason", reason),
+                      ("denylist", "add", "bob", "--reason", "resale", "--yes"),
+                      ("sku", "adjust", "A", -3, "--reason", "broken")):
+            refused = ctl_of("viewer/vera", *words)
+            self.assertIn("does not allow this", refused.stderr)
+        self.assertEqual([(e["action"], e["subject"], e["amount"], e["outcome"], e["reason"]) for e in self.noted(3, "--by", "vera")],
+                         [("order.refund", order, 100, "FORBIDDEN", reason),
+                          ("denylist.put", "bob", None, "FORBIDDEN", "resale"),
+                          ("stock.adjust", "A", -3, "FORBIDDEN", "broken")])
+
+        # Without the other follower, too few voters would be left. The node's reason is longer than an entry's can be.
+        dead, alive = (node for node in self.cluster.nodes if node is not self.cluster.leader())
+        dead.kill()
+        self.cluster.wait("the leader misses it", lambda: self.cluster.ctl("endpoint", "health", check=False).returncode != 0)
+        refused = ctl_of("operator/ole", "member", "remove", alive.id, "--yes")
+        entry = self.noted(1, "--by", "ole")[0]
+        self.assertEqual((entry["action"], entry["subject"], entry["outcome"]), ("member.remove", f"node {alive.id}", "REFUSED"))
+        self.assertEqual(len(entry["reason"]), 120)
+        self.assertIn(entry["reason"], refused.stderr)
 
     def test_without_database(self):
         self.start(1)

@@ -385,7 +385,7 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     if (command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
         struct str reference = command.order_describe.reference;
         command = (struct command){.kind = COMMAND_ORDER_REFERENCE,
-                                   .order_reference = {order, reference}};
+                                   .order_reference = {.order = order, .reference = reference}};
     }
     struct reply reply;
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;

@@ -136,7 +136,7 @@ void orders_patch(struct exchange *x)
     if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
         struct str reference = c.order_describe.reference;
         c = (struct command){.kind = COMMAND_ORDER_REFERENCE,
-                             .order_reference = {x->order_id, reference}};
+                             .order_reference = {.order = x->order_id, .reference = reference}};
     }
     if (body_is_good(x, &f)) {
         upstream_submit(x, &c, patched);
