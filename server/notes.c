@@ -236,7 +236,7 @@ void notes_refuse_command(struct session *s, const void *command, size_t size,
     struct command c;
     struct note *note = NULL;
     if (size <= COMMAND_SIZE_MAX && command_decode(&c, command, size) == 0) {
-        note = add_refusal(s, (uint8_t)c.kind, given);
+        note = add_refusal(s, c.kind == COMMAND_NOTE ? c.note.action : (uint8_t)c.kind, given);
     }
     if (note != NULL) {
         (void)str_copy(note->about, sizeof note->about, command_about(&c));
@@ -247,28 +247,51 @@ void notes_refuse_command(struct session *s, const void *command, size_t size,
     }
 }
 
-/* Whether the owner of this credential has not tried it for a day. */
-static bool is_news(struct notes *all, const char *credential, const char *what)
+/* Once a day for each credential and kind of request: dashboards ask all the time. */
+static void refuse_read(struct session *s, const char *what, const struct command_author *given)
 {
+    struct notes *all = s->node->notes;
+    const char *credential = link_peer_name(s->link);
     uint64_t now_ms = uv_now(all->node->loop);
     uint32_t hash = crc32c(crc32c(0, credential, strlen(credential)), what, strlen(what));
     for (size_t i = 0; i < READS_KNOWN; i++) {
         if (all->reads[i].hash == hash && all->reads[i].until_ms > now_ms) {
-            return false;
+            return;
         }
     }
-    all->reads[all->next_read++ % READS_KNOWN] = (struct known_read){now_ms + READ_AGAIN_MS, hash};
-    return true;
-}
-
-void notes_refuse_read(struct session *s, const char *what, const struct command_author *given)
-{
-    struct note *note = is_news(s->node->notes, link_peer_name(s->link), what)
-                            ? add_refusal(s, AUDIT_READ, given)
-                            : NULL;
-    if (note != NULL) {
+    struct note *note = add_refusal(s, AUDIT_READ, given);
+    if (note != NULL) { /* else the next attempt is noted */
+        all->reads[all->next_read++ % READS_KNOWN] =
+            (struct known_read){now_ms + READ_AGAIN_MS, hash};
         (void)str_copy(note->about, sizeof note->about, str_from(what));
     }
+}
+
+void notes_refuse_request(struct session *s, const Holdfast__Request *request)
+{
+    struct command_author named, author;
+    const struct command_author *given = author_read(request->author, &named) ? &named : NULL;
+    char about[KEY_SIZE_MAX + 1] = "";
+    uint8_t action = describe(s->node, request, about, sizeof about);
+    if (action != 0) {
+        struct note *note = add_refusal(s, action, given);
+        if (note != NULL) {
+            memcpy(note->about, about, sizeof about);
+        }
+        return;
+    }
+    /* The credential was revoked. Buyers' orders have no author, and get no entries of their own. */
+    if (request->body_case == HOLDFAST__REQUEST__BODY_SUBMIT &&
+        author_of(s, given, false, &author)) {
+        const Holdfast__Submit *submit = request->submit;
+        for (size_t i = 0; i < submit->n_commands; i++) {
+            notes_refuse_command(s, submit->commands[i].data, submit->commands[i].len, given);
+        }
+        return;
+    }
+    const ProtobufCFieldDescriptor *what = protobuf_c_message_descriptor_get_field(
+        &holdfast__request__descriptor, (unsigned)request->body_case);
+    refuse_read(s, what != NULL ? what->name : "unknown", given);
 }
 
 /* ---- sending ---- */

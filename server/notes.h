@@ -20,10 +20,11 @@ void notes_begin(struct session *s, const Holdfast__Request *request);
 /* The session gets an answer. NULL: it is gone, and nobody knows what came of what it asked for. */
 void notes_answer(struct session *s, const Holdfast__Response *response);
 
-/* Its credential does not allow this command, or this read, which is noted once a day: dashboards ask all the time. */
+/* Its credential does not allow this command or request. A change is noted each time, under its own action. A read is
+ * noted once a day. */
 void notes_refuse_command(struct session *s, const void *command, size_t size,
                           const struct command_author *given);
-void notes_refuse_read(struct session *s, const char *what, const struct command_author *given);
+void notes_refuse_request(struct session *s, const Holdfast__Request *request);
 
 void notes_tick(struct notes *all, uint64_t now_ms);
 /* Whether the work was a note. */

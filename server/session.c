@@ -236,14 +236,10 @@ static void session_submit(struct session *s, struct submit_request *r)
 static void refuse_request(struct session *s, const Holdfast__Request *request)
 {
     char text[160];
-    struct command_author given;
-    const ProtobufCFieldDescriptor *what = protobuf_c_message_descriptor_get_field(
-        &holdfast__request__descriptor, (unsigned)request->body_case);
     snprintf(text, sizeof text, "the credential %s %s", link_peer_name(s->link),
              s->rights == 0 ? "was revoked" : "does not allow this");
     session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_FORBIDDEN, text);
-    notes_refuse_read(s, what != NULL ? what->name : "unknown",
-                      author_read(request->author, &given) ? &given : NULL);
+    notes_refuse_request(s, request);
 }
 
 /* A credential can be revoked while its links are open. */

@@ -205,6 +205,41 @@ class AuditLog(unittest.TestCase):
         self.assertEqual(len(entry["reason"]), 120)
         self.assertIn(entry["reason"], refused.stderr)
 
+    def test_changes_of_the_cluster(self):
+        ctl_of = self.start_with_credentials()
+        leader = self.cluster.leader().id
+        other = next(node.id for node in self.cluster.nodes if node.id != leader)
+        changes = [("node.drain", other, ("node", "drain", other, "--yes")),
+                   ("node.undrain", other, ("node", "undrain", other)),
+                   ("snapshot.save", other, ("snapshot", "save", self.cluster.path("backup"), "--node", other)),
+                   ("leader.move", other, ("member", "move-leader", other, "--yes"))]
+        forbidden = [*changes, ("member.remove", other, ("member", "remove", other, "--yes")),
+                     ("member.add", 4, ("member", "add", 4, "127.0.0.1:1", "127.0.0.1:2"))]
+
+        def seen(person, count):
+            return sorted((e["action"], e["subject"], e["outcome"]) for e in self.noted(count, "--by", person))
+
+        # A read is noted once, a change each time.
+        for _ in range(2):
+            self.assertEqual(ctl_of("warehouse/tom", "order", "list").returncode, 4)
+            for _, _, words in forbidden:
+                refused = ctl_of("warehouse/tom", *words)
+                self.assertEqual(refused.returncode, 4, refused)
+        expected = 2 * [(action, f"node {node}", "FORBIDDEN") for action, node, _ in forbidden] + [("read", "list_orders", "FORBIDDEN")]
+        self.assertEqual(seen("tom", len(expected)), sorted(expected))
+
+        for _, _, words in changes:
+            done = ctl_of("operator/ole", *words)
+            self.assertEqual(done.returncode, 0, done)
+        self.assertEqual(seen("ole", len(changes)), sorted((action, f"node {node}", "OK") for action, node, _ in changes))
+
+        # What the owner of a revoked credential tries to change is no read, either.
+        self.cluster.ctl("credential", "revoke", "admin/mia", "--yes")
+        for _ in range(2):
+            self.assertIn("was revoked", ctl_of("admin/mia", "denylist", "add", "bob", "--yes").stderr)
+        self.assertEqual([(e["subject"], e["outcome"]) for e in self.noted(2, "--by", "mia", "--action", "denylist.put")],
+                         2 * [("bob", "FORBIDDEN")])
+
     def test_without_database(self):
         self.start(1)
         self.cluster.ctl("cluster", "database", "none", "--yes")
