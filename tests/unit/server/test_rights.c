@@ -24,7 +24,9 @@ static void test_kinds(void **state)
         uint32_t rights = rights_of(names[i]);
         assert_true(rights != 0 && (seen & rights) == 0);
         seen |= rights;
+        assert_int_equal(rights, credential_kind_of(credential_kind_at(i)));
     }
+    assert_null(credential_kind_at(ARRAY_COUNT(names))); /* a new kind needs a column */
     assert_int_equal(rights_of(""), RIGHTS_ALL);
     assert_int_equal(rights_of("gateways/a"), 0);
     assert_int_equal(rights_of("gate/a"), 0);
@@ -32,34 +34,101 @@ static void test_kinds(void **state)
     assert_false(rights_allow_command(0, COMMAND_ORDER_PLACE));
 }
 
-/* Whatever protobuf knows as a request: one that is missing in the table would be refused to all but the cluster's key. */
-static void test_every_request_is_there(void **state)
-{
-    (void)state;
-    const ProtobufCMessageDescriptor *d = &holdfast__request__descriptor;
-    unsigned requests = 0;
-    for (unsigned i = 0; i < d->n_fields; i++) {
-        if ((d->fields[i].flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
-            Holdfast__Request__BodyCase what = (Holdfast__Request__BodyCase)d->fields[i].id;
-            requests++;
-            if (!rights_allow_request(rights_of("admin/a"), what)) {
-                fail_msg("%s is not in the table", d->fields[i].name);
-            }
-        }
-    }
-    assert_true(requests > 30);
-}
+/* A column for each of `names`: its first letter if it may, a dot if not. */
+struct row {
+    char who[ARRAY_COUNT(names) + 1];
+    int what;
+};
 
-/* g gateway, o operator, m manager, w warehouse, s support, f finance, v viewer */
-static void expect(const char *who, bool (*allowed)(uint32_t rights, int what), int what)
-{
-    for (size_t i = 2; i < ARRAY_COUNT(names); i++) {
-        bool wanted = strchr(who, names[i][0]) != NULL;
-        if (allowed(rights_of(names[i]), what) != wanted) {
-            fail_msg("%s: %d is %s", names[i], what, wanted ? "refused" : "allowed");
-        }
-    }
-}
+/* clang-format off */
+static const struct row commands[] = {
+    {"na.......", COMMAND_INIT},
+    {"na..mw...", COMMAND_SKU_PUT},
+    {"na..mw...", COMMAND_STOCK_ADJUST},
+    {"na..m....", COMMAND_SALE_PUT},
+    {"na..m....", COMMAND_SALE_PAUSE},
+    {"na..m....", COMMAND_SALE_RESUME},
+    {"na..m....", COMMAND_SALE_CLOSE},
+    {"nag......", COMMAND_ELIGIBILITY_GRANT},
+    {"nag......", COMMAND_ELIGIBILITY_REVOKE},
+    {"nag......", COMMAND_ORDER_PLACE},
+    {"nag...s..", COMMAND_ORDER_CANCEL},
+    {"nag......", COMMAND_PAYMENT_APPLY},
+    {"na....sf.", COMMAND_ORDER_REFUND},
+    {"nag......", COMMAND_LEASE_ACQUIRE},
+    {"nag......", COMMAND_LEASE_RENEW},
+    {"nag......", COMMAND_LEASE_RELEASE},
+    {"na.......", COMMAND_DENY_PUT},
+    {"na.......", COMMAND_DENY_REMOVE},
+    {"na.......", COMMAND_PERSIST_ACK},
+    {"na.o.....", COMMAND_DIGEST_MARK},
+    {"na.......", COMMAND_FORMAT_RAISE},
+    {"na.......", COMMAND_ORDER_RECALL},
+    {"na..mw...", COMMAND_STOCK_COUNT},
+    {"na.......", COMMAND_DATABASE_SET},
+    {"nag...s..", COMMAND_ORDER_REPLACE},
+    {"nag......", COMMAND_PAYMENT_REPORT},
+    {"nag....f.", COMMAND_PAYMENT_RETURNED},
+    {"na..m.s..", COMMAND_ORDER_EXTEND},
+    {"nag.m.s..", COMMAND_ORDER_REFERENCE},
+    {"na..mw...", COMMAND_STOCK_WRITE_OFF},
+    {"na.o.....", COMMAND_ORDERS_PRUNE},
+    {"na..m....", COMMAND_SALE_CLEAR},
+    {"nag......", COMMAND_LINE_ENTER},
+    {"nag...s..", COMMAND_LINE_LEAVE},
+    {"na..m....", COMMAND_SALE_DRAW},
+    {"nag......", COMMAND_PAYMENT_REFUNDED},
+    {"na.......", COMMAND_LIMITS_RAISE},
+    {"nag.m.s..", COMMAND_ORDER_DESCRIBE},
+    {"nag......", COMMAND_NOTE},
+    {"na.......", COMMAND_CREDENTIAL_REVOKE},
+    {"na.......", COMMAND_AUTHOR_ERASE},
+};
+
+static const struct row requests[] = {
+    {"nagomwsfv", BODY(NODE_STATUS)},
+    {"nagomwsfv", BODY(SUBMIT)}, /* its commands are judged one by one */
+    {"nag.mw..v", BODY(GET_SKU)},
+    {"nag.mw..v", BODY(LIST_SKUS)},
+    {"nag.mw..v", BODY(LIST_STOCK_CHANGES)},
+    {"nag.mwsfv", BODY(LIST_MISSING)},
+    {"nag.m.sfv", BODY(GET_SALE)},
+    {"nag.m.sfv", BODY(LIST_SALES)},
+    {"nag.m.sfv", BODY(LIST_SALE_CHANGES)},
+    {"nag.m.sfv", BODY(LIST_DRAW)},
+    {"nag...sfv", BODY(GET_ORDER)},
+    {"nag...sfv", BODY(LIST_ORDERS)},
+    {"nag...sfv", BODY(GET_PLACED)},
+    {"nag...sfv", BODY(GET_ORDER_MONEY)},
+    {"nag....fv", BODY(LIST_PAYMENTS)},
+    {"nag...s.v", BODY(GET_BUYER)},
+    {"nag...s.v", BODY(GET_ELIGIBILITY)},
+    {"nag.....v", BODY(LIST_ELIGIBILITIES)},
+    {"nag...s.v", BODY(LIST_ENTRIES)},
+    {"nag.....v", BODY(GET_LEASE)},
+    {"nag.....v", BODY(LIST_LEASES)},
+    {"nag...s.v", BODY(GET_DENIAL)},
+    {"nag.....v", BODY(LIST_DENIALS)},
+    {"nagom...v", BODY(LIST_SINKS)},
+    {"na.o....v", BODY(LIST_AUDIT_LOG)},
+    {"na.o....v", BODY(LIST_REVOKED)},
+    {"na.o....v", BODY(MARKED_DIGEST)},
+    {"na.o....v", BODY(PERSIST_STATUS)},
+    {"na.o....v", BODY(CHECK_INVARIANTS)},
+    {"na.o....v", BODY(METRICS)},
+    {"na.o.....", BODY(MOVE_LEADER)},
+    {"na.o.....", BODY(DRAIN)},
+    {"na.o.....", BODY(MEMBER_ADD)},
+    {"na.o.....", BODY(MEMBER_ASSIGN)},
+    {"na.o.....", BODY(MEMBER_REMOVE)},
+    {"na.o.....", BODY(MEMBER_MOVE)},
+    {"na.o.....", BODY(SNAPSHOT_OPEN)},
+    {"na.o.....", BODY(SNAPSHOT_CHUNK)},
+    {"na.o.....", BODY(CLUSTER_BEGIN)},
+    {"na.o.....", BODY(FORMAT_RAISE)},
+    {"na.o.....", BODY(DATABASE_SET)},
+};
+/* clang-format on */
 
 static bool request(uint32_t rights, int what)
 {
@@ -71,37 +140,67 @@ static bool command(uint32_t rights, int kind)
     return rights_allow_command(rights, (enum command_kind)kind);
 }
 
-static void test_who_may_what(void **state)
+/* It has one row, and each cell of that is right. The cluster's key may do everything, a revoked credential nothing. */
+static void expect(const struct row *rows, size_t count, bool (*allowed)(uint32_t rights, int what),
+                   int what, const char *name)
+{
+    char who[ARRAY_COUNT(names) + 1] = "";
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        who[i] = allowed(rights_of(names[i]), what) ? names[i][0] : '.';
+    }
+    unsigned found = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (rows[i].what == what && strcmp(rows[i].who, who) != 0) {
+            fail_msg("%s (%d) is allowed to %s, its row says %s", name, what, who, rows[i].who);
+        }
+        found += rows[i].what == what;
+    }
+    if (found != 1) {
+        fail_msg("%s (%d) has %u rows in this test", name, what, found);
+    }
+    assert_true(allowed(RIGHTS_ALL, what));
+    assert_false(allowed(0, what));
+}
+
+static void test_every_command(void **state)
 {
     (void)state;
-    expect("gomwsfv", request, BODY(NODE_STATUS));
-    expect("gomwsfv", request, BODY(SUBMIT)); /* its commands are judged one by one */
-    expect("gmwv", request, BODY(GET_SKU));
-    expect("gmsfv", request, BODY(GET_SALE)); /* it has prices */
-    expect("gsfv", request, BODY(LIST_ORDERS));
-    expect("o", request, BODY(SNAPSHOT_CHUNK));
-    expect("o", request, BODY(MOVE_LEADER));
-    expect("g", command, COMMAND_ORDER_PLACE);
-    expect("gs", command, COMMAND_ORDER_CANCEL);
-    expect("sf", command, COMMAND_ORDER_REFUND);
-    expect("mw", command, COMMAND_STOCK_ADJUST);
-    expect("m", command, COMMAND_SALE_PUT);
-    expect("", command, COMMAND_DENY_PUT);
     for (int kind = 1; kind <= COMMAND_KIND_MAX; kind++) {
-        if (command_kind_is((enum command_kind)kind, KIND_OF_NODES)) {
-            expect("", command, kind);
+        expect(commands, ARRAY_COUNT(commands), command, kind, "command");
+        for (size_t i = 2; i < ARRAY_COUNT(names);
+             i++) { /* the session refuses these to the first two */
+            assert_false(command_kind_is((enum command_kind)kind, KIND_OF_NODES) &&
+                         command(rights_of(names[i]), kind));
         }
         assert_false(command(rights_of("viewer/a"), kind));
         assert_true(command(rights_of("admin/a"), kind));
     }
+    assert_int_equal(ARRAY_COUNT(commands), COMMAND_KIND_MAX);
+}
+
+/* Every request that protobuf knows. */
+static void test_every_request(void **state)
+{
+    (void)state;
+    const ProtobufCMessageDescriptor *d = &holdfast__request__descriptor;
+    size_t count = 0;
+    for (unsigned i = 0; i < d->n_fields; i++) {
+        if ((d->fields[i].flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+            expect(requests, ARRAY_COUNT(requests), request, (int)d->fields[i].id,
+                   d->fields[i].name);
+            assert_true(request(rights_of("admin/a"), (int)d->fields[i].id));
+            count++;
+        }
+    }
+    assert_int_equal(ARRAY_COUNT(requests), count);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_kinds),
-        cmocka_unit_test(test_every_request_is_there),
-        cmocka_unit_test(test_who_may_what),
+        cmocka_unit_test(test_every_command),
+        cmocka_unit_test(test_every_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
