@@ -162,7 +162,8 @@ def restore(old, new, path, report):
     os.symlink(disk, new.node(2).dir)
     reports = []
     for node in new.nodes:
-        restored, _ = expect(new, OK, *restore_arguments(path, node.dir, node.id, new.id, new.nodes))
+        restored, said = expect(new, OK, *restore_arguments(path, node.dir, node.id, new.id, new.nodes))
+        assert "are valid again" in said and "credential revoke" in said, said
         assert restored["from_digest"] == report["digest"] and restored["from_cluster_id"] == old.id, restored
         assert restored["first_index"] > report["index"] + 2**32, restored
         reports.append((restored["digest"], restored["first_index"]))
@@ -330,6 +331,8 @@ def take_over(build, database):
             old.ctl("order", "refund", kept[0], "--restock", "--reason", "after the backup")
             old.ctl("eligibility", "revoke", "S", "wavering")
             old.ctl("eligibility", "grant", "S", "late")
+            old.ctl("credential", "revoke", "support/gone", "--yes")
+            old.wait("the audit log in PostgreSQL", lambda: database.sql(page_sql(0)) == "support/gone")
             old.wait("events in PostgreSQL", lambda: persisted(old))
             assert database.sql(ROWS) != before
             expect(old, OK, "snapshot", "save", newer)
@@ -346,6 +349,10 @@ def take_over(build, database):
             node.start()
             new.start_gateway()
             new.wait_ready()
+            # A credential that was revoked after the backup is valid again, until the page's step is taken.
+            assert "support/gone" not in new.ctl("credential", "list").stdout
+            new.ctl("credential", "revoke", database.sql(page_sql(0)), "--yes")
+            assert "support/gone" in new.ctl("credential", "list").stdout
             # The old rows are not mixed with the new ones before somebody says so.
             new.wait("the database is refused", lambda: "another cluster" in new.ctl(
                 "persist", "status", "-o", "json", check=False).stdout)
@@ -390,8 +397,8 @@ def take_over(build, database):
                                 "WHERE delivered.sequence < w.sequence") == "4"
             assert database.sql("SELECT sequence FROM holdfast.undelivered") == "1"
             # The money of orders that the backup has unpaid, and of one that is lost.
-            assert sorted(row.split("|")[0] for row in database.sql(page_sql(0)).splitlines()) == sorted([kept[2], kept[3], ""])
-            assert all(order in database.sql(page_sql(1)) for order in lost)
+            assert sorted(row.split("|")[0] for row in database.sql(page_sql(1)).splitlines()) == sorted([kept[2], kept[3], ""])
+            assert all(order in database.sql(page_sql(2)) for order in lost)
             new.wait("events in PostgreSQL", lambda: persisted(new))
             # As it was at the backup, and what came since.
             rows = [r for r in database.sql(ROWS).splitlines() if "patient" not in r]
