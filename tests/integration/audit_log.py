@@ -183,14 +183,16 @@ class AuditLog(unittest.TestCase):
     def test_refusals_have_their_details(self):
         ctl_of = self.start_with_credentials()
         self.cluster.shop("sale", "A", 10)
-        order = json.loads(self.cluster.ctl("order", "place", "sale", "--user", "u", "--line", "A=1", "-o", "json").stdout)["order_id"]
+        placed = self.cluster.ctl("order", "place", "sale", "--user", "u", "--line", "A=1", "-o", "json")
+        order = json.loads(placed.stdout)["order_id"]
         reason = "the buyer has called twice, and says that the parcel was wet, open and empty"
         for words in (("order", "refund", order, "--amount", 100, "--reason", reason),
                       ("denylist", "add", "bob", "--reason", "resale", "--yes"),
                       ("sku", "adjust", "A", -3, "--reason", "broken")):
             refused = ctl_of("viewer/vera", *words)
             self.assertIn("does not allow this", refused.stderr)
-        self.assertEqual([(e["action"], e["subject"], e["amount"], e["outcome"], e["reason"]) for e in self.noted(3, "--by", "vera")],
+        entries = self.noted(3, "--by", "vera")
+        self.assertEqual([(e["action"], e["subject"], e["amount"], e["outcome"], e["reason"]) for e in entries],
                          [("order.refund", order, 100, "FORBIDDEN", reason),
                           ("denylist.put", "bob", None, "FORBIDDEN", "resale"),
                           ("stock.adjust", "A", -3, "FORBIDDEN", "broken")])
@@ -225,7 +227,8 @@ class AuditLog(unittest.TestCase):
             for _, _, words in forbidden:
                 refused = ctl_of("warehouse/tom", *words)
                 self.assertEqual(refused.returncode, 4, refused)
-        expected = 2 * [(action, f"node {node}", "FORBIDDEN") for action, node, _ in forbidden] + [("read", "list_orders", "FORBIDDEN")]
+        expected = 2 * [(action, f"node {node}", "FORBIDDEN") for action, node, _ in forbidden]
+        expected.append(("read", "list_orders", "FORBIDDEN"))
         self.assertEqual(seen("tom", len(expected)), sorted(expected))
 
         for _, _, words in changes:
