@@ -4,7 +4,9 @@ unit (gateway/api/early_refusal.h).
     gateway_refuses.py GATEWAY NODE [NAME …]        only the tests with these names
 """
 import datetime
+import email.utils
 import itertools
+import pathlib
 import re
 import signal
 import sys
@@ -12,6 +14,7 @@ import time
 
 import harness  # noqa: F401
 import gateway_harness
+from faultclock import FaultClock
 from gateway_harness import Wire
 
 FIRST = {"Holdfast-First-Try": "1"}
@@ -108,11 +111,13 @@ def test_hidden_figures(stage):
     assert "available" not in press(stage, "hidden", sku="secret").json
 
 
-def test_the_opening_is_exact(stage):
+def check_opening(stage, sale, meanwhile=lambda: None):
+    """meanwhile: is called after each answer."""
     opens = time.time() + 3
-    stage.put_sale("soon", ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
+    stage.put_sale(sale, ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
     before, codes, first = refused_early(stage), set(), None
-    for answer in crowd(stage, "soon", 20):
+    for answer in crowd(stage, sale, 20):
+        meanwhile()
         if answer.status == 201:
             first = first or answer.json["created_at"]
             if answer.json["created_at"] > shown(opens + 0.5):
@@ -124,6 +129,33 @@ def test_the_opening_is_exact(stage):
             assert until_ms < 5000, answer.body
     assert codes == {"SALE_NOT_OPEN"} and shown(opens) <= first < shown(opens + 0.2), (codes, first, shown(opens))
     assert refused_early(stage) - before > 100
+
+
+def test_the_opening_is_exact(stage):
+    check_opening(stage, "soon")
+
+
+def test_the_opening_is_exact_with_a_wrong_clock(stage):
+    """The gateway's clock is wrong by half an hour, which buyers' tokens survive, and runs a fifth too fast or too slow."""
+    wrong_ms = 1800000
+    clock = FaultClock(pathlib.Path(stage.gateway_path).resolve().parents[1] / "tests/faults/libfaultclock.so", stage.folder)
+    clock.set(wall=-wrong_ms, monotonic_ppm=-200000)
+    stage.restart(environment=clock.environment)
+    said = email.utils.parsedate_to_datetime(stage.call("GET", "/livez").headers["date"]).timestamp()
+    assert abs(said + wrong_ms / 1000 - time.time()) < 60, "the gateway's clock is not wrong"
+    check_opening(stage, "behind")
+    clock.set(wall=wrong_ms, monotonic_ppm=200000)
+    check_opening(stage, "ahead")
+
+    next_jump = 0.0
+
+    def jump():
+        nonlocal next_jump
+        if time.monotonic() >= next_jump:
+            clock.set(wall=-clock.words["wall"], monotonic_ppm=0)
+            next_jump = time.monotonic() + 0.15
+
+    check_opening(stage, "jumping", jump)
 
 
 def test_without_nodes_it_does_not_know(stage):

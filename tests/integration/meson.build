@@ -152,7 +152,7 @@ endforeach
 # They measure memory and time, which thread sanitizers change.
 foreach name : ['gateway_shares', 'gateway_hot_sales', 'gateway_refuses']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: 'integration', timeout: 300, depends: [holdfast_gateway, holdfastd])
+    suite: 'integration', timeout: 300, depends: [holdfast_gateway, holdfastd, faultclock])
 endforeach
 # Web pages of other origins, in a real browser. Python is Debian's, which has selenium.
 if find_program('chromium', required: false).found() and find_program('chromedriver', required: false).found()

@@ -162,8 +162,9 @@ class Stage:
         files = map(self.path, ("cluster.key", "api-keys", "user.secret", "payment.secret"))
         return [*programs.gateway_argv(self.gateway_path, listen, listen_admin, nodes, *files), *self.options]
 
-    def start_gateway(self, *options, nodes=None):
-        self.gateway = Process("gateway", [*self.gateway_argv(nodes or [f"127.0.0.1:{self.node_port}"]), *options])
+    def start_gateway(self, *options, nodes=None, environment=None):
+        self.gateway = Process("gateway", [*self.gateway_argv(nodes or [f"127.0.0.1:{self.node_port}"]), *options],
+                               environment=environment)
         self.processes.append(self.gateway)
         self.ports = {kind: int(self.gateway.wait_for(rf"listening kind={kind} .*port=(\d+)")[1])
                       for kind in ("public", "admin")}
@@ -301,10 +302,10 @@ class RestartingStage(Stage):
     """Its gateway can get other options."""
     changed = False  # it runs with those of a test
 
-    def restart(self, *options):
-        self.changed = bool(options)
+    def restart(self, *options, environment=None):
+        self.changed = bool(options or environment)
         self.gateway.stop()
-        self.start_gateway(*options)
+        self.start_gateway(*options, environment=environment)
         self.wait_ready()
 
 

@@ -12,6 +12,13 @@ endforeach
 test('gateway-slow_reader', executable('test_gateway_slow_reader', 'test_slow_reader.c', '../../fuzz/memory_uv.c',
   dependencies: [gateway_http_dep, cmocka]), suite: 'unit')
 
+# The node and the buyer's connection are played.
+test('gateway-early_refusal', executable('test_gateway_early_refusal', 'test_early_refusal.c',
+  dependencies: [gateway_dep, cmocka],
+  link_args: ['-Wl,--wrap=upstream_ask_sale,--wrap=problem_send_reply,--wrap=client_time_ms',
+              '-Wl,--wrap=http_server_flush,--wrap=claims_learn']),
+  suite: 'unit')
+
 # What is served, and what the documents say, are the same.
 test('gateway-route', executable('test_gateway_route', 'test_route.c', dependencies: [gateway_dep, cmocka],
   c_args: ['-DDOCS="' + meson.project_source_root() / 'docs"']), suite: 'unit', timeout: 120)
