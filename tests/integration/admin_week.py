@@ -9,6 +9,8 @@ audit log has to know who did what. Exit status 77: this machine cannot do it.
 """
 import base64
 import contextlib
+import hmac
+import http.server
 import itertools
 import json
 import os
@@ -18,16 +20,18 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 import harness  # noqa: F401
 import hosts
 import programs
 from cluster import Cluster, Load
-from gateway_harness import Stage, Wire
+from gateway_harness import Stage, Wire, base64url
 from overheard import overheard
 from private_pg import PrivatePostgres
 from processes import complaints
+from relay_stage import sign
 from upgrade_rolling import SKIPPED, SOURCE, build_of
 
 OLD = "6223a82"
@@ -35,13 +39,14 @@ OUTSIDE = "10.0.0.9"  # callers and PostgreSQL
 SALE, SKU, PRICE = "launch", "phone-x", 250
 RAFT, NODE = 7001, 7101
 PATIENCE_S = 180
+PASSWORD = "correct-horse-battery"  # of the database, until Friday
 NODE_INI = """[holdfastd]
 id = {id}
 data-dir = /var/lib/holdfast
 cluster-id = {cluster_id}
 cluster-key-file = /etc/holdfast/cluster.key
 member = {members}
-postgres-url = postgresql://postgres@10.0.0.9/shop
+postgres-url = postgresql://holdfast@10.0.0.9/shop?passfile=/etc/holdfast/pgpass
 """
 GATEWAY_INI = """[holdfast-gateway]
 listen = 0.0.0.0:8080
@@ -56,7 +61,10 @@ drain-delay = 1s
 CTL_INI = """[holdfastctl]
 endpoints = 10.0.0.1:7101, 10.0.0.2:7101, 10.0.0.3:7101
 cluster-key-file = /etc/holdfast/cluster.key
-postgres-url = postgresql://postgres@10.0.0.9/shop
+postgres-url = postgresql://holdfast@10.0.0.9/shop?passfile=/etc/holdfast/pgpass
+"""
+RELAY_INI = """[holdfast-relay]
+postgres-url = postgresql://holdfast@10.0.0.9/shop?passfile=/etc/holdfast/relay.pgpass
 """
 
 
@@ -82,12 +90,38 @@ class Shop(Stage):
         return self.call("POST", "/v1/orders", order, who=f"user:{user}", key=key)  # a buyer with a token
 
 
+class Receiver(http.server.ThreadingHTTPServer):
+    """The shop's webhook. It knows one secret at a time, and refuses an event that has no signature of it."""
+    daemon_threads = True
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            body, shop = self.rfile.read(int(self.headers["content-length"])), self.server
+            signatures = self.headers["webhook-signature"].split()
+            shop.has_secret.wait()
+            good = sign(shop.secret, self.headers["webhook-id"], self.headers["webhook-timestamp"], body) in signatures
+            (shop.orders if good else shop.refused).add(json.loads(body)["order"])
+            shop.signatures = len(signatures)
+            self.send_response(204 if good else 401)
+            self.end_headers()
+
+        def log_message(self, *_):
+            pass
+
+    def __init__(self):
+        super().__init__((OUTSIDE, 0), self.Handler)
+        self.secret, self.has_secret = "", threading.Event()
+        self.orders, self.refused = set(), set()
+        self.signatures = 0  # of the last event
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+
 class Week:
     """What the administrators have: hosts, and a terminal on each. To the load it is a cluster."""
     wait = Cluster.wait
 
-    def __init__(self, folder, old, new):
-        self.folder, self.old, self.new = folder, old, new
+    def __init__(self, folder, old, new, postgres):
+        self.folder, self.old, self.new, self.postgres = folder, old, new, postgres
         self.nodes = [self.add_host(n, old) for n in (1, 2, 3)]
         self.one, self.two, _ = self.nodes
         self.stage = Shop(folder)
@@ -183,7 +217,9 @@ def monday(week):
                             ("payment.secret", "holdfast-gateway"), ("api-keys", "holdfast-gateway")):
             host.write(f"/etc/holdfast/{file}", pathlib.Path(week.stage.path(file)).read_text(), 0o640)
             week.run(host, f"chgrp {group} {file}")
-        week.run(host, "systemctl enable --now holdfastd")
+        week.run(host, f"""
+            echo '{OUTSIDE}:5432:shop:holdfast:{PASSWORD}' | install -m 600 -o holdfast /dev/stdin pgpass
+            systemctl enable --now holdfastd""")
     week.run(week.one, f"""
         holdfastctl migrate up
         holdfastctl cluster init --yes
@@ -270,8 +306,81 @@ def thursday(week):
     week.run(week.one, "holdfastctl sku list --cluster-key-file old.credential --timeout 3s", status=3)
 
 
+def change_checkout_secret(week):
+    """sale-page.md"""
+    def signed_by():
+        """The secrets, old and new, that fit the token of each gateway."""
+        found = []
+        token = week.stage.authorization("user:user-0")["Authorization"]
+        for host in week.stage.gateways:
+            me = week.run(host, f"curl -sSf -H 'Authorization: {token}' http://127.0.0.1:8080/v1/sales/{SALE}/me")
+            url = json.loads(me)["checkout_url"]
+            text, _, signature = url.partition("order=")[2].rpartition(".")
+            found += [s for s in secrets if base64url(hmac.digest(s.encode(), text.encode(), "sha256")) == signature]
+        return found
+
+    secrets = [os.urandom(32).hex(), os.urandom(32).hex()]
+    for host in week.stage.gateways:
+        week.run(host, """
+            echo 'checkout-url = https://shop.example/pay?order={token}' >> gateway.ini
+            echo 'checkout-secret-file = /etc/holdfast/checkout.secret' >> gateway.ini""")
+    for secret in secrets:
+        week.change_secret("checkout.secret", f"echo {secret} | install -m 640 -g holdfast-gateway /dev/stdin checkout.secret")
+        week.load.wait_for(20)
+        assert signed_by() == [secret] * len(week.stage.gateways)
+
+
+def start_relay(week):
+    """events.md. Returns who receives all orders from now on."""
+    receiver = Receiver()
+    shutil.copy(programs.path(week.new, "holdfast-relay"), week.one.root / "usr/bin")
+    week.one.write("/etc/holdfast/relay.ini", RELAY_INI)
+    week.run(week.one, "install -m 600 -o holdfast-relay pgpass relay.pgpass; systemctl enable --now holdfast-relay")
+    receiver.secret = week.ctl_json(f"webhook add shop http://{OUTSIDE}:{receiver.server_port}/ --type order.placed")["secret"]
+    receiver.has_secret.set()
+    week.wait("the first event comes", lambda: receiver.orders, PATIENCE_S)
+    return receiver
+
+
+def change_webhook_secret(week, receiver):
+    """events.md"""
+    secret = week.ctl_json("webhook rotate-secret shop")["secret"]
+    week.wait("events have both signatures", lambda: receiver.signatures == 2, PATIENCE_S)
+    week.load.wait_for(20)
+    receiver.secret = secret
+
+
+def change_database_password(week):
+    """postgresql.md"""
+    password = os.urandom(16).hex()
+    week.run(week.one, "install -m 600 pgpass old.pgpass")
+    week.postgres.sql(f"ALTER ROLE holdfast PASSWORD '{password}'")
+    for host in week.nodes:
+        week.run(host, f"sed -i 's/[^:]*$/{password}/' pgpass")
+    week.run(week.one, f"sed -i 's/[^:]*$/{password}/' relay.pgpass")
+    page = (SOURCE / "docs/operations/postgresql.md").read_text(encoding="utf-8")
+    assert "t" in week.postgres.sql(re.findall(r"SELECT pg_terminate_backend.*;", page)[0]).split(), "nobody was connected"
+    old_url = f"postgresql://holdfast@{OUTSIDE}/shop?passfile=/etc/holdfast/old.pgpass"
+    old = week.one.run(f"holdfastctl migrate status --postgres-url '{old_url}'")
+    assert old.returncode != 0 and "password authentication failed" in old.stdout, old.stdout
+
+
+def change_secrets_of_events(week):
+    """The webhook's and the database's. Every order that is placed meanwhile reaches the receiver, through PostgreSQL."""
+    receiver = start_relay(week)
+    begun = len(week.load.placed) + len(week.load.threads)  # these may be older than the webhook
+    change_webhook_secret(week, receiver)
+    change_database_password(week)
+    week.load.wait_for(20)
+    orders = set(list(week.load.placed.values())[begun:])
+    week.wait("the receiver has every order", lambda: orders <= receiver.orders, PATIENCE_S)
+    assert not receiver.refused, receiver.refused
+
+
 def friday(week):
-    """http-api.md: the secrets of buyers, back ends and payments. credentials.md: end a credential."""
+    """Every other secret. http-api.md: those of buyers, back ends and payments. credentials.md: end a credential."""
+    change_checkout_secret(week)
+    change_secrets_of_events(week)
     shop = week.stage
     old_token = shop.authorization("user:eve")
     week.change_secret("user.secret", "openssl rand -hex 32 >> user.secret")
@@ -314,7 +423,7 @@ def saturday(week):
     week.run(lost, "ip link set eth0 down; kill -9 $(cat /run/holdfastd.pid)")
     week.load.wait_for(20)
     new = week.add_host(4, week.new)
-    week.copy("root.key node.ini", [new])
+    week.copy("root.key node.ini pgpass", [new])
     week.run(new, """
         sed -i -e 's/^id = .*/id = 4/' -e 's/^member = .*/member = 4=10.0.0.4:7001\\/10.0.0.4:7101/' node.ini
         systemctl enable --now holdfastd""")
@@ -382,9 +491,10 @@ def database():
     with PrivatePostgres(f"listen_addresses={OUTSIDE}") as server:
         if server.url is not None:
             with open(f"{server.dir}/data/pg_hba.conf", "a", encoding="ascii") as rules:
-                rules.write("host all all 10.0.0.0/24 trust\n")
+                rules.write("host all all 10.0.0.0/24 scram-sha-256\n")
             server.sql("SELECT pg_reload_conf()")
-            server.database("shop")
+            server.sql(f"CREATE ROLE holdfast LOGIN PASSWORD '{PASSWORD}'")
+            server.sql("CREATE DATABASE shop OWNER holdfast")
         yield server
 
 
@@ -407,7 +517,7 @@ def main():
         if server.url is None:
             print("skipped: PostgreSQL is not installed")
             return SKIPPED
-        live(Week(pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"]), old, build))
+        live(Week(pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"]), old, build, server))
     return 0
 
 

@@ -257,7 +257,7 @@ test('upgrade-postgres', find_program('python3'),
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'integration', timeout: 900)
 # From 6223a82 on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'integration', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'integration', timeout: 900)
 # Wrong clocks under real nodes. The long form: tests/integration/clock.py build --jumps 200
 foreach part : [['clock', ['leaders_wall_clock_jumps', 'all_clocks_step', 'all_hosts_are_suspended', 'elected_with_a_wrong_clock']],
                 ['clock-restart', ['restart_of_all']]]
