@@ -175,7 +175,7 @@ static const struct options options = {
     .program = "holdfast-gateway",
     .summary = "HTTP gateway of a holdfast cluster",
     .examples = "  holdfast-gateway --nodes 10.0.0.1:7101 --nodes 10.0.0.2:7101 \\\n"
-                "      --cluster-key-file cluster.key --api-keys-file api-keys \\\n"
+                "      --cluster-key-file gateway.credential --api-keys-file api-keys \\\n"
                 "      --user-token-secret-file user.secret --payment-secret-file payment.secret\n",
     .table = table,
     .count = ARRAY_COUNT(table),

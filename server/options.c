@@ -123,7 +123,7 @@ static const struct options options = {
     .summary = "a node of a holdfast cluster",
     .examples =
         "  holdfastd --id 1 --data-dir /var/lib/holdfast --cluster-id 6f1c… \\\n"
-        "    --cluster-key-file /etc/holdfast/cluster.key \\\n"
+        "    --root-key-file /etc/holdfast/root.key \\\n"
         "    --member 1=10.0.0.1:7001/10.0.0.1:7101 --member 2=10.0.0.2:7001/10.0.0.2:7101 \\\n"
         "    --member 3=10.0.0.3:7001/10.0.0.3:7101\n"
         "  A node with an empty directory waits. Once all members run: holdfastctl cluster init\n",

@@ -119,6 +119,7 @@ class Reader:
             self.do(one, "systemd-analyze security --offline=true --threshold=19 /usr/lib/systemd/system/holdfast*.service")
         self.do(one, "systemctl reload holdfastd holdfast-gateway; sleep 1; holdfastctl endpoint health; "
                      "curl -sSf http://10.0.0.1:8080/readyz")
+        self.revoke_third_host()
         self.write_access_log(one)
         self.do(one, "systemctl stop holdfast-gateway holdfastd; apt-get purge -y holdfast; ls /var/lib/holdfast/log; "
                      "test ! -e /etc/holdfast; test ! -e /var/log/holdfast")
@@ -128,6 +129,19 @@ class Reader:
             . .demo/env
             holdfast-bench sale --state .demo/demo.json --kill-leader --events
             holdfastctl audit""")
+
+    def revoke_third_host(self) -> None:
+        """Its gateway and its holdfastctl are refused; those of the other hosts work."""
+        self.do(self.nodes[2:], "cut -d ' ' -f 1 /etc/holdfast/gateway.credential /etc/holdfast/admin.credential")
+        for name in self.printed.split():
+            self.do(self.nodes[:1], f"holdfastctl credential revoke {name} --yes")
+        self.do(self.nodes[2:], """
+            timeout 60 sh -c 'while curl -sf http://127.0.0.1:8080/readyz; do sleep 0.1; done'
+            (holdfastctl sku list 2>&1 || true) | grep 'was revoked'""")
+        self.do(self.nodes[:2], """
+            holdfastctl sku list
+            curl -sSf http://127.0.0.1:8080/readyz
+            curl -sSf http://127.0.0.1:8080/v1/sales/launch""")
 
     def write_access_log(self, where: "list[hosts.Host]") -> None:
         """With the line that monitoring.md shows, and nothing else."""

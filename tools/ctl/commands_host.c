@@ -12,7 +12,7 @@
 static const struct ctl_command rows[] = {
     {"context add", "give a cluster a name",
      "Writes down how to reach a cluster: addresses, the path of its key, and its database. Other commands\nthen need only --context NAME, or nothing after 'context use'. Keys and passwords stay in their files.\nThe file is ~/.config/holdfast/contexts/NAME.ini, in the form of /etc/holdfast/ctl.ini, which does not\ncount while a context is in use.",
-     "holdfastctl context add shop --endpoints 10.0.0.1:7101,10.0.0.2:7101 --cluster-key-file /etc/holdfast/cluster.key\n"
+     "holdfastctl context add shop --endpoints 10.0.0.1:7101,10.0.0.2:7101 --cluster-key-file /etc/holdfast/admin.credential\n"
      "holdfastctl context add test --endpoints test-1:7101 --cluster-key-file test.key --postgres-url-file test.url\n",
      OPERANDS(CONTEXT_OPERAND("a name for the cluster", CTL_REQUIRED)), OPTIONS(
        {"endpoints", CTL_TEXT, "HOST:PORT,...", "addresses of its nodes", .flags = CTL_REQUIRED},

@@ -3,7 +3,7 @@
  *
  *     [holdfastctl]
  *     endpoints = 10.0.0.1:7101, 10.0.0.2:7101
- *     cluster-key-file = /etc/holdfast/cluster.key
+ *     cluster-key-file = /etc/holdfast/admin.credential
  *     postgres-url = postgresql://holdfast@db1/shop
  *     postgres-servers-file = /etc/holdfast/postgres.servers
  *
