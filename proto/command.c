@@ -627,7 +627,8 @@ int command_decode(struct command *c, const void *data, size_t size)
 
 bool command_is_newer(const void *data, size_t size)
 {
-    struct command c;
+    /* Only written to. On the stack it would have to be cleared for the static analyser, which cannot see that. */
+    static _Thread_local struct command c;
     struct codec r = codec_reader(data, size);
     c.kind = (enum command_kind)command_kind_of(data, size);
     c.newer_bits = 0;
