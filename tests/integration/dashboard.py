@@ -19,7 +19,7 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import WebDriverWait
 
 import harness
-from sale_page import PATIENCE_S, browser, check_log
+from buyers import PATIENCE_S, browser, check_log
 
 sys.path.append(str(harness.ROOT / "gateway/api/definition"))
 import routes  # noqa: E402

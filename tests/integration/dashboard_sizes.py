@@ -9,7 +9,7 @@ from selenium.webdriver.common.by import By
 
 import axe
 from dashboard import BOTH, SEVENTEEN, STATES, dashboard, eventually, find, main, order, resize, text_of
-from sale_page import browser
+from buyers import browser
 
 WIDTHS = (360, 768, 1440)
 

@@ -296,7 +296,7 @@ def test_waiting_for_one_size(cluster, driver, shop):
     cluster.stage.put_sku("few", 1)
     cluster.stage.put_sku("many", 5)
     cluster.stage.put_sale("one-gone", ["few", "many"])
-    taken = cluster.stage.place("one-gone", "fast", "few", "few-1").json
+    taken = cluster.stage.place("one-gone", "fast", "few-1", "few").json
     buyer = Buyer(driver, cluster.stage)
     buyer.open("one-gone", "ann")
     buyer.wait("open")

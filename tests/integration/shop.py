@@ -25,7 +25,7 @@ import harness
 import payments
 from gateway_harness import base64url
 from relay_stage import sign
-from sale_page import PATIENCE_S, Buyer, browser
+from buyers import PATIENCE_S, Buyer, browser
 
 
 def eventually(condition, what):
