@@ -25,6 +25,7 @@ fuzz_targets = [
   ['link', [proto, libuv, libsodium], '20000', '4096', memory_uv],
   ['message', [raft_dep, libraft], '800000', '4096', []],
   ['options', [base], '2000', '512', []],
+  ['page', [gateway_dep], '5000', '512', []],
   ['proxy', [gateway_http_dep], '1000000', '512', []],
   ['snapshot', [storage_dep, engine_test_dep, libxxhash], '2000', '4096', ['state.c']],
   ['stock_file', [ctl_dep], '20000', '1024', []],
