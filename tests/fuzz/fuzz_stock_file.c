@@ -1,7 +1,8 @@
 /* Files of SKUs (tools/ctl/stock_file.h).
  *
  * Input: one byte, then the file. Asserted: what is read is within its limits, and written again as
- * export does, with any separator, it is read as the same; and so is the input itself as a title. */
+ * export does, with any separator, it is read as the same; and so is the input itself as a title and
+ * as a SKU. */
 #include <stdlib.h>
 
 #include "proto/limits.h"
@@ -48,10 +49,18 @@ static void run_title(struct str title, char separator)
     }
     struct stock_row row = {.sku = STR_LITERAL("a"), .title = title};
     struct stock_file f = {.rows = &row, .count = 1};
-    if (title.len > 0 && title.ptr[0] == '#') {
-        return; /* it may be the error of a formula */
-    }
     run_again(&f, separator);
+}
+
+/* Also SKUs that no file can bring: `sku put` makes them. As the last row, where a sum would be. */
+static void run_sku(struct str sku, char separator)
+{
+    if (!str_is_name(sku, ID_SIZE_MAX) || str_equal(sku, STR_LITERAL("a"))) {
+        return;
+    }
+    struct stock_row rows[] = {{.sku = STR_LITERAL("a"), .title = STR_LITERAL("")},
+                               {.sku = sku, .title = STR_LITERAL("")}};
+    run_again(&(struct stock_file){.rows = rows, .count = 2}, separator);
 }
 
 void fuzz_one(const uint8_t *data, size_t size)
@@ -71,6 +80,7 @@ void fuzz_one(const uint8_t *data, size_t size)
     }
     stock_file_close(&f);
     run_title((struct str){(const char *)data + 1, (uint32_t)size - 1}, separator);
+    run_sku((struct str){(const char *)data + 1, (uint32_t)size - 1}, separator);
 }
 
 void fuzz_seeds(void)

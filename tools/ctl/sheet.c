@@ -457,8 +457,22 @@ static uint32_t formula_size(const char *p, uint32_t left)
     return 0;
 }
 
-/* Whether a spreadsheet takes the text, behind its apostrophes, for a number or date and saves
- * something else: 00123, 4006381333931, 1E5, 3-4, MAR1. */
+/* In every language an error is one word in capitals; "not available" alone has no sign at its end. */
+bool sheet_is_error(struct str t)
+{
+    static const char *const not_available[] = {"#N/A", "#NV", "#N/D", "#N/V", "#I/T"};
+    bool error = t.len > 2 && t.ptr[0] == '#' && strchr("!?", t.ptr[t.len - 1]) != NULL;
+    for (uint32_t i = 0; error && i < t.len; i++) {
+        error = t.ptr[i] != ' ' && !islower((unsigned char)t.ptr[i]);
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(not_available); i++) {
+        error = error || str_equal(t, str_from(not_available[i]));
+    }
+    return error;
+}
+
+/* Whether a spreadsheet takes the text, behind its apostrophes, for a number, a date or an error, and
+ * saves something else: 00123, 4006381333931, 1E5, 3-4, MAR1, #N/A. */
 static bool would_change(struct str t)
 {
     while (t.len > 0 && t.ptr[0] == '\'') {
@@ -474,7 +488,7 @@ static bool would_change(struct str t)
     if (digits) {
         return t.len > 11 || (t.ptr[0] == '0' && t.len > 1);
     }
-    return sheet_date_may_become(t);
+    return sheet_date_may_become(t) || sheet_is_error(t);
 }
 
 /* Whether a cell could begin at `at`: at the beginning, or behind a separator, for a spreadsheet may

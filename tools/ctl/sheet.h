@@ -67,6 +67,9 @@ struct str sheet_shorten(struct str text, uint32_t size);
 #define SHEET_LETTERS_SIZE 4
 const char *sheet_column_letters(uint32_t column, char out[static SHEET_LETTERS_SIZE]);
 
+/* Whether a cell is the error of a formula: "#REF!", "#NAME?", "#N/A". */
+bool sheet_is_error(struct str cell);
+
 /* What a cell's text means: takes back what sheet_write_cell added, and ="00123", by which other
  * programs keep leading zeros. `room`: where the text goes when it is not a part of the cell. */
 struct str sheet_text(struct str cell, struct text *room);

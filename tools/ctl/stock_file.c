@@ -161,17 +161,6 @@ static struct str read_text(struct stock_file *f, struct str cell)
     return stock_file_keep(f, room);
 }
 
-/* "#REF!", "#NAME?" and so on in every language; "not available" alone has no such end. */
-static bool is_spreadsheet_error(struct str t)
-{
-    static const char *const not_available[] = {"#N/A", "#NV", "#N/D", "#N/V", "#I/T"};
-    bool error = t.len > 2 && t.ptr[0] == '#' && strchr("!?", t.ptr[t.len - 1]) != NULL;
-    for (size_t i = 0; i < ARRAY_COUNT(not_available); i++) {
-        error = error || str_equal(t, str_from(not_available[i]));
-    }
-    return error;
-}
-
 /* "12E5" may be a SKU. Programs write a shortened number with a sign or decimals: 1,2E+06, 1.2E6. */
 static bool is_number_with_e(struct str t)
 {
@@ -187,7 +176,7 @@ static struct str read_sku(struct reading *r, struct str cell)
         stock_file_fault(
             r->file, r->row.line, "column %s (sku): it is empty",
             sheet_column_letters(r->columns.at[COLUMN_SKU], (char[SHEET_LETTERS_SIZE]){0}));
-    } else if (is_spreadsheet_error(sku)) {
+    } else if (sheet_is_error(cell)) {
         cell_fault(r, COLUMN_SKU, sku, "is the error of a formula");
     } else if (sku.ptr == cell.ptr && sheet_number_is_shortened(sku) && !is_number_with_e(sku)) {
         cell_fault(r, COLUMN_SKU, sku,
@@ -204,7 +193,7 @@ static struct str read_sku(struct reading *r, struct str cell)
 static struct str read_title(struct reading *r, struct str cell)
 {
     struct str title = read_text(r->file, cell);
-    if (is_spreadsheet_error(title)) {
+    if (sheet_is_error(cell)) {
         cell_fault(r, COLUMN_TITLE, title, "is the error of a formula");
     } else if (title.len > TITLE_SIZE_MAX) {
         cell_fault(r, COLUMN_TITLE, title, "is longer than 120 bytes");
@@ -347,7 +336,9 @@ static void add_row(struct reading *r, const struct count_row *counted)
     row->received.written = sheet_trim(cell_of(r, COLUMN_RECEIVED));
     row->add.written = sheet_trim(cell_of(r, COLUMN_ADD));
     row->like_note = texts == 1 && r->columns.count > 1;
-    row->like_total = is_total(row->sku);
+    /* Export writes no sums: in its rows, "Total" is the name of a product. */
+    bool exported = stock_export_id_read(sheet_trim(cell_of(r, COLUMN_EXPORT))) != 0;
+    row->like_total = !exported && is_total(row->sku);
     row->like_date = sheet_date_is_written(sku); /* not if an apostrophe protected it */
     if (f->counts) {
         r->counted[f->count] = *counted;

@@ -33,7 +33,7 @@ struct stock_row {
     struct stock_number received, add;
     int64_t counted; /* in a count: units that are there now */
     bool like_note;  /* the table has more columns, and here only the SKU has a text */
-    bool like_total; /* the SKU is a word for a sum */
+    bool like_total; /* the SKU is a word for a sum, and export did not write the row */
     bool like_date;  /* the SKU may have been another text, of which a spreadsheet made a date */
 };
 

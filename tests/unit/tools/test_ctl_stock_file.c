@@ -348,6 +348,9 @@ static void export_is_read_unchanged(void **state)
         "M\303\244r 5",
         "\351\276\231 5", /* Chinese */
         "1,-2",
+        "#REF!",
+        "'#N/A",
+        "#1 Dad!",
     };
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         for (size_t s = 0; s < 3; s++) {
@@ -368,6 +371,26 @@ static void export_is_read_unchanged(void **state)
             text_close(&row);
         }
     }
+}
+
+/* `sku put` makes SKUs that would be a sum or an error in a file of somebody else. */
+static void exported_skus_are_products(void **state)
+{
+    (void)state;
+    static const char *const skus[] = {"Summe", "TOTAL", "#N/A", "#REF!", "1E+05"};
+    for (size_t i = 0; i < ARRAY_COUNT(skus); i++) {
+        struct text out = TEXT_INIT, rows = TEXT_INIT;
+        stock_file_write_head(&out, ',');
+        stock_file_write_row(&out, ',', STR_LITERAL("a"), STR_LITERAL(""), 2, "x1-bcdfghjk");
+        stock_file_write_row(&out, ',', str_from(skus[i]), STR_LITERAL(""), 2, "x1-bcdfghjk");
+        text_appendf(&rows, "a||2|\n%s||2|\n", skus[i]);
+        expect(text_cstring(&out), text_cstring(&rows));
+        text_appendf(&out, "Gesamt,,4,,\r\n");
+        refused(text_cstring(&out), "line 4, this looks like the sum of the other lines");
+        text_close(&out);
+        text_close(&rows);
+    }
+    expect("sku,title\na,#1 Dad!\nb,#why?\n", "a|#1 Dad!||\nb|#why?||\n");
 }
 
 /* A spreadsheet makes dates of some texts, by the months of its own language. */
@@ -456,6 +479,7 @@ int main(void)
         cmocka_unit_test(columns_of_others_are_named_and_not_read),
         cmocka_unit_test(all_faults_are_counted),
         cmocka_unit_test(export_is_read_unchanged),
+        cmocka_unit_test(exported_skus_are_products),
         cmocka_unit_test(dates_of_all_languages_are_protected),
         cmocka_unit_test(written_dates_are_known),
     };
