@@ -160,6 +160,12 @@ class StockFiles(Case):
             e(USAGE, "sku", "import", "-", stdin=f"sku,received\n{error},5\n", says="is the error of a formula")
         for line, says in (("Stand 21.12.,,", "'Stand 21.12.' stands alone"), ("Total,,6", "'Total' looks like a sum")):
             e(REFUSED, "sku", "import", "-", stdin=f"sku,title,received\nt-1,,5\n{line}\nt-2,,2\n", says=f"line 3, {says}")
+        for name in ("Summe Berlin", "Mugs Total", "Summe: Graz", "Zwischensumme"):
+            e(REFUSED, "sku", "import", "-", stdin=f"sku,stock\nt-1,5\n{name},5\nt-2,2\n",
+              says=f"line 3, '{name}' looks like a sum")
+        e(OK, "sku", "put", "Total Care")
+        e(OK, "sku", "import", "-", stdin="sku,stock\nTOTAL-5,1\nTotal Care,5\n")
+        self.assertEqual(CLUSTER.json("sku", "get", "Total Care")["received"], 5)
         e(REFUSED, "sku", "get", "t-1")
         e(OK, "sku", "put", "gr\u00fcn-x")
         for slip, says in (("GR\u00dcN-X", "'gr\u00fcn-x' is: write it in the same letters"), ("3. Apr", "looks like a date")):

@@ -91,6 +91,9 @@ enum number_kind sheet_number_read(struct str t, char decimal, struct number_for
                                    int64_t *value)
 {
     static const char minus[] = "\xE2\x88\x92";
+    if (t.len > 0 && t.ptr[0] == '\'') { /* '-2: the exporting program protected it as a text */
+        t = (struct str){t.ptr + 1, t.len - 1};
+    }
     bool negative = t.len > 0 && t.ptr[0] == '-';
     uint32_t sign = negative || (t.len > 0 && t.ptr[0] == '+') ? 1 : 0;
     if (t.len >= 3 && memcmp(t.ptr, minus, 3) == 0) {

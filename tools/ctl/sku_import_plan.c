@@ -176,7 +176,7 @@ static bool refuse_no_product(struct import *m, const struct stock_row *row)
                          "'%.*s' stands alone in its line, like a note below a table: delete the "
                          "line, or give the new product a title",
                          size, row->sku.ptr);
-    } else if (row->like_total) {
+    } else if (row->like_total || row->like_subtotal) {
         stock_file_fault(&m->file, row->line, "'%.*s' looks like a sum: delete the line" IF_NEW,
                          size, row->sku.ptr);
     } else if (alike != NULL) {

@@ -46,7 +46,8 @@ enum count_row_kind stock_count_read(struct count_row *out, const struct stock_c
     reading->product = product;
     for (enum stock_column i = COLUMN_STOCK; i <= COLUMN_UNAVAILABLE; i++) {
         struct str cell = cell_of(c, row, i);
-        bool none = is_text(cell, "not stocked") || is_text(cell, "-");
+        /* "parent": WooCommerce keeps the units of this variant with its product. */
+        bool none = is_text(cell, "not stocked") || is_text(cell, "parent") || is_text(cell, "-");
         stock_count_number(out, i)->written = none ? (struct str){"", 0} : cell;
     }
     if (stock_count_number(out, COLUMN_STOCK)->written.len == 0 &&

@@ -271,16 +271,37 @@ static int read_headings(struct reading *r)
     return -1;
 }
 
+/* "Summe", "Total:", "Grand total". */
 static bool is_total(struct str sku)
 {
-    static const char *const words[] = {"total", "totals", "sum",    "summe", "gesamt",
-                                        "somme", "totale", "totaal", "suma",  "soma"};
+    static const char *const words[] = {
+        "total",    "totals",        "sum",        "subtotal",       "sub-total",   "grand total",
+        "summe",    "summen",        "gesamt",     "insgesamt",      "gesamtsumme", "zwischensumme",
+        "endsumme", "gesamtbestand", "ergebnis",   "gesamtergebnis", "somme",       "sous-total",
+        "totale",   "totaal",        "eindtotaal", "suma",           "soma"};
+    if (sku.len > 0 && sku.ptr[sku.len - 1] == ':') {
+        sku = sheet_trim((struct str){sku.ptr, sku.len - 1});
+    }
     for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
         if (sku.len == strlen(words[i]) && strncasecmp(sku.ptr, words[i], sku.len) == 0) {
             return true;
         }
     }
     return false;
+}
+
+/* "Summe Berlin", "Mugs Total": the first or the last word is one for a sum. */
+static bool is_subtotal(struct str sku)
+{
+    uint32_t first_end = 0, last = sku.len;
+    while (first_end < sku.len && sku.ptr[first_end] != ' ') {
+        first_end++;
+    }
+    while (last > 0 && sku.ptr[last - 1] != ' ') {
+        last--;
+    }
+    return is_total((struct str){sku.ptr, first_end}) ||
+           is_total((struct str){sku.ptr + last, sku.len - last});
 }
 
 /* Texts in columns without a heading show that the row has a separator too many: its cells are shifted. */
@@ -339,6 +360,7 @@ static void add_row(struct reading *r, const struct count_row *counted)
     /* Export writes no sums: in its rows, "Total" is the name of a product. */
     bool exported = stock_export_id_read(sheet_trim(cell_of(r, COLUMN_EXPORT))) != 0;
     row->like_total = !exported && is_total(row->sku);
+    row->like_subtotal = !exported && is_subtotal(row->sku);
     row->like_date = sheet_date_is_written(sku); /* not if an apostrophe protected it */
     if (f->counts) {
         r->counted[f->count] = *counted;

@@ -31,10 +31,11 @@ struct stock_row {
     uint32_t line;
     struct str sku, title; /* title empty: not given */
     struct stock_number received, add;
-    int64_t counted; /* in a count: units that are there now */
-    bool like_note;  /* the table has more columns, and here only the SKU has a text */
-    bool like_total; /* the SKU is a word for a sum, and export did not write the row */
-    bool like_date;  /* the SKU may have been another text, of which a spreadsheet made a date */
+    int64_t counted;    /* in a count: units that are there now */
+    bool like_note;     /* the table has more columns, and here only the SKU has a text */
+    bool like_total;    /* the SKU is a word for a sum, and export did not write the row */
+    bool like_subtotal; /* the same of its first or last word: it may be a product, too */
+    bool like_date;     /* the SKU may have been another text, of which a spreadsheet made a date */
 };
 
 struct stock_file {

@@ -92,6 +92,10 @@ static void woocommerce(void **state)
            "PEN-R|Pen - Red|1200\nPEN-B|Pen - Blue|0\n"
            "1 rows without units were left out, beginning with line 2\n"
            "1 rows with units and without a SKU were left out, beginning with line 5\n");
+    /* Units that are kept with the product; the export protects a minus with an apostrophe. */
+    expect("Type,SKU,Stock\nvariable,INK,'10\nvariation,INK-R,parent\nsimple,NIB,'-2\n",
+           "INK||10\nNIB||0\n1 rows without units were left out, beginning with line 3\n"
+           "1 SKUs have less than no units, which is taken for none\n");
 }
 
 static void magento(void **state)
@@ -117,6 +121,22 @@ static void an_erp_system_in_germany(void **state)
            "a||5\nb||7\nline 4, 'Summe', was taken for a sum and left out\n");
     expect("Artikelnummer;Bestand;Reserviert;Verf\xC3\xBCgbar\na;5;2;3\n", "a||3\n");
     expect("Artikelnummer;Reserviert;Verf\xC3\xBCgbar\na;2;3\n", "a||3\n"); /* not twice */
+}
+
+static void a_sum_has_many_names(void **state)
+{
+    (void)state;
+    static const char *const sums[] = {
+        "Gesamtsumme", "Summe:", "TOTAL :", "Grand Total", "Gesamtergebnis", "Zwischensumme"};
+    for (size_t i = 0; i < ARRAY_COUNT(sums); i++) {
+        char file[128], wanted[128];
+        snprintf(file, sizeof file, "Artikelnummer;Bestand\na;5\nb;7\n%s;12\n", sums[i]);
+        snprintf(wanted, sizeof wanted,
+                 "a||5\nb||7\nline 4, '%s', was taken for a sum and left out\n", sums[i]);
+        expect(file, wanted);
+    }
+    /* It may be a product: the import refuses it if the cluster does not know it. */
+    expect("sku;stock\na;5\nTotal Care;5\n", "a||5\nTotal Care||5\n");
 }
 
 /* One message that names what there is, and how to say which is which. */
@@ -260,6 +280,7 @@ int main(void)
         cmocka_unit_test(woocommerce),
         cmocka_unit_test(magento),
         cmocka_unit_test(an_erp_system_in_germany),
+        cmocka_unit_test(a_sum_has_many_names),
         cmocka_unit_test(other_columns_are_named_by_the_user),
         cmocka_unit_test(columns_add_up),
         cmocka_unit_test(rows_that_say_nothing_are_skipped),
