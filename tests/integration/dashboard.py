@@ -92,6 +92,7 @@ class Gateway(http.server.ThreadingHTTPServer):
     def __init__(self, sales, role):
         self.sales, self.asked, self.draw = sales, collections.Counter(), "sealed"
         self.cluster, self.role, self.orders, self.changed, self.silent = {}, role, [], [], False
+        self.history = []
         self.routes = [r.target for r in routes.ROUTES if r.who == "anyone" or role in (*r.who.split(), "admin")]
         super().__init__(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -111,6 +112,8 @@ class Gateway(http.server.ThreadingHTTPServer):
             return {name: value for name, value in answer.items() if value is not None}
         if path == "/v1/sales/lots/draw":
             return {"sale_id": "lots", "state": self.draw, "source": "the number of Sunday"}
+        if path.endswith("/changes"):
+            return {"items": self.history}
         if path.startswith("/v1/orders"):
             query.pop("limit", None)
             by = query if path == "/v1/orders" else {"order_id": path.rpartition("/")[2]}
@@ -316,7 +319,26 @@ def test_who_led(driver):
         assert text_of(driver, ".moment") == "" and text_of(driver, ".chart") == now
 
 
+def test_every_change_of_leader(driver):
+    """Two changes within 20 s are two lines, also when twelve sales have opened since."""
+    orders = {**HEALTHY["orders"], "leader_id": [1] * 56 + [2] * 4 + [3] * 60}
+    sales = [sale(f"now-{n}", "open", 1, opens_at=at(-1 / 60)) for n in range(12)]
+    with dashboard(driver, *sales, cluster={"orders": orders}):
+        eventually(driver, lambda: "opened" in text_of(driver, ".history"), "the sales are missing")
+        lines = driver.find_elements(By.CSS_SELECTOR, ".chart:first-child .leader")
+        assert [line.text for line in lines] == ["", "A\nnode 3 leads"], [line.text for line in lines]
+        history = text_of(driver, ".history")
+        assert "A\nNode 2 leads" in history and "A\nNode 3 leads" in history and history.count("opened") == 8, history
+
+
 # ---- sales ----
+
+def test_changes_name_titles(driver):
+    with dashboard(driver, sale("now", "open", 1, title="Radio", changed_at=at(0))) as gateway:
+        gateway.history = [{"changed_at": at(0), "version": 2, "by": "anna", "sku": "A",
+                            "fields": {"unit_price": {"old": 2, "new": 1}}}]
+        eventually(driver, lambda: "anna changed Radio: Jumper, size M, unit price" in text_of(driver, ".history"), "no title")
+
 
 def test_the_newest_of_many(driver):
     """The sale that runs is among the last of 1,200, another one among the first. The others are not read all the time."""

@@ -59,7 +59,7 @@ function marks(events, first) {
     return events.map((e, i) => {
         const after = (places[i + 1] ?? 1) - places[i] > words, before = places[i] - (places[i - 1] ?? 0) > words
         const line = make("i", { className: (e.leader ? "leader" : "") + (after ? "" : " late") })
-        if (first) line.append(make("b", { className: "tag", textContent: e.tag }), ...e.leader && (after || before) ? [make("em", { textContent: e.mark })] : [])
+        if (first && e.tag) line.append(make("b", { className: "tag", textContent: e.tag }), ...e.leader && (after || before) ? [make("em", { textContent: e.mark })] : [])
         return position(line, "left", places[i])
     })
 }

@@ -20,7 +20,8 @@ const word = name => name.replaceAll("_", " ")
 function changeOf(sale, c) {
     const { paused, closed, currency } = c.fields, who = c.by ?? "Somebody", names = Object.keys(c.fields).map(word).join(", ")
     const deed = paused ? paused.new ? "paused" : "resumed" : closed ? closed.new ? "closed" : "reopened" : currency?.old === null ? "created" : ""
-    return { t: Date.parse(c.changed_at), moves: !!(paused || closed), text: `${who} ${deed || "changed"} ${titleOf(sale)}${deed ? "" : `: ${c.sku ? `${c.sku}, ` : ""}${names}`}` }
+    const article = c.sku && (sale.offers.find(o => o.sku === c.sku)?.title || c.sku)
+    return { t: Date.parse(c.changed_at), moves: !!(paused || closed), text: `${who} ${deed || "changed"} ${titleOf(sale)}${deed ? "" : `: ${article ? `${article}, ` : ""}${names}`}` }
 }
 
 /* Of the sales that were changed last. */
@@ -33,14 +34,23 @@ export async function readChanges(sales) {
     return lists.flat()
 }
 
-/* Gives the marks for the charts: {t, tag, leader, mark}. What happened at nearly the same time shares one. */
+/* The newest events, and all changes of leader: many sales that open together must not hide one. */
+function eventsOf(orders, sales, changes) {
+    const newestFirst = (a, b) => b.t - a.t, others = [...openings(sales), ...changes].sort(newestFirst)
+    return [...leaderChanges(orders), ...others.slice(0, SHOWN_MAX)].sort(newestFirst)
+}
+
+/* Gives the marks for the charts: {t, tag, leader, mark}. What happened at nearly the same time shares a letter, but each change
+ * of leader has its own line. */
 export function showHistory(orders, sales, changes) {
-    const events = [...leaderChanges(orders), ...openings(sales), ...changes].sort((a, b) => b.t - a.t).slice(0, SHOWN_MAX)
+    const events = eventsOf(orders, sales, changes)
     const begin = (orders.until ? Date.parse(orders.until) : now()) - 119 * orders.step_ms
     const marks = []
+    let letters = 0
     for (const e of events.filter(e => e.t > begin && (e.leader || e.moves)).reverse()) {
         const last = marks.at(-1)
-        if (!last || e.t - last.t > APART_MS) marks.push({ t: e.t, tag: "ABCDEFGH"[marks.length] })
+        if (!last || e.t - last.t > APART_MS) marks.push({ t: e.t, tag: String.fromCharCode(65 + letters++) })
+        else if (e.leader && last.leader) marks.splice(-1, 0, { t: last.t, leader: true })
         if (e.leader) Object.assign(marks.at(-1), { t: e.t, leader: true, mark: e.mark })
         e.tag = marks.at(-1).tag
     }
