@@ -92,7 +92,7 @@ class Gateway(http.server.ThreadingHTTPServer):
     def __init__(self, sales, role):
         self.sales, self.asked, self.draw = sales, collections.Counter(), "sealed"
         self.cluster, self.role, self.orders, self.changed, self.silent = {}, role, [], [], False
-        self.history = []
+        self.history, self.archive_away = [], False
         self.routes = [r.target for r in routes.ROUTES if r.who == "anyone" or role in (*r.who.split(), "admin")]
         super().__init__(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -118,7 +118,8 @@ class Gateway(http.server.ThreadingHTTPServer):
             query.pop("limit", None)
             by = query if path == "/v1/orders" else {"order_id": path.rpartition("/")[2]}
             found = [o for o in self.orders if all(o.get(name) == value for name, value in by.items())]
-            return {"items": found} if path == "/v1/orders" else found[0] if found else None
+            more = {"next_cursor": "archive"} if self.archive_away else {}
+            return {"items": found, **more} if path == "/v1/orders" else found[0] if found else None
         if path.startswith("/v1/sales/") and path.count("/") == 3:
             return next(s for s in self.sales if path.endswith("/" + s["id"]))
         if path != "/v1/sales":
@@ -153,6 +154,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif not gateway.allows("GET", url.path):
             gateway.asked["refused"] += 1
             self.send(403, json.dumps({"code": "FORBIDDEN"}), "application/problem+json")
+        elif "cursor=archive" in url.query:
+            self.send(503, json.dumps({"code": "ARCHIVE_AWAY"}), "application/problem+json")
         else:
             answer = gateway.answer(url.path, dict(urllib.parse.parse_qsl(url.query)))
             self.send(200 if answer else 404, json.dumps(answer or {"code": "NOT_FOUND"}), "application/json")
@@ -452,6 +455,17 @@ def test_orders(driver):
         eventually(driver, lambda: "Now return €129.00" in text_of(driver, ".find p"), "nobody says that it is done")
         assert gateway.changed.pop() == ("/v1/orders/0C4M7A1C00R02/refund", {"restock": False})
         assert not driver.find_elements(By.CSS_SELECTOR, ".found button"), "nothing is left to do"
+
+
+def test_orders_without_postgres(driver):
+    """A list gives the orders in memory, and fails at its next page: those are shown, with what may be missing."""
+    older = "Older orders cannot be searched until PostgreSQL is back."
+    with dashboard(driver, *SEVENTEEN, cluster=NO_DATABASE) as gateway:
+        check_log(driver, "DOM] Password forms")
+        gateway.orders, gateway.archive_away = [order(1, "pending_payment", reference="H-1"), order(2, "paid")], True
+        for text, says in (("ann.berg", "2 orders. " + older), ("H-1", "1 order. " + older), ("nobody", older)):
+            assert find(driver, text) == says, (text, text_of(driver, ".find p"))
+        check_log(driver, "status of 503")
 
 
 def test_roles(driver):

@@ -50,9 +50,8 @@ export async function ask(path, method = "GET", body, idempotencyKey) {
     return content
 }
 
-/* Up to `most` items of a list, whose pages can be short. */
-export async function askList(path, most) {
-    const items = []
+/* Up to `most` items of a list, whose pages can be short. If a page fails, `items` has those before it. */
+export async function askList(path, most, items = []) {
     let cursor = ""
     while (cursor !== undefined && items.length < most) {
         const page = await ask(`${path}&limit=${most}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`)

@@ -23,11 +23,13 @@ async function none(question, ...codes) {
 
 /* The orders, newest first, and why some may be missing. */
 async function find(text) {
-    const by = name => none(askList(`/v1/orders?${name}=${encodeURIComponent(text)}`, FOUND_MAX), "INVALID_REQUEST")
+    /* While PostgreSQL is away, a list fails after the orders that the nodes have: those are found all the same. */
+    const listed = { reference: [], user_id: [] }
+    const by = name => none(askList(`/v1/orders?${name}=${encodeURIComponent(text)}`, FOUND_MAX, listed[name]), "INVALID_REQUEST")
     const questions = [by("reference"), by("user_id"), ...ORDER_ID.test(text) ? [none(ask(`/v1/orders/${text}`).then(order => [order]), "NOT_FOUND")] : []]
     const answers = await Promise.allSettled(questions), failed = answers.find(a => a.status === "rejected")?.reason
     if (failed && !(failed instanceof Refusal)) throw failed
-    const orders = new Map(answers.flatMap(a => a.value ?? []).map(order => [order.order_id, order]))
+    const orders = new Map([...listed.reference, ...listed.user_id, ...answers.flatMap(a => a.value ?? [])].map(order => [order.order_id, order]))
     return { orders: [...orders.values()].sort((a, b) => Date.parse(b.created_at) - Date.parse(a.created_at)).slice(0, FOUND_MAX), failed }
 }
 
