@@ -101,10 +101,11 @@ async function card(order) {
     article.dataset.key = order.order_id
     article.append(make("h2", {}, make("span", { dir: "auto", textContent: nameOf(order) }), " ", make("span", { textContent: state })), factsOf(order, sale, sum),
         make("div", { className: "do" }, ...allowed.map(deed => make("button", { type: "button", textContent: DEEDS[deed][0], ariaLabel: `${DEEDS[deed][0]} ${nameOf(order)}`,
-            onclick: async () => {
+            onclick: async event => {
+                const buttons = event.currentTarget.parentElement // not in `article`: show() may have kept an older card
                 const done = await DEEDS[deed][1](order, sum)
                 if (done === "") return
-                article.querySelector(".do").replaceChildren() // what could be done may not be any more
+                buttons.replaceChildren() // what could be done may not be any more
                 await search(searched, done ?? "")
             } }))),
         make("p", { className: "soft", textContent: deeds.length && !allowed.length ? "Your key may not change this order." : why }))
