@@ -41,6 +41,12 @@ static uint32_t key_find(const struct engine *e, struct hash128 key)
     return value;
 }
 
+/* Its key is free again. The record goes when the key comes, or when its time is up. */
+static bool is_cleared(const struct engine *e, uint32_t value)
+{
+    return value > e->layout.orders_max && rehearsal_has_cleared(e, value - e->layout.orders_max);
+}
+
 /* The 64-bit fields of a reply that an answer may have to keep. Since format 3 there is room for all of them at
  * once, so that a refusal can say whatever helps. */
 #define FIELDS        10
@@ -116,6 +122,7 @@ void idempotency_store(struct engine *e, const struct intent *in, const struct r
     a->sale = refused_order && format_in_force(e, 2) ? 0 : e->about.sale; /* kept for its time */
     a->sku = e->about.sku;
     store_values(e, slot, &r);
+    rehearsal_note_answer(e, &in->command, slot);
     a->due_ms = sale_retention_end(e, a->sale, e->root->time_ms);
     map_insert(&e->keys, a->key.low, answer_value(e, slot));
     due_heap_put(&e->answer_ends, slot, a->due_ms);
@@ -204,7 +211,8 @@ bool idempotency_answer(struct engine *e, const struct intent *in, struct reply 
     const struct answer *a = is_order ? NULL : answer_at(e, value - e->layout.orders_max);
     uint64_t kept = is_order ? o->fingerprint : a->fingerprint;
     bool same = kept == in->fingerprint || kept == in->fingerprint_as_written;
-    if (!is_order && (payment_is_corrected(e, in) || (same && is_unrecorded_payment(e, in, a)))) {
+    if (!is_order && (is_cleared(e, value) || payment_is_corrected(e, in) ||
+                      (same && is_unrecorded_payment(e, in, a)))) {
         answer_forget(e, value - e->layout.orders_max);
         return false;
     }
@@ -256,7 +264,8 @@ static uint32_t key_look_up(const struct engine *e, struct str scope, struct str
 {
     bool possible = e->root->initialized != 0 && key.len > 0 && scope.len <= SCOPE_SIZE_MAX &&
                     key.len <= KEY_SIZE_MAX;
-    return possible ? key_find(e, idempotency_key_hash(e, scope, key)) : 0;
+    uint32_t value = possible ? key_find(e, idempotency_key_hash(e, scope, key)) : 0;
+    return is_cleared(e, value) ? 0 : value;
 }
 
 bool engine_knows_key(const struct engine *e, struct str scope, struct str key)

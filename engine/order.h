@@ -127,8 +127,8 @@ void order_ids_keep(uint64_t *ids, size_t *count, size_t max, uint64_t id);
 enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r);
 /* The same for an order that waits until its late payment is returned: it comes back from the time of pruned ones, too. */
 enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r);
-/* False of an order that came back from PostgreSQL, where its key is not, and of one that replaced
- * another: the answer to that command has the key. */
+/* False of an order that came back from PostgreSQL, where its key is not; of one that replaced
+ * another: the answer to that command has the key; and of one of a rehearsal that was cleared. */
 static inline bool order_has_key(const struct order *o)
 {
     return o->key.low != 0 || o->key.high != 0 || o->fingerprint != 0;

@@ -8,7 +8,11 @@
  * asked repeats it. The first one pauses the sale, so that nobody orders meanwhile. `cleared` in sale_more
  * is the member to go on with.
  *
- * Expired orders are cancelled, too: a payment that comes now must not make one of them paid. */
+ * Expired orders are cancelled, too: a payment that comes now must not make one of them paid.
+ *
+ * Since format 4 its keys are free again, for shops rehearse with those that they will use. Orders give theirs up here. Other
+ * answers are not listed by sale: each knows how often its sale had been cleared, and counts no longer when that has changed.
+ * Ids of payments stay known: the money was real, and a platform may report it again. */
 #include "engine/event_queue.h"
 #include "engine/line.h"
 #include "engine/order.h"
@@ -17,6 +21,35 @@
 #include "engine/user.h"
 
 #define CLEAR_STEP 512 /* orders and members that one command looks at */
+
+void rehearsal_note_answer(struct engine *e, const struct command *c, uint32_t answer)
+{
+    uint32_t sale = e->about.sale;
+    if (sale == 0 || sale_more_at(e, sale)->rehearsal == 0 || !format_in_force(e, 4)) {
+        return;
+    }
+    bool of_money = command_reports_payment(c) || c->kind == COMMAND_PAYMENT_REFUNDED;
+    if (!of_money && (command_order(c) != 0 || command_user(c).len > 0)) {
+        *answer_rehearsal_edit(e, answer) =
+            (struct answer_rehearsal){sale_rehearsal_at(e, sale)->clearings, sale};
+    }
+}
+
+bool rehearsal_has_cleared(const struct engine *e, uint32_t answer)
+{
+    const struct answer_rehearsal *a = answer_rehearsal_at(e, answer);
+    return a->sale != 0 && a->clearings != sale_rehearsal_at(e, a->sale)->clearings;
+}
+
+static void free_key(struct engine *e, uint32_t slot)
+{
+    if (format_in_force(e, 4) && order_has_key(order_at(e, slot))) {
+        map_remove(&e->keys, slot);
+        struct order *o = order_edit(e, slot);
+        o->key = (struct hash128){0, 0};
+        o->fingerprint = 0;
+    }
+}
 
 /* Returns false when there is no room for the events. */
 static bool clear_order(struct engine *e, uint32_t slot, const struct command *c)
@@ -51,6 +84,7 @@ static bool clear_member(struct engine *e, uint32_t member, const struct command
         if (!clear_order(e, slot, c)) {
             return false;
         }
+        free_key(e, slot);
     }
     ++*steps;
     if ((member_at(e, member)->flags & MEMBER_GRANTED) != 0) {
@@ -95,6 +129,9 @@ enum result sale_clear(struct engine *e, const struct command *c, struct reply *
     /* Must succeed from here. */
     if (r->sale_phase != SALE_CLOSED && r->sale_phase != SALE_PAUSED) {
         sale_hold(e, sale, c);
+    }
+    if (format_in_force(e, 4)) {
+        sale_rehearsal_edit(e, sale)->clearings++;
     }
     uint32_t member = sale_more_at(e, sale)->cleared;
     member = member != 0 ? member : s->members;

@@ -58,6 +58,12 @@ uint64_t sale_orders_left(const struct engine *e, uint32_t sale);
 /* Something that the sale was parked for is gone. */
 void sale_unpark(struct engine *e, uint32_t sale);
 
+/* ---- rehearsal.c ---- */
+
+/* The answer to this command is kept now. If it is about a buyer of a rehearsal, clearing frees its key. */
+void rehearsal_note_answer(struct engine *e, const struct command *c, uint32_t answer);
+bool rehearsal_has_cleared(const struct engine *e, uint32_t answer);
+
 /* ---- sale_history.c ---- */
 
 void sale_terms_read(const struct engine *e, uint32_t slot, struct sale_terms *out);

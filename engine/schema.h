@@ -73,6 +73,8 @@
     KEPT(45, AUDIT_ENTRY,   audit_entry,   2, AUDIT_ENTRIES + 1, 4) \
     KEPT(46, REVOKED,       revoked,       8, REVOKED_MAX + 1, 4) \
     KEPT(47, PAGE_PART,     page_part,     1, (r->sales_max + 1) * PAGE_PARTS, 4) \
+    SIDE(48, SALE_REHEARSAL,   sale_rehearsal,   64, SALE, 4) \
+    SIDE(49, ANSWER_REHEARSAL, answer_rehearsal, 64, ANSWER, 4) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

@@ -549,6 +549,19 @@ struct revoked {
 };
 _Static_assert(sizeof(struct revoked) == 96, "no padding");
 
+/* Of a sale, in the slot of its record: see rehearsal.c. Since format 4. */
+struct sale_rehearsal {
+    uint64_t clearings; /* commands that cleared it, or a part of it */
+};
+
+/* Of an answer that was given in a rehearsal, in the slot of its record. Since format 4. */
+struct answer_rehearsal {
+    uint64_t clearings; /* of the sale, then */
+    uint32_t sale;      /* 0: it was not */
+    uint32_t unused;
+};
+_Static_assert(sizeof(struct answer_rehearsal) == 16, "no padding");
+
 /* Of what a sale's page shows: see sale_page.c. Since format 4. */
 #define PAGE_PARTS 4
 

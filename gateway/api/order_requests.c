@@ -116,6 +116,7 @@ void order_requests_finish(struct exchange *x, enum client_outcome outcome,
     }
     if (outcome == CLIENT_OK) {
         r->reply = *reply;
+        r->answered_ms = uv_now(x->gateway->http.loop);
         r->state = ORDER_REQUEST_ANSWERED;
     } else {
         r->state = r->maybe ? ORDER_REQUEST_UNKNOWN : ORDER_REQUEST_FAILED;

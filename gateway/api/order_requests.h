@@ -26,9 +26,10 @@ struct lacking_claim {
 struct order_request {
     bool used;
     enum order_request_state state;
-    uint32_t attempts; /* with this key, whose outcome is not known yet */
-    bool maybe;        /* one of them may have happened */
-    int64_t until_ms;  /* what the latest 202 said; 0: there was none */
+    uint32_t attempts;    /* with this key, whose outcome is not known yet */
+    bool maybe;           /* one of them may have happened */
+    uint64_t answered_ms; /* uv_now */
+    int64_t until_ms;     /* what the latest 202 said; 0: there was none */
     struct reply reply;
     struct lacking_claim lacking; /* if the reply is CLAIM_REQUIRED */
     uint64_t content;             /* hash of the request's body */

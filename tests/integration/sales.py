@@ -22,12 +22,14 @@ import first_format
 from demo_cluster import BUILD, ENVIRONMENT, ctl, demo, rows
 
 
-def http(method, path, body=None, *, who=None, admin=False, key=None, local=False):
+def http(method, path, body=None, *, who=None, admin=False, key=None, local=False, prefer=None):
     """Returns (status, JSON, headers). who: admin or backend; None: anybody. Reads ask the leader, for another node may be
     behind, unless local."""
     if method == "GET" and not local and "consistency=" not in path:
         path += ("&" if "?" in path else "?") + "consistency=strong"
     headers = {"Content-Type": "application/json"} if body is not None else {}
+    if prefer is not None:
+        headers["Prefer"] = prefer
     if key is not None:
         headers["Idempotency-Key"] = key
     if who is not None:
@@ -179,6 +181,9 @@ def rehearsal():
     assert "dress" not in [s["id"] for s in http("GET", "/v1/sales")[1]["items"]]
     assert http("GET", "/v1/sales/dress?consistency=strong")[1]["rehearsal"] is True
     orders = [ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["id"] for _ in range(3)]
+    cart = {"sale_id": "dress", "user_id": "ann", "lines": [{"sku": "thing", "quantity": 1}]}
+    http("POST", "/v1/orders", cart, who="backend", key="cart-1", prefer="respond-async")
+    assert http("GET", "/v1/order-requests/cart-1?wait=10", who="backend")[1]["state"] == "placed"
     ctl("order", "pay", orders[0])
     assert http("GET", f"/v1/orders/{orders[0]}?consistency=strong", who="backend")[1]["rehearsal"] is True
     assert change("dress", 409, rehearsal=False)["code"] == "SALE_IN_USE"
@@ -193,6 +198,10 @@ def rehearsal():
     assert ctl("sale", "get", "dress")["orders_placed"] == 0
     real = ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["id"]
     assert "rehearsal" not in http("GET", f"/v1/orders/{real}?consistency=strong", who="backend")[1]
+    status, again, _ = http("POST", "/v1/orders", {**cart, "user_id": "bob"}, who="backend", key="cart-1")
+    assert status == 201, again  # the key is free, and the gateway does not go on telling of the rehearsal's order
+    time.sleep(2)
+    assert http("GET", "/v1/order-requests/cart-1", who="backend")[1]["order_id"] == again["order_id"]
     assert "NOT_A_REHEARSAL" in ctl("sale", "clear", "dress", "--yes", status=4)
     deadline = time.monotonic() + 30
     while rows(f"SELECT count(*) FROM holdfast.outbox WHERE aggregateid = '{real}'") != ["1"]:

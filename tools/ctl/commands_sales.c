@@ -130,10 +130,10 @@ static const struct ctl_command rows[] = {
      .role = CTL_WRITER, .run = sale_reopen},
     {"sale clear", "take everything of a rehearsal back",
      "Pauses the sale, cancels and refunds all its orders, puts their units back on sale, and takes rights and\n"
-     "strikes back. Its figures begin at zero. Afterwards it can be played again, with new idempotency keys\n"
-     "and payment ids: old ones get their old answers. Or it becomes the real sale: --reset rehearsal, then\n"
-     "sale resume. It is possible until the cluster forgets the sale's users, 24 hours after its end by\n"
-     "default.",
+     "strikes back. Its figures begin at zero. Afterwards it can be played again, or become the real sale:\n"
+     "sale put --reset rehearsal, then sale resume. The idempotency keys of its orders are free again; ids of\n"
+     "payments are not. Clearing is possible until the cluster forgets the sale's users, 24 hours after its\n"
+     "end by default.",
      "holdfastctl sale clear dress-rehearsal --confirm dress-rehearsal\n",
      OPERANDS(SALE_OPERAND), .role = CTL_WRITER, .severe = true, .run = sale_clear_run},
     {"sale changes", "show who changed a sale, and what",

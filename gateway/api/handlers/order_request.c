@@ -16,6 +16,9 @@
 #include "gateway/api/upstream.h"
 #include "proto/words.h"
 
+#define TRUSTED_MS                                                                                 \
+    2000 /* an answer that the engine keeps, too: clearing a rehearsal frees keys there */
+
 static struct json_writer begin(struct exchange *x, const char *state)
 {
     struct json_writer w = body_begin(x);
@@ -110,12 +113,22 @@ static int64_t read_until_ms(const struct exchange *x)
     return until.ptr != NULL && clock_parse_rfc3339(until, &until_ms) == 0 ? until_ms : 0;
 }
 
+/* What this gateway knows of it; NULL: nothing, or the engine knows better. */
+static struct order_request *find_known(const struct exchange *x)
+{
+    struct order_request *r =
+        order_requests_find(x->gateway->order_requests, x->scope, x->params[0]);
+    bool kept = r != NULL && r->state == ORDER_REQUEST_ANSWERED &&
+                !result_is_try_again(r->reply.result) &&
+                r->reply.result != RESULT_IDEMPOTENCY_KEY_REUSED;
+    return kept && uv_now(x->gateway->http.loop) - r->answered_ms >= TRUSTED_MS ? NULL : r;
+}
+
 /* What became of it here, if that is to be told unless the engine knows of an order; else NULL. A later `until`
  * than this gateway has given is of another one, which has taken the same request since. */
 static const struct order_request *find_attempt(const struct exchange *x)
 {
-    const struct order_request *r =
-        order_requests_find(x->gateway->order_requests, x->scope, x->params[0]);
+    const struct order_request *r = find_known(x);
     bool ended =
         r != NULL && (r->state == ORDER_REQUEST_ANSWERED || r->state == ORDER_REQUEST_FAILED);
     return ended && read_until_ms(x) <= r->until_ms ? r : NULL;
@@ -169,8 +182,7 @@ static void ask(struct exchange *x, unsigned how)
 
 static void look(struct exchange *x)
 {
-    struct order_request *known =
-        order_requests_find(x->gateway->order_requests, x->scope, x->params[0]);
+    struct order_request *known = find_known(x);
     if (known != NULL && known->state == ORDER_REQUEST_PENDING) {
         if (may_wait(x)) {
             wait_begin(x, x->deadline_poll_ms, &known->waiters, look);

@@ -126,7 +126,9 @@ struct model_answer {
     uint8_t body[MODEL_BODY_MAX];
     uint32_t body_size;
     bool gone;
-    int order; /* an accepted order keeps its key itself; -1: not one */
+    int order;     /* an accepted order keeps its key itself; -1: not one */
+    int rehearsal; /* the sale whose clearing frees the key; -1: none does */
+    bool cleared;
     uint32_t slot;
     struct reply reply;
     struct str line_sku; /* of the line that the reply names */

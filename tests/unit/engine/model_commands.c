@@ -370,6 +370,11 @@ static void remember(struct model *m, const struct command *c, const uint8_t *bo
     a->order = order ? m->orders_count - 1 : -1;
     a->slot = order ? 0 : model_slot_take(&m->answer_slots);
     a->sale = m->about_sale;
+    bool of_buyer = (command_order(c) != 0 || command_user(c).len > 0) &&
+                    c->kind != COMMAND_PAYMENT_APPLY && c->kind != COMMAND_PAYMENT_REPORT &&
+                    c->kind != COMMAND_PAYMENT_REFUNDED;
+    bool rehearsed = a->sale >= 0 && m->sales[a->sale].now.rehearsal && m->format >= 4;
+    a->rehearsal = of_buyer && rehearsed && !order ? a->sale : -1;
     a->sku = order ? m->orders[m->orders_count - 1].lines[0].sku : m->about_sku;
     if (c->kind == COMMAND_ORDER_PLACE && r->result != RESULT_OK && m->format >= 2) {
         a->sale = -1; /* a refusal is kept for its time, however long the sale is */
@@ -395,7 +400,7 @@ static bool apply(struct model *m, uint32_t position, const struct command *c, c
     bool pays = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
     bool unrecorded = known >= 0 && same && pays && a->reply.result == RESULT_NOT_FOUND &&
                       a->reply.origin_index < m->raised; /* under format 1 */
-    if (known >= 0 && (unrecorded || model_payment_is_corrected(m, c))) {
+    if (known >= 0 && (a->cleared || unrecorded || model_payment_is_corrected(m, c))) {
         a->gone = true;
         model_slot_give(&m->answer_slots, a->slot);
         known = -1;

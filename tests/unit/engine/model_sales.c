@@ -286,6 +286,10 @@ static bool clear_member(struct model *m, int member, const struct command *c, i
             if (!clear_order(m, i, c)) {
                 return false;
             }
+            for (int j = 0; m->format >= 4 && j < m->answers_count; j++) {
+                m->answers[j].gone |= m->answers[j].order == i;
+                m->orders[i].keyless = true;
+            }
         }
     }
     ++*steps;
@@ -321,6 +325,9 @@ enum result model_sale_clear(struct model *m, const struct command *c, struct re
     if (r->sale_phase != SALE_CLOSED && r->sale_phase != SALE_PAUSED) {
         s->paused = true;
         model_change_state(m, sale, c, c->sale_control.by);
+    }
+    for (int i = 0; i < m->answers_count; i++) {
+        m->answers[i].cleared |= m->answers[i].rehearsal == sale;
     }
     int at = s->clearing != 0 ? s->clearing - 1 : m->members_count - 1;
     for (int steps = 0; at >= 0 && steps < CLEAR_STEP; at--) { /* newest first */
