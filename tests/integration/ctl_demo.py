@@ -211,6 +211,20 @@ class TheDemo(Case):
             self.assertEqual(run("demo", command, "--dir", empty)[0], FAILURE)
         shutil.rmtree(empty)
 
+    def test_it_starts_once_the_cause_is_mended(self):
+        folder = os.path.join(BASE, "mended")
+        words = os.path.join(folder, "words")
+        up = ("demo", "up", "--dir", folder, "--nodes", "1")
+        self.addCleanup(run, "demo", "down", "--dir", folder, "--wipe", "--yes")
+        self.assertEqual(run(*up)[0], OK)
+        self.assertEqual(run("demo", "down", "--dir", folder)[0], OK)
+        os.mkdir(words)
+        for text, status, said in (("{,}", FAILURE, "pl.json:1:2"), ("{}", OK, "it is up")):
+            with open(os.path.join(words, "pl.json"), "w") as f:
+                f.write(text)
+            got, _, err = run(*up)
+            self.assertEqual((got, said in err), (status, True), err)
+
     def test_a_cluster_that_cannot_start_says_why(self):
         broken = os.path.join(BASE, "broken")
         binaries = os.path.join(BASE, "binaries")

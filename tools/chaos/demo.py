@@ -233,6 +233,8 @@ class Demo(Directory):
         demo_gateways.choose(self)
         self.wait_from_now()
         already = all(map(self.is_up, self.wanted()))
+        # Those that an earlier start has left behind would count as ended while this one waits for PostgreSQL.
+        self.state["processes"] = {name: of for name, of in self.state["processes"].items() if self.is_up(name)}
         try:
             if not already:
                 self.write_secrets()
