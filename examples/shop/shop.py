@@ -203,8 +203,8 @@ class Shop(http.server.BaseHTTPRequestHandler):
         if not self.buyer():
             self.page(SIGN_IN % html.escape(self.path))
         elif path == "/":
-            self.page(PRODUCT % {"sale": Shop.sale, "gateway": setting("HOLDFAST_URL"), "opens": OPENS_IN_S,
-                                 "paying": html.escape(values.get("paying", ""))})
+            self.page(PRODUCT % {"sale": html.escape(values.get("sale", Shop.sale)), "gateway": setting("HOLDFAST_URL"),
+                                 "opens": OPENS_IN_S, "paying": html.escape(values.get("paying", ""))})
         elif path == "/token":
             self.answer(200, user_token(self.buyer()), "text/plain")
         elif path == "/mails":
@@ -228,13 +228,14 @@ class Shop(http.server.BaseHTTPRequestHandler):
         name = form.get("name", "")
         if self.path == "/sign-in" and re.fullmatch(r"[A-Za-z0-9._-]{1,40}", name):
             # Who came to pay goes on to the checkout: the time to pay runs.
-            wanted = re.fullmatch(r"/checkout\?order=[A-Za-z0-9._-]+", form.get("to", ""))
+            wanted = re.fullmatch(r"/(checkout\?order|\?sale)=[\w.%+=&~-]+", form.get("to", ""), re.ASCII)
             self.answer(303, "", Location=wanted[0] if wanted else "/", Set_Cookie=f"buyer={name}; HttpOnly; SameSite=Lax")
             return
         if self.path == "/pay":
             order = find_unpaid(form.get("order", ""))
             threading.Thread(target=pay, args=(order, form.get("how")), daemon=True).start()
-            self.answer(303, "", Location="/?paying=" + order["order_id"])  # the page asks for no money until it is reported
+            # With `paying` the page asks for no money until the payment is reported.
+            self.answer(303, "", Location="/?" + urllib.parse.urlencode({"sale": order["sale_id"], "paying": order["order_id"]}))
             return
         if self.path == "/sale" and self.buyer():
             Shop.sale = begin_sale()
