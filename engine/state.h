@@ -563,7 +563,7 @@ struct answer_rehearsal {
 _Static_assert(sizeof(struct answer_rehearsal) == 16, "no padding");
 
 /* Of what a sale's page shows: see sale_page.c. Since format 4. */
-#define PAGE_PARTS 4
+#define PAGE_PARTS 6
 
 struct page_part {
     uint8_t bytes[1024];

@@ -43,8 +43,9 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
             .reserved = k->reserved,
             .sold = k->sold,
             .missing = sku_more_at(e, s->offer_skus[i])->missing,
+            .sold_out = k->available <= -(int64_t)o->oversell_allowance,
         };
-        out->sold_out = out->sold_out && k->available <= -(int64_t)o->oversell_allowance;
+        out->sold_out = out->sold_out && out->offers[i].sold_out;
     }
 }
 

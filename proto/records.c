@@ -36,6 +36,7 @@ static const struct record_field offer[] = {
     {OFFER("available", available, SHOW_FIGURE)},
     {OFFER("reserved", reserved, SHOW_FIGURE)},
     {OFFER("sold", sold, SHOW_FIGURE)},
+    {OFFER("sold_out", sold_out, SHOW_FILLED)},
     {OFFER(NULL, missing, SHOW_PLAIN)},
 };
 ROWS(record_offer, holdfast__offer__descriptor, offer);

@@ -67,6 +67,17 @@ static bool is_text(struct str s, const char *controls)
     return good;
 }
 
+static const char *trouble_of_url(struct str s)
+{
+    if (url_origin(s).len > 0) {
+        bool good = is_text(s, "") && memchr(s.ptr, ' ', s.len) == NULL;
+        return good ? NULL : "an address without blanks: write %20 for each";
+    }
+    return s.len > 8 && (begins(s, "https://") || begins(s, "http://"))
+               ? "an address with a host, without a password; write umlauts in a host as xn--…"
+               : "a whole address on the web, such as https://shop.example/help";
+}
+
 /* NULL, or what it must be. */
 static const char *trouble_of(const struct page_rule *r, struct str s)
 {
@@ -76,12 +87,7 @@ static const char *trouble_of(const struct page_rule *r, struct str s)
     case PAGE_IS_PROSE:
         return is_text(s, "\r\n\t") ? NULL : "text in UTF-8";
     case PAGE_IS_URL:
-        return url_origin(s).len == 0 ? "a whole address without a password, such as "
-                                        "https://shop.example/help; write a host with umlauts in "
-                                        "its xn-- form"
-               : !is_text(s, "") || memchr(s.ptr, ' ', s.len) != NULL
-                   ? "an address without blanks: write %20 for each"
-                   : NULL;
+        return trouble_of_url(s);
     case PAGE_IS_COLOUR:
         return is_colour(s) ? NULL : "a colour in hex digits, such as #7a1f5c";
     case PAGE_IS_LANGUAGE:

@@ -33,6 +33,9 @@ enum page_syntax {
     FIELD(HELP_URL,     help_url,     URL,      URL_SIZE_MAX) \
     FIELD(RETURNS_URL,  returns_url,  URL,      URL_SIZE_MAX) \
     FIELD(TERMS_URL,    terms_url,    URL,      URL_SIZE_MAX) \
+    FIELD(PRIVACY_URL,  privacy_url,  URL,      URL_SIZE_MAX) \
+    FIELD(IMPRINT_URL,  imprint_url,  URL,      URL_SIZE_MAX) \
+    FIELD(PRICE_NOTE,   price_note,   LINE,     TITLE_SIZE_MAX) \
     FIELD(LANGUAGE,     language,     LANGUAGE, LANGUAGE_SIZE_MAX) \
     FIELD(ROBOTS,       robots,       ROBOTS,   7)
 /* clang-format on */

@@ -24,6 +24,7 @@ struct offer_view {
     uint32_t units_per_order_max, oversell_allowance;
     int64_t available, reserved, sold; /* of the SKU */
     int64_t missing;                   /* so many that come back go to the orders that lack them */
+    bool sold_out;
 };
 
 struct sale_view {

@@ -6,17 +6,17 @@ import { node } from "./node.js"
 
 const KEPT = "holdfast-choice "
 
-function read(sale) {
+function read({ sale, buyer }) {
     try {
-        return JSON.parse(sessionStorage.getItem(KEPT + sale)) ?? {}
+        return JSON.parse(sessionStorage.getItem(`${KEPT}${sale} ${buyer}`)) ?? {}
     } catch {
         return {}
     }
 }
 
-function write(sale, chosen) {
+function write({ sale, buyer }, chosen) {
     try {
-        sessionStorage.setItem(KEPT + sale, JSON.stringify(chosen))
+        sessionStorage.setItem(`${KEPT}${sale} ${buyer}`, JSON.stringify(chosen))
     } catch { /* chosen until the next reload */ }
 }
 
@@ -36,7 +36,7 @@ const mostOf = offer => Math.min(offer.units_per_order_max ?? 1, offer.available
 /* wish: the one that is sold out, and that the buyer has chosen all the same. */
 function keep(run, chosen, wish) {
     Object.assign(run, { chosen, wish })
-    write(run.sale, chosen)
+    write(run, chosen)
 }
 
 function change(element, offer, by) {
@@ -70,7 +70,9 @@ function paintKind(element, box, offer, d, f) {
     const { words, counts, run } = element, { sku } = offer, quantity = run.chosen[sku] ?? 0, name = nameOf(element, sku)
     const [title, left] = box.querySelectorAll("b, small"), gone = !element.suffices(offer)
     title.textContent = name
-    left.textContent = gone ? words.gone : offer.available >= 0 ? f.fill(words.left, { n: f.number(offer.available) }) : ""
+    const price = element.offers.some(o => o.unit_price !== offer.unit_price) && f.money(offer.unit_price, d.sale)
+    left.textContent = [price, gone ? words.gone : offer.available >= 0 && f.fill(words.left, { n: f.number(offer.available) })]
+        .filter(Boolean).join("\n")
     box.classList.toggle("gone", gone)
     if (!counts) {
         const [input] = box.children
@@ -107,7 +109,8 @@ function forget(element, enters) {
 export function choose(element, open, enters, d, f) {
     const { $, run, words, offers, quantity } = element, box = $(".choice"), several = offers.length > 1
     const counts = element.counts = !!d.sale && open && !enters && hasCounts(element, d), shown = open && (several || counts)
-    run.chosen ??= read(run.sale)
+    run.chosen ??= read(run)
+    if (element.state === "paid") keep(run, {}, null) /* the next order begins empty */
     if (shown) forget(element, enters)
     element.refused = null
     const kinds = shown ? offers.map(o => o.sku) : []

@@ -425,8 +425,8 @@ class HoldfastSale extends HTMLElement {
     }
 
     /* Also if the shop hides what is left. */
-    suffices({ available }) {
-        return !(available < this.quantity)
+    suffices({ available, sold_out }) {
+        return !sold_out && !(available < this.quantity)
     }
 
     /* What the sale offers this buyer now. */

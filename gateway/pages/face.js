@@ -2,7 +2,7 @@
  * page around the element win. */
 import { setText } from "./node.js"
 
-const LINKS = ["help", "returns", "terms"]
+const LINKS = ["help", "returns", "terms", "privacy", "imprint"]
 
 /* An address that leads to a page, whatever a cache or a proxy has made of the answer. */
 const address = url => /^https?:/.test(url) ? url : ""
@@ -27,6 +27,7 @@ export function paintFace(element) {
     setPicture(element, $(".logo"), page.logo_url, page.shop ?? words.receipt.home)
     setText($(".home span"), $(".logo").hidden && (page.shop ?? (home.href && words.receipt.home)))
     setText($(".about"), page.description)
+    setText($(".note"), page.price_note)
     setPicture(element, $(".picture img"), page.picture_url, page.picture_text)
     $(".sale").classList.toggle("pictured", !$(".picture img").hidden || hasPicture(element))
     colour.replaceSync(/^#\w+$/.test(page.accent) ? `:host{--shop:${page.accent}}` : "")
@@ -35,5 +36,5 @@ export function paintFace(element) {
     links.forEach((name, i) => Object.assign(nav.childNodes[i], { href: page[`${name}_url`], textContent: words[name] }))
 }
 
-/* Where a buyer who has paid goes on. */
+/* Where a buyer goes on who has paid, or has to sign in. */
 export const homeOf = ({ page }) => address(page.home_url)

@@ -4,7 +4,7 @@ export const SHEET = SALE_CSS /* put in when the pages are packed */
 export const HTML = '<div class="sale early">'
     + '<div class="top"><a class="home"><slot name="logo"><img class="logo" hidden><span></span></slot></a><select class="lang"></select></div>'
     + '<div class="picture"><slot name="picture"><img hidden></slot></div><div class="panel">'
-    + '<div class="item"><slot></slot><slot name="title"><h1 dir="auto"></h1></slot><slot name="price"><p></p></slot></div>'
+    + '<div class="item"><slot></slot><slot name="title"><h1 dir="auto"></h1></slot><slot name="price"><p></p></slot><small class="note" dir="auto" hidden></small></div>'
     + '<p class="about" dir="auto" hidden></p><ol class="steps"></ol>'
     + '<section class="now"><h2 part="headline"></h2><div class="figure"></div><div class="choice"></div><p class="lead"></p>'
     + '<div class="receipt"></div><dl></dl><button class="more link"></button><button class="print link"></button>'

@@ -44,7 +44,7 @@ export function build(element) {
     main.onclick = () => {
         /* The second tap of a double tap never meets a button that has just changed its meaning. */
         if (main.ariaDisabled === "true" || element.state !== "open" && performance.now() - element.since < 500) return
-        if (ENDED.includes(element.state)) leave(element)
+        if (ENDED.includes(element.state) || element.state === "signin" && !element.run.knowsHow) leave(element)
         else if (mustChoose(element)) $(".choice input:not(:disabled), .choice button").focus()
         else element.press()
     }
@@ -63,10 +63,10 @@ export function build(element) {
     return $
 }
 
-/* From a paid order back to the shop; if nobody knows the way, with the number. */
+/* Back to the shop; if nobody knows the way, with the number of the paid order. */
 async function leave(element) {
-    const { $, words, run } = element, { order } = run.data, number = order.reference || order.order_id
     if (homeOf(element)) return location.assign(homeOf(element))
+    const { $, words, run } = element, { order } = run.data, number = order.reference || order.order_id
     try {
         await navigator.clipboard.writeText(number)
         setText($(".main"), words.copied)
@@ -151,12 +151,17 @@ function paintFigure(element, figure, fresh, now) {
     fill(element, ".figure", figure ? [figure] : [], makeFigure)
 }
 
-/* What was bought, for whoever keeps or prints the page. */
-function paintReceipt(element, { order }, state) {
-    const lines = state === "paid" ? order?.lines ?? [] : [], { $, words } = element, paid = state === "paid"
-    const named = lines.map(({ sku, quantity }) => [quantity > 1 ? `${quantity} × ` : "", element.offers.length > 1 || lines[1] ? nameOf(element, sku) : ""])
-    fill(element, ".receipt", paid ? [["", titleOf(element)], ...named.filter(line => line.join(""))] : [],
-        ([count, name], i) => node(i ? "p" : "b", "", count + name))
+/* What was bought, for whoever keeps or prints the page; and before it is paid, if it is more than the heading says. */
+function paintReceipt(element, { order, sale }, state, f) {
+    const { $, words } = element, paid = state === "paid", lines = order?.lines ?? [], several = lines[1] || lines[0]?.quantity > 1
+    const rows = lines.map(({ sku, quantity, unit_price }) => {
+        const name = element.offers.length > 1 || several ? nameOf(element, sku) : ""
+        return several ? [`${f.number(quantity)} × ${name}`, f.money(quantity * unit_price, sale)] : [name]
+    }).filter(([text]) => text)
+    const listed = paid || several && isToPay(state)
+    fill(element, ".receipt", listed ? [[titleOf(element)], ...rows] : [],
+        (texts, i) => node(i ? "p" : "b", "", ...texts.map(text => node("span", "", text))))
+    $(".now").classList.toggle("listed", !!listed)
     $(".now").classList.toggle("bought", paid)
     setText($(".print"), paid && words.receipt.print)
 }
@@ -188,6 +193,7 @@ export function paint(element) {
     d.chooses = !$(".choice").hidden
     d.offer = choice.offer ?? (offers.length ? sumOf(offers) : undefined)
     d.lost = run.lost
+    d.others = offers.length > 1 && offers.some(o => o.sku !== d.entry?.sku && element.suffices(o))
     d.first_ahead = state === "line" && run.intent.firstPlace(d.entry)
     if (!ORDERED.includes(state)) delete d.order
     const toPay = isToPay(state), ask = askOf(element) ?? []
@@ -202,7 +208,8 @@ export function paint(element) {
     const texts = {
         h1: titleOf(element), "slot p": sale && priceOf(element, d, state, f), h2: view.head,
         ".lead": CHOOSING.includes(state) && run.note && !run.lost ? words.notes[run.note] ?? words.notes.other : view.lead,
-        ".main": ENDED.includes(state) && homeOf(element) ? words.receipt.home : state === "paid" ? words.receipt.copy : mustPick && !run.lost ? words.pick
+        ".main": homeOf(element) && ENDED.includes(state) ? words.receipt.home : homeOf(element) && state === "signin" && !d.leads ? words.visit
+            : state === "paid" ? words.receipt.copy : mustPick && !run.lost ? words.pick
             : state === "sold_out" && choice.name ? f.fill(words.wait_for, choice) : view.main,
         ".more": !d.waits && view.more, summary: words.proof.question, "dialog h2": ask[0], "dialog p": ask[1], "dialog .link": ask[2], "dialog .main": ask[3],
     }
@@ -224,7 +231,7 @@ export function paint(element) {
     })
     fill(element, "dl", view.facts, ([name, value]) => node("div", "", node("dt", "", name), node("dd", "", value)))
     $("details").hidden = sale?.allocation !== "draw"
-    paintReceipt(element, d, state)
+    paintReceipt(element, d, state, f)
     paintFigure(element, view.figure, fresh, now)
     tick(element)
     if (!$("details").open) holdHeight($(".panel"))

@@ -7,6 +7,7 @@
 #include "gateway/api/json_write.h"
 #include "gateway/api/sale_document.h"
 #include "proto/currency.h"
+#include "proto/sale_page.h"
 
 #define SENTENCE_SIZE 256 /* most fit, and need no allocation */
 
@@ -218,6 +219,24 @@ static void write_attributes(struct out *o, const struct sale_html *h)
     out_close(&json);
 }
 
+static void write_links(struct out *o, const struct sale_html *h)
+{
+    const Holdfast__Page *p = h->page;
+    const char *const links[][2] = {{"help", p->help_url},
+                                    {"returns", p->returns_url},
+                                    {"terms", p->terms_url},
+                                    {"privacy", p->privacy_url},
+                                    {"imprint", p->imprint_url}};
+    for (size_t i = 0; i < ARRAY_COUNT(links); i++) {
+        if (url_origin(str_from(links[i][1])).len > 0) {
+            put_between(o, "<a href=\"", str_from(links[i][1]), "\">");
+            put_text(o,
+                     str_from(json_string_value(json_object_get(h->language->words, links[i][0]))));
+            out_literal(o, "</a> ");
+        }
+    }
+}
+
 static void write_content(struct out *o, const struct sale_html *h, const struct summary *s)
 {
     const Holdfast__Page *p = h->page;
@@ -230,10 +249,12 @@ static void write_content(struct out *o, const struct sale_html *h, const struct
     put_between(o, "<p class=\"shop\" dir=\"auto\">", str_from(p->shop), "</p>");
     put_between(o, "<h1 dir=\"auto\">", s->title, "</h1>");
     put_between(o, "<p>", s->price, "</p>");
+    put_between(o, "<p class=\"note\" dir=\"auto\">", str_from(p->price_note), "</p>");
     put_between(o, "<p class=\"when\">", s->when, "</p>");
     put_between(o, "<p class=\"about\" dir=\"auto\">", str_from(p->description), "</p>");
-    put_between(o, "<noscript><p>", str_from(word(h, "script")), "</p></noscript>");
-    out_literal(o, "</div>");
+    put_between(o, "<noscript><p>", str_from(word(h, "script")), "</p><p>");
+    write_links(o, h);
+    out_literal(o, "</p></noscript></div>");
 }
 
 static void write_hole(struct out *o, struct str name, const struct sale_html *h,

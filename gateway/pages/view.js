@@ -82,7 +82,8 @@ const VIEWS = {
     open: OPEN,
     lost: OPEN, /* what the buyer had chosen is sold out */
     lost_line: OPEN, /* and can be waited for */
-    wish: ["order", , "right waiting"], /* it is chosen again */
+    lost_part: OPEN, /* and something else is still chosen */
+    wish: ["order", , "right"], /* it is chosen again */
     placing: ["order", stock, "right most each topay", BUSY],
     unknown: ["order", , , BUSY],
     busy: ["order", toNextTry, "right", BUSY],
@@ -111,7 +112,7 @@ const VIEWS = {
     late: ["pay", , "order"], /* and the money has come */
     refunded: [, , "order"],
     denied: [, , "denied"],
-    paused: ["start", , "right", OFF],
+    paused: [, , "right", OFF],
     closed: [, , "over"],
     over: [, , "over"], /* the same, for who waited */
     claim: ["start", , "opens"],
@@ -129,7 +130,7 @@ function lookOf(state, { sale, order, entry, offer, eligibility, can_enter, lead
     return {
         before: sale && opensAt({ sale, eligibility }) > ms(sale.opens_at) && "members",
         exhausted: sale && invites(sale) && "invited",
-        open: choice?.gone ? "wish" : lost && !choice.lines.length && (can_enter && offer?.available >= 0 ? "lost_line" : "lost"),
+        open: choice?.gone ? "wish" : lost && (choice.lines.length ? "lost_part" : can_enter ? "lost_line" : "lost"),
         pending: other ? "again" : !leads && "held", turn: other ? "again" : leads ? drawn && "won" : "held",
         expired: order?.status === "refund_due" && "late",
         closed: entry && "over",
@@ -171,6 +172,7 @@ export function formatter(words, now) {
         time: (x, more) => x && new Date(x).toLocaleTimeString(locale, { ...clock, ...more }),
         second: x => f.time(x, { second: "2-digit" }),
         date: x => x && (isToday(x) ? f.fill(words.today, { t: f.time(x) }) : new Date(x).toLocaleString(locale, { ...date, ...clock })),
+        deadline: x => isToday(x) ? f.second(x) : f.date(x),
         /* For what is printed and kept. */
         stamp: x => x && new Date(x).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" }),
         day: x => new Date(x).toLocaleDateString(locale, { weekday: "long", ...date }),
@@ -205,9 +207,10 @@ function termsOf(d, words, f) {
         price: f.money(order?.amount ?? (choice?.amount || offer.unit_price * d.quantity), sale), amount: order && f.money(order.amount, sale),
         each: f.number(sale.orders_per_user_max), most: f.number(sale.units_per_user_max || null), yet: left > 0 && left < sale.units_per_user_max && f.number(left),
         topay: f.span(sale.payment_timeout_ms), turn: f.fill(words.turn, { t: f.span(sale.line_payment_timeout_ms || sale.payment_timeout_ms) }),
-        units: f.number(offer.available + offer.reserved + offer.sold || null),
+        /* Entries are counted for the whole sale. */
+        units: !(sale.allocation === "draw" && sale.offers.length > 1 && choice?.offer) && f.number(offer.available + offer.reserved + offer.sold || null),
         right: d.eligibility?.granted && words.safe, order: order?.reference || order?.order_id, first: d.paid_order_id,
-        by: order?.status === "pending_payment" && f.second(order.pay_by), paid: f.stamp(order?.changed_at), since: f.date(order?.pay_by),
+        by: order?.status === "pending_payment" && f.deadline(order.pay_by), paid: f.stamp(order?.changed_at), since: f.date(order?.pay_by),
         denied: f.date(d.denied_until), draw: f.date(sale.draws_at), entry: entry?.entry_id, waiting: f.number(sale.waiting || null), entries: f.number(sale.waiting || null),
         free: hopeful && f.number(entry?.units_left || null), wait: running && hopeful && entry?.wait_ms && f.range(entry.wait_ms), news: entry && f.second(d.time),
         name: d.lost && !choice?.gone ? d.lost : choice?.name,
@@ -234,12 +237,13 @@ export function viewOf(state, d, words, f) {
     /* A gateway of another release may not have the words of this look. */
     const [head, lead, main = "", more = ""] = (words.states[look] ?? words.states[state]).map((text, i) => f.fill(text || i ? text : headOf(d, words, f), terms))
     const waits = ["line", "listed", "not_drawn"].includes(look), hopeless = waits && d.entry.units_left === 0
-    const buys = look === "open" && d.choice.what
+    const buys = ["open", "lost_part"].includes(look) && d.choice.what
+    const outlook = d.entry?.outlook === "unlikely" && !d.entry.people_ahead ? "possible" : d.entry?.outlook /* who is next has a chance */
     return {
-        head: hopeless && look !== "not_drawn" ? words.states.gone[0] : head,
+        head: hopeless && look !== "not_drawn" && !d.others ? words.states.gone[0] : head,
         more: state === "paid" && !(sells(d) && d.sale.allocation !== "draw" && mayBuyMore(d)) ? "" : more,
-        lead: f.fill(hopeless ? words.outlook.none : look !== "not_drawn" && waits && words.outlook[d.entry.outlook] || lead, terms)
-            + (d.chooses && mood === OFF ? words.early : ""),
+        lead: f.fill(hopeless ? words.outlook.none : look !== "not_drawn" && waits && words.outlook[outlook] || lead, terms)
+            + (d.chooses && mood === OFF ? words.early : look === "listed" && d.others ? words.others : ""),
         main: (state === "sold_out" || look === "expired" && !sells(d)) && !d.can_enter || ["claim", "again", "owing"].includes(look) && !d.leads ? ""
             : buys ? f.fill(words.buy, { ...terms, what: buys }) : main,
         off: mood <= BUSY, busy: mood === BUSY, loud: mood === LOUD,

@@ -105,9 +105,12 @@ static void warn_unknown(struct merge *m, json_t *words, const char *key, const 
 {
     const char *known, *near = NULL;
     json_t *part;
+    size_t least = 3;
     json_object_foreach(words, known, part)
     {
-        near = str_distance(str_from(known), str_from(key)) <= 2 ? known : near;
+        size_t distance = str_distance(str_from(known), str_from(key));
+        near = distance < least ? known : near;
+        least = distance < least ? distance : least;
     }
     if (m->warnings++ < MESSAGES_MAX) {
         log_warn("%s: %s is ignored: the page has no such sentence%s%s", m->path, place,

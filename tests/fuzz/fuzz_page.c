@@ -74,7 +74,7 @@ void fuzz_one(const uint8_t *data, size_t size)
     c = (struct command){.kind = COMMAND_PAGE_SET};
     for (enum page_field i = 0; i < PAGE_FIELD_COUNT; i++) {
         (void)sale_page_name(page, i, (struct str){(const char *)data, (uint32_t)size}, why);
-        plain.texts[i] = page->texts[i].len > 0 ? STR_LITERAL("x") : STR_LITERAL("");
+        plain.texts[i] = page->texts[i].len > 0 ? STR_LITERAL("http://x") : STR_LITERAL("");
     }
     plain.robots = page->robots;
     CHECK(page->named == 0 || command_encode(&c, encoded, sizeof encoded) > 0);

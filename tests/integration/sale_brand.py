@@ -179,10 +179,10 @@ def test_without_nodes(cluster, driver, shop):
 
 def test_in_a_browser(cluster, driver, shop):
     """Two columns, the colour in light and dark, the links; and the same in a page of the shop, where its slots win."""
-    links = {f"{name}_url": f"{shop.url}/{name}" for name in ("home", "help", "returns", "terms")}
+    links = {f"{name}_url": f"{shop.url}/{name}" for name in ("home", "help", "returns", "terms", "privacy", "imprint")}
     put_sale(cluster, "element", opens_at=at(-1))
     set_page(cluster, "element", shop="Halden", accent="#7a1f5c", picture_url=f"{shop.url}/t7.svg", picture_text="A radio",
-             logo_url=f"{shop.url}/logo.svg", description="Of 1962.", **links)
+             logo_url=f"{shop.url}/logo.svg", description="Of 1962.", price_note="VAT included", **links)
     buyer = Buyer(driver, cluster.stage)
     buyer.open("element", "ann", DESKTOP)
     buyer.wait("open")
@@ -190,6 +190,8 @@ def test_in_a_browser(cluster, driver, shop):
                  lambda: buyer.run("return $('.logo').naturalWidth && e.querySelector('img').naturalWidth"))
     assert buyer.run("return $('.picture').getBoundingClientRect().right < $('.panel').getBoundingClientRect().left")
     assert buyer.run("return [...e.shadowRoot.querySelectorAll('a')].map(a => a.href)") == list(links.values())
+    assert buyer.text(".note") == "VAT included"
+    assert [a["href"] for a in page_of(cluster, "element").all("a")] == list(links.values())[1:], "without scripts"
     colours = []
     for theme in ("light", "dark"):
         driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": theme}]})
@@ -204,6 +206,18 @@ def test_in_a_browser(cluster, driver, shop):
     assert buyer.run("return $('.picture img').checkVisibility() && $('.logo').alt") == "Halden"
     buyer.run("e.insertAdjacentHTML('beforeend', '<img slot=picture alt=Ours src=/own.svg>')")
     assert buyer.run("return !$('.picture img').checkVisibility() && e.querySelector('img').checkVisibility()")
+
+
+def test_from_a_shared_link(cluster, driver, shop):
+    """Nobody knows who has come: the button leads to the shop."""
+    put_sale(cluster, "shared")
+    set_page(cluster, "shared", home_url=f"{shop.url}/product")
+    with browser() as other:
+        buyer = Buyer(other, cluster.stage)
+        buyer.open("shared")
+        buyer.wait("signin")
+        assert buyer.text(".act .main") == "Go to the shop"
+        cluster.wait("the visitor is in the shop", lambda: other.current_url == f"{shop.url}/product" or buyer.press())
 
 
 def reload_words(cluster, shop, files, said="reloaded api_keys"):
@@ -262,7 +276,7 @@ def test_files_of_words(cluster, driver, shop):
             ("de.json", b'{"states": {"pending": [null, null, "{preis} zahlen"]}}', 1, "{price}"),
             ("de.json", b'{"states": {"line": [null, null, "Los"]}}', 1, "this state has no button"),
             ("de.json", b'{"states": {"closed": ["a", "b", "c"]}}', 1, "too many texts"),
-            ("de.json", b'{"states": {"payd": ["Danke"]}}', 0, "did you mean paid"),
+            ("de.json", b'{"states": {"payed": ["Danke"]}}', 0, "did you mean paid"),
             ("de.json.txt", b"{}", 0, "is ignored"),
             ("deutsch.json", b"{}", 0, "such as de.json")):
         with tempfile.TemporaryDirectory() as folder:

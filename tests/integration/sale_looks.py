@@ -36,7 +36,7 @@ TRUTHS = (
               "sale": {"offers": [{"sku": "A", "unit_price": 24900}, {"sku": "B", "unit_price": 13900, "title": "Red"}]}},
      "Paid. It is yours.", "Red · €139.00"),
     ("sold_out", {"offer": {"reserved": 0}}, "Sold out", "All are paid for"),
-    ("sold_out", {"sale": BOTH_GONE}, "Sold out for now", "Red\nsold out"),
+    ("sold_out", {"sale": BOTH_GONE}, "Sold out for now", "Red\n€139.00\nsold out"),
     ("line", {"sale": BOTH_GONE, "entry": {"sku": "B"}}, "You are in line", "Red · €139.00"),
     ("sold_out", {"sale": {"allocation": "draw"}, "can_enter": False}, "Sold out", "the next in the drawn order"),
     ("sold_out", {"offer": {"available": 2, "reserved": 0}, "can_enter": False}, "Sold out for now", "turns on by itself"),

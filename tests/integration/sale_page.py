@@ -292,10 +292,11 @@ def test_choosing(cluster, driver, shop):
 
 
 def test_waiting_for_one_size(cluster, driver, shop):
-    """One is sold out and the others are not: whoever wants that one can wait for it, and gets it."""
+    """One is sold out and the others are not: whoever wants that one can wait for it, and gets it. Also where the shop
+    hides how many are left."""
     cluster.stage.put_sku("few", 1)
     cluster.stage.put_sku("many", 5)
-    cluster.stage.put_sale("one-gone", ["few", "many"])
+    cluster.stage.put_sale("one-gone", ["few", "many"], figures_hidden=True)
     taken = cluster.stage.place("one-gone", "fast", "few-1", "few").json
     buyer = Buyer(driver, cluster.stage)
     buyer.open("one-gone", "ann")
@@ -306,6 +307,7 @@ def test_waiting_for_one_size(cluster, driver, shop):
     buyer.press()
     buyer.wait("line")
     assert "You are next" in buyer.text(".figure"), buyer.text(".now")
+    assert buyer.text("h2") == "You are on the waiting list" and "Others can still be bought" in buyer.text(".lead")
     cluster.stage.expect(200, "POST", f"/v1/orders/{taken['order_id']}/cancel", who="backend")
     come_back(buyer, "turn")
     order, = orders_of(cluster, "one-gone", "ann")
@@ -331,8 +333,39 @@ def test_several(cluster, driver, shop):
     buyer.wait("pending")
     order, = orders_of(cluster, "tickets", "ann")
     assert {line["sku"]: line["quantity"] for line in order["lines"]} == {"adult": 2, "child": 1}, order
+    assert buyer.text(".receipt") == "tickets2 × adult€5.001 × child€2.50", "nobody should pay without seeing for what"
     buyer.pay()
     assert "2 × adult" in buyer.text(".receipt") and not buyer.text(".more"), buyer.text(".now")
+
+
+def test_a_part_is_sold_out(cluster, driver, shop):
+    """One of several things goes before the press: nothing is ordered, and the buyer is told. What was paid for is not chosen
+    again for the next order, and nothing is for the next user."""
+    cluster.stage.put_sku("cap", 1)
+    cluster.stage.put_sku("scarf", 9)
+    cluster.stage.put_sale("outfit", ["cap", "scarf"], units_per_user_max=5)
+    buyer = Buyer(driver, cluster.stage)
+    buyer.open("outfit", "ann")
+    buyer.wait("open")
+    choose_both = "e.shadowRoot.querySelectorAll('.counted button:last-child').forEach(more => more.click())"
+    buyer.run(choose_both)
+    buyer.open("outfit", "bob")
+    buyer.wait("open")
+    assert buyer.text(".act .main") == "Choose one first"
+    buyer.run(choose_both)
+    buyer.rest()
+    assert cluster.stage.place("outfit", "fast", "cap-1", "cap").status == 201
+    buyer.press()
+    cluster.wait("the page says what is gone", lambda: buyer.text("h2") == "cap is sold out")
+    assert "Nothing was ordered" in buyer.text("[role=alert]") and not orders_of(cluster, "outfit", "bob")
+    cluster.wait("the rest can be bought", lambda: buyer.text(".act .main") == "Buy scarf for €2.50"
+                 and buyer.node(".act .main").get_attribute("aria-disabled") == "false")
+    buyer.press()
+    buyer.wait("pending")
+    buyer.pay()
+    buyer.node(".more").click()
+    buyer.wait("open")
+    assert buyer.text(".act .main") == "Choose one first"
 
 
 def test_limit(cluster, driver, shop):

@@ -208,7 +208,7 @@ def rehearsal():
         assert time.monotonic() < deadline
         time.sleep(0.1)
     marked = rows("SELECT DISTINCT payload ->> 'rehearsal' FROM holdfast.outbox WHERE payload ->> 'sale' = 'dress' AND "
-                  f"aggregatetype = 'order' AND aggregateid <> '{real}'")
+                  f"aggregatetype = 'order' AND aggregateid NOT IN ('{real}', '{again['order_id']}')")
     assert marked == ["true"], marked
     assert rows(f"SELECT payload ? 'rehearsal' FROM holdfast.outbox WHERE aggregateid = '{real}'") == ["f"]
 
@@ -386,6 +386,7 @@ def main():
         goes_on()
         history()
         rights_end()
+        ctl("cluster", "format", "raise", "--to", "4", "--yes")
         rehearsal()
         line()
         draw()

@@ -19,9 +19,10 @@ static const char one_columns[] =
     "draws_at=DRAWS, draw_source, token_claims, changed_at=CHANGED, changed_by, "
     "eligibility_granted_by";
 
-static const char page_columns[] = "shop, description, picture_url, picture_text, logo_url, "
-                                   "accent, home_url, help_url, returns_url, "
-                                   "terms_url, language, robots";
+static const char page_columns[] =
+    "shop, description, picture_url, picture_text, logo_url, "
+    "accent, home_url, help_url, returns_url, "
+    "terms_url, privacy_url, imprint_url, price_note, language, robots";
 
 #define ELIGIBILITY_COLUMNS "sale, user, granted, granted_at=SINCE, orders, units, use_by"
 #define ENTRY_COLUMNS                                                                              \
@@ -195,6 +196,9 @@ static const struct ctl_command rows[] = {
        {"help-url", CTL_TEXT, "URL", "a link under the button"},
        {"returns-url", CTL_TEXT, "URL", "likewise"},
        {"terms-url", CTL_TEXT, "URL", "likewise"},
+       {"privacy-url", CTL_TEXT, "URL", "likewise"},
+       {"imprint-url", CTL_TEXT, "URL", "likewise: who runs the shop"},
+       {"price-note", CTL_TEXT, "TEXT", "stands at the price, such as 'VAT included, plus delivery'"},
        {"language", CTL_TEXT, "CODE",
         "for browsers that ask for none that there is, and for previews of links (en)"},
        {"robots", CTL_TEXT, "WORD", "index: search engines may list the page (noindex)"}),

@@ -55,6 +55,7 @@ OFFER: Fields = {
     "title": field(TEXT, "of the SKU; absent: it has none"),
     **shown(OFFER_SETTINGS),
     **{count: INT for count in ("available", "reserved", "sold")},
+    "sold_out": field(FLAG, "true: no unit of it is left; absent otherwise. Also where figures are hidden"),
 }
 TOKEN_CLAIM: Fields = {
     "name!": field(TEXT, "as in the token's payload, at its top level", minLength=1, maxLength=96),
@@ -150,6 +151,9 @@ PAGE_CONTENT: Fields = {
     "help_url": URL,
     "returns_url": URL,
     "terms_url": URL,
+    "privacy_url": URL,
+    "imprint_url": URL,
+    "price_note": field(TEXT, "stands at the price, such as: VAT included, plus delivery", maxLength=120),
     "language": field(TEXT, "for browsers that ask for none that there is, and for previews of links; absent: en", maxLength=8),
     "robots": field(one_of("index", "noindex"), "whether search engines may list the page; absent: noindex"),
 }
