@@ -57,14 +57,15 @@ static bool voter_counts(struct driver *d, uint64_t id)
            driver_match_index(d, id) + DRIVER_VOTER_LAG_MAX >= d->cache.last;
 }
 
-/* A change that leaves fewer voters than a majority to work with would be the last one. */
-static bool change_keeps_quorum(struct driver *d, const struct membership *to)
+/* A change that leaves fewer voters than a majority to work with would be the last one. The voter
+ * absent_id does not count (0: none). */
+static bool change_keeps_quorum(struct driver *d, const struct membership *to, uint64_t absent_id)
 {
     size_t counted = 0;
     for (size_t i = 0; i < to->count; i++) {
         uint64_t id = to->members[i].id;
-        counted +=
-            to->members[i].role == REPLICA_VOTER && (id == d->config.id || voter_counts(d, id));
+        counted += to->members[i].role == REPLICA_VOTER && id != absent_id &&
+                   (id == d->config.id || voter_counts(d, id));
     }
     return counted > membership_count_voters(to) / 2;
 }
@@ -73,7 +74,7 @@ static enum replica_status propose(struct driver *d, uint64_t now_ms, const stru
                                    enum replica_refusal *why)
 {
     uint8_t bytes[REPLICA_CONFIGURATION_SIZE_MAX];
-    if (driver_guarded(d, DRIVER_GUARD_CHANGE_TERM) && !change_keeps_quorum(d, to)) {
+    if (driver_guarded(d, DRIVER_GUARD_CHANGE_TERM) && !change_keeps_quorum(d, to, 0)) {
         return refuse(why, REPLICA_REFUSAL_QUORUM);
     }
     int size = membership_encode(to, bytes);
@@ -158,7 +159,9 @@ enum replica_status driver_assign(struct driver *d, uint64_t now_ms, uint64_t id
     return propose(d, now_ms, &to, why);
 }
 
-/* Nobody's vote changes. It is not waited for: it may be at its new place already, where no voter calls it. */
+/* Nobody's vote changes. It is not waited for: it may be at its new place already, where no voter calls it.
+ * A member that is connected has not moved, and would be cut off. The majority is checked first, because the cure for
+ * that refusal is to stop the member. */
 enum replica_status driver_move(struct driver *d, uint64_t now_ms, uint64_t id, const char *address,
                                 enum replica_refusal *why)
 {
@@ -166,6 +169,10 @@ enum replica_status driver_move(struct driver *d, uint64_t now_ms, uint64_t id, 
     enum replica_status status = change_from(d, id, &from, why);
     if (status == REPLICA_OK && (*why = membership_move(&from, id, address, &to)) != 0) {
         status = REPLICA_REFUSED;
+    }
+    if (status == REPLICA_OK && id != d->config.id && driver_peer_is_connected(d, id)) {
+        return refuse(why, change_keeps_quorum(d, &to, id) ? REPLICA_REFUSAL_CONNECTED
+                                                           : REPLICA_REFUSAL_QUORUM);
     }
     return status == REPLICA_OK ? propose(d, now_ms, &to, why) : status;
 }

@@ -259,6 +259,7 @@ enum replica_refusal {
     REPLICA_REFUSAL_SELF,      /* the leader: hand over first */
     /* fewer than a majority of the voters would be connected and caught up */
     REPLICA_REFUSAL_QUORUM,
+    REPLICA_REFUSAL_CONNECTED, /* to be moved, but it is connected at its present address */
 };
 
 /* How long the disk of the log has not answered the operation under way, 0: it owes nothing. */
@@ -272,7 +273,7 @@ enum replica_status replica_member_add(struct replica *r, const struct replica_m
                                        enum replica_refusal *why);
 enum replica_status replica_member_assign(struct replica *r, uint64_t id,
                                           enum replica_member_role role, enum replica_refusal *why);
-/* It runs at another address, on the same data. */
+/* It runs at another address, on the same data. If it is this node, the caller has checked that address. */
 enum replica_status replica_member_move(struct replica *r, uint64_t id, const char *address,
                                         enum replica_refusal *why);
 enum replica_status replica_member_remove(struct replica *r, uint64_t id,

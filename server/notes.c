@@ -197,7 +197,8 @@ void notes_answer(struct session *s, const Holdfast__Response *r)
                    r->status == HOLDFAST__STATUS__STATUS_BUSY) {
             drop(all, note); /* it is asked again */
         } else if (r->status != HOLDFAST__STATUS__STATUS_OK) {
-            note->outcome = AUDIT_REFUSED;
+            bool unknown = r->status == HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN;
+            note->outcome = unknown ? OUTCOME_NOT_KNOWN : AUDIT_REFUSED;
             set_reason(note, str_from(r->message));
         }
     }

@@ -149,7 +149,22 @@ static void explain(const struct members *m, enum replica_refusal why, char *out
                  "caught up and not drained",
                  c->member.id);
         return;
+    case REPLICA_REFUSAL_CONNECTED:
+        snprintf(out, size,
+                 "node %" PRIu64
+                 " is connected at its present address: check the id. To move this node, "
+                 "stop it first, while the other voters are connected (member list)",
+                 c->member.id);
+        return;
     case REPLICA_REFUSAL_QUORUM:
+        if (c->kind == CHANGE_MOVE) {
+            snprintf(out, size,
+                     "without node %" PRIu64
+                     " too few voters would be connected and caught up for a majority: "
+                     "check the id, and bring the others back first (member list)",
+                     c->member.id);
+            return;
+        }
         snprintf(out, size,
                  "afterwards too few voters would be connected and caught up for a majority: bring "
                  "the others back first, or remove a dead one (member list)");
@@ -166,6 +181,17 @@ static bool passes_by_itself(enum replica_refusal why)
 
 /* ---- steps ---- */
 
+/* Whether this node was started with these addresses as its own. */
+static bool runs_at(const struct group *g, const char *address)
+{
+    for (size_t i = 0; i < g->config.members_count; i++) {
+        if (g->config.members[i].id == g->config.id) {
+            return strcmp(g->config.members[i].address, address) == 0;
+        }
+    }
+    return false;
+}
+
 static enum replica_status propose(struct members *m, enum replica_refusal *why)
 {
     const struct member_change *c = m->change;
@@ -175,6 +201,11 @@ static enum replica_status propose(struct members *m, enum replica_refusal *why)
     case CHANGE_ASSIGN:
         return replica_member_assign(m->group->replica, c->member.id, c->member.role, why);
     case CHANGE_MOVE:
+        /* A leader can have moved: an only voter needs nobody to reach it. */
+        if (c->member.id == m->group->config.id && !runs_at(m->group, c->member.address)) {
+            *why = REPLICA_REFUSAL_CONNECTED;
+            return REPLICA_REFUSED;
+        }
         return replica_member_move(m->group->replica, c->member.id, c->member.address, why);
     case CHANGE_REMOVE:
         return replica_member_remove(m->group->replica, c->member.id, why);

@@ -437,7 +437,7 @@ def saturday(week):
         for host in week.nodes:
             week.run(host, "sed -i -e 's/10.0.0.2:/10.0.0.12:/g' -e '/^endpoints\\|^nodes/s/10.0.0.3:/10.0.0.4:/' *.ini")
         week.run(week.two, "systemctl start holdfastd")
-        week.run(week.one, "holdfastctl member move 2 10.0.0.12:7001 10.0.0.12:7101")
+        week.run(week.one, "holdfastctl member move 2 10.0.0.12:7001 10.0.0.12:7101 --confirm 2")
         week.wait_healthy()
         week.run(week.two, "systemctl start holdfast-gateway")
 

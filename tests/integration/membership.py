@@ -4,7 +4,7 @@ one after the other, and what would cost the quorum is refused. No order that wa
 request fails that the gateway may retry.
 
 Usage: membership.py BUILD [--long] [--only NAME]
-NAME: grow, replace, move, rolling, guards, drain. --long: more orders between the steps, more rounds.
+NAME: grow, replace, move, mistakes, rolling, guards, drain. --long: more orders between the steps, more rounds.
 """
 import argparse
 import json
@@ -142,15 +142,59 @@ def test_move():
                 node.start()
                 node.process.wait_for("the cluster knows this node at")
                 others = next(n for n in c.nodes if n is not node)
-                expect(c, REFUSED, "member", "move", node.id, others.raft, node.address, says="uses one of these addresses")
-                expect(c, OK, "member", "move", node.id, node.raft, node.address)
-                expect(c, OK, "member", "move", node.id, node.raft, node.address)
+                expect(c, REFUSED, "member", "move", node.id, others.raft, node.address, "--yes",
+                       says="uses one of these addresses")
+                expect(c, OK, "member", "move", node.id, node.raft, node.address, "--confirm", node.id)
+                expect(c, OK, "member", "move", node.id, node.raft, node.address, "--confirm", node.id)
                 c.wait_ready()
                 load.wait_for(scale(20, 200))
             assert members(c) == {1: "voter", 2: "voter", 3: "voter"}
         report("nodes move", load)
         no_client_error(load)
         load.check()
+
+
+def test_mistakes():
+    """A move with a mistyped id is refused. A change whose leader loses its majority is not called refused, or not done."""
+    def new_addresses():
+        return [f"127.0.0.1:{free_port()}" for _ in range(2)]
+
+    with Cluster(BUILD, nodes=1, gateway=False) as c:  # it leads at its new addresses, and is moved all the same
+        only = c.node(1)
+        assert only.stop() == 0
+        only.raft, only.address = new_addresses()
+        only.start()
+        expect(c, OK, "member", "move", 1, only.raft, only.address, "--yes", says=only.raft)
+
+    with Cluster(BUILD, nodes=3, gateway=False) as c:
+        c.ctl("cluster", "database", "none", "--yes")  # or nobody could read the audit log
+        leader = c.leader()
+        one, two = [n for n in c.nodes if n is not leader]
+        expect(c, USAGE, "member", "move", one.id, *new_addresses(), says=f"--confirm {one.id}")
+        for node in (one, leader):
+            expect(c, REFUSED, "member", "move", node.id, *new_addresses(), "--yes", says="present address.*stop it first")
+        assert two.stop() == 0
+        c.wait("its connection is seen to be gone", lambda: not [
+            m for m in json.loads(c.ctl("member", "list", "-o", "json").stdout) if m["id"] == two.id][0]["connected"])
+        expect(c, REFUSED, "member", "move", one.id, *new_addresses(), "--yes", says="majority")
+        expect(c, OK, "member", "move", two.id, *new_addresses(), "--yes", says="not connected yet")
+
+        # The leader proposes this change, and then finds that nobody answers.
+        two.raft, two.address = new_addresses()
+        one.signal(signal.SIGSTOP)
+        try:
+            expect(c, UNKNOWN, "member", "move", two.id, two.raft, two.address, "--yes", "--timeout", "3s",
+                   says="not known whether")
+            expect(c, UNREACHABLE, "member", "list", "--timeout", "1s", "--endpoints", f"{leader.address},{new_addresses()[0]}",
+                   says="1 of 3 nodes answer")
+        finally:
+            one.signal(signal.SIGCONT)
+
+        def outcomes():
+            return [e["outcome"] for e in json.loads(c.ctl("audit-log", "--action", "member.move", "-o", "json").stdout)]
+        c.wait_ready()
+        c.wait("the audit log has it", lambda: len(outcomes()) >= 5)
+        assert outcomes().count("REFUSED") == 3 and "UNKNOWN" in outcomes(), outcomes()
 
 
 def test_rolling():
@@ -250,7 +294,8 @@ def test_drain():
         assert time.monotonic() - begun < 10, "its patience is bounded"
 
 
-TESTS = {"grow": test_grow, "replace": test_replace, "move": test_move, "rolling": test_rolling, "guards": test_guards, "drain": test_drain}
+TESTS = {"grow": test_grow, "replace": test_replace, "move": test_move, "mistakes": test_mistakes, "rolling": test_rolling,
+         "guards": test_guards, "drain": test_drain}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(usage=__doc__)

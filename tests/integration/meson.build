@@ -209,7 +209,7 @@ endforeach
 test('data-format', find_program('python3'), args: [files('data_format.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'integration', priority: 2, timeout: 900)
 # Members come and go. One of them: tests/integration/membership.py BUILD --only rolling [--long]
-foreach name : ['grow', 'replace', 'move', 'rolling', 'guards', 'drain']
+foreach name : ['grow', 'replace', 'move', 'mistakes', 'rolling', 'guards', 'drain']
   test('membership-' + name, find_program('/usr/bin/python3'),
     args: [files('membership.py'), meson.project_build_root(), '--only', name],
     depends: [holdfastd, holdfastctl, holdfast_gateway], suite: 'integration', timeout: 300)

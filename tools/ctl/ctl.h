@@ -40,6 +40,8 @@ struct ctl {
     char key[CTL_KEY_SIZE];      /* a random key, made when none was given */
     int64_t now_ms;       /* the cluster's time when it was first needed: now, +10s; 0: not yet */
     struct text resolved; /* relative times as they were resolved: " --opens 2026-…" */
+    uint32_t credential_kind; /* of the session; 0: it has the cluster key */
+    bool has_changed; /* a step of this command is done: no message may say that nothing was */
     bool has_author;
     char author
         [BY_SIZE_MAX +
@@ -86,6 +88,10 @@ void ctl_print_refusal(struct ctl *ctl, const struct reply *r);
 #define CTL_HIDDEN "not visible to you"
 
 /* ---- requests (session.c) ---- */
+
+/* Whether the open session's credential is of one of these kinds, or may do everything. For what a command shows only if
+ * it may: to ask in vain leaves an entry in the audit log. */
+bool ctl_may(const struct ctl *ctl, uint32_t kinds);
 
 /* Reads the cluster's key. CTL_USAGE after saying why it cannot be used. */
 enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys);

@@ -109,11 +109,13 @@ static bool is_removed(const struct ctl_question *q, const Holdfast__Response *r
 }
 
 /* Asks the leader for one change; again while the outcome is unknown, or (patient) while it is
- * refused: repeating does no harm. The last answer is explained. */
+ * refused: repeating does no harm. The last answer is explained. Once an attempt may have been carried out, only
+ * success settles it. */
 static enum ctl_exit change(struct ctl *ctl, const struct ctl_question *q, bool patient)
 {
     enum ctl_exit rv = CTL_FAILURE;
     uint64_t deadline_ms = clock_monotonic_ms() + ctl->timeout_ms;
+    bool maybe = false;
     for (int left = CHANGE_TRIES; left > 0; left--) {
         Holdfast__Response *response;
         const char *wrong;
@@ -123,8 +125,14 @@ static enum ctl_exit change(struct ctl *ctl, const struct ctl_question *q, bool 
         bool may_repeat = response != NULL || clock_monotonic_ms() < deadline_ms;
         bool again =
             left > 1 && ((rv == CTL_UNKNOWN && may_repeat) || (patient && rv == CTL_REFUSED));
+        maybe = maybe || rv == CTL_UNKNOWN;
+        ctl->has_changed = ctl->has_changed || rv == CTL_OK;
         if (rv != CTL_OK && !again) {
             const char *message = response != NULL ? response->message : "";
+            wrong = maybe && rv == CTL_UNREACHABLE
+                        ? "the leader proposed it, and since then no leader answers"
+                        : wrong;
+            rv = maybe ? CTL_UNKNOWN : rv;
             say_not_done(rv, message[0] != '\0' ? message : wrong);
         }
         ctl_free(response);
@@ -345,12 +353,29 @@ enum ctl_exit members_remove(struct ctl *ctl)
 enum ctl_exit members_move(struct ctl *ctl)
 {
     Holdfast__MemberMove body = HOLDFAST__MEMBER_MOVE__INIT;
+    struct ctl_member seen;
     enum ctl_exit rv = check_addresses(ctl);
     body.id = ctl_value(ctl, "ID")->u64;
     body.raft_address = ctl_lend(ctl_text(ctl, "RAFT"));
     body.node_address = ctl_lend(ctl_text(ctl, "NODE"));
+    rv = rv == CTL_OK ? ctl_confirm(ctl, ctl_text(ctl, "ID"),
+                                    "the other nodes will look for node %" PRIu64 " only at %s",
+                                    body.id, body.raft_address)
+                      : rv;
     rv = rv == CTL_OK ? change(ctl, ASK(MEMBER_MOVE, &body), false) : rv;
-    return rv == CTL_OK ? show(ctl, body.id) : rv;
+    rv = rv == CTL_OK ? look(ctl, body.id, &seen) : rv;
+    if (rv == CTL_OK) {
+        print_member(ctl, &seen);
+        if (!seen.connected) {
+            ctl_say(
+                "node %" PRIu64
+                " is not connected yet: that takes a few seconds, if it runs at the new addresses",
+                body.id);
+            ctl_hint("holdfastctl member list; if it stays so, start the node, or compare member "
+                     "in its configuration");
+        }
+    }
+    return rv;
 }
 
 enum ctl_exit members_replace(struct ctl *ctl)

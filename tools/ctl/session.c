@@ -52,6 +52,7 @@ enum ctl_exit ctl_open(struct ctl *ctl)
     if (ctl_read_keys(key_file, &config.keys) != CTL_OK) {
         return CTL_USAGE;
     }
+    ctl->credential_kind = credential_kind_of(config.keys.credential.name);
     config.person = config.keys.credential.name[0] != '\0' ? "" : ctl_user();
     char *list = check_strdup(ctl_text(ctl, "endpoints"));
     const char *endpoints[CLIENT_NODES_MAX];
@@ -92,6 +93,12 @@ enum ctl_exit ctl_open(struct ctl *ctl)
     return rv;
 }
 
+bool ctl_may(const struct ctl *ctl, uint32_t kinds)
+{
+    return ctl->credential_kind == 0 ||
+           (ctl->credential_kind & (kinds | CREDENTIAL_ADMIN | CREDENTIAL_NODE)) != 0;
+}
+
 void ctl_close(struct ctl *ctl)
 {
     text_close(&ctl->resolved);
@@ -103,24 +110,44 @@ void ctl_close(struct ctl *ctl)
 
 /* ---- what went wrong, in words ---- */
 
-/* A cluster that has not begun has no leader either; its nodes say what they wait for. */
-static bool say_not_begun(struct ctl *ctl)
+/* A node can be known under several addresses, of which some are out of date. */
+static size_t count_connected(const struct client_info *info, const Holdfast__NodeStatusResult *s)
+{
+    size_t count = 0;
+    for (size_t m = 0; m < s->n_members; m++) {
+        bool connected = false;
+        for (size_t i = 0; i < info->nodes_count; i++) {
+            connected =
+                connected || (info->nodes[i].connected && info->nodes[i].id == s->members[m]->id);
+        }
+        count += connected ? 1 : 0;
+    }
+    return count;
+}
+
+/* Some nodes answer. A cluster that has not begun has no leader either; its nodes say what they wait for. */
+static void say_no_leader(struct ctl *ctl, const struct client_info *info, const char *waited)
 {
     Holdfast__Response *response;
-    const char *wrong;
-    if (ctl_read_status_quietly(ctl, CLIENT_TARGET_ANY, NOT_BEGUN_PATIENCE_MS, &response, &wrong) !=
-        CTL_OK) {
-        return false;
-    }
-    const Holdfast__NodeStatusResult *s = response->node_status;
-    bool waits = s->waiting_for[0] != '\0';
+    const char *wrong,
+        *done = ctl->has_changed ? "the changes so far were made, and stay" : "nothing was done";
+    bool told = ctl_read_status_quietly(ctl, CLIENT_TARGET_ANY, NOT_BEGUN_PATIENCE_MS, &response,
+                                        &wrong) == CTL_OK;
+    const Holdfast__NodeStatusResult *s = told ? response->node_status : NULL;
+    bool waits = told && s->waiting_for[0] != '\0';
     if (waits) {
         ctl_say("no leader, so nothing was done. Node %" PRIu64 " has no data and waits for %s",
                 s->id, s->waiting_for);
-        ctl_hint("holdfastctl status");
+    } else if (told && s->n_members > 0) {
+        ctl_say("%zu of %zu nodes answer, but none of them led within %s: %s",
+                count_connected(info, s), s->n_members, waited, done);
+    } else {
+        ctl_say("some nodes answer, but none of them led within %s: %s", waited, done);
     }
-    ctl_free(response);
-    return waits;
+    ctl_hint("%s", waits ? "holdfastctl status" : "holdfastctl endpoint health");
+    if (told) {
+        ctl_free(response);
+    }
 }
 
 static void say_unreachable(struct ctl *ctl)
@@ -148,10 +175,8 @@ static void say_unreachable(struct ctl *ctl)
             ctl_hint("another --endpoints or --cluster-key-file, or other values in %s",
                      host_config_path());
         }
-    } else if (!say_not_begun(ctl)) {
-        ctl_say("%zu of %zu nodes answer, but none of them led within %s: nothing was done",
-                connected, known, waited);
-        ctl_hint("holdfastctl endpoint health");
+    } else {
+        say_no_leader(ctl, &info, waited);
     }
 }
 

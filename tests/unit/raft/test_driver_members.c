@@ -134,6 +134,20 @@ static void test_change_leaves_when_the_leader_has_it(void **state)
     world_destroy(w);
 }
 
+static void test_only_a_member_that_is_away_moves(void **state)
+{
+    (void)state;
+    const char *address = "10.0.1.2:7001/10.0.1.2:7101";
+    struct world *w = leader_of_three(0);
+    commit(w, 2, 2);
+    receive_result(w, 3, 2, 0, 2);
+    assert_refused(driver_move(w->driver, w->now_ms, 2, address, &why), REPLICA_REFUSAL_CONNECTED);
+    driver_peer_disconnected(w->driver, w->now_ms, 3);
+    assert_refused(driver_move(w->driver, w->now_ms, 2, address, &why), REPLICA_REFUSAL_QUORUM);
+    assert_int_equal(driver_move(w->driver, w->now_ms, 3, address, &why), REPLICA_OK);
+    world_destroy(w);
+}
+
 static void test_changes_keep_a_quorum(void **state)
 {
     (void)state;
@@ -614,6 +628,7 @@ int main(void)
         cmocka_unit_test(test_changes_wait_for_their_time),
         cmocka_unit_test(test_log_is_not_kept_for_a_spare),
         cmocka_unit_test(test_change_leaves_when_the_leader_has_it),
+        cmocka_unit_test(test_only_a_member_that_is_away_moves),
         cmocka_unit_test(test_changes_keep_a_quorum),
         cmocka_unit_test(test_nonvoter_votes_when_its_leader_is_silent),
         cmocka_unit_test(test_removed_node_is_told),
