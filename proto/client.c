@@ -100,7 +100,8 @@ static struct client_node *free_node(struct client *c)
     uint64_t now_ms = uv_now(c->loop);
     for (size_t i = 0; i < c->nodes_count; i++) {
         struct client_node *n = &c->nodes[i];
-        if (!n->given && n->link == NULL && now_ms - n->named_ms >= CLIENT_FORGET_MS) {
+        bool linked = n->link != NULL || n->renewal.next != NULL || n->renewal.previous != NULL;
+        if (!n->given && !linked && now_ms - n->named_ms >= CLIENT_FORGET_MS) {
             return n;
         }
     }
@@ -260,8 +261,10 @@ static void poll_response(struct client *c, struct client_node *n, uint64_t id, 
     Holdfast__Response *response = holdfast__response__unpack(&c->arena.allocator, size, data);
     if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_OK &&
         response->body_case == HOLDFAST__RESPONSE__BODY_NODE_STATUS) {
+        n->revoked = false;
         learn_status(c, n, response->node_status);
     } else if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_FORBIDDEN &&
+               !client_renew_hear(c, n, response->status, str_from(response->message)) &&
                c->leader == NULL) {
         client_set_leader(c, n); /* our credential was revoked: what waits is to hear it, too */
     }
@@ -283,6 +286,10 @@ static void link_open_cb(struct link *l, void *ctx)
     struct client *c = n->client;
     if (!client_cluster_admits(c, n, link_cluster_id(l))) {
         link_close(l);
+        return;
+    }
+    if (l == n->renewal.next) {
+        client_renew_opened(c, n);
         return;
     }
     if (n->complained) {
@@ -314,6 +321,7 @@ static void link_frame_cb(struct link *l, void *ctx, const void *data, size_t si
         link_close(l);
         return;
     }
+    c->reads_replaced_link = l != n->link || n->credential != c->credential_number;
     switch (head.id & ID_KIND_MASK) {
     case ID_FRAME:
         client_submit_response(c, n, head.id, data, size);
@@ -371,15 +379,22 @@ static void note_trouble(struct client_node *n, const char *reason)
 
 static void link_closed_cb(struct link *l, void *ctx, const char *reason)
 {
-    (void)l;
     struct client_node *n = ctx;
     struct client *c = n->client;
     bool was_open = n->open;
     log_debug("link to node ended node=%s reason=\"%s\"", n->address, reason);
-    n->link = NULL;
-    n->open = false;
-    n->poll_id = 0;
     c->links--;
+    if (l != n->link) {
+        client_renew_closed(c, n, l, reason);
+        if (c->closing) {
+            finish_close(c);
+        }
+        return;
+    }
+    n->link = NULL;
+    n->open = n->revoked = false;
+    n->poll_id = 0;
+    client_renew_stop(n);
     if (c->closing) {
         finish_close(c);
         return;
@@ -397,14 +412,14 @@ static void link_closed_cb(struct link *l, void *ctx, const char *reason)
     end_of_event(c);
 }
 
-static void connect_node(struct client *c, struct client_node *n)
+struct link *client_connect(struct client *c, struct client_node *n)
 {
     static const struct link_callbacks callbacks = {link_open_cb, link_frame_cb, link_closed_cb};
     struct link_options options = {.frame_size_max = CLIENT_FRAME_SIZE_MAX,
                                    .output_size_max = CLIENT_OUTPUT_SIZE_MAX,
                                    .idle_timeout_ms = CLIENT_IDLE_TIMEOUT_MS};
-    n->link = link_connect(c->loop, n->host, n->port, &c->identity, &options, &callbacks, n);
     c->links++;
+    return link_connect(c->loop, n->host, n->port, &c->identity, &options, &callbacks, n);
 }
 
 /* ---- the loop's turns ---- */
@@ -423,7 +438,8 @@ static void tick_nodes(struct client *c, uint64_t now_ms)
     for (size_t i = 0; i < c->nodes_count; i++) {
         struct client_node *n = &c->nodes[i];
         if (n->link == NULL && now_ms >= n->next_connect_ms && !client_node_forgotten(c, n)) {
-            connect_node(c, n);
+            n->credential = c->credential_number;
+            n->link = client_connect(c, n);
         } else if (n->open) {
             /* An unanswered poll is not repeated until it is old: the node may be frozen. */
             uint64_t age = now_ms - n->poll_sent_ms;
@@ -463,6 +479,7 @@ static void timer_cb(uv_timer_t *timer)
     struct client *c = timer->data;
     uint64_t now_ms = uv_now(c->loop);
     tick_nodes(c, now_ms);
+    client_renew_tick(c, now_ms);
     client_submit_tick(c, now_ms);
     if (!c->closing) {
         client_call_tick(c, now_ms);
@@ -535,11 +552,6 @@ int client_create(const struct client_config *config, struct client **out)
     return 0;
 }
 
-void client_set_key(struct client *c, const struct link_keys *keys)
-{
-    c->identity.keys = *keys;
-}
-
 static void handle_closed_cb(uv_handle_t *handle)
 {
     struct client *c = handle->data;
@@ -559,6 +571,7 @@ void client_destroy(struct client *c, void (*done)(void *ctx), void *ctx)
         if (c->nodes[i].link != NULL) {
             link_close(c->nodes[i].link);
         }
+        client_renew_stop(&c->nodes[i]);
     }
     uv_close((uv_handle_t *)&c->timer, handle_closed_cb);
     uv_close((uv_handle_t *)&c->idle, handle_closed_cb);

@@ -110,7 +110,8 @@ const char *client_outcome_name(enum client_outcome o); /* "no_leader" */
 /* Starts connecting. Returns 0, or -1 after logging which endpoint is not an address. */
 int client_create(const struct client_config *config, struct client **c);
 
-/* The key of connections that are made from now on; those that stand stay. */
+/* The keys of connections that are made from now on. If the credential is another one, open connections are replaced
+ * too, and no request fails for it. A node that does not accept the new credential keeps its connection. */
 void client_set_key(struct client *c, const struct link_keys *keys);
 
 /* Ends every pending request (CLIENT_UNKNOWN where it may have happened, else CLIENT_CLOSED; from
@@ -157,6 +158,11 @@ enum client_outcome client_submit(struct client *c, struct client_submit *req, c
 /* After CLIENT_FORBIDDEN: the node's sentence when it refuses this client altogether, as when its credential was revoked.
  * Empty: only the command was refused. */
 const char *client_refusal(const struct client *c);
+
+/* How a node's sentence ends, with STATUS_FORBIDDEN, when the credential was revoked. */
+#define CLIENT_REVOKED_WORDS "was revoked"
+/* The name of this client's credential if a node says that it was revoked, else NULL. */
+const char *client_revoked(const struct client *c);
 
 /* Right after client_submit: fills *trace, which is lent until the callback. */
 static inline void client_submit_trace(struct client_submit *req, struct client_trace *trace)

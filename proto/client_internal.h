@@ -22,11 +22,22 @@
 #define CLIENT_RELIEVE_MS        10000 /* a leader is read for so long, before a follower is looked for */
 #define CLIENT_TIME_BACK_MS      1000 /* clocks that are further apart are not smoothed over */
 #define CLIENT_COMPLAIN_MS       1000 /* a node that is away so long is worth a line in the log */
+#define CLIENT_RENEW_AGAIN_MS    1000 /* between attempts at a node that refuses a new credential */
 #define CLIENT_BUSY_RETRY_MIN_MS 5
 #define CLIENT_BUSY_RETRY_MAX_MS 1000
 
 /* The lowest two bits of a request's id say who waits for its response. */
 enum { ID_FRAME = 0, ID_CALL = 1, ID_POLL = 2, ID_KIND_MASK = 3 };
+
+/* How the link to a node changes over to another credential: client_renew.c. */
+struct client_renewal {
+    struct link *next;        /* connects with the new credential; NULL: none does */
+    struct link *previous;    /* was replaced, and still owes answers; NULL: none does */
+    uint32_t next_credential; /* client.credential_number when `next` began */
+    uint64_t replaced_ms;     /* when `previous` was replaced */
+    uint64_t again_ms;        /* no further attempt before */
+    bool complained;
+};
 
 struct client_node {
     struct client *client;
@@ -38,6 +49,9 @@ struct client_node {
     uint64_t named_ms; /* when a status last named it as a member */
     struct link *link;
     bool open;
+    uint32_t credential; /* client.credential_number when the link began */
+    bool revoked;        /* it says that the present credential was revoked */
+    struct client_renewal renewal;
     uint64_t next_connect_ms, backoff_ms;
     uint64_t failing_ms;               /* since when no attempt succeeded; 0: there was none */
     unsigned attempts;                 /* since then */
@@ -82,6 +96,10 @@ struct client {
     uint8_t
         cluster_id[LINK_CLUSTER_ID_SIZE]; /* whose nodes count; zero: of the first that answers */
     bool fixed_endpoints, silent, direct, closing;
+    uint32_t credential_number; /* counts the changes of identity.keys.credential */
+    bool renewing;              /* some link may have an earlier credential */
+    bool revocation_logged;
+    bool reads_replaced_link; /* the answer that is being read came by an earlier credential */
     struct client_node nodes[CLIENT_NODES_MAX];
     size_t nodes_count;
     size_t turn;         /* where the search for a reader goes on */
@@ -159,6 +177,23 @@ bool client_node_forgotten(const struct client *c, const struct client_node *n);
 
 /* It has owed its status for longer than CLIENT_SUSPECT_MS: it may be frozen. */
 bool client_node_suspect(const struct client_node *n, uint64_t now_ms);
+
+/* Begins another link to the node, with the present credential. */
+struct link *client_connect(struct client *c, struct client_node *n);
+
+/* client_renew.c */
+/* Once a tick: begins new links, and closes replaced ones that owe nothing. */
+void client_renew_tick(struct client *c, uint64_t now_ms);
+/* n->renewal.next is open: it takes the place of n->link. */
+void client_renew_opened(struct client *c, struct client_node *n);
+/* One of the links in n->renewal has ended. */
+void client_renew_closed(struct client *c, struct client_node *n, const struct link *l,
+                         const char *reason);
+void client_renew_stop(struct client_node *n); /* closes both */
+/* Takes note if this answer says that the credential was revoked. True: that was an earlier credential, so the request
+ * is to be sent again. */
+bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status,
+                       struct str message);
 
 /* client_cluster.c */
 /* A node has proved that it holds the key, and that it is of this cluster. False: not of ours, close

@@ -273,6 +273,7 @@ NOT_NOW = (
                  "read now. Nothing happened: try again later.", ctl="holdfastctl persist status"),
             fields=(RETRY,), result=24, result_name="ARCHIVED", try_again=True),
     Problem("SHUTTING_DOWN", 503, "This gateway is shutting down"),
+    Problem("GATEWAY_REVOKED", 503, "This gateway's credential was revoked"),
 )
 
 OTHERS = (

@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "proto/client.h"
 #include "proto/command.h"
 #include "proto/format.h"
 #include "proto/submit_frame.h"
@@ -237,7 +238,7 @@ static void refuse_request(struct session *s, const Holdfast__Request *request)
 {
     char text[160];
     snprintf(text, sizeof text, "the credential %s %s", link_peer_name(s->link),
-             s->rights == 0 ? "was revoked" : "does not allow this");
+             s->rights == 0 ? CLIENT_REVOKED_WORDS : "does not allow this");
     session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_FORBIDDEN, text);
     notes_refuse_request(s, request);
 }

@@ -63,16 +63,21 @@ void health_ready(struct exchange *x)
     for (size_t i = 0; i < info.nodes_count; i++) {
         connected = connected || info.nodes[i].connected;
     }
+    const char *revoked = client_revoked(x->gateway->client);
     bool leader = info.leader_serves, serving = !x->gateway->http.draining;
     if (exchange_query(x, "verbose").ptr != NULL) {
         put_check(&x->http.body, connected, "nodes");
         for (size_t i = 0; i < info.nodes_count; i++) {
             put_node(&x->http.body, &info.nodes[i]);
         }
+        if (revoked != NULL) {
+            put_check(&x->http.body, false, "credential");
+            out_format(&x->http.body, "    credential %s was revoked\n", revoked);
+        }
         put_check(&x->http.body, leader, "leader");
         put_check(&x->http.body, serving, "serving");
     }
-    answer(x, connected && leader && serving);
+    answer(x, connected && revoked == NULL && leader && serving);
 }
 
 void health_time(struct exchange *x)

@@ -51,8 +51,9 @@ void upstream_answer_done(struct exchange *x, const struct command *c, const str
     response_send(x, 204);
 }
 
-struct upstream_refusal upstream_explain(enum client_outcome outcome, uint64_t retry_after_ms,
-                                         const uint8_t *command, size_t command_size)
+struct upstream_refusal upstream_explain(const struct gateway *g, enum client_outcome outcome,
+                                         uint64_t retry_after_ms, const uint8_t *command,
+                                         size_t command_size)
 {
     static const struct upstream_refusal refusals[] = {
         [CLIENT_QUEUE_FULL] = {PROBLEM_QUEUE_FULL, "Nothing happened. Try again with the same key.",
@@ -80,7 +81,10 @@ struct upstream_refusal upstream_explain(enum client_outcome outcome, uint64_t r
     };
     CHECK(outcome != CLIENT_OK);
     struct upstream_refusal r = refusals[outcome];
-    if (outcome == CLIENT_UNSUPPORTED) {
+    if (outcome == CLIENT_FORBIDDEN && client_revoked(g->client) != NULL) {
+        r = (struct upstream_refusal){PROBLEM_GATEWAY_REVOKED,
+                                      "Nothing happened. Try another gateway.", 1000};
+    } else if (outcome == CLIENT_UNSUPPORTED) {
         r.detail = unsupported_detail(command, command_size, &r.problem);
     } else if (retry_after_ms > 0 &&
                (outcome == CLIENT_QUEUE_FULL || outcome == CLIENT_LOW_SPACE)) {
@@ -93,7 +97,7 @@ void upstream_answer_outcome(struct exchange *x, enum client_outcome outcome,
                              uint64_t retry_after_ms)
 {
     struct upstream_refusal r =
-        upstream_explain(outcome, retry_after_ms, x->command.bytes, x->command.size);
+        upstream_explain(x->gateway, outcome, retry_after_ms, x->command.bytes, x->command.size);
     x->gateway->commands_shed += outcome == CLIENT_QUEUE_FULL;
     if (r.retry_after_ms != 0) {
         problem_send_retry(x, r.problem, r.detail, r.retry_after_ms);

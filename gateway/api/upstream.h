@@ -47,8 +47,9 @@ struct upstream_refusal {
     const char *detail;
     uint64_t retry_after_ms; /* 0: none is named */
 };
-struct upstream_refusal upstream_explain(enum client_outcome outcome, uint64_t retry_after_ms,
-                                         const uint8_t *command, size_t command_size);
+struct upstream_refusal upstream_explain(const struct gateway *g, enum client_outcome outcome,
+                                         uint64_t retry_after_ms, const uint8_t *command,
+                                         size_t command_size);
 
 /* Answers what became of a command or a read that has no reply. */
 void upstream_answer_outcome(struct exchange *x, enum client_outcome outcome,

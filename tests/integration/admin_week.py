@@ -414,7 +414,15 @@ def friday(week):
         week.run(week.two, """
             holdfastctl credential create gateway/two-b new.credential && chown holdfast-gateway new.credential
             mv new.credential gateway.credential
-            systemctl restart holdfast-gateway""")
+            systemctl reload holdfast-gateway""")
+
+    # A credential is changed while its gateway serves.
+    week.run(week.one, """
+        holdfastctl credential create gateway/one-b new.credential && chown holdfast-gateway new.credential
+        mv new.credential gateway.credential
+        systemctl reload holdfast-gateway
+        timeout 60 sh -c 'until grep -q "use the new credential" /var/log/holdfast-gateway.log; do sleep 0.1; done'
+        holdfastctl credential revoke gateway/one --confirm gateway/one""")
 
 
 def saturday(week):

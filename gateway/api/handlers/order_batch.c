@@ -46,7 +46,8 @@ static void write_order(const struct exchange *x, struct json_writer *w,
     bool placed = o->outcome == CLIENT_OK && r->result == RESULT_OK;
     enum problem problem = PROBLEM_NONE;
     if (o->outcome != CLIENT_OK) {
-        refusal = upstream_explain(o->outcome, o->retry_after_ms, o->command, o->command_size);
+        refusal = upstream_explain(x->gateway, o->outcome, o->retry_after_ms, o->command,
+                                   o->command_size);
         problem = refusal.problem;
     } else if (!placed) {
         problem = problem_of_result((enum result)r->result);
