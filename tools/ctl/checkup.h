@@ -28,7 +28,7 @@ struct checkup_program {
 struct checkup {
     struct ctl *ctl;
     json_t *records;     /* for -o json */
-    json_t *known_nodes; /* addresses that were judged: keys */
+    json_t *known_nodes; /* addresses and credentials that were judged: keys */
     size_t wrong, warnings;
     struct checkup_program programs[CHECKUP_PROGRAMS_MAX];
     size_t programs_count;
@@ -71,8 +71,10 @@ void checkup_cluster(struct checkup *c); /* with checkup_keys */
 void checkup_keys(struct checkup *c);
 void checkup_database(struct checkup *c);
 
-/* The process that listens at this port. Returns its id; 0: it cannot be seen. */
-int checkup_find_listener(uint16_t port, char name[static 32]);
+/* The process that keeps others from listening at this numeric address. Of several that share it, that of `p`. Returns its
+ * id; 0: it cannot be seen. */
+int checkup_find_listener(const struct checkup_program *p, const char *host, uint16_t port,
+                          char name[static 32]);
 /* Whether this process runs with this configuration: a node has locked its data directory, other programs were started
  * with its file. */
 bool checkup_is_process_of(const struct checkup_program *p, int pid);

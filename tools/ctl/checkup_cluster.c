@@ -95,6 +95,19 @@ static bool is_new(struct checkup *c, const char *address)
     return new;
 }
 
+static const char *cure_of(const char *trouble, const struct link_keys *keys)
+{
+    if (strstr(trouble, "another service") != NULL) {
+        return "the node's port for gateways and tools (7101), not its Raft port (7001)";
+    }
+    if (keys->credential.name[0] == '\0') {
+        return "let this host through the firewall, and give all hosts the same cluster key";
+    }
+    return "the node's port for gateways (7101, not the Raft port), open in the firewall; the same "
+           "root key "
+           "on all nodes, and credentials that were made from it";
+}
+
 /* cluster_id: what the configuration says; NULL: nothing. */
 static void judge_node(struct checkup *c, const char *address, const struct link_keys *keys,
                        const char *cluster_id)
@@ -106,7 +119,12 @@ static void judge_node(struct checkup *c, const char *address, const struct link
     Holdfast__NodeStatus body = HOLDFAST__NODE_STATUS__INIT;
     Holdfast__Response *response = NULL;
     char id[CTL_CLUSTER_SIZE] = "";
-    int opened = is_new(c, address) ? client_sync_open(&config, &session) : -1;
+    const char *name = keys->credential.name;
+    bool new_address = is_new(c, address);
+    /* A node that was judged is asked again for each further credential: that may be revoked. */
+    bool asks = new_address || (name[0] != '\0' && json_object_get(c->known_nodes, name) == NULL &&
+                                reach(address) == 0);
+    int opened = asks ? client_sync_open(&config, &session) : -1;
     sodium_memzero(&config.keys, sizeof config.keys);
     if (opened != 0) {
         return;
@@ -122,7 +140,16 @@ static void judge_node(struct checkup *c, const char *address, const struct link
         response->node_status->cluster_id.len == LINK_CLUSTER_ID_SIZE) {
         cluster_id_format(response->node_status->cluster_id.data, id);
     }
-    if (outcome == CLIENT_OK && cluster_id != NULL && strcasecmp(id, cluster_id) != 0) {
+    bool new_credential = outcome == CLIENT_OK && is_new(c, name);
+    bool revoked = client_revoked(client_sync_client(session)) != NULL;
+    if (revoked && new_credential) {
+        checkup_tell(c, VERDICT_WRONG, "key",
+                     "holdfastctl credential create with another name; a gateway takes the new "
+                     "file at a reload",
+                     "credential %s was revoked", name);
+    } else if (revoked || !new_address) {
+        /* that was told */
+    } else if (outcome == CLIENT_OK && cluster_id != NULL && strcasecmp(id, cluster_id) != 0) {
         checkup_tell(c, VERDICT_WRONG, SUBJECT, "the same cluster-id on all hosts",
                      "the node at %s belongs to cluster %s, and this one to %s", address, id,
                      cluster_id);
@@ -132,8 +159,7 @@ static void judge_node(struct checkup *c, const char *address, const struct link
     } else if (strstr(trouble, "refused") != NULL) {
         tell_silent(c, address);
     } else {
-        checkup_tell(c, VERDICT_WRONG, SUBJECT,
-                     "let this host through the firewall, and give all hosts the same cluster key",
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure_of(trouble, keys),
                      "the node at %s cannot be used: %s", address,
                      trouble[0] != '\0' ? trouble : "no answer");
     }

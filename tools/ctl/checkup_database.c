@@ -109,7 +109,8 @@ void checkup_database(struct checkup *c)
     const char *own = ctl_text(c->ctl, "postgres-url");
     size_t count = 0;
     for (size_t i = 0; i <= c->programs_count; i++) {
-        bool there = i < c->programs_count ? strcmp(c->programs[i].name, "holdfastd") == 0 &&
+        bool there = i < c->programs_count ? (strcmp(c->programs[i].name, "holdfastd") == 0 ||
+                                              strcmp(c->programs[i].name, "holdfastctl") == 0) &&
                                                  read_url(c, &c->programs[i], url)
                                            : own != NULL && str_copy(url, URL_SIZE, str_from(own));
         for (size_t k = 0; k < count; k++) {

@@ -51,10 +51,10 @@ static void look(const void *question, void *result)
 }
 
 static void judge_holder(struct checkup *c, const struct checkup_program *p, const char *option,
-                         const char *address, uint16_t port)
+                         const char *address, const struct listener *l)
 {
     char name[32], cure[160];
-    int pid = checkup_find_listener(port, name);
+    int pid = checkup_find_listener(p, l->host, l->port, name);
     /* The kernel keeps the first 15 letters. */
     bool same_program = pid != 0 && strncmp(name, p->name, 15) == 0;
     if (same_program && checkup_is_process_of(p, pid)) {
@@ -89,7 +89,7 @@ static void judge_address(struct checkup *c, const struct checkup_program *p, co
         snprintf(cure, sizeof cure, "a port above 1023 for %s, with a proxy in front", option);
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s may not listen at %s", p->name, address);
     } else if (error == EADDRINUSE) {
-        judge_holder(c, p, option, address, port);
+        judge_holder(c, p, option, address, &l);
     } else if (error != 0) {
         snprintf(cure, sizeof cure, "an address of this host (ip address) for %s", option);
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot listen at %s: %s", p->name,

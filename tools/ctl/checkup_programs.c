@@ -1,6 +1,7 @@
 /* The programs' configuration files, by their own --check-config. */
 #include <ctype.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -166,6 +167,63 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
     return true;
 }
 
+/* ---- holdfastctl's own file ---- */
+
+struct ctl_file {
+    bool good;
+    char endpoints[2048], key_file[PATH_MAX], url[4096], url_file[PATH_MAX], error[512];
+};
+
+static void keep(char *to, size_t size, const char *value)
+{
+    snprintf(to, size, "%s", value != NULL ? value : "");
+}
+
+/* In a process of its own: it replaces the file that this command was started with. */
+static void read_ctl_file(const void *path, void *result)
+{
+    struct ctl_file *f = result;
+    int error = memfd_create("error", MFD_CLOEXEC);
+    f->good = error >= 0 && dup2(error, STDERR_FILENO) >= 0 && host_config_read(path) == 0;
+    const struct host_config *given = host_config_given();
+    keep(f->endpoints, sizeof f->endpoints, given->endpoints);
+    keep(f->key_file, sizeof f->key_file, given->cluster_key_file);
+    keep(f->url, sizeof f->url, given->postgres_url);
+    keep(f->url_file, sizeof f->url_file, given->postgres_url_file);
+    f->good = f->good && host_config_read_url();
+    ssize_t size = pread(error, f->error, sizeof f->error - 1, 0);
+    f->error[size > 0 ? size : 0] = '\0';
+}
+
+/* Its values get the names that the other programs have for them. */
+static void look_at_ctl(struct checkup *c, const char *file)
+{
+    struct ctl_file f = {.good = false};
+    if (!checkup_run_as(NULL, read_ctl_file, file, &f, sizeof f) || !f.good) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT,
+                     "correct it; docs/operations/deploy.md has an example",
+                     "holdfastctl refuses %s: %s", file, first_line(f.error, "holdfastctl"));
+        return;
+    }
+    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "holdfastctl accepts %s", file);
+    if (c->programs_count == CHECKUP_PROGRAMS_MAX) {
+        return;
+    }
+    const char *const pairs[][2] = {{"nodes", f.endpoints},
+                                    {"cluster-key-file", f.key_file},
+                                    {"postgres-url", f.url},
+                                    {"postgres-url-file", f.url_file}};
+    json_t *values = json_object();
+    for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
+        if (pairs[i][1][0] != '\0') {
+            json_object_set_new(values, pairs[i][0], ctl_json_text(pairs[i][1]));
+        }
+    }
+    c->programs[c->programs_count++] = (struct checkup_program){"holdfastctl", file, NULL, values};
+}
+
+/* ---- all files ---- */
+
 /* The programs that have a section in the file. Without sections it is for the one that takes it. */
 static void look_at_named(struct checkup *c, const char *file)
 {
@@ -182,6 +240,10 @@ static void look_at_named(struct checkup *c, const char *file)
         if (strcasestr(text_cstring(&text), section) != NULL) {
             any = look_at(c, &programs[i], file, false);
         }
+    }
+    if (wrong.len == 0 && strcasestr(text_cstring(&text), "[holdfastctl]") != NULL) {
+        look_at_ctl(c, file);
+        any = true;
     }
     for (size_t i = 0; i < ARRAY_COUNT(programs) && !any; i++) {
         any = look_at(c, &programs[i], file, true);

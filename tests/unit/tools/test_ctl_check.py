@@ -87,10 +87,10 @@ class Check(unittest.TestCase):
         found = self.check(self.node("listen-raft = 192.0.2.1:7001"), status=1)
         self.assertIn("192.0.2.1:7001", found["ports"]["wrong"])
 
-    def listen_as(self, name, *words, file=""):
+    def listen_as(self, name, *words, file="", host="127.0.0.1", port=0):
         """Starts a process of this name and these arguments, with a port and an open file. Returns its id and the port."""
         code = ("import socket, sys; open('/proc/self/comm', 'w').write(sys.argv[1]); "
-                "s = socket.create_server(('127.0.0.1', 0)); f = sys.argv[2] and open(sys.argv[2]); "
+                f"s = socket.create_server(('{host}', {port})); f = sys.argv[2] and open(sys.argv[2]); "
                 "print(s.getsockname()[1], flush=True); sys.stdin.read()")
         process = subprocess.Popen([sys.executable, "-c", code, name, file, *words], stdin=subprocess.PIPE,
                                    stdout=subprocess.PIPE, text=True)
@@ -119,6 +119,30 @@ class Check(unittest.TestCase):
             found = self.check(path, status=0 if own else 1)["ports"]
             self.assertIn("holdfast-gateway runs" if own else f"another holdfast-gateway (process {pid})",
                           found["ok" if own else "wrong"])
+
+    def test_one_port_at_two_addresses(self):
+        os.mkdir(os.path.join(self.folder, "data"), 0o700)
+        gateway = os.path.join(self.folder, "gateway.ini")
+        lock = self.write("data/lock", "")
+        for name, words, file in (("holdfastd", (), lock), ("holdfast-gateway", ("--config", gateway), "")):
+            _, port = self.listen_as(name)
+            own, _ = self.listen_as(name, *words, file=file, host="127.0.0.2", port=port)
+            self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.0.0.2:{port}\nlisten-admin = 127.0.0.1:{self.free[0]}\n"
+                                      f"nodes = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n")
+            found = self.check(gateway if words else self.node(f"listen-raft = 127.0.0.2:{port}"))
+            self.assertIn(f"{name} runs, and listens at 127.0.0.2:{port}", found["ports"]["ok"])
+        found = self.check(self.node(f"listen-raft = 127.0.0.2:{port}"), status=1)
+        self.assertIn(f"(process {own})", found["ports"]["wrong"])
+        self.assertIn("is held by", self.check(self.node(f"listen-raft = 0.0.0.0:{port}"), status=1)["ports"]["wrong"])
+
+    def test_own_file(self):
+        text = f"[holdfastctl]\nendpoints = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n"
+        found = self.check(self.write("ctl.ini", text))
+        self.assertIn("holdfastctl accepts", found["configuration"]["ok"])
+        self.assertIn("is private", found["key"]["ok"])
+        self.assertIn(f"no node runs at 127.0.0.1:{self.free[1]}", found["cluster"]["warning"])
+        wrong = self.check(self.write("ctl.ini", text + "colour = red\n"), status=1)["configuration"]["wrong"]
+        self.assertRegex(wrong, "holdfastctl refuses .*ctl.ini:4")
 
     def test_counts(self):
         """The host may have warnings of its own, such as for its clock: one file has one more than the other."""
