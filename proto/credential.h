@@ -14,6 +14,13 @@
 #define CREDENTIAL_NAME_SIZE 80 /* "gateway/berlin-1" and its NUL */
 #define CREDENTIAL_ROOT_SIZE 9  /* 8 hex digits that tell root keys apart, and a NUL */
 
+/* Kinds that may read what `holdfastctl status` and `top` show, besides admins and nodes. server/rights.c has all rights. */
+#define CREDENTIAL_READS_CLUSTER (CREDENTIAL_OPERATOR | CREDENTIAL_VIEWER)
+#define CREDENTIAL_READS_SALES                                                                     \
+    (CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER | CREDENTIAL_MANAGER | CREDENTIAL_SUPPORT |            \
+     CREDENTIAL_FINANCE)
+#define CREDENTIAL_READS_SINKS (CREDENTIAL_READS_CLUSTER | CREDENTIAL_GATEWAY | CREDENTIAL_MANAGER)
+
 struct credential {
     char name[CREDENTIAL_NAME_SIZE]; /* kind/name; empty: there is none */
     char root[CREDENTIAL_ROOT_SIZE];

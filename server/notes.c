@@ -227,6 +227,7 @@ static struct note *add_refusal(struct session *s, uint8_t action,
         may_refuse(all) && author_of(s, given, true, &author) ? add(all, &author, action) : NULL;
     if (note != NULL) {
         note->outcome = AUDIT_FORBIDDEN;
+        set_reason(note, str_from(s->rights == 0 ? "revoked" : ""));
     }
     return note;
 }
@@ -242,7 +243,9 @@ void notes_refuse_command(struct session *s, const void *command, size_t size,
     if (note != NULL) {
         (void)str_copy(note->about, sizeof note->about, command_about(&c));
         (void)str_copy(note->user, sizeof note->user, command_user(&c));
-        (void)str_copy(note->reason, sizeof note->reason, command_reason(&c));
+        if (note->reason[0] == '\0') {
+            (void)str_copy(note->reason, sizeof note->reason, command_reason(&c));
+        }
         note->order = command_order(&c);
         note->amount = command_number(&c);
     }
@@ -254,7 +257,8 @@ static void refuse_read(struct session *s, const char *what, const struct comman
     struct notes *all = s->node->notes;
     const char *credential = link_peer_name(s->link);
     uint64_t now_ms = uv_now(all->node->loop);
-    uint32_t hash = crc32c(crc32c(0, credential, strlen(credential)), what, strlen(what));
+    /* With the rights: what is tried after a revocation is noted anew. */
+    uint32_t hash = crc32c(crc32c(s->rights, credential, strlen(credential)), what, strlen(what));
     for (size_t i = 0; i < READS_KNOWN; i++) {
         if (all->reads[i].hash == hash && all->reads[i].until_ms > now_ms) {
             return;

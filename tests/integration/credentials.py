@@ -5,9 +5,11 @@
 Everything runs on the loopback device of this machine, or of a network of its own when root runs it: then the traffic is
 read, too, and must show no order once the change is over.
 """
+import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -63,6 +65,7 @@ def check_rights(c):
     assert audit.returncode == 4 and "WRONG" not in audit.stdout and "admin/NAME" in audit.stderr, audit
     top = c.ctl("top", "--once", "--cluster-key-file", credential(c, "operator/ole"))
     assert "sales are not visible to you" in top.stdout, top
+    c.ctl("top", "--once", "--cluster-key-file", credential(c, "warehouse/wim"))
     save = c.ctl("snapshot", "save", c.path("stolen"), "--cluster-key-file", credential(c, "support/anna"), check=False)
     assert save.returncode == 4 and "kind operator or admin" in save.stderr, save
     assert allowed("viewer/prometheus", "order", "list") and not allowed("viewer/prometheus", "sale", "pause", "S")
@@ -89,12 +92,61 @@ def check_revoked(c):
         assert "another kind" not in refused.stderr, refused
     assert c.ctl(*erase).stderr == ""
     late = order("eve")
-    assert (late.status, late.code) == (403, "FORBIDDEN"), late.body
+    assert (late.status, late.code) == (503, "GATEWAY_REVOKED"), late.body
+    read = c.stage.call("GET", "/v1/skus/A", who="backend")
+    assert (read.status, read.code) == (503, "GATEWAY_REVOKED"), read.body
+    said = "credential gateway/g1 was revoked"
+    c.stage.gateway.wait_for(said)
+    ready = c.stage.call("GET", "/readyz?verbose")
+    assert ready.status == 503 and said.encode() in ready.body, ready.body
+    files = []
+    for name in ("admin/test", "gateway/g1"):  # the second asks nodes that were judged already
+        file = pathlib.Path(c.path(f"{name.replace('/', '-')}.ini"))
+        file.write_text(f"[holdfast-gateway]\nlisten = 127.0.0.1:0\nlisten-admin = 127.0.0.1:0\n"
+                        f"nodes = {','.join(c.endpoints())}\ncluster-key-file = {credential(c, name)}\n")
+        files += ["--config", file]
+    checked = c.ctl("check", *files, check=False)
+    assert checked.returncode == 1 and checked.stdout.count(said) == 1, checked
+
+    def forbidden():
+        entries = json.loads(c.ctl("audit-log", "--refused", "--all", "-o", "json").stdout)
+        return [e for e in entries if e["outcome"] == "FORBIDDEN"]
+    c.wait("the audit log gives the reason", lambda: any(e["reason"] == "revoked" for e in forbidden()))
+    assert not [e for e in forbidden() if "wim" in e["credential"]], "top has asked for what it may not read"
     assert "gateway/g1" in c.ctl("credential", "list").stdout
     unknown = c.ctl("credential", "revoke", "auditor/ada", "--yes", check=False)
     assert unknown.returncode == 2 and "'auditor' is no kind" in unknown.stderr and "viewer" in unknown.stderr, unknown
     again = c.ctl("credential", "revoke", "node/2", "--confirm", "node/2", check=False)
     assert again.returncode == 2 and "member remove" in again.stderr, again
+
+
+def check_changed(c):
+    """A gateway takes another credential at a reload: after the old one was revoked, and before. No order fails."""
+    def reload(file):
+        key = c.path("cluster.key")  # which holdfastctl reads, too
+        shutil.copy(file, key)
+        count = len(c.stage.gateway.lines)
+        c.stage.gateway.child.send_signal(signal.SIGHUP)
+        c.wait("the gateway reloads", lambda: any("reloaded api_keys" in line for line in c.stage.gateway.lines[count:]))
+        shutil.copy(credential(c, "admin/test"), key)
+
+    reload(credential(c, "gateway/g3"))
+    with Load(c, "S", "A", threads=4, pause_s=0) as load:
+        for old, new in (("gateway/g3", "gateway/g4"), ("gateway/g4", "gateway/g5")):
+            reload(credential(c, new))
+            c.ctl("credential", "revoke", old, "--yes")
+            load.wait_for(100)
+            c.stage.gateway.wait_for(f"use the new credential credential={new}")
+        # A credential of another root key: the connections that work stay.
+        other = pathlib.Path(c.path("other.key"))
+        other.write_text(os.urandom(32).hex() + "\n")
+        other.chmod(0o600)
+        c.ctl("credential", "create", "gateway/g6", c.path("foreign"), "--root-key-file", other)
+        reload(c.path("foreign"))
+        c.stage.gateway.wait_for("the previous credential stays in use")
+        load.wait_for(100)
+    assert not load.refused and load.retries == 0, (load.refused, load.retries)
+    assert c.stage.call("GET", "/readyz").status == 200
 
 
 def main():
@@ -140,6 +192,7 @@ def main():
         assert (answer.status, answer.code) == (403, "FORBIDDEN"), answer.body
         check_rights(c)
         check_revoked(c)
+        check_changed(c)
     print("ok")
 
 

@@ -18,7 +18,7 @@ static json_t *read_draws_due(struct ctl *ctl, uint64_t leader)
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, leader},
                               .quiet = true};
     json_t *lines = json_array();
-    while (ctl_next_page(ctl, &pages)) {
+    while (ctl_may(ctl, CREDENTIAL_READS_SALES) && ctl_next_page(ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Sale *s = pages.items[i];
             if (s->draw_stage == DRAW_SEALED && s->phase != SALE_CLOSED) {
@@ -37,6 +37,10 @@ static Holdfast__Response *read_persist_status(struct ctl *ctl, struct survey *s
     Holdfast__Response *response = NULL;
     const char *wrong;
     if (s->view.leader == NULL || !s->view.leader->persister_configured) {
+        return NULL;
+    }
+    if (!ctl_may(ctl, CREDENTIAL_READS_CLUSTER)) {
+        s->view.persist_hidden = true;
         return NULL;
     }
     if (ctl_ask_quietly(ctl, ASK(PERSIST_STATUS, NULL, s->view.leader->id), &response, &wrong) ==

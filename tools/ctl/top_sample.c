@@ -117,9 +117,10 @@ static void put_leader(const struct top_sampler *s, json_t *sample, const char *
 static void put_metrics(struct top_sampler *s, json_t *sample, json_t *node, uint64_t id,
                         bool leads)
 {
-    Holdfast__Response *response;
+    Holdfast__Response *response = NULL;
     const char *wrong;
-    if (ctl_ask_quietly(s->ctl, ASK(METRICS, NULL, id, .timeout_ms = ctl_node_patience_ms(s->ctl)),
+    if (ctl_may(s->ctl, CREDENTIAL_READS_CLUSTER) &&
+        ctl_ask_quietly(s->ctl, ASK(METRICS, NULL, id, .timeout_ms = ctl_node_patience_ms(s->ctl)),
                         &response, &wrong) == CTL_OK) {
         struct node_before *before = find_before(s, id);
         const char *old = before->metrics != NULL ? before->metrics : "";
@@ -182,7 +183,8 @@ static void search_sales(struct top_sampler *s, uint64_t target)
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, target},
                               .quiet = true};
     s->running = 0;
-    while (ctl_next_page(s->ctl, &pages)) {
+    bool may = ctl_may(s->ctl, CREDENTIAL_READS_SALES);
+    while (may && ctl_next_page(s->ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Sale *sale = pages.items[i];
             if (sale->phase == SALE_OPEN) {
@@ -191,7 +193,7 @@ static void search_sales(struct top_sampler *s, uint64_t target)
             }
         }
     }
-    s->sales_hidden = pages.status == HOLDFAST__STATUS__STATUS_FORBIDDEN;
+    s->sales_hidden = !may || pages.status == HOLDFAST__STATUS__STATUS_FORBIDDEN;
 }
 
 static json_t *sale_record(const struct top_sampler *s, const Holdfast__Sale *sale,
@@ -280,12 +282,13 @@ static void put_sales(struct top_sampler *s, json_t *sample, uint64_t target)
 static void read_webhooks(struct top_sampler *s, uint64_t target)
 {
     Holdfast__ListSinks body = HOLDFAST__LIST_SINKS__INIT;
-    Holdfast__Response *response;
+    Holdfast__Response *response = NULL;
     const char *wrong;
     uint64_t pending = 0, lag_ms = 0;
     json_decref(s->webhooks);
     s->webhooks = NULL;
-    if (ctl_ask_quietly(s->ctl, ASK(LIST_SINKS, &body, target), &response, &wrong) == CTL_OK) {
+    if (ctl_may(s->ctl, CREDENTIAL_READS_SINKS) &&
+        ctl_ask_quietly(s->ctl, ASK(LIST_SINKS, &body, target), &response, &wrong) == CTL_OK) {
         for (size_t i = 0; i < response->sinks->n_items; i++) {
             const Holdfast__Sink *sink = response->sinks->items[i];
             pending += sink->pending + sink->retry + sink->waiting;
