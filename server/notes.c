@@ -175,7 +175,7 @@ void notes_begin(struct session *s, const Holdfast__Request *request)
 static void set_reason(struct note *note, struct str message)
 {
     message.len = message.len < REASON_SIZE_MAX ? message.len : REASON_SIZE_MAX;
-    while (!str_is_utf8(message)) {
+    while (message.len > 0 && !str_is_utf8(message)) {
         message.len--;
     }
     CHECK(str_copy(note->reason, sizeof note->reason, message));
