@@ -201,6 +201,12 @@ uint64_t client_shown_index(const struct client *c)
     return shown_index;
 }
 
+const char *client_revoked(const struct client *c)
+{
+    (void)c;
+    return NULL;
+}
+
 uint32_t client_format(const struct client *c)
 {
     (void)c;

@@ -320,6 +320,7 @@ def test_slow_network(cluster, driver, shop):
             buyer.open("far", "ann")
             buyer.wait("open")
             found.append(other.execute_script("return window.seen"))
+    print("milliseconds until there is:", found)
     assert any(seen["text"] < 2000 and seen["button"] < 5000 for seen in found), found
 
 
