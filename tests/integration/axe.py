@@ -4,7 +4,9 @@ import pathlib
 
 from selenium.webdriver.remote.webdriver import WebDriver
 
-AXE = pathlib.Path("/usr/local/lib/holdfast-tests/node_modules/axe-core/axe.min.js")  # by tools/setup
+BESIDE = pathlib.Path(__file__).resolve().parents[3] / "shared/axe/axe.min.js"  # the checkout, for hosts without npm's registry
+INSTALLED = pathlib.Path("/usr/local/lib/holdfast-tests/node_modules/axe-core/axe.min.js")  # by tools/setup
+AXE = BESIDE if BESIDE.exists() else INSTALLED
 
 
 def is_there() -> bool:
