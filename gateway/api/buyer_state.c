@@ -109,14 +109,20 @@ static struct buyer_status find_way(const Holdfast__Buyer *b, int64_t now_ms)
     if (is_drawing(s)) {
         return can_enter(s, now_ms) ? status(BUYER_OPEN, s->draws_ms) : status(BUYER_SOON, 0);
     }
-    if (now_ms < s->opens_ms && s->allocation == ALLOCATION_DRAW && line_takes_all(s)) {
-        return status(BUYER_SOLD_OUT, s->opens_ms);
-    }
     if (now_ms < s->opens_ms && s->allocation == ALLOCATION_LINE) {
         return status(BUYER_OPEN, s->opens_ms);
     }
+    /* Also for the moment after the opening in which those who wait get their turns. */
+    if (s->allocation == ALLOCATION_DRAW && line_takes_all(s)) {
+        return status(BUYER_SOLD_OUT, now_ms < s->opens_ms ? s->opens_ms : s->closes_ms);
+    }
     if (now_ms < s->opens_ms) {
         return wait_for(needs_right ? BUYER_GRANTED : BUYER_SOON, s->opens_ms, now_ms);
+    }
+    /* The node has not seen the opening yet, and only the turns will tell of which SKU something is left. */
+    if (s->allocation == ALLOCATION_DRAW && s->waiting > 0 && s->n_offers > 1 &&
+        s->phase != SALE_OPEN) {
+        return status(BUYER_SOON, s->opens_ms);
     }
     return status(s->sold_out ? BUYER_SOLD_OUT : BUYER_OPEN, s->closes_ms);
 }

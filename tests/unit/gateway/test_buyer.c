@@ -261,6 +261,7 @@ static void test_left_by_a_draw(void **state)
     expect(p, 60, "soon", 100);
     expect(p, 100, "open", 200);
     p->sale.waiting = 5;
+    expect(p, 100, "sold_out", 200);  /* those who wait have their turns within a second */
     p->offer.units_per_order_max = 2; /* if all want two, one is left */
     expect(p, 60, "soon", 100);
     p->sale.units_per_user_max = 1;
@@ -271,6 +272,10 @@ static void test_left_by_a_draw(void **state)
     p->sale.n_offers = 2;
     p->sale.waiting = 50; /* all of them may want the first SKU */
     expect(p, 60, "soon", 100);
+    expect(p, 100, "soon", 100); /* until they have had their turns */
+    p->sale.phase = SALE_OPEN;
+    expect(p, 100, "open", 200);
+    p->sale.phase = SALE_SCHEDULED;
     p->offer.available = p->other.available = 0;
     expect(p, 60, "sold_out", 100);
 }
