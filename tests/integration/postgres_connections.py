@@ -298,6 +298,10 @@ def test_many_shards():
         with Cluster(BUILD, nodes=1, gateway=False, node_options=["--postgres-url", url, "--shards", "1024"]) as cluster:
             open_shop(cluster)
             order(cluster, "ann")
+            # Their 5,000 tables take a busy machine longer than one wait lasts: each step has its own.
+            for shards in range(256, 1025, 256):
+                cluster.wait(f"{shards} shards have their tables", lambda shards=shards: int(
+                    server.sql("SELECT count(*) FROM holdfast.watermark", url)) >= shards)
             wait_persisted(cluster)
             assert cluster.ctl("audit", "--postgres-url", url).returncode == 0
 
