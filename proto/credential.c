@@ -52,7 +52,7 @@ static bool is_part(struct str s)
     for (uint32_t i = 0; i < s.len; i++) {
         char c = s.ptr[i];
         bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (!letter && strchr("._-", c) == NULL) {
+        if (!letter && c != '.' && c != '_' && c != '-') {
             return false;
         }
     }

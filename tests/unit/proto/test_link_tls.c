@@ -254,6 +254,7 @@ static void test_names(void **state)
     }
     memset(long_name, 'x', sizeof long_name);
     long_name[1] = '/';
+    assert_false(credential_name_is_valid((struct str){"node/1\0x", 8}));
     assert_false(credential_name_is_valid((struct str){long_name, CREDENTIAL_NAME_SIZE}));
     assert_true(credential_name_is_valid((struct str){long_name, CREDENTIAL_NAME_SIZE - 1}));
     credential_derive(&c, &root_a, str_from("node/1"));
