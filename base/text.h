@@ -26,4 +26,7 @@ void text_close(struct text *t);
 /* The whole text so far, "" when empty; valid until the next change. */
 const char *text_cstring(const struct text *t);
 
+/* The arguments of "%zu %s" for a number and its noun, which has its plural in -s: 1 row, 2 rows. */
+#define COUNTED(count, noun) (size_t)(count), (count) == 1 ? noun : noun "s"
+
 #endif

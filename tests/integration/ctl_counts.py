@@ -123,7 +123,7 @@ class Counts(Case):
         self.assertEqual(self.figures("c-1"), (7, 7, 0))
         for sku, status in (("c-new", OK), ("C-1", REFUSED)):  # another product; a slip
             e(status, "sku", "import", "-", "--known-only", stdin=f"sku,stock\nc-1,7\n{sku},1\n",
-              says="1 rows have SKUs that are not known here" if status == OK else "'c-1' is: write it in the same letters")
+              says="left out 1 row whose SKU is not known here" if status == OK else "'c-1' is: write it in the same letters")
             e(REFUSED, "sku", "get", sku)
         for status, file in ((OK, "sku,title,received\nc-2,M\u00c3\u00bcller,5\n"),
                              (REFUSED, "sku,received\nM\u00c3\u00bcller,5\n")):

@@ -93,7 +93,7 @@ class StockFiles(Case):
             self.assertEqual(units("p-2"), 0)
         # Of a file without an export the cluster may have forgotten the delivery: nothing is added, and it is said.
         e(OK, "sku", "import", "-", "--idempotency-key", "p", stdin="sku,received,add\np-1,70,20\n",
-          says="1 rows were taken for imported before")
+          says="took 1 row for imported before")
         self.assertEqual(units("p-1"), 90)
 
     def test_a_delivery_is_known_when_its_products_have_changed(self):

@@ -57,7 +57,8 @@ static void print_plan(struct import *m)
                                (json_int_t)c->after, "change", (json_int_t)(c->after - c->before)));
     }
     ctl_print(m->ctl, "line, id=SKU, new, title, received, change", records);
-    ctl_say("%zu of %zu rows would change something; nothing was done", m->count, m->file.count);
+    ctl_say("%zu of %zu %s would change something; nothing was done", m->count,
+            COUNTED(m->file.count, "row"));
 }
 
 /* What was planned first, less the deliveries that had come in before. */
@@ -132,16 +133,17 @@ static bool may_lower_totals(const struct import *m, const char *path)
     if (m->file.counts) {
         int64_t counted = first->row->counted;
         ctl_say("%s: line %u, '%s' has received %" PRId64 " units. The file counts %" PRId64
-                ", and %" PRId64 " were shipped: %" PRId64 " are missing. It is so with %zu rows",
+                ", and %" PRId64 " were shipped: %" PRId64 " are missing. It is so with %zu %s",
                 path, first->row->line, first->now->id, first->before, counted,
-                first->after - counted, first->before - first->after, count);
+                first->after - counted, first->before - first->after, COUNTED(count, "row"));
         ctl_hint("the same command with --lower takes them away; if a delivery came in after the "
                  "file was written, export the file again");
         return false;
     }
     ctl_say("%s: line %u, '%s' has received %" PRId64 " units, and the file says %" PRId64
-            ": a delivery may have come in since the file was written. It is so with %zu rows",
-            path, first->row->line, first->now->id, first->before, first->after, count);
+            ": a delivery may have come in since the file was written. It is so with %zu %s",
+            path, first->row->line, first->now->id, first->before, first->after,
+            COUNTED(count, "row"));
     if (first->now->sold >= first->before - first->after) {
         ctl_hint("received counts sold units, too. If the file has the units that are there now, "
                  "call the column stock");
@@ -178,9 +180,9 @@ static enum ctl_exit apply(struct import *m, const char *path)
     if (m->rv == CTL_OK) {
         correct_sum(m, sum);
         if (m->outdated > 0) {
-            ctl_say("%s: %zu rows came in with an earlier import of this delivery, and their total "
+            ctl_say("%s: %zu %s came in with an earlier import of this delivery, and the total "
                     "is another one now: nothing was added again",
-                    path, m->outdated);
+                    path, COUNTED(m->outdated, "row"));
             ctl_hint("for another delivery, export again and enter it there");
         }
         say_on_top(m, path);
@@ -236,27 +238,27 @@ static enum ctl_exit import_data(struct import *m, const char *path)
         return rv;
     }
     if (m->unknown > 0) {
-        ctl_say("%s: %zu rows have SKUs that are not known here, and were left out", path,
-                m->unknown);
+        ctl_say("%s: left out %zu %s whose SKU is not known here", path,
+                COUNTED(m->unknown, "row"));
     }
     if (m->overtaken > 0) {
         struct str sku = m->overtaken_row->sku;
         char id[ID_SIZE_MAX + 1];
         (void)str_copy(id, sizeof id, sku);
         ctl_say("%s: line %u, '%s' was left alone: units were taken out of it after the file was "
-                "written. It is so with %zu rows",
-                path, m->overtaken_row->line, id, m->overtaken);
+                "written. It is so with %zu %s",
+                path, m->overtaken_row->line, id, COUNTED(m->overtaken, "row"));
         ctl_hint("holdfastctl sku changes %s; then export the file again", shell_word(id));
     }
     if (m->differing > 0) {
-        ctl_say("%s: %zu rows have an empty `add` and another `received` than the cluster: their "
-                "units were left alone",
-                path, m->differing);
+        ctl_say("%s: left the units alone in %zu %s with an empty `add` and another `received` "
+                "than the cluster",
+                path, COUNTED(m->differing, "row"));
     }
     if (m->assumed > 0) {
-        ctl_say("%s: %zu rows were taken for imported before: the cluster has the total that they "
-                "lead to",
-                path, m->assumed);
+        ctl_say("%s: took %zu %s for imported before: the cluster has the total that the file "
+                "leads to",
+                path, COUNTED(m->assumed, "row"));
         ctl_hint("for another delivery, export again and enter it there");
     }
     bool may_lower = may_lower_totals(m, path);
@@ -264,9 +266,9 @@ static enum ctl_exit import_data(struct import *m, const char *path)
         print_plan(m);
         if (m->asked > 0) {
             ctl_say(
-                "%s: the total of %zu rows has changed since the file was written. If they came "
+                "%s: the total of %zu %s has changed since the file was written. If the units came "
                 "in with an earlier import of this delivery, nothing is added again",
-                path, m->asked);
+                path, COUNTED(m->asked, "row"));
         }
         return CTL_OK;
     }

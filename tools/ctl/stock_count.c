@@ -163,13 +163,13 @@ static void leave_out_total(struct stock_file *f)
 static void tell_left_out(const struct count_reading *reading, struct text *notes)
 {
     if (reading->unitless > 0) {
-        text_appendf(notes, "%u rows without units were left out, beginning with line %u\n",
-                     reading->unitless, reading->unitless_line);
+        text_appendf(notes, "left out %zu %s without units, beginning with line %u\n",
+                     COUNTED(reading->unitless, "row"), reading->unitless_line);
     }
     if (reading->nameless > 0) {
         text_appendf(notes,
-                     "%u rows with units and without a SKU were left out, beginning with line %u\n",
-                     reading->nameless, reading->nameless_line);
+                     "left out %zu %s with units and without a SKU, beginning with line %u\n",
+                     COUNTED(reading->nameless, "row"), reading->nameless_line);
     }
 }
 

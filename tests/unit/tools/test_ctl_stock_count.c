@@ -71,7 +71,7 @@ static void shopify(void **state)
                  "bulb,Bulb,Title,Default Title,,,B-1,,Graz,0,0,0,1,1,\n"
                  "gift,Gift card,Title,Default Title,,,,,Vienna,0,0,0,not stocked,not stocked,\n");
     expect(text_cstring(&file), "L-1|Desk lamp - Red / XL|22\nB-1|Bulb|0\n"
-                                "2 rows without units were left out, beginning with line 3\n"
+                                "left out 2 rows without units, beginning with line 3\n"
                                 "1 SKUs have less than no units, which is taken for none\n");
     text_close(&file);
     expect("Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant SKU,Variant Inventory "
@@ -80,7 +80,7 @@ static void shopify(void **state)
            "cap,,,,M,CAP-M,6,https://shop.example/2.jpg\ncap,,,,,,,https://shop.example/3.jpg\n"
            "mug,Mug,,Title,Default Title,MUG,1,\n",
            "CAP-S|Cap, blue - S|4\nCAP-M|Cap, blue - M|6\nMUG|Mug|1\n"
-           "1 rows without units were left out, beginning with line 5\n");
+           "left out 1 row without units, beginning with line 5\n");
 }
 
 static void woocommerce(void **state)
@@ -90,11 +90,11 @@ static void woocommerce(void **state)
            "7,variable,PEN,Pen,1,,,,\n8,variation,PEN-R,Pen - Red,1,1200,5,\"1,90\",PEN\n"
            "9,variation,PEN-B,Pen - Blue,0,0,,\"1,90\",PEN\n10,simple,,Workshop,1,8,,\"20,00\",\n",
            "PEN-R|Pen - Red|1200\nPEN-B|Pen - Blue|0\n"
-           "1 rows without units were left out, beginning with line 2\n"
-           "1 rows with units and without a SKU were left out, beginning with line 5\n");
+           "left out 1 row without units, beginning with line 2\n"
+           "left out 1 row with units and without a SKU, beginning with line 5\n");
     /* Units that are kept with the product; the export protects a minus with an apostrophe. */
     expect("Type,SKU,Stock\nvariable,INK,'10\nvariation,INK-R,parent\nsimple,NIB,'-2\n",
-           "INK||10\nNIB||0\n1 rows without units were left out, beginning with line 3\n"
+           "INK||10\nNIB||0\nleft out 1 row without units, beginning with line 3\n"
            "1 SKUs have less than no units, which is taken for none\n");
 }
 
@@ -103,7 +103,7 @@ static void magento(void **state)
     (void)state;
     expect("sku,store_view_code,product_type,name,price,qty,out_of_stock_qty,is_in_stock\n"
            "T-1,,simple,Tent,99.000000,12.0000,0.0000,1\nT-1,fr,simple,Tente,,,,\n",
-           "T-1|Tent|12\n1 rows without units were left out, beginning with line 3\n");
+           "T-1|Tent|12\nleft out 1 row without units, beginning with line 3\n");
     expect("source_code,sku,status,quantity\nnorth,T-1,1,10.0000\nT-2,T-2,1,3.0000\n"
            "south,T-1,1,2.0000\n",
            "T-1||12\nT-2||3\n");
@@ -116,7 +116,7 @@ static void an_erp_system_in_germany(void **state)
            "Lagerbestand\r\n00077;T\xFCrgriff;Ulm;2.500\r\n00077;T\xFCrgriff;Wien;40\r\n"
            "00078;Scharnier;Ulm;12\r\n;;Summe;2.552\r\n",
            "00077|T\xC3\xBCrgriff|2540\n00078|Scharnier|12\n"
-           "1 rows with units and without a SKU were left out, beginning with line 7\n");
+           "left out 1 row with units and without a SKU, beginning with line 7\n");
     expect("Artikelnummer;Bestand\na;5\nb;7\nSumme;12\n",
            "a||5\nb||7\nline 4, 'Summe', was taken for a sum and left out\n");
     expect("Artikelnummer;Bestand;Reserviert;Verf\xC3\xBCgbar\na;5;2;3\n", "a||3\n");
@@ -173,8 +173,8 @@ static void columns_add_up(void **state)
     static const char *const columns[] = {"stock=Ulm", "stock=Wien", "stock=Graz"};
     struct stock_hints hints = {.columns = columns, .columns_count = 3};
     expect_with("Artikelnummer;Ulm;Wien;Graz;Linz\na;1;2;3;9\nb;;4;;9\nc;;;;9\n;1;;1;\n", &hints,
-                "a||6\nb||4\n1 rows without units were left out, beginning with line 4\n"
-                "1 rows with units and without a SKU were left out, beginning with line 5\n");
+                "a||6\nb||4\nleft out 1 row without units, beginning with line 4\n"
+                "left out 1 row with units and without a SKU, beginning with line 5\n");
     expect_with("sku;Ulm;Wien;Graz\na;1;2;3\nSumme;1;2;3\n", &hints,
                 "a||6\nline 3, 'Summe', was taken for a sum and left out\n");
     expect_with("sku;Ulm;Wien;Graz\na;1;2;x\n", &hints,
