@@ -163,8 +163,9 @@ def reset(stand, load):
     before = lost()
     with faults.make(stand, "reset", every_ms=150).on("network"):
         seen(stand, "connections break", lambda: lost() >= before + 3)
-        load.wait_for(5)
+    # Only now: while all links break so often, an election may find no two of them open (docs/failure-matrix.md).
     stand.wait_ready()
+    load.wait_for(5)
 
 
 @of("packets", "loss", "duplicate")
