@@ -91,7 +91,7 @@ static const struct ctl_command rows[] = {
     {"order extend", "give more time to pay for an order",
      "Moves the payment deadline of an unpaid order to a later time, at most a year from now; the order holds\nits units until then. An order that has expired cannot be extended: place a new one.",
      "holdfastctl order extend 00000G0008041 --for 30m\n"
-     "holdfastctl order extend 00000G0008041 --until 2026-12-24T18:00:00Z\n",
+     "holdfastctl order extend 00000G0008041 --until 2030-12-24T18:00:00Z\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        {"for", CTL_DURATION, "TIME", "so much longer than the present deadline", .min = 1,
         .max = DURATION_MS_MAX},
