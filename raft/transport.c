@@ -20,6 +20,9 @@
 #include "proto/address.h"
 
 #define STABLE_MS 1000u /* a connection that stood so long resets the backoff */
+/* The longest backoff after a connection on which the peer answered: where links keep breaking, an election needs both
+ * directions open at once. */
+#define BACKOFF_REACHED_MS 100u
 
 struct transport;
 
@@ -38,6 +41,7 @@ struct peer {
     uint16_t port;
     struct link *out;
     bool out_open;
+    bool out_answered; /* a pong came on this connection */
     uint64_t out_opened_ms;
     struct incoming *in;
     uv_timer_t retry;
@@ -198,6 +202,7 @@ static void out_open(struct link *l, void *ctx)
         return;
     }
     p->out_open = true;
+    p->out_answered = false;
     p->out_opened_ms = uv_now(t->loop);
     p->complained = false;
     t->stats.connects++;
@@ -217,6 +222,7 @@ static void out_frame(struct link *l, void *ctx, const void *data, size_t size)
         link_close(l);
         return;
     }
+    p->out_answered = true;
     peer_pong(p, &m);
 }
 
@@ -230,11 +236,14 @@ static void out_closed(struct link *l, void *ctx, const char *reason)
                  reason);
     }
     bool stable = p->out_open && uv_now(p->transport->loop) - p->out_opened_ms >= STABLE_MS;
+    bool reached = p->out_open && p->out_answered && !p->refused;
     p->out = NULL;
     p->out_open = false;
     if (!p->removed) {
         if (stable) {
             p->backoff_ms = TRANSPORT_BACKOFF_MIN_MS;
+        } else if (reached && p->backoff_ms > BACKOFF_REACHED_MS) {
+            p->backoff_ms = BACKOFF_REACHED_MS;
         }
         uv_timer_start(&p->retry, peer_retry_cb, p->backoff_ms, 0);
         p->backoff_ms *= 2;

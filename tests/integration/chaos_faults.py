@@ -163,9 +163,14 @@ def reset(stand, load):
     before = lost()
     with faults.make(stand, "reset", every_ms=150).on("network"):
         seen(stand, "connections break", lambda: lost() >= before + 3)
-    # Only now: while all links break so often, an election may find no two of them open (docs/failure-matrix.md).
+        load.wait_for(5)
+        # An election succeeds on such links, too.
+        leader = stand.wait("a leader", lambda: stand.leader_status()[0])
+        os.kill(leader.process.pid, signal.SIGSTOP)
+        time.sleep(2.5)
+        os.kill(leader.process.pid, signal.SIGCONT)
+        load.wait_for(5)
     stand.wait_ready()
-    load.wait_for(5)
 
 
 @of("packets", "loss", "duplicate")
