@@ -59,6 +59,7 @@ root_inc = include_directories('.')
 
 subdir('base')
 subdir('proto')
+subdir('net')
 subdir('engine')
 subdir('raft')
 subdir('storage')

@@ -1,5 +1,5 @@
 /* secret_file: warns of files that everybody on this host may read or change, though programs are protected by them.
- * Such files are used all the same: they have worked. Only the cluster's key is refused then (proto/link_key.c). */
+ * Such files are used all the same: they have worked. Only the cluster's key is refused then (net/link/link_key.c). */
 #ifndef BASE_SECRET_FILE_H
 #define BASE_SECRET_FILE_H
 

@@ -30,8 +30,8 @@
 #include "gateway/api/secrets.h"
 #include "gateway/api/trace.h"
 #include "gateway/pages/pages.h"
-#include "proto/address.h"
-#include "proto/client.h"
+#include "net/client/client.h"
+#include "net/link/address.h"
 
 #define HEAP_SIZE (16 << 20) /* for about a thousand requests at once */
 

@@ -26,7 +26,7 @@ pages_c = custom_target('pages', output: 'page_files.c',
     find_program('esbuild'), find_program('zopfli'), meson.current_source_dir() / 'pages', '@OUTPUT@'])
 
 # Without what only the API needs: http/ links alone.
-gateway_http_deps = [base, proto, libuv, libllhttp, liburing, libxxhash]
+gateway_http_deps = [base, proto, net, libuv, libllhttp, liburing, libxxhash]
 gateway_http_lib = static_library('gateway_http',
   'http/connection.c',
   'http/connection_write.c',

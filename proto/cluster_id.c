@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-int cluster_id_parse(const char *text, uint8_t id[static LINK_CLUSTER_ID_SIZE])
+int cluster_id_parse(const char *text, uint8_t id[static CLUSTER_ID_SIZE])
 {
-    static const uint8_t zero[LINK_CLUSTER_ID_SIZE];
+    static const uint8_t zero[CLUSTER_ID_SIZE];
     size_t digits = 0;
     if (strlen(text) != CLUSTER_ID_TEXT_SIZE - 1) {
         return -1;
@@ -26,10 +26,10 @@ int cluster_id_parse(const char *text, uint8_t id[static LINK_CLUSTER_ID_SIZE])
     return memcmp(id, zero, sizeof zero) == 0 ? -1 : 0; /* all zero means "any" to a link */
 }
 
-void cluster_id_format(const uint8_t id[static LINK_CLUSTER_ID_SIZE],
+void cluster_id_format(const uint8_t id[static CLUSTER_ID_SIZE],
                        char out[static CLUSTER_ID_TEXT_SIZE])
 {
-    for (size_t i = 0; i < LINK_CLUSTER_ID_SIZE; i++) {
+    for (size_t i = 0; i < CLUSTER_ID_SIZE; i++) {
         if (i == 4 || i == 6 || i == 8 || i == 10) {
             *out++ = '-';
         }

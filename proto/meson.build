@@ -10,19 +10,11 @@ refusals = custom_target('refusals', output: ['refusals.h', 'refusals.c'], depen
   command: [find_program('python3'), files('write_refusals.py'), '@OUTPUT@'])
 
 proto_lib = static_library('proto',
-  'address.c',
   'arena.c',
   'audit.c',
   'batch.c',
   'capacity.c',
-  'client.c',
-  'cluster_health.c',
   'cluster_id.c',
-  'client_call.c',
-  'client_cluster.c',
-  'client_renew.c',
-  'client_submit.c',
-  'client_sync.c',
   'command.c',
   'codec.c',
   'command_kind.c',
@@ -30,14 +22,6 @@ proto_lib = static_library('proto',
   'credential.c',
   'command_sale.c',
   'currency.c',
-  'link.c',
-  'link_buffer.c',
-  'link_connect.c',
-  'link_handshake.c',
-  'link_key.c',
-  'link_output.c',
-  'link_server.c',
-  'link_tls.c',
   'new_id.c',
   'order_id.c',
   'order_text.c',
@@ -53,18 +37,10 @@ proto_lib = static_library('proto',
   'submit_frame.c',
   'submit_times.c',
   'user_id.c',
-  'webhook.c',
   'words.c',
   node_pb[0],
   implicit_include_directories: false, # proto/limits.h must not stand before <limits.h>
-  include_directories: root_inc, dependencies: [base, libprotobuf_c, libuv, libsodium, libssl, libcrypto])
+  include_directories: root_inc, dependencies: [base, libprotobuf_c, libsodium])
 # Consumers include "proto/node.pb-c.h" and "proto/refusals.h": the build directory's root is on the include path.
 proto = declare_dependency(link_with: [proto_lib, node_pb_lib], sources: [node_pb[0], refusals[0]],
-  include_directories: root_inc, dependencies: [base, libprotobuf_c, libuv, libsodium, libssl, libcrypto])
-
-# Figures over HTTP: for nodes and relays. Whoever links it needs libmicrohttpd.
-libmicrohttpd = dependency('libmicrohttpd')
-status_http_dep = declare_dependency(
-  link_with: static_library('status_http', 'status_http.c', implicit_include_directories: false,
-    include_directories: root_inc, dependencies: [base, libuv, libmicrohttpd]),
-  include_directories: root_inc, dependencies: [base, libuv, libmicrohttpd])
+  include_directories: root_inc, dependencies: [base, libprotobuf_c, libsodium])

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/str.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 
 #define MEMBERSHIP_FORMAT 1
 

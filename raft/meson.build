@@ -21,6 +21,6 @@ raft_sources = files(
   'log/wal_threads.c',
   'log/wal_watch.c')
 raft_lib = static_library('raft_node', raft_sources,
-  include_directories: root_inc, dependencies: [base, proto, libraft, libuv, liburing, libsodium, threads])
+  include_directories: root_inc, dependencies: [base, proto, net, libraft, libuv, liburing, libsodium, threads])
 raft_dep = declare_dependency(link_with: raft_lib, include_directories: root_inc,
-  dependencies: [base, proto, libraft, libuv, liburing, threads])
+  dependencies: [base, proto, net, libraft, libuv, liburing, threads])

@@ -19,8 +19,8 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "net/link/link.h"
 #include "proto/format.h"
-#include "proto/link.h"
 #include "proto/submit_times.h"
 
 #define REPLICA_MEMBERS_MAX            9

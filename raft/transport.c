@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/str.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 
 #define STABLE_MS 1000u /* a connection that stood so long resets the backoff */
 /* The longest backoff after a connection on which the peer answered: where links keep breaking, an election needs both

@@ -24,8 +24,8 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "net/link/link.h"
 #include "proto/format.h"
-#include "proto/link.h"
 #include "raft/message.h"
 
 #define TRANSPORT_PEERS_MAX        16u
@@ -81,7 +81,7 @@ int transport_create(const struct transport_config *config,
 void transport_set_key(struct transport *t, const struct link_keys *keys);
 uint16_t transport_port(const struct transport *t);
 
-/* Adds a peer or changes its address (proto/address.h), and begins to connect. 0, or -1 if the
+/* Adds a peer or changes its address (net/link/address.h), and begins to connect. 0, or -1 if the
  * address is not one, the id is 0 or our own, or there are too many peers. Same address again:
  * nothing happens. */
 int transport_set_peer(struct transport *t, uint64_t id, const char *address);

@@ -10,9 +10,9 @@ relay_sink_lib = static_library('relay_sink',
   'sink.c',
   'sink_http.c',
   'sink_nats.c',
-  include_directories: root_inc, dependencies: [base, proto, libsodium, libcurl, libnats, libjansson])
+  include_directories: root_inc, dependencies: [base, proto, net, libsodium, libcurl, libnats, libjansson])
 relay_sink_dep = declare_dependency(link_with: relay_sink_lib, include_directories: root_inc,
-  dependencies: [base, proto, libsodium, libcurl, libnats, libjansson])
+  dependencies: [base, proto, net, libsodium, libcurl, libnats, libjansson])
 
 relay_lib = static_library('relay',
   'outbox.c',

@@ -13,8 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "net/webhook.h"
 #include "proto/limits.h"
-#include "proto/webhook.h"
 #include "relay/event.h"
 
 #define OUTBOX_TIMEOUT_MS       20000

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "proto/webhook.h"
+#include "net/webhook.h"
 #include "relay/event.h"
 
 #define PROBE_DETAIL_SIZE 256

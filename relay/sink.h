@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "proto/webhook.h"
+#include "net/webhook.h"
 #include "relay/event.h"
 
 #define SINK_ERROR_SIZE 256

@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 
 static void write_metrics_cb(void *ctx, struct text *t)
 {

@@ -1,9 +1,9 @@
-/* status: what monitoring asks a relay over HTTP (proto/status_http.h), served by a thread of its
+/* status: what monitoring asks a relay over HTTP (net/status_http.h), served by a thread of its
  * own. */
 #ifndef RELAY_STATUS_H
 #define RELAY_STATUS_H
 
-#include "proto/status_http.h"
+#include "net/status_http.h"
 #include "relay/relay.h"
 
 /* listen: "127.0.0.1:8090"; port 0: the kernel chooses, the log says which. Returns NULL after

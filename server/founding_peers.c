@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/str.h"
-#include "proto/address.h"
-#include "proto/link.h"
+#include "net/link/address.h"
+#include "net/link/link.h"
 
 #define RETRY_MIN_MS    50u
 #define RETRY_MAX_MS    1000u

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "proto/cluster_health.h"
-#include "proto/status_http.h"
+#include "net/client/cluster_health.h"
+#include "net/status_http.h"
 #include "server/clock.h"
 #include "server/clock_watch.h"
 #include "server/disk_guard.h"

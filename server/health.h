@@ -11,7 +11,7 @@ struct node;
  * monitoring.md). */
 const char *health_check(struct node *n, struct text *lines);
 
-/* Listens at --listen-http, answered by the loop (proto/status_http.h); n->http stays NULL when it is
+/* Listens at --listen-http, answered by the loop (net/status_http.h); n->http stays NULL when it is
  * off, or when the default port is taken. Returns 0, or -1 after logging. */
 int health_listen(struct node *n);
 

@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "proto/link.h"
+#include "net/link/link.h"
 #include "raft/replica.h"
 
 enum identity_state {

@@ -48,10 +48,10 @@ server_lib = static_library('server',
   'group/views.c',
   'group/warm_up.c',
   include_directories: root_inc,
-  dependencies: [base, proto, status_http_dep, engine_dep, raft_dep, storage_dep, libuv, libsodium,
+  dependencies: [base, proto, net, status_http_dep, engine_dep, raft_dep, storage_dep, libuv, libsodium,
     threads])
 server_dep = declare_dependency(link_with: server_lib, include_directories: root_inc,
-  dependencies: [base, proto, status_http_dep, engine_dep, raft_dep, storage_dep, libuv, libsodium,
+  dependencies: [base, proto, net, status_http_dep, engine_dep, raft_dep, storage_dep, libuv, libsodium,
     threads])
 
 holdfastd = executable('holdfastd', 'main.c', commit_of_build, dependencies: [server_dep], install: true)

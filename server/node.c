@@ -16,7 +16,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "proto/status_http.h"
+#include "net/status_http.h"
 #include "server/clock.h"
 #include "server/clock_watch.h"
 #include "server/disk_guard.h"

@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 #include "base/options.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "proto/capacity.h"
 #include "proto/cluster_id.h"
 #include "raft/replica.h"

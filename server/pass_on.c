@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "server/author.h"
 #include "server/node_internal.h"
 

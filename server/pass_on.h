@@ -7,7 +7,7 @@
  * Happy path: a Request with pass_on comes to a node that does not lead → pass_on_ready → pass_on_command for each
  * command of a Submit, pass_on_request for anything else → the leader's answer goes back.
  *
- * A command is sent again only if it has an idempotency key (proto/client.h). One without a key whose answer was
+ * A command is sent again only if it has an idempotency key (net/client/client.h). One without a key whose answer was
  * lost is OUTCOME_UNKNOWN, so nothing is carried out twice. */
 #ifndef SERVER_PASS_ON_H
 #define SERVER_PASS_ON_H

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "server/group/group.h"
 
 /* One question to one member. */

@@ -19,7 +19,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "proto/command.h"
 #include "proto/format.h"
 #include "proto/submit_frame.h"

@@ -2,7 +2,7 @@
 #ifndef SERVER_SESSION_H
 #define SERVER_SESSION_H
 
-#include "proto/link.h"
+#include "net/link/link.h"
 #include "server/group/group.h"
 
 #define NODE_SESSIONS_MAX        4096

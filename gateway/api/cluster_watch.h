@@ -4,7 +4,7 @@
 #define GATEWAY_CLUSTER_WATCH_H
 
 #include "gateway/api/exchange.h"
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 
 #define WATCH_FRESH_MS 1000
 

@@ -17,7 +17,7 @@
 #include "gateway/api/json_read.h"
 #include "gateway/api/json_write.h"
 #include "gateway/http/http_exchange.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "proto/limits.h"
 #include "proto/problem.h"
 

@@ -16,8 +16,8 @@
 #include "gateway/http/http_exchange.h"
 #include "gateway/http/http_server.h"
 #include "gateway/http/listener.h"
+#include "net/webhook.h"
 #include "proto/reply.h"
-#include "proto/webhook.h"
 
 struct access_log;
 struct claims;

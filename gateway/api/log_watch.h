@@ -4,7 +4,7 @@
 #define GATEWAY_LOG_WATCH_H
 
 #include "gateway/api/wait.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 
 struct log_watch {
     struct waiters waiters;

@@ -4,7 +4,7 @@
 #define GATEWAY_SECRETS_H
 
 #include "gateway/api/gateway.h"
-#include "proto/link.h"
+#include "net/link/link.h"
 
 /* Paths and texts of the options; NULL: not given. */
 struct secret_files {

@@ -15,7 +15,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "gateway/http/connection.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 
 #define LISTEN_BACKLOG 1024
 

@@ -34,7 +34,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 
 #define CHUNK_SIZE        (1u << 20) /* asked for; the source gives what it likes */
 #define CHUNK_TIMEOUT_MS  15000

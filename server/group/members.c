@@ -21,7 +21,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 
 #define MESSAGE_SIZE 240 /* group_respond_status cuts at 256 */
 

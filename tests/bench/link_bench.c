@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/link.h"
+#include "net/link/link.h"
 
 #define QUEUE_BYTES (512u << 10)
 

@@ -1,4 +1,4 @@
-/* The three messages that open a link, both sides (proto/link_handshake.h).
+/* The three messages that open a link, both sides (net/link/link_handshake.h).
  *
  * Input: a script. First byte: services, ids, and what is wrong with the client's key or cluster;
  * then changes (message, offset, byte) made to the messages on their way; or, mode 1 and 2, a whole
@@ -7,7 +7,7 @@
  * nothing was changed on the way; and then always; both see the other's id. */
 #include <stdio.h>
 
-#include "proto/link_handshake.h"
+#include "net/link/link_handshake.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { AS_CHANGED, AS_HELLO, AS_REPLY, AS_COUNT };

@@ -1,5 +1,5 @@
 /* Small texts: order ids, identifiers, UTF-8, times, addresses (proto/order_id.h, base/str.h,
- * base/clock.h, proto/address.h).
+ * base/clock.h, net/link/address.h).
  *
  * Input: the text. Asserted: each parser agrees with its formatter and with a naive second one. */
 #include <ctype.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "proto/limits.h"
 #include "proto/order_id.h"
 #include "tests/fuzz/fuzz.h"

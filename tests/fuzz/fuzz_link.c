@@ -1,4 +1,4 @@
-/* A link's life in memory: handshake and frames from bytes in pieces, either side (proto/link.h).
+/* A link's life in memory: handshake and frames from bytes in pieces, either side (net/link/link.h).
  *
  * Input: a script. First byte: which side is ours (the other one is played by hand and holds the
  * key), in what pieces the bytes come; then steps: a good frame, a frame that is damaged in one way
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 #include "base/crc32c.h"
-#include "proto/link_internal.h"
+#include "net/link/link_internal.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/memory_uv.h"
 

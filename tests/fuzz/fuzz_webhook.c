@@ -1,5 +1,5 @@
 /* Payment events from outside: the three signature headers, and the file of secrets
- * (proto/webhook.h).
+ * (net/webhook.h).
  *
  * Input: first byte 0: id, timestamp, signature, body, each with a two-byte length, as they come;
  * 1: id, timestamp and body, and signatures into which a good one is put; 2: a file of secrets.
@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "net/webhook.h"
 #include "proto/limits.h"
-#include "proto/webhook.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_S 1700000000

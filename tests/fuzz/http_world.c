@@ -106,7 +106,7 @@ static void need_engine(void)
     CHECK(apply_example(&c).result == RESULT_OK);
 }
 
-/* ---- in place of proto/client.c ---- */
+/* ---- in place of net/client/client.c ---- */
 
 #define PENDING_MAX 256
 

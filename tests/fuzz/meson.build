@@ -17,12 +17,12 @@ fuzz_targets = [
   ['command', [proto], '400000', '4096', []],
   ['copy', [storage_dep, libjansson], '2500', '1024', ['events.c']],
   ['frame', [proto], '400000', '4096', []],
-  ['handshake', [proto, libsodium], '400000', '512', []],
+  ['handshake', [net, libsodium], '400000', '512', []],
   ['http', [gateway_dep, server_dep, engine_test_dep], '8000', '4096', http_world],
   ['ids', [proto], '1000000', '96', []],
   ['json', [gateway_dep, server_dep, engine_test_dep], '3000', '2048', http_world],
   ['jwks', [gateway_dep], '50000', '2048', []],
-  ['link', [proto, libuv, libsodium], '20000', '4096', memory_uv],
+  ['link', [net, libuv, libsodium], '20000', '4096', memory_uv],
   ['message', [raft_dep, libraft], '800000', '4096', []],
   ['options', [base], '2000', '512', []],
   ['page', [gateway_dep], '5000', '512', []],
@@ -31,7 +31,7 @@ fuzz_targets = [
   ['stock_file', [ctl_dep], '20000', '1024', []],
   ['token', [gateway_dep], '300000', '1024', []],
   ['wal', [raft_dep], '5000', '512', ['../unit/raft/memory_disk.c']],
-  ['webhook', [proto], '300000', '1024', []],
+  ['webhook', [net], '300000', '1024', []],
 ]
 fuzz_programs = []
 foreach t : fuzz_targets

@@ -18,7 +18,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "proto/command.h"
 #include "proto/reply.h"
 #include "tests/unit/free_port.h"

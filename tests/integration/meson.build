@@ -47,7 +47,7 @@ test('gateway_people', find_program('python3'), args: [files('gateway_people.py'
 
 # Three real nodes: kills, a lost disk, a drain.
 test('cluster-smoke',
-  executable('cluster_smoke', 'cluster_smoke.c', dependencies: [proto, libsodium, libuv]), args: [holdfastd],
+  executable('cluster_smoke', 'cluster_smoke.c', dependencies: [net, libsodium, libuv]), args: [holdfastd],
   suite: ['integration', 'threads'], timeout: 300)
 
 test('order-changes', find_program('python3'), args: [files('order_changes.py'), meson.project_build_root()],

@@ -14,13 +14,14 @@ import sys
 MAY_INCLUDE = {
     "base": set(),
     "proto": {"base"},
+    "net": {"base", "proto"},
     "engine": {"base", "proto"},
-    "raft": {"base", "proto"},
+    "raft": {"base", "proto", "net"},
     "storage": {"base", "proto", "engine"},
-    "server": {"base", "proto", "engine", "raft", "storage"},
-    "gateway": {"base", "proto"},
-    "relay": {"base", "proto"},
-    "tools": {"base", "proto"},
+    "server": {"base", "proto", "net", "engine", "raft", "storage"},
+    "gateway": {"base", "proto", "net"},
+    "relay": {"base", "proto", "net"},
+    "tools": {"base", "proto", "net"},
 }
 # The doors beside the rule, all for what the CLI does without a node: migrations; a snapshot's file; a data
 # directory from one (docs/adr/0013); looking at a data directory (docs/adr/0014); trying a webhook (docs/adr/0029);
@@ -48,9 +49,10 @@ LIBRARY_HEADERS = {
     "libpq-fe.h": {"storage", "relay", "tools", "tests"},
     "curl/curl.h": {"relay"},
     "nats/nats.h": {"relay"},
-    "microhttpd.h": {"proto"},
+    "microhttpd.h": {"net"},
     "llhttp.h": {"gateway", "tools", "tests"},
-    "uv.h": {"proto", "raft", "storage", "server", "gateway", "tools", "tests"},
+    "openssl/ssl.h": {"net", "tests"},
+    "uv.h": {"net", "raft", "storage", "server", "gateway", "tools", "tests"},
 }
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^">]+)[">]')
 HALF_MERGED = re.compile(r"<{7} |>{7} ")

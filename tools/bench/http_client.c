@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "tools/bench/loop.h"
 
 #define READ_SIZE_MIN     4096U /* room offered to each read: an order's answer fits many times */

@@ -16,9 +16,9 @@ bench_lib = static_library('bench',
   'usage.c',
   'user_tokens.c',
   'witness.c',
-  include_directories: root_inc, dependencies: [base, proto, libuv, libjansson, libsodium])
+  include_directories: root_inc, dependencies: [base, proto, net, libuv, libjansson, libsodium])
 bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_inc,
-  dependencies: [base, proto, libuv, libjansson, libsodium])
+  dependencies: [base, proto, net, libuv, libjansson, libsodium])
 holdfast_bench = executable('holdfast-bench', 
   'buyer.c', 'draw.c', 'draw_check.c', 'draw_crowd.c', 'draw_stage.c', 'failover.c', 'main.c', 'orders.c',
   'page.c', 'pages.c', 'rush.c', 'rush_check.c', 'rush_person.c', 'rush_report.c',

@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "base/options.h"
-#include "proto/webhook.h"
+#include "net/webhook.h"
 #include "tools/bench/request.h"
 
 #define TARGET_KEY_SIZE_MAX 256

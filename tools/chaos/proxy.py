@@ -8,7 +8,7 @@ NETNS (a path, the last word of the last route): listens where it was started, c
 What it owns: the listening sockets, the connections through them. What it refuses: to make up, change or repeat bytes:
 a stream of TCP is in order and whole, or it ends.
 
-Happy path: a connection comes → its first 24 bytes (proto/link_handshake.h) say which node calls, a client is node
+Happy path: a connection comes → its first 24 bytes (net/link/link_handshake.h) say which node calls, a client is node
 0 → bytes pass both ways under the rules of CONTROL, which is looked at every LOOK_S; CONTROL.ack has the generation
 that is in force. A rule is for bytes from one node to another:
 

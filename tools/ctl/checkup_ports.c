@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "tools/ctl/checkup.h"
 
 #define SUBJECT "ports"

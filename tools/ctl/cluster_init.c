@@ -16,7 +16,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/str.h"
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 #include "proto/cluster_id.h"
 #include "proto/format.h"
 #include "tools/ctl/ctl.h"

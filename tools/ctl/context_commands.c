@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "tools/ctl/context.h"
 #include "tools/ctl/host_config.h"
 #include "tools/ctl/postgres.h"

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "net/link/link.h"
 #include "proto/command.h"
 #include "proto/credential.h"
-#include "proto/link.h"
 #include "tools/ctl/ctl.h"
 
 static enum ctl_exit write_credential(const char *path, const struct credential *c)

@@ -14,7 +14,7 @@
 #include <jansson.h>
 
 #include "base/text.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "proto/cluster_id.h"
 #include "proto/limits.h"
 #include "proto/node.pb-c.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 #include "proto/command.h"
 
 #define DIGEST_POLL_MS 20

@@ -16,7 +16,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "tools/ctl/ctl.h"
 
 #define LEADER_POLL_MS 20

@@ -115,9 +115,9 @@ ctl_lib = static_library('ctl', files('../../gateway/api/api_keys.c', '../../gat
   'user_log.c',
   'webhook.c',
   include_directories: root_inc,
-  dependencies: [base, proto, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
+  dependencies: [base, proto, net, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
 ctl_dep = declare_dependency(link_with: ctl_lib, include_directories: root_inc,
-  dependencies: [base, proto, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
+  dependencies: [base, proto, net, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
 
 holdfastctl = executable('holdfastctl', 'main.c', commit_of_build, dependencies: ctl_dep, install: true)
 

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/options.h"
-#include "proto/address.h"
+#include "net/link/address.h"
 #include "proto/command.h"
 #include "proto/new_id.h"
 #include "tools/ctl/ctl.h"

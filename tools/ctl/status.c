@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 #include "tools/ctl/ctl.h"
 
 #define LEADER_PATIENCE_MS 2000 /* for one that most nodes follow */

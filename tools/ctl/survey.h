@@ -3,7 +3,7 @@
 #ifndef TOOLS_CTL_SURVEY_H
 #define TOOLS_CTL_SURVEY_H
 
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 #include "tools/ctl/ctl.h"
 
 /* What all members say: an array of records, and the same for cluster_judge. */

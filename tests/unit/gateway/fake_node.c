@@ -16,12 +16,12 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "engine/engine.h"
+#include "net/link/link.h"
 #include "proto/arena.h"
 #include "proto/audit.h"
 #include "proto/batch.h"
 #include "proto/command.h"
 #include "proto/format.h"
-#include "proto/link.h"
 #include "proto/submit_frame.h"
 #include "server/group/views.h"
 

@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
-#include "proto/link.h"
-#include "proto/link_handshake.h"
+#include "net/link/link.h"
+#include "net/link/link_handshake.h"
 
 #define DEADLINE_MS 60000u /* of a whole test: a guard against hanging, not a measurement */
 

@@ -1,18 +1,18 @@
 # unit tests of proto/
 link_fixture = static_library('link_fixture', 'link_fixture.c', include_directories: root_inc,
-  dependencies: [proto, libuv, libsodium, cmocka])
+  dependencies: [net, libuv, libsodium, cmocka])
 foreach name : ['link', 'link_strangers', 'link_tls']
   test(name.replace('_', '-'), executable('test_' + name, 'test_' + name + '.c', include_directories: root_inc,
-      link_with: link_fixture, dependencies: [proto, libuv, libsodium, cmocka]),
+      link_with: link_fixture, dependencies: [net, libuv, libsodium, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
 # With a clock of its own, and sockets in memory.
 test('link-time', executable('test_link_time', 'test_link_time.c', '../../fuzz/memory_uv.c',
-    include_directories: root_inc, dependencies: [proto, libuv, libsodium, cmocka]), suite: 'unit')
-test('link-key', executable('test_link_key', 'test_link_key.c', dependencies: [proto, libuv, libsodium, cmocka]),
+    include_directories: root_inc, dependencies: [net, libuv, libsodium, cmocka]), suite: 'unit')
+test('link-key', executable('test_link_key', 'test_link_key.c', dependencies: [net, libuv, libsodium, cmocka]),
   suite: 'unit', timeout: 120)
 foreach name : ['submit_frame', 'client', 'cluster_health', 'currency', 'ids', 'order_id', 'webhook']
-  test('proto-' + name, executable('test_' + name, 'test_' + name + '.c', dependencies: [proto, libuv, libsodium, cmocka]),
+  test('proto-' + name, executable('test_' + name, 'test_' + name + '.c', dependencies: [net, libuv, libsodium, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach
 command_samples = static_library('command_samples', 'command_samples.c', include_directories: root_inc, dependencies: [proto])

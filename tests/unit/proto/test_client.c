@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "proto/address.h"
-#include "proto/client.h"
-#include "proto/client_internal.h" /* time arrives as an argument there */
+#include "net/client/client.h"
+#include "net/client/client_internal.h" /* time arrives as an argument there */
+#include "net/link/address.h"
 #include "proto/command.h"
 #include "proto/submit_frame.h"
 

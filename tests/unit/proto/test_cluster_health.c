@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 
 static char told[1024];
 

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "proto/link.h"
+#include "net/link/link.h"
 
 static void write_key(const char *path, const char *text, mode_t mode)
 {

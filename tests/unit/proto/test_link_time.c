@@ -12,8 +12,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "proto/link.h"
-#include "proto/link_handshake.h"
+#include "net/link/link.h"
+#include "net/link/link_handshake.h"
 #include "tests/fuzz/memory_uv.h"
 
 #define IDLE_MS 200u

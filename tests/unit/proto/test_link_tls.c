@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "proto/link_internal.h"
+#include "net/link/link_internal.h"
 #include "tests/unit/proto/link_fixture.h"
 
 static const struct credential_roots root_a = {{1, 2, 3}}, root_b = {{4, 5, 6}};

@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "proto/webhook.h"
+#include "net/webhook.h"
 
 #define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 #define OTHER  "whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"

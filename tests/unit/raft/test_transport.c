@@ -18,7 +18,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
-#include "proto/link_handshake.h"
+#include "net/link/link_handshake.h"
 #include "raft/transport.h"
 
 #define DEADLINE_MS 60000u /* of what must happen: a guard against hanging, not a measurement */

@@ -1,4 +1,4 @@
-#include "proto/status_http.h"
+#include "net/status_http.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "proto/link_handshake.h"
+#include "net/link/link_handshake.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/client_internal.h"
+#include "net/client/client_internal.h"
 #include "proto/submit_frame.h"
 
 #define SLOT_BITS 28

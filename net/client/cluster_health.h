@@ -3,7 +3,7 @@
 #ifndef PROTO_CLUSTER_HEALTH_H
 #define PROTO_CLUSTER_HEALTH_H
 
-#include "proto/client.h"
+#include "net/client/client.h"
 
 /* The cluster's time from the wall clocks, either way: somebody must look, because sales open early or late. */
 #define CLUSTER_APART_MS 10000

@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 #include "base/str.h"
-#include "proto/link.h"
+#include "net/link/link.h"
 
 #define KEY_TEXT_SIZE ((size_t)2 * LINK_KEY_SIZE)
 

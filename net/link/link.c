@@ -22,7 +22,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "proto/link_internal.h"
+#include "net/link/link_internal.h"
 
 #define INPUT_INITIAL_SIZE  (128u << 10)
 #define INPUT_READ_MIN      (32u << 10) /* room to offer to one read, at least */

@@ -8,8 +8,8 @@
 
 #include <sys/types.h>
 
+#include "net/link/link_buffer.h"
 #include "proto/credential.h"
-#include "proto/link_buffer.h"
 
 /* Bytes with which a client begins: by the first one a server tells such links from plain ones. */
 #define LINK_TLS_FIRST_BYTE 0x16

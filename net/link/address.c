@@ -1,4 +1,4 @@
-#include "proto/address.h"
+#include "net/link/address.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>

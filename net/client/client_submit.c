@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/client_internal.h"
+#include "net/client/client_internal.h"
 #include "proto/command.h"
 #include "proto/submit_frame.h"
 

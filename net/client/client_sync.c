@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/client.h"
+#include "net/client/client.h"
 #include "proto/command.h"
 #include "proto/reply.h"
 

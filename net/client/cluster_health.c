@@ -1,4 +1,4 @@
-#include "proto/cluster_health.h"
+#include "net/client/cluster_health.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

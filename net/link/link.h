@@ -36,11 +36,13 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "proto/cluster_id.h"
+
 #include "proto/credential.h"
 
 #define LINK_KEY_SIZE             32
 #define LINK_KEYS_SIZE            (2 * LINK_KEY_SIZE)
-#define LINK_CLUSTER_ID_SIZE      16
+#define LINK_CLUSTER_ID_SIZE      CLUSTER_ID_SIZE
 #define LINK_VERSION_PLAIN        1 /* frames as they are */
 #define LINK_VERSION_TLS          2 /* the same within TLS */
 #define LINK_HANDSHAKE_TIMEOUT_MS 2000

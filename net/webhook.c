@@ -5,7 +5,7 @@
  *
  * Failure modes: see enum webhook_result. Signatures of other schemes (v1a, …) in the list are
  * passed over: a sender may send several. */
-#include "proto/webhook.h"
+#include "net/webhook.h"
 
 #include <errno.h>
 #include <sodium.h>

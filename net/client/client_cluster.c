@@ -13,7 +13,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/client_internal.h"
+#include "net/client/client_internal.h"
 #include "proto/cluster_id.h"
 
 static const uint8_t unknown[LINK_CLUSTER_ID_SIZE];

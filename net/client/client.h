@@ -50,7 +50,7 @@
 
 #include "base/text.h"
 #include "base/timer_heap.h"
-#include "proto/link.h"
+#include "net/link/link.h"
 #include "proto/node.pb-c.h"
 #include "proto/submit_times.h"
 

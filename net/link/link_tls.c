@@ -1,6 +1,6 @@
 /* OpenSSL reads from borrowed bytes and writes into a buffer (a BIO of our own): no copy more than needed, and never a
  * socket. */
-#include "proto/link_tls.h"
+#include "net/link/link_tls.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

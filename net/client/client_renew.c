@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "proto/client_internal.h"
+#include "net/client/client_internal.h"
 
 void client_set_key(struct client *c, const struct link_keys *keys)
 {

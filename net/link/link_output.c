@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "proto/link_internal.h"
+#include "net/link/link_internal.h"
 
 #define OUTPUT_FLUSH_SIZE (256u << 10) /* do not wait for the end of the iteration beyond this */
 

@@ -4,11 +4,11 @@
 
 #include <sys/queue.h>
 
-#include "proto/address.h"
-#include "proto/link.h"
-#include "proto/link_buffer.h"
-#include "proto/link_handshake.h"
-#include "proto/link_tls.h"
+#include "net/link/address.h"
+#include "net/link/link.h"
+#include "net/link/link_buffer.h"
+#include "net/link/link_handshake.h"
+#include "net/link/link_tls.h"
 
 /* Life of a link. Every edge names the function that takes it.
  *

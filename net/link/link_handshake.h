@@ -10,7 +10,7 @@
 #ifndef PROTO_LINK_HANDSHAKE_H
 #define PROTO_LINK_HANDSHAKE_H
 
-#include "proto/link.h"
+#include "net/link/link.h"
 
 #define LINK_NONCE_SIZE        32
 #define LINK_HELLO_SIZE        72

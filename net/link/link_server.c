@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/str.h"
-#include "proto/link_internal.h"
+#include "net/link/link_internal.h"
 
 #define LISTEN_BACKLOG      512
 #define STRANGER_SILENCE_MS 60000 /* between two lines about the same caller */

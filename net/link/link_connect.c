@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/address.h"
-#include "proto/link_internal.h"
+#include "net/link/address.h"
+#include "net/link/link_internal.h"
 
 static void link_connect_cb(uv_connect_t *req, int status)
 {

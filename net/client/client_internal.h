@@ -3,9 +3,9 @@
 #ifndef PROTO_CLIENT_INTERNAL_H
 #define PROTO_CLIENT_INTERNAL_H
 
-#include "proto/address.h"
+#include "net/client/client.h"
+#include "net/link/address.h"
 #include "proto/arena.h"
-#include "proto/client.h"
 #include "proto/command.h"
 
 #define CLIENT_TICK_MS           CLIENT_POLL_FAST_MS

@@ -1,4 +1,4 @@
-#include "proto/link_buffer.h"
+#include "net/link/link_buffer.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,14 +3,14 @@
  * A node's link is IDLE (link NULL) → connecting (link, not open) → open → IDLE. The tick
  * reconnects and polls; every answer to a poll says who leads in which term, and the highest term
  * is believed. */
-#include "proto/client.h"
+#include "net/client/client.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/client_internal.h"
+#include "net/client/client_internal.h"
 #include "proto/submit_frame.h"
 
 const char *client_outcome_name(enum client_outcome o)
