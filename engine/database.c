@@ -11,7 +11,7 @@
 #include "engine/event_queue.h"
 #include "engine/order.h"
 #include "engine/parts.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define ROOM_SHARE 16 /* of each table is kept free */
 

@@ -18,9 +18,9 @@
 #include "engine/sale.h"
 #include "engine/stock.h"
 #include "engine/user.h"
-#include "proto/batch.h"
+#include "proto/command/batch.h"
 #include "proto/format.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 struct engine *engine_create(void)
 {

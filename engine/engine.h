@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 #include "base/str.h"
-#include "proto/views.h"
+#include "proto/record/views.h"
 
 struct command_limits;
 struct engine;
@@ -77,7 +77,7 @@ int engine_memory_warm(struct engine_memory part);
  * is lent until return. */
 typedef void (*engine_reply_cb)(void *ctx, uint32_t position, const struct reply *reply);
 
-/* Applies one batch (proto/batch.h) at a log index that is greater than the last one. reply may
+/* Applies one batch (proto/command/batch.h) at a log index that is greater than the last one. reply may
  * be NULL. Replicated time becomes max(last, batch time). At most limits.expiries_per_batch_max due
  * things end in one batch: see engine_next_due_ms. */
 void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t size,
@@ -399,7 +399,7 @@ struct audit_view {
     uint64_t id;     /* rises; 0: none */
     uint64_t number; /* 1, 2, … without holes */
     int64_t time_ms;
-    uint8_t action, outcome; /* proto/audit.h */
+    uint8_t action, outcome; /* proto/record/audit.h */
     uint64_t order;          /* 0: none */
     int64_t amount;          /* units, or minor units of money; 0: it does not say */
     char currency[4];        /* empty: units */

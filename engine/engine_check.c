@@ -16,7 +16,7 @@
 #include "engine/sale.h"
 #include "engine/stock.h"
 #include "engine/user.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 struct audit {
     const struct engine *e;

@@ -25,7 +25,7 @@
 #include "engine/stock.h"
 #include "engine/user.h"
 
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define PAYMENT_MARGIN_SHARE 16
 #define EVENTS_KEPT_MAX      (1u << 19) /* some 30 MB of a checkpoint */

@@ -14,7 +14,7 @@
 #include "engine/sale.h"
 #include "engine/stock.h"
 
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 struct hash128 idempotency_key_hash(const struct engine *e, struct str scope, struct str key)
 {

@@ -5,7 +5,7 @@
 #define ENGINE_LIMITS_H
 
 #include "engine/engine.h"
-#include "proto/capacity.h"
+#include "proto/command/capacity.h"
 
 /* Only of an initialized engine. */
 void engine_get_limits(const struct engine *e, struct command_limits *limits);

@@ -8,7 +8,7 @@
 #include "engine/order.h"
 #include "engine/sale.h"
 #include "engine/user.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define EVENTS_LOOKED_MAX       16384 /* and the rest of the log entry */
 #define BUYER_ORDERS_LOOKED_MAX 1024  /* a buyer with more has ended them one by one */

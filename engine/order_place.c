@@ -12,7 +12,7 @@
 #include "engine/stock.h"
 #include "engine/user.h"
 
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
 

@@ -30,7 +30,7 @@
 #include "engine/sale.h"
 #include "engine/stock.h"
 #include "engine/user.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 static uint32_t note_slot(uint64_t id)
 {

@@ -1,4 +1,4 @@
-/* The texts of an order besides its reference (proto/order_text.h). They stand beside its record, packed: number, length,
+/* The texts of an order besides its reference (proto/record/order_text.h). They stand beside its record, packed: number, length,
  * bytes, and so on to a number 0. So a new one needs no table of its own. Since format 3.
  *
  * An event keeps those that the order had then. */

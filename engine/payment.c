@@ -27,8 +27,8 @@
 #include "engine/stock.h"
 #include "engine/user.h"
 
-#include "proto/currency.h"
-#include "proto/shard.h"
+#include "proto/record/currency.h"
+#include "proto/record/shard.h"
 
 static bool is_listed(const struct engine *e)
 {

@@ -11,7 +11,7 @@
 #include "engine/sale.h"
 #include "engine/stock.h"
 
-#include "proto/shard.h"
+#include "proto/record/shard.h"
 
 void sale_terms_read(const struct engine *e, uint32_t slot, struct sale_terms *out)
 {

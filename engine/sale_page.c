@@ -1,4 +1,4 @@
-/* What shops say on the pages of their sales (proto/sale_page.h). No rule reads it. Since format 4.
+/* What shops say on the pages of their sales (proto/record/sale_page.h). No rule reads it. Since format 4.
  *
  * The page of the sale in slot n has the records from n × PAGE_PARTS on; slot 0 has what all sales show. Its texts stand one
  * behind the other, each behind its length in two bytes. So a new field needs no table of its own. */

@@ -21,7 +21,7 @@
 #include "engine/rank_tree.h"
 #include "engine/stats.h"
 #include "engine/table.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/credential.h"
 
 /* Free list and counts of a table whose records come and go. */

@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 
-#include "proto/command_kind.h"
-#include "proto/reply.h"
+#include "proto/command/command_kind.h"
+#include "proto/command/reply.h"
 
 struct engine_stats {
     uint64_t skus, sales, users, eligibilities, orders, orders_pending, idempotency_keys, leases,

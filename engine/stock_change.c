@@ -9,7 +9,7 @@
 #include "engine/event_queue.h"
 #include "engine/stock.h"
 
-#include "proto/shard.h"
+#include "proto/record/shard.h"
 
 /* Scopes of API keys are "k:" and the key's name. */
 struct str stock_changed_by(const struct command *c, struct str by)

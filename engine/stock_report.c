@@ -14,7 +14,7 @@
 #include "engine/event_queue.h"
 #include "engine/stock.h"
 
-#include "proto/shard.h"
+#include "proto/record/shard.h"
 
 #define STOCK_BETTER_MS 10000
 #define RETRY_MS        1000 /* until there may be room for an event */

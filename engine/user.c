@@ -4,7 +4,7 @@
 #include "engine/line.h"
 #include "engine/sale.h"
 
-#include "proto/shard.h"
+#include "proto/record/shard.h"
 
 struct str user_id(const struct engine *e, const struct user *u)
 {

@@ -6,7 +6,7 @@
 #include "engine/sale.h"
 #include "engine/stock.h"
 #include "engine/user.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out)
 {

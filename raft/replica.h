@@ -21,7 +21,7 @@
 
 #include "net/link/link.h"
 #include "proto/format.h"
-#include "proto/submit_times.h"
+#include "proto/node/submit_times.h"
 
 #define REPLICA_MEMBERS_MAX            9
 #define REPLICA_ADDRESS_SIZE           100          /* of "RAFT/NODE" with its NUL */

@@ -24,7 +24,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/reply.h"
+#include "proto/command/reply.h"
 #include "relay/cloudevent.h"
 #include "relay/nats_servers.h"
 #include "relay/sink.h"

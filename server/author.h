@@ -5,7 +5,7 @@
 #ifndef SERVER_AUTHOR_H
 #define SERVER_AUTHOR_H
 
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/credential.h"
 #include "server/session.h"
 

@@ -17,7 +17,7 @@
 #ifndef SERVER_FOUNDING_H
 #define SERVER_FOUNDING_H
 
-#include "proto/arena.h"
+#include "proto/node/arena.h"
 #include "server/identity.h"
 #include "server/node_internal.h"
 #include "server/session.h"

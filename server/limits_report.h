@@ -5,8 +5,8 @@
 #define SERVER_LIMITS_REPORT_H
 
 #include "base/text.h"
-#include "proto/arena.h"
 #include "proto/node.pb-c.h"
+#include "proto/node/arena.h"
 
 struct engine;
 

@@ -9,8 +9,8 @@
 #include "base/log.h"
 #include "base/options.h"
 #include "net/link/address.h"
-#include "proto/capacity.h"
-#include "proto/cluster_id.h"
+#include "proto/command/capacity.h"
+#include "proto/node/cluster_id.h"
 #include "raft/replica.h"
 #include "storage/postgres/servers.h"
 

@@ -2,7 +2,7 @@
 #ifndef SERVER_REQUESTS_H
 #define SERVER_REQUESTS_H
 
-#include "proto/arena.h"
+#include "proto/node/arena.h"
 #include "server/session.h"
 
 /* frame: the packed request; all is lent. */

@@ -16,7 +16,7 @@
 #include "base/crc32c.h"
 #include "base/failpoint.h"
 #include "base/file.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "raft/log/log_seed.h"
 #include "server/data_dir.h"
 #include "server/group/checkpoint_driver.h"

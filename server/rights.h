@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "proto/command_kind.h"
+#include "proto/command/command_kind.h"
 #include "proto/credential.h"
 #include "proto/node.pb-c.h"
 

@@ -3,8 +3,8 @@
 #define SERVER_STATUS_H
 
 #include "base/text.h"
-#include "proto/arena.h"
 #include "proto/node.pb-c.h"
+#include "proto/node/arena.h"
 
 struct node;
 

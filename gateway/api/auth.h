@@ -1,7 +1,7 @@
 /* auth: who asks. Two kinds of bearer token (RFC 6750):
  *
  *     API key     an opaque secret of a back end or an operator: api_keys.h
- *     user token  a JWT (RFC 7519), HS256, EdDSA, RS256 or ES256, whose `sub` is the user id (proto/user_id.h)
+ *     user token  a JWT (RFC 7519), HS256, EdDSA, RS256 or ES256, whose `sub` is the user id (proto/record/user_id.h)
  *
  * What it refuses: to issue tokens, to keep sessions, any other algorithm. */
 #ifndef GATEWAY_AUTH_H

@@ -6,7 +6,7 @@
 #define GATEWAY_AUTHOR_H
 
 #include "gateway/http/peers.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/limits.h"
 
 struct exchange;

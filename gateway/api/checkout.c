@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "gateway/api/json_write.h"
 #include "gateway/api/response.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define TOKEN_SIZE_MAX 2048
 

@@ -17,7 +17,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/token_claim.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 #define PLACES    1024 /* a power of two */
 #define TRIES_MAX 4    /* the sale is changed each time, or the nodes disagree */

@@ -4,7 +4,7 @@
 #include "gateway/api/hot_sales.h"
 #include "gateway/api/response.h"
 #include "gateway/api/sale_document.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 static const Holdfast__Offer *find_offer(const Holdfast__Sale *s, struct str sku)
 {

@@ -19,7 +19,7 @@
 #include "gateway/http/http_exchange.h"
 #include "net/client/client.h"
 #include "proto/limits.h"
-#include "proto/problem.h"
+#include "proto/problem/problem.h"
 
 #define EXCHANGE_PARAMS_MAX     2
 #define EXCHANGE_QUERY_MAX      12

@@ -17,7 +17,7 @@
 #include "gateway/http/http_server.h"
 #include "gateway/http/listener.h"
 #include "net/webhook.h"
-#include "proto/reply.h"
+#include "proto/command/reply.h"
 
 struct access_log;
 struct claims;

@@ -5,7 +5,7 @@
 
 #include "gateway/api/definition/route_handlers.h"
 #include "gateway/api/exchange.h"
-#include "proto/order_text.h"
+#include "proto/record/order_text.h"
 
 /* Who has no API key sees what is announced, unless the administration listener is asked. */
 bool sales_is_public(const struct exchange *x);

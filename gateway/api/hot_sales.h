@@ -11,7 +11,7 @@
 #define GATEWAY_HOT_SALES_H
 
 #include "gateway/api/exchange.h"
-#include "proto/words.h"
+#include "proto/record/words.h"
 
 struct hot_sales;
 struct rendering; /* the bytes of an answer, shared by all who get them */

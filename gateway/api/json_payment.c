@@ -9,9 +9,9 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "gateway/api/json_mend.h"
-#include "proto/currency.h"
-#include "proto/new_id.h"
-#include "proto/order_id.h"
+#include "proto/record/currency.h"
+#include "proto/record/new_id.h"
+#include "proto/record/order_id.h"
 
 #define REAL_EXACT_MAX 9007199254740992.0 /* 2^53: a double has every whole number up to here */
 

@@ -11,9 +11,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/currency.h"
 #include "proto/limits.h"
-#include "proto/user_id.h"
+#include "proto/record/currency.h"
+#include "proto/record/user_id.h"
 
 static void field_fault(struct json_fields *f, const char *name, const char *detail)
 {

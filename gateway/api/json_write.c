@@ -8,8 +8,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/currency.h"
-#include "proto/order_id.h"
+#include "proto/record/currency.h"
+#include "proto/record/order_id.h"
 
 static void element(struct json_writer *w)
 {

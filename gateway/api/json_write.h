@@ -4,7 +4,7 @@
 #define GATEWAY_JSON_WRITE_H
 
 #include "gateway/http/out.h"
-#include "proto/records.h"
+#include "proto/record/records.h"
 
 struct json_writer {
     struct out *out;

@@ -16,7 +16,7 @@
 #include "gateway/api/auth.h"
 #include "gateway/api/token_claim.h"
 #include "gateway/api/token_json.h"
-#include "proto/user_id.h"
+#include "proto/record/user_id.h"
 
 static const char malformed[] = "The user token is not a well-formed JWT.";
 

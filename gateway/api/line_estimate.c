@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/words.h"
+#include "proto/record/words.h"
 
 #define TURN_MS    1  /* a turn takes less; a thousand a second are certain */
 #define ROUNDS_MAX 20 /* after so many times to pay next to nothing comes back */

@@ -12,7 +12,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/route_parts.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 #define CONDITION_FORMAT 3
 

@@ -7,8 +7,8 @@
 
 #include "gateway/api/exchange.h"
 #include "gateway/api/routes.h"
-#include "proto/audit.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
+#include "proto/record/audit.h"
 
 #define INTERVAL_MS 1000
 #define AGAIN_MS    600000 /* until the same refusal is noted again */

@@ -14,8 +14,8 @@
 #include "gateway/api/change_log.h"
 #include "gateway/api/request_id.h"
 #include "gateway/api/routes.h"
-#include "proto/command.h"
-#include "proto/order_id.h"
+#include "proto/command/command.h"
+#include "proto/record/order_id.h"
 
 #define OPENING_SPREAD_MS 1000
 #define REFUSED_AGAIN_MS  5000 /* units come back, and pauses end */

@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 void response_field(struct exchange *x, const char *name, struct str value)
 {

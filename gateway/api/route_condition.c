@@ -7,7 +7,7 @@
  * Failure modes: malformed → 400; needed and missing → 428; not met, whatever the resource is like → 412. */
 #include "gateway/api/response.h"
 #include "gateway/api/route_parts.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 /* Reads digits up to a dot or the end, and takes them off the text. */
 static bool take_number(struct str *text, uint64_t *value)

@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "gateway/api/handlers.h"
-#include "proto/new_id.h"
+#include "proto/record/new_id.h"
 
 /* The draft says a quoted string (an sf-string); a bare one is taken too. */
 bool route_read_key(struct exchange *x)

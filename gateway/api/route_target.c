@@ -8,8 +8,8 @@
 #include <strings.h>
 
 #include "gateway/api/json_read.h"
-#include "proto/order_id.h"
-#include "proto/user_id.h"
+#include "proto/record/order_id.h"
+#include "proto/record/user_id.h"
 
 /* Takes scheme and host off the absolute form, which proxies send (RFC 9112 §3.2.2). False: it has no host, or a wrong
  * one. */

@@ -7,9 +7,9 @@
  * ignored when they come back. */
 #include "gateway/api/sale_document.h"
 
-#include "proto/currency.h"
-#include "proto/sale_definition.h"
-#include "proto/sale_options.h"
+#include "proto/record/currency.h"
+#include "proto/record/sale_definition.h"
+#include "proto/record/sale_options.h"
 
 enum sale_phase sale_document_phase(const Holdfast__Sale *s, int64_t now_ms)
 {

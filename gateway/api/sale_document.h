@@ -5,7 +5,7 @@
 #include "gateway/api/json_read.h"
 #include "gateway/api/json_write.h"
 #include "proto/node.pb-c.h"
-#include "proto/sale_definition.h"
+#include "proto/record/sale_definition.h"
 
 /* public: what everybody may see. The others see drafts, hidden figures, and who changed it. now_ms: the
  * cluster's time, for the phase: a node without work lets half a second pass at once; 0: as it says. */

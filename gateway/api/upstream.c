@@ -16,8 +16,8 @@
 #include "gateway/api/author.h"
 #include "gateway/api/response.h"
 #include "gateway/api/trace.h"
-#include "proto/command.h"
-#include "proto/new_id.h"
+#include "proto/command/command.h"
+#include "proto/record/new_id.h"
 
 #define AGAIN_MS    20  /* between two attempts of a command idempotent by nature */
 #define ELECTION_MS 250 /* a new leader is usually there by then */

@@ -12,7 +12,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/routes.h"
 #include "gateway/api/upstream.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define ELECTION_MS 250  /* a new leader is usually there by then */
 #define WISH_MS     500  /* for what an answer can do without */

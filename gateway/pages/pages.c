@@ -23,7 +23,7 @@
 #include "gateway/api/upstream.h"
 #include "gateway/pages/page_files.h"
 #include "gateway/pages/sale_html.h"
-#include "proto/sale_page.h"
+#include "proto/record/sale_page.h"
 
 /* Nothing from other hosts, no script or style within the page, and nobody puts the page into a frame to have
  * buyers press what they do not see. The sale page adds the hosts of the shop's pictures at the end. */

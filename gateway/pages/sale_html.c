@@ -6,8 +6,8 @@
 
 #include "gateway/api/json_write.h"
 #include "gateway/api/sale_document.h"
-#include "proto/currency.h"
-#include "proto/sale_page.h"
+#include "proto/record/currency.h"
+#include "proto/record/sale_page.h"
 
 #define SENTENCE_SIZE 256 /* most fit, and need no allocation */
 

@@ -19,7 +19,7 @@
 #include "gateway/api/gzip.h"
 #include "gateway/pages/page_files.h"
 #include "gateway/pages/words_merge.h"
-#include "proto/sale_page.h"
+#include "proto/record/sale_page.h"
 
 #define FILE_SIZE_MAX (256 << 10) /* twenty times what a language has */
 

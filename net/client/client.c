@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "net/client/client_internal.h"
-#include "proto/submit_frame.h"
+#include "proto/node/submit_frame.h"
 
 const char *client_outcome_name(enum client_outcome o)
 {

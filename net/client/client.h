@@ -52,7 +52,7 @@
 #include "base/timer_heap.h"
 #include "net/link/link.h"
 #include "proto/node.pb-c.h"
-#include "proto/submit_times.h"
+#include "proto/node/submit_times.h"
 
 #define CLIENT_NODES_MAX          16
 #define CLIENT_ADDRESS_SIZE       64 /* of "host:port" with its NUL */

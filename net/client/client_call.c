@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "net/client/client_internal.h"
-#include "proto/submit_frame.h"
+#include "proto/node/submit_frame.h"
 
 #define SLOT_BITS 28
 _Static_assert(CLIENT_CALLS_MAX <= 1 << SLOT_BITS, "a slot fits its bits of the id");

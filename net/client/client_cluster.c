@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "net/client/client_internal.h"
-#include "proto/cluster_id.h"
+#include "proto/node/cluster_id.h"
 
 static const uint8_t unknown[LINK_CLUSTER_ID_SIZE];
 

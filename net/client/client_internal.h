@@ -5,8 +5,8 @@
 
 #include "net/client/client.h"
 #include "net/link/address.h"
-#include "proto/arena.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
+#include "proto/node/arena.h"
 
 #define CLIENT_TICK_MS           CLIENT_POLL_FAST_MS
 #define CLIENT_QUEUE_COMMANDS    65536 /* default of queue_commands_max */

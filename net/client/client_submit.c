@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "net/client/client_internal.h"
-#include "proto/command.h"
-#include "proto/submit_frame.h"
+#include "proto/command/command.h"
+#include "proto/node/submit_frame.h"
 
 static void queue_append(struct client *c, struct client_submit *req)
 {

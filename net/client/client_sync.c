@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "net/client/client.h"
-#include "proto/command.h"
-#include "proto/reply.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 
 /* One request at a time. */
 struct client_sync {

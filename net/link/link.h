@@ -36,7 +36,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "proto/cluster_id.h"
+#include "proto/node/cluster_id.h"
 
 #include "proto/credential.h"
 

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/audit.h"
-#include "proto/order_id.h"
+#include "proto/record/audit.h"
+#include "proto/record/order_id.h"
 #include "server/group/order_read.h"
 #include "server/group/views.h"
 

@@ -15,7 +15,7 @@
 
 #include "base/histogram.h"
 #include "engine/engine.h"
-#include "proto/capacity.h"
+#include "proto/command/capacity.h"
 #include "raft/replica.h"
 #include "server/group/checkpoint_driver.h"
 #include "server/group/fine_timer.h"

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 #include "server/group/order_read.h"
 #include "server/group/views.h"
 #include "storage/postgres/persister_json.h"

@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "engine/stats.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 #include "server/group/views.h"
 
 #define IDS_MAX 4096 /* of a user's orders in memory, or of orders that changed a moment ago */

@@ -19,8 +19,8 @@
 #define SERVER_GROUP_ORDER_LIST_H
 
 #include "engine/engine.h"
-#include "proto/arena.h"
 #include "proto/node.pb-c.h"
+#include "proto/node/arena.h"
 #include "storage/postgres/archive.h"
 
 enum order_list_source {

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 #define ASK_AGAIN_MS 1000
 

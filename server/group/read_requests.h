@@ -3,7 +3,7 @@
 #ifndef SERVER_GROUP_READ_REQUESTS_H
 #define SERVER_GROUP_READ_REQUESTS_H
 
-#include "proto/arena.h"
+#include "proto/node/arena.h"
 #include "server/group/group.h"
 
 #define NODE_READS_WAITING_MAX 8192 /* strong reads and reads for an index, unanswered */

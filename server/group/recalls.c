@@ -14,8 +14,8 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "proto/command.h"
-#include "proto/order_id.h"
+#include "proto/command/command.h"
+#include "proto/record/order_id.h"
 #include "storage/postgres/archive.h"
 
 #define FAILED_MS 1000 /* commands that come again meanwhile are told at once */

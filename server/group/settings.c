@@ -20,7 +20,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/format.h"
 #include "storage/postgres/schema_look.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
-#include "proto/batch.h"
+#include "proto/command/batch.h"
 
 #define RETRY_AFTER_MIN_MS 5
 #define RETRY_AFTER_MAX_MS 2000

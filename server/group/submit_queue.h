@@ -24,7 +24,7 @@
 #include "base/histogram.h"
 #include "engine/engine.h"
 #include "proto/node.pb-c.h"
-#include "proto/submit_frame.h"
+#include "proto/node/submit_frame.h"
 #include "raft/replica.h"
 
 #define SUBMIT_IN_FLIGHT_MAX 8 /* batches proposed and not yet applied */

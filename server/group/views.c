@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/records.h"
-#include "proto/reply.h"
-#include "proto/sale_page.h"
+#include "proto/command/reply.h"
+#include "proto/record/records.h"
+#include "proto/record/sale_page.h"
 
 /* Calls of an engine list for one page: bounds the time of one request. */
 #define LIST_ROUNDS_MAX 1024

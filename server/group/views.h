@@ -8,8 +8,8 @@
 #include <stdbool.h>
 
 #include "engine/engine.h"
-#include "proto/arena.h"
 #include "proto/node.pb-c.h"
+#include "proto/node/arena.h"
 
 #define VIEWS_LIST_LIMIT_DEFAULT 100
 #define VIEWS_LIST_LIMIT_MAX     500

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/metrics.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "storage/postgres/archive_merge.h"
 #include "storage/postgres/archive_reader.h"
 

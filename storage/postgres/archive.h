@@ -23,8 +23,8 @@
 
 #include "base/text.h"
 #include "engine/engine.h"
-#include "proto/arena.h"
 #include "proto/credential.h"
+#include "proto/node/arena.h"
 #include "storage/postgres/servers.h"
 
 #define ARCHIVE_QUESTIONS_MAX 1024  /* for one order, that wait or are being answered */
@@ -44,7 +44,7 @@ enum archive_outcome {
     ARCHIVE_AWAY,   /* nobody can tell now */
 };
 
-/* Lists that are not of orders, and the messages that their entries are (proto/node.proto). */
+/* Lists that are not of orders, and the messages that their entries are (proto/node/node.proto). */
 enum archive_history_kind {
     HISTORY_NONE,
     HISTORY_STOCK, /* the ledger of a SKU: StockChange, newest first */

@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/records.h"
+#include "proto/record/records.h"
 #include "storage/postgres/archive_history.h"
 #include "storage/postgres/sql_literal.h"
 
 /* One row for each line of an order; the first row is there even if there is no order. The columns behind these are
- * fields of the order and of its line, by their names in proto/records.h. */
+ * fields of the order and of its line, by their names in proto/record/records.h. */
 enum column {
     COLUMN_CLUSTER, /* of every row: see the head of archive_sql.h */
     COLUMN_SEQUENCE,

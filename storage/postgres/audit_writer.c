@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/audit.h"
+#include "proto/record/audit.h"
 #include "storage/postgres/persister_json.h"
 #include "storage/postgres/persister_lane.h"
 

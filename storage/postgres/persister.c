@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "storage/postgres/persister_figures.h"
 #include "storage/postgres/persister_thread.h"
 

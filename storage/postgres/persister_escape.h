@@ -6,7 +6,7 @@
 #ifndef STORAGE_PERSISTER_ESCAPE_H
 #define STORAGE_PERSISTER_ESCAPE_H
 
-#include "proto/arena.h"
+#include "proto/node/arena.h"
 #include "storage/postgres/persister_event.h"
 
 /* Replaces those of the events that need it by copies in the arena, which use the originals, too. */

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "storage/postgres/sale_change_json.h"
 
 /* Names and punctuation, five times and numbers, and an escape of six bytes for each byte of text.

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "storage/postgres/persister.h"
 #include "storage/postgres/persister_json.h"
 #include "storage/postgres/persister_merge.h"

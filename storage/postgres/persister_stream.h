@@ -10,7 +10,7 @@
 #ifndef STORAGE_PERSISTER_STREAM_H
 #define STORAGE_PERSISTER_STREAM_H
 
-#include "proto/arena.h"
+#include "proto/node/arena.h"
 #include "storage/postgres/persister_lane.h"
 #include "storage/postgres/persister_worker.h"
 

@@ -23,7 +23,7 @@
 #include "base/prng.h"
 #include "engine/engine.h"
 #include "engine/state.h"
-#include "proto/batch.h"
+#include "proto/command/batch.h"
 
 #define CHUNK_BATCHES 64
 #define CHUNK_SIZE    (CHUNK_BATCHES * (size_t)BATCH_SIZE_MAX)

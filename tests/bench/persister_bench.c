@@ -21,7 +21,7 @@
 #include "base/log.h"
 #include "event_source.h"
 #include "pg_fixture.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "storage/postgres/migrate.h"
 #include "storage/postgres/persister.h"
 

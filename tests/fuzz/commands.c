@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/audit.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/format.h"
-#include "proto/order_id.h"
+#include "proto/record/audit.h"
+#include "proto/record/order_id.h"
 
 #define T(literal) STR_LITERAL(literal)
 

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Ids of payments, names of API keys. */

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 
 #include "engine/engine.h"
-#include "proto/batch.h"
-#include "proto/command.h"
-#include "proto/reply.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "tests/fuzz/commands.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/engine/block_store.h"

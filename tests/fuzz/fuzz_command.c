@@ -1,14 +1,14 @@
-/* Commands, batches and replies as bytes (proto/command.h, batch.h, reply.h).
+/* Commands, batches and replies as bytes (proto/command/command.h, batch.h, reply.h).
  *
  * Input: what follows the first byte, which says as what it is read: 0 command, 1 batch, 2 reply.
  * Asserted: what decodes encodes again to the same bytes; nothing shorter or longer decodes to it;
  * what the encoder refuses room for it does not write; a batch gives back each of its commands. */
 #include <stdlib.h>
 
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "proto/format.h"
-#include "proto/reply.h"
 #include "tests/fuzz/commands.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "storage/postgres/persister_escape.h"
 #include "storage/postgres/persister_json.h"
 #include "storage/postgres/persister_rows.h"

@@ -1,5 +1,5 @@
-/* Payloads of the node protocol in both directions (proto/node.proto, proto/submit_frame.h,
- * proto/arena.h).
+/* Payloads of the node protocol in both directions (proto/node/node.proto, proto/node/submit_frame.h,
+ * proto/node/arena.h).
  *
  * Input: first byte 0: a Request as a node gets it, 1: a Response as a client gets it; then the
  * frame. Asserted: the reader in place and protobuf-c never believe different things: what both
@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "proto/arena.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/node.pb-c.h"
-#include "proto/submit_frame.h"
+#include "proto/node/arena.h"
+#include "proto/node/submit_frame.h"
 #include "tests/fuzz/commands.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,4 +1,4 @@
-/* Small texts: order ids, identifiers, UTF-8, times, addresses (proto/order_id.h, base/str.h,
+/* Small texts: order ids, identifiers, UTF-8, times, addresses (proto/record/order_id.h, base/str.h,
  * base/clock.h, net/link/address.h).
  *
  * Input: the text. Asserted: each parser agrees with its formatter and with a naive second one. */
@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "net/link/address.h"
 #include "proto/limits.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tests/fuzz/fuzz.h"
 
 void fuzz_begin(void) {}

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "gateway/api/auth.h"
-#include "proto/user_id.h"
+#include "proto/record/user_id.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_S 1700000000

@@ -12,8 +12,8 @@
 
 #include "base/check.h"
 #include "engine/engine.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
 #include "tests/golden/decisions.h"
 
 struct replay {

@@ -3,7 +3,7 @@
  * A file is a sequence of entries, integers little-endian:
  *
  *     'R'  a new state machine begins
- *     'B'  u64 index, u32 size, the batch (proto/batch.h); u8 × commands: the results; u16: half
+ *     'B'  u64 index, u32 size, the batch (proto/command/batch.h); u8 × commands: the results; u16: half
  *          a checksum of the whole replies
  *     'S'  u64 digest of the state behind the batch before it */
 #ifndef TESTS_GOLDEN_DECISIONS_H
@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "proto/reply.h"
+#include "proto/command/reply.h"
 
 enum { DECISIONS_RUN = 'R', DECISIONS_BATCH = 'B', DECISIONS_STATE = 'S' };
 

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
 #include "proto/node.pb-c.h"
-#include "proto/submit_frame.h"
+#include "proto/node/submit_frame.h"
 #include "raft/membership.h"
 #include "raft/message.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/prng.h"
 #include "engine/engine.h"
-#include "proto/command.h"
-#include "proto/reply.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 
 #define PAST 16
 

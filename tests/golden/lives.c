@@ -13,7 +13,7 @@
 
 #include "base/check.h"
 #include "proto/format.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tests/golden/life.h"
 #include "tests/golden/sales.h"
 #include "tests/golden/stories_format_2.h"

@@ -4,7 +4,7 @@
 #define TESTS_GOLDEN_SALES_H
 
 #include "base/prng.h"
-#include "proto/sale_definition.h"
+#include "proto/record/sale_definition.h"
 
 #define SALES_SKUS 5 /* "A".. */
 extern const char *const sales_skus[SALES_SKUS];

@@ -1,7 +1,7 @@
 /* stories_format_4: see stories_format_4.h. */
 #include "tests/golden/stories_format_4.h"
 
-#include "proto/audit.h"
+#include "proto/record/audit.h"
 #include "tests/golden/sales.h"
 
 static const char *const credentials[] = {"", "warehouse/tom", "admin/ann", "gateway/g1"};

@@ -19,8 +19,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "net/client/client.h"
-#include "proto/command.h"
-#include "proto/reply.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "tests/unit/free_port.h"
 
 #define NODES       3

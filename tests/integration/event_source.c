@@ -7,8 +7,8 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 
 #define START_MS 1795359600000ll /* 2026-11-22 */
 

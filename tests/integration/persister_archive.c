@@ -3,7 +3,7 @@
  *
  * PERSISTER_SEED=N persister_archive [TEST] */
 #include "persister_node.h"
-#include "proto/shard.h"
+#include "proto/record/shard.h"
 #include "storage/postgres/archive.h"
 #include "storage/postgres/archive_sql.h"
 #include "storage/postgres/connect.h"

@@ -14,8 +14,8 @@
 #include "base/text.h"
 #include "pg_fixture.h"
 #include "proto/limits.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 #include "storage/postgres/migrate.h"
 #include "storage/postgres/servers.h"
 

@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "pg_fixture.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 /* Rows of a query as lines of fields, compared with expected lines: a diff is readable. */
 struct table {

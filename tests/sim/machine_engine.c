@@ -9,10 +9,10 @@
 #include "base/check.h"
 #include "engine/engine.h"
 #include "engine/limits.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "proto/format.h"
-#include "proto/reply.h"
 #include "tests/sim/sim_machine.h"
 
 #define SHARDS       SIM_ENGINE_SHARDS

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
 #include "server/group/persist_driver.h"
 #include "storage/postgres/persister_thread.h"
 #include "tests/sim/sim_database.h"

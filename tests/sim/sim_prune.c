@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tests/sim/sim_database.h"
 
 #define LOOK_EVERY 64 /* applied batches */

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
 #include "tests/unit/engine/model.h"
 
 #define SHARE 4 /* one seed in so many */

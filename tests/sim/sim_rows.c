@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define EPOCH_2000_MS 946684800000ll
 

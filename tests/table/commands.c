@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 static uint64_t version_option(const struct scenario *s)
 {

@@ -6,8 +6,8 @@
 #define TESTS_TABLE_SCENARIO_H
 
 #include "engine/engine.h"
-#include "proto/command.h"
-#include "proto/reply.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "tests/unit/engine/block_store.h"
 
 #define WORDS_MAX   96

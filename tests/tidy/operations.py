@@ -4,7 +4,7 @@
 Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 
 - docs/failure-matrix.md: each row of a table names a test as `FILE:CASE`, and each such case is defined in that
-  file (a function, `Class.method`, or a name that the file quotes); problem codes are those of proto/refusals.py.
+  file (a function, `Class.method`, or a name that the file quotes); problem codes are those of proto/problem/refusals.py.
 - docs/problems.md: each of those problems has a section with its status, its code and its fields, and there is no other.
 - docs/operations/*.md and the matrix: every metric `holdfast_...` is written somewhere; every `holdfastctl A B` stands
   in docs/cli.md.
@@ -48,7 +48,7 @@ def rows(lines):
 
 
 def problems(root):
-    return runpy.run_path(str(root / "proto/refusals.py"))["PROBLEMS"]
+    return runpy.run_path(str(root / "proto/problem/refusals.py"))["PROBLEMS"]
 
 
 def problem_types(root):

@@ -9,7 +9,7 @@ CHECK = pathlib.Path(__file__).with_name("operations.py")
 HEAD = "| fault | clients | tests |\n|---|---|---|\n"
 GOOD = HEAD + "| killed | 503 `NO_LEADER` | `tests/a.py:test_kill` `tests/a.py:Nodes.test_x` `tests/a.c:test_c` |\n"
 FILES = {"docs/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
-         "proto/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER', status=503, "
+         "proto/problem/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER', status=503, "
                               "slug='no-leader', fields=[P(name='retry_after_ms')])]\n",
          "server/status.c": '"holdfast_has_leader"\n',
          "tests/a.py": "def test_kill():\nclass Nodes:\n    def test_x(self):\n", "tests/a.c": "static void test_c(void **s)\n"}

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tools/bench/sale.h"
 
 #define PATIENCE_NS   60000000000ULL /* how long one request is asked again and again */

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 #define PATH_SIZE_MAX   512
 #define LIST_PAGE_LIMIT 500

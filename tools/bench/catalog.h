@@ -4,7 +4,7 @@
 #define TOOLS_BENCH_CATALOG_H
 
 #include "proto/limits.h"
-#include "proto/words.h"
+#include "proto/record/words.h"
 #include "tools/bench/target.h"
 
 #define CATALOG_SKUS_MAX SALE_OFFERS_MAX

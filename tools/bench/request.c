@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 void request_write(struct text *to, const struct request *r)
 {

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tools/bench/rush.h"
 
 #define USER_DIGITS  8 /* PEOPLE_MAX */

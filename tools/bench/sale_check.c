@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tools/bench/sale.h"
 
 static uint64_t tally_sum(const struct tally *t)

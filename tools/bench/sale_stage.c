@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 #include "tools/bench/loop.h"
 #include "tools/bench/sale.h"
 

@@ -1,7 +1,7 @@
 """The link and node protocol spoken from Python: a client of a node's port, and a tap that writes down what
 passes between two programs. For tests that need what no correct program sends, or bytes as they are.
 
-net/link/link.h and proto/node.proto say what this does. Standard library only.
+net/link/link.h and proto/node/node.proto say what this does. Standard library only.
 """
 import hashlib
 import os

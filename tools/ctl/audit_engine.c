@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/order_text.h"
-#include "proto/records.h"
+#include "proto/record/order_id.h"
+#include "proto/record/order_text.h"
+#include "proto/record/records.h"
 #include "tools/ctl/audit.h"
 
 /* Grows an array by doubling; *items holds `count` of `size` bytes each with room for one more

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/audit.h"
+#include "proto/record/audit.h"
 #include "tools/ctl/ctl.h"
 
 /* Entries have numbers without holes: what lacks between two neighbours of the list was lost. */

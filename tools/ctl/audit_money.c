@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/currency.h"
+#include "proto/record/currency.h"
 #include "tools/ctl/audit.h"
 #include "tools/ctl/postgres.h"
 

@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/order_text.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/order_text.h"
+#include "proto/record/shard.h"
 #include "tools/ctl/audit.h"
 
 #define FETCH_ROWS   "5000"

@@ -17,8 +17,8 @@
 #include "base/clock.h"
 #include "base/str.h"
 #include "net/client/cluster_health.h"
-#include "proto/cluster_id.h"
 #include "proto/format.h"
+#include "proto/node/cluster_id.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/servers.h"
 

@@ -1,6 +1,6 @@
 /* Rows of the command table for orders and payments, and the leases and denials of those who order.
  * See table.h. In the order in which help and docs list them. */
-#include "proto/order_text.h"
+#include "proto/record/order_text.h"
 #include "tools/ctl/commands.h"
 
 #define ORDER_COLUMNS                                                                              \

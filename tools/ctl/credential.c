@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "net/link/link.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/credential.h"
 #include "tools/ctl/ctl.h"
 

@@ -11,8 +11,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/order_id.h"
-#include "proto/user_id.h"
+#include "proto/record/order_id.h"
+#include "proto/record/user_id.h"
 #include "tools/ctl/context.h"
 #include "tools/ctl/shell.h"
 

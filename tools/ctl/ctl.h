@@ -15,17 +15,17 @@
 
 #include "base/text.h"
 #include "net/client/client.h"
-#include "proto/cluster_id.h"
 #include "proto/limits.h"
 #include "proto/node.pb-c.h"
-#include "proto/problem.h"
-#include "proto/records.h"
-#include "proto/words.h"
+#include "proto/node/cluster_id.h"
+#include "proto/problem/problem.h"
+#include "proto/record/records.h"
+#include "proto/record/words.h"
 #include "tools/ctl/output.h"
 #include "tools/ctl/parse.h"
 #include "tools/ctl/table.h"
 
-#define CTL_SCOPE        "k:ctl" /* whose idempotency keys ours are: proto/command.h */
+#define CTL_SCOPE        "k:ctl" /* whose idempotency keys ours are: proto/command/command.h */
 #define CTL_NODES_MAX    CLIENT_NODES_MAX
 #define CTL_KEY_SIZE     32  /* of a random idempotency key, with its NUL */
 #define CTL_PAGE_ITEMS   500 /* asked for at once by lists */

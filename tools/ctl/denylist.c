@@ -1,5 +1,5 @@
 /* denylist add|remove. */
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 
 static enum ctl_exit change(struct ctl *ctl, struct command *command, const char *what)

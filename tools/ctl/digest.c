@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "net/client/cluster_health.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 #define DIGEST_POLL_MS 20
 

@@ -10,7 +10,7 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 
 #define ID_LINE       17 /* bytes of an entry in the list */

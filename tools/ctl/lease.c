@@ -1,5 +1,5 @@
 /* lease acquire|renew|release. */
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 
 static enum ctl_exit change(struct ctl *ctl, enum command_kind kind)

@@ -1,5 +1,5 @@
 /* line enter|leave|show: who waits for units of a sale. */
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 
 static enum ctl_exit show(struct ctl *ctl, uint64_t target)

@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/command.h"
-#include "proto/currency.h"
-#include "proto/order_id.h"
-#include "proto/order_text.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
+#include "proto/record/order_id.h"
+#include "proto/record/order_text.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/shell.h"
 

@@ -16,8 +16,8 @@
 
 #include "base/check.h"
 #include "base/options.h"
-#include "proto/command.h"
-#include "proto/order_id.h"
+#include "proto/command/command.h"
+#include "proto/record/order_id.h"
 #include "tools/ctl/prune.h"
 
 #define DAY_MS            86400000

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/options.h"
-#include "proto/currency.h"
+#include "proto/record/currency.h"
 
 #define GREEN "\033[32m"
 #define RED   "\033[31m"

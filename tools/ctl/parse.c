@@ -13,8 +13,8 @@
 #include "base/clock.h"
 #include "base/options.h"
 #include "proto/limits.h"
-#include "proto/order_id.h"
-#include "proto/user_id.h"
+#include "proto/record/order_id.h"
+#include "proto/record/user_id.h"
 
 /* "5", "+5", "-5". Returns 0 or -1. */
 static int parse_i64(const char *text, int64_t *value)

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "proto/command.h"
-#include "proto/currency.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
 #include "tools/ctl/ctl.h"
 
 void ctl_put_decimals(json_t *record, const char *currency)

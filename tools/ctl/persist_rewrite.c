@@ -1,7 +1,7 @@
 /* See persist_rewrite.h. Lists are read from the leader page by page; each page is compared with every server, which knows
  * the shards that lie there, and what is missing is kept. */
 #include "tools/ctl/persist_rewrite.h"
-#include "proto/order_text.h"
+#include "proto/record/order_text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 
 enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
 {

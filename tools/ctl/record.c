@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/command.h"
-#include "proto/sale_definition.h"
+#include "proto/command/command.h"
+#include "proto/record/sale_definition.h"
 #include "tools/ctl/ctl.h"
 
 static json_t *list_of(const struct record_field *f, const struct record_value *v)

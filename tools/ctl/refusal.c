@@ -1,9 +1,9 @@
 /* What the cluster did not do: a sentence and the next command to try on standard error, and with -o json the same
- * problem as over HTTP on standard output. Both are from proto/refusals.py. */
+ * problem as over HTTP on standard output. Both are from proto/problem/refusals.py. */
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/shell.h"
 

@@ -1,5 +1,5 @@
 /* page set: what the sale page shows of the shop. */
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 
 /* Fields have dashes as options. */

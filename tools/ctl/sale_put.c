@@ -15,8 +15,8 @@
 
 #include "base/check.h"
 #include "gateway/api/sale_document.h"
-#include "proto/command.h"
-#include "proto/sale_options.h"
+#include "proto/command/command.h"
+#include "proto/record/sale_options.h"
 #include "tools/ctl/ctl.h"
 
 /* What was asked for, apart from the sale as it is: objects with the fields that a sale has in JSON. */

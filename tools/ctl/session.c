@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "base/options.h"
 #include "net/link/address.h"
-#include "proto/command.h"
-#include "proto/new_id.h"
+#include "proto/command/command.h"
+#include "proto/record/new_id.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/host_config.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/shell.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/new_id.h"
+#include "proto/record/new_id.h"
 #include "tools/ctl/sheet_garbled.h"
 #include "tools/ctl/shell.h"
 #include "tools/ctl/sku_import.h"

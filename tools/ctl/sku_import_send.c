@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/sku_import.h"
 
 #define FLIGHTS 1024

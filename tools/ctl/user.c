@@ -18,7 +18,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/servers.h"
 #include "tools/ctl/shell.h"

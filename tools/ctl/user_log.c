@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "proto/credential.h"
 #include "tools/ctl/shell.h"
 

@@ -121,7 +121,7 @@ SALE: Fields = {
 LINES = field(list_of(body({"sku!": "Id", "quantity!": field(INT, minimum=1, maximum=QUANTITY_MAX)})), minItems=1, maxItems=16)
 AMOUNT_MAX = field(INT, "the most that the order may cost, in minor units; if it costs more by now, the answer is PRICE_CHANGED",
                    minimum=0)
-# What people write about an order: proto/order_text.h.
+# What people write about an order: proto/record/order_text.h.
 ORDER_TEXTS: Fields = {
     "reference": "Reference",
     "note": field(TEXT, "what shop or buyer want to say about the order: up to 120 bytes in one line", maxLength=120),
@@ -137,7 +137,7 @@ ORDER_POST: Fields = {
 ORDER_CHANGED: Fields = {"order_id!": "OrderId", "status!": "OrderStatus"}
 MONEY: Fields = {"amount": INT, "currency": "Currency"}
 
-# ---- what the pages of sales show: proto/sale_page.h ----
+# ---- what the pages of sales show: proto/record/sale_page.h ----
 
 URL = field(TEXT, format="uri", maxLength=400)
 PAGE_CONTENT: Fields = {

@@ -4,7 +4,7 @@
 #include "gateway/api/body.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 static void was_put(struct exchange *x, const struct command *c, const struct reply *r)
 {

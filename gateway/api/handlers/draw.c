@@ -11,7 +11,7 @@
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 static void put_text(struct json_writer *w, struct str key, const char *value)
 {

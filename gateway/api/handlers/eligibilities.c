@@ -6,7 +6,7 @@
 #include "gateway/api/claims.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 /* The window is over, the sale is not. */
 static void answer_window_over(struct exchange *x, const Holdfast__Response *r)

@@ -5,7 +5,7 @@
 #include "gateway/api/body.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 static void write_held(struct exchange *x, const struct command *c, const struct reply *r)
 {

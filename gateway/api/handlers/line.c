@@ -10,7 +10,7 @@
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 static void put_estimate(struct json_writer *w, const Holdfast__Sale *s, const Holdfast__Entry *e,
                          bool public, int64_t now_ms)

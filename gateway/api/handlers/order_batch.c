@@ -18,7 +18,7 @@
 #include "gateway/api/json_order.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/new_id.h"
+#include "proto/record/new_id.h"
 
 struct batch_order {
     struct order_batch *batch;

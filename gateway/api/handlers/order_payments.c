@@ -6,7 +6,7 @@
 
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/currency.h"
+#include "proto/record/currency.h"
 
 static void put_money(struct json_writer *w, const Holdfast__Money *m)
 {

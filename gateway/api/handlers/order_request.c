@@ -14,7 +14,7 @@
 #include "gateway/api/order_requests.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/words.h"
+#include "proto/record/words.h"
 
 #define TRUSTED_MS                                                                                 \
     2000 /* an answer that the engine keeps, too: clearing a rehearsal frees keys there */

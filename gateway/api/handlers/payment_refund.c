@@ -8,8 +8,8 @@
 #include "base/log.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
-#include "proto/currency.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
 
 #define DETAIL_SIZE (160 + 2 * MONEY_TEXT_SIZE)
 

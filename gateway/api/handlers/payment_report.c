@@ -10,9 +10,9 @@
 #include "base/log.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
-#include "proto/currency.h"
-#include "proto/order_id.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
+#include "proto/record/order_id.h"
 
 #define OLD_FORMAT_MS 10000 /* then ask again whether the cluster knows reports */
 

@@ -15,8 +15,8 @@
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
-#include "proto/currency.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
 
 #define REFUND_NEEDS (PAYMENT_ID_MISSING | PAYMENT_REFUND_UNREADABLE | PAYMENT_CURRENCY_UNREADABLE)
 

@@ -17,9 +17,9 @@
 #include "gateway/api/routes.h"
 #include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
-#include "proto/currency.h"
-#include "proto/sale_definition.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
+#include "proto/record/sale_definition.h"
 
 /* Reads the sale that the path names. */
 static void read_sale(struct exchange *x, unsigned how, exchange_response_cb done)

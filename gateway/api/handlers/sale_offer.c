@@ -8,7 +8,7 @@
 #include "gateway/api/body.h"
 #include "gateway/api/handlers.h"
 #include "gateway/api/response.h"
-#include "proto/sale_definition.h"
+#include "proto/record/sale_definition.h"
 
 static struct str sku_of(const json_t *offer)
 {

@@ -6,7 +6,7 @@
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 const Holdfast__Page *sale_page_of(const Holdfast__Sale *s)
 {

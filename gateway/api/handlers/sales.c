@@ -7,7 +7,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 bool sales_is_public(const struct exchange *x)
 {

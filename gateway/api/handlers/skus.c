@@ -4,7 +4,7 @@
 #include "gateway/api/body.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 static void got(struct exchange *x, const Holdfast__Response *r)
 {

@@ -7,7 +7,7 @@
 
 #include "gateway/api/response.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 /* The units have changed: the newest entry of the ledger says how. */
 static void answer_changed(struct exchange *x)

@@ -3,7 +3,7 @@
 #define TESTS_UNIT_ENGINE_BLOCK_STORE_H
 
 #include "engine/engine.h"
-#include "proto/capacity.h"
+#include "proto/command/capacity.h"
 
 #define BLOCK_STORE_TABLES 64
 

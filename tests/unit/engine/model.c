@@ -1,8 +1,8 @@
 #include "tests/unit/engine/model.h"
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 #include "tests/unit/engine/model_parts.h"
 
 /* ---- slots ---- */

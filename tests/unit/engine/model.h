@@ -8,9 +8,9 @@
 #define TESTS_UNIT_ENGINE_MODEL_H
 
 #include "engine/engine.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "proto/credential.h"
-#include "proto/reply.h"
 
 #define MODEL_SKUS_MAX    8
 #define MODEL_SALES_MAX   32

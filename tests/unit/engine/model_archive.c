@@ -2,7 +2,7 @@
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"
-#include "proto/order_id.h"
+#include "proto/record/order_id.h"
 
 static bool can_exist(const struct model *m, uint64_t order)
 {

@@ -1,4 +1,4 @@
-/* What a command expects of the thing that it is about: see `if_version` in proto/command.h. */
+/* What a command expects of the thing that it is about: see `if_version` in proto/command/command.h. */
 #include "tests/unit/engine/model_commands.h"
 
 static uint64_t order_of(const struct command *c, struct str *user)

@@ -2,8 +2,8 @@
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 
 /* The lines of an order, each SKU once. Returns the 1-based line that is not on offer, or 0. */
 static uint32_t collect_lines(struct model *m, const struct command_line *lines, uint32_t count,

@@ -3,8 +3,8 @@
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"
-#include "proto/currency.h"
-#include "proto/shard.h"
+#include "proto/record/currency.h"
+#include "proto/record/shard.h"
 
 /* ---- strikes ---- */
 

@@ -1,7 +1,7 @@
 /* Commands on sales, and on the right to order in them. */
 #include "tests/unit/engine/model_commands.h"
 
-#include "proto/shard.h"
+#include "proto/record/shard.h"
 
 enum granted_by model_named(const struct command_sale *d)
 {

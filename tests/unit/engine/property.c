@@ -16,7 +16,7 @@
 
 #include "base/check.h"
 #include "engine/stats.h"
-#include "proto/batch.h"
+#include "proto/command/batch.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"
 #include "tests/unit/engine/model_parts.h"

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/audit.h"
 #include "proto/format.h"
-#include "proto/order_id.h"
+#include "proto/record/audit.h"
+#include "proto/record/order_id.h"
 
 static const char *const skus[] = {"A", "B", "C", "sku:with:a:longer:name:than:the:others", "X"};
 static const char *const sales[] = {"s", "t", "v", "x"};

@@ -17,12 +17,12 @@
 #include "base/clock.h"
 #include "engine/engine.h"
 #include "net/link/link.h"
-#include "proto/arena.h"
-#include "proto/audit.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
 #include "proto/format.h"
-#include "proto/submit_frame.h"
+#include "proto/node/arena.h"
+#include "proto/node/submit_frame.h"
+#include "proto/record/audit.h"
 #include "server/group/views.h"
 
 struct member {

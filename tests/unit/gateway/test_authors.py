@@ -10,7 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools/chao
 from gateway_harness import Stage  # noqa: E402
 from processes import Process, free_port  # noqa: E402
 
-MOVE_LEADER = 42  # in Request of proto/node.proto
+MOVE_LEADER = 42  # in Request of proto/node/node.proto
 
 
 def told(stage: Stage, text: str = " at ") -> list[str]:

@@ -11,7 +11,7 @@
 #include "gateway/api/buyer_state.h"
 #include "gateway/api/line_estimate.h"
 #include "gateway/api/pace.h"
-#include "proto/words.h"
+#include "proto/record/words.h"
 
 #define MINUTE_MS 60000
 

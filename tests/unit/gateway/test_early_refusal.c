@@ -12,7 +12,7 @@
 #include "gateway/api/early_refusal.h"
 #include "gateway/api/hot_sales.h"
 #include "gateway/api/upstream.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 #define OPENS_MS  1800000000000 /* by the cluster's clock */
 #define CLOSES_MS (OPENS_MS + 3600000)

@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "gateway/api/json_payment.h"
-#include "proto/currency.h"
+#include "proto/record/currency.h"
 
 #define ORDER "\"order_id\":\"00000G0008041\""
 #define MONEY "\"amount\":250,\"currency\":\"EUR\""

@@ -14,8 +14,8 @@
 #include "gateway/api/response.h"
 #include "gateway/api/route.h"
 #include "gateway/api/routes.h"
-#include "proto/problem.h"
-#include "proto/sale_options.h"
+#include "proto/problem/problem.h"
+#include "proto/record/sale_options.h"
 
 static json_t *load_openapi(void)
 {

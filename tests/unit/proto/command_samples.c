@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/audit.h"
 #include "proto/format.h"
+#include "proto/record/audit.h"
 
 struct str id_sample(char c, uint32_t len)
 {

@@ -2,7 +2,7 @@
 #ifndef TESTS_COMMAND_SAMPLES_H
 #define TESTS_COMMAND_SAMPLES_H
 
-#include "proto/command.h"
+#include "proto/command/command.h"
 
 struct command command_sample(enum command_kind kind);
 

@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "proto/batch.h"
+#include "proto/command/batch.h"
+#include "proto/command/reply.h"
 #include "proto/format.h"
-#include "proto/reply.h"
 #include "tests/unit/proto/command_samples.h"
 
 static void test_reply(void **state)

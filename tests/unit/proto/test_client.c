@@ -17,8 +17,8 @@
 #include "net/client/client.h"
 #include "net/client/client_internal.h" /* time arrives as an argument there */
 #include "net/link/address.h"
-#include "proto/command.h"
-#include "proto/submit_frame.h"
+#include "proto/command/command.h"
+#include "proto/node/submit_frame.h"
 
 #define NODES    3
 #define LINKS    8

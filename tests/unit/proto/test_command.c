@@ -9,11 +9,11 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/prng.h"
-#include "proto/audit.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
 #include "proto/format.h"
-#include "proto/reply.h"
+#include "proto/record/audit.h"
 #include "tests/unit/proto/command_samples.h"
 
 /* Decodes and encodes again: the same bytes, or it was refused. Returns whether it was a

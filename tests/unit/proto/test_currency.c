@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "proto/currency.h"
+#include "proto/record/currency.h"
 
 static void case_does_not_matter(void **state)
 {

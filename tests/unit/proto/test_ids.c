@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "proto/command.h"
-#include "proto/new_id.h"
-#include "proto/user_id.h"
+#include "proto/command/command.h"
+#include "proto/record/new_id.h"
+#include "proto/record/user_id.h"
 
 static void test_long_names(void **state)
 {

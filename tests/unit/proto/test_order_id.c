@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "proto/limits.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 
 static void test_order_id(void **state)
 {

@@ -11,10 +11,10 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "proto/arena.h"
 #include "proto/node.pb-c.h"
-#include "proto/submit_frame.h"
-#include "proto/submit_times.h"
+#include "proto/node/arena.h"
+#include "proto/node/submit_frame.h"
+#include "proto/node/submit_times.h"
 
 #define COMMANDS_MAX 40
 

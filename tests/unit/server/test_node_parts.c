@@ -17,7 +17,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "proto/command.h"
+#include "proto/command/command.h"
 #include "server/data_dir.h"
 #include "server/group/checkpoint_driver.h"
 #include "server/identity.h"

@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "proto/order_id.h"
-#include "proto/shard.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
 #include "server/group/order_reads.h"
 #include "storage/postgres/archive.h"
 #include "storage/postgres/persister_json.h"

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "proto/command.h"
-#include "proto/order_id.h"
+#include "proto/command/command.h"
+#include "proto/record/order_id.h"
 #include "server/group/recalls.h"
 #include "storage/postgres/archive.h"
 

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "proto/batch.h"
+#include "proto/command/batch.h"
 #include "proto/node.pb-c.h"
 #include "server/group/submit_queue.h"
 

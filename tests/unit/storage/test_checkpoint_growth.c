@@ -19,8 +19,8 @@
 #include "base/log.h"
 #include "engine/engine.h"
 #include "engine/stats.h"
-#include "proto/batch.h"
-#include "proto/command.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
 #include "storage/checkpoint/checkpoint.h"
 #include "tests/unit/scratch.h"
 

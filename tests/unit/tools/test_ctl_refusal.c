@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
-#include "proto/capacity.h"
+#include "proto/command/capacity.h"
 #include "tools/ctl/ctl.h"
 
 static void expect_fields(const struct reply *refusal, const char *wanted)

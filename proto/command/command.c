@@ -1,0 +1,701 @@
+#include "proto/command/command.h"
+
+#include "base/check.h"
+#include "proto/command/codec.h"
+#include "proto/command/command_internal.h"
+#include "proto/credential.h"
+#include "proto/format.h"
+#include "proto/record/audit.h"
+
+/* In the byte of the kind: claims_version or if_version stands behind it. No command has both, so both bits say that an
+ * author does, and a mask. */
+#define KIND_HAS_CLAIMS    128u
+#define KIND_HAS_CONDITION 64u
+#define KIND_HAS_AUTHOR    (KIND_HAS_CLAIMS | KIND_HAS_CONDITION)
+enum { HEAD_CONDITION = 1, HEAD_CLAIMS = 2 };
+_Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for these bits");
+
+/* Behind the reference of an ORDER_PLACE, if it uses one of them or names a price: a mask. With texts or a later field,
+ * PLACE_PRICE says whether the price is there; else it ends the body, or is not there. */
+enum { PLACE_OR_LINE = 1, PLACE_PRICE = 2, PLACE_TEXTS = 4 };
+/* An ORDER_REPLACE has the price there, or, below zero, this and the mask. */
+#define REPLACE_HAS_MASK (1ull << 63)
+
+static const struct str no_text = {"", 0};
+
+/* ---- what bodies are made of ---- */
+
+CODEC_INLINE void code_line(struct codec *c, struct command_line *l)
+{
+    code_id(c, &l->sku);
+    code_u32(c, &l->quantity, 1, QUANTITY_MAX);
+}
+
+CODEC_INLINE void code_lines(struct codec *c, struct command_line lines[static ORDER_LINES_MAX],
+                             uint8_t *count, uint8_t min)
+{
+    code_u8(c, count, min, ORDER_LINES_MAX);
+    code_only_if(c, *count <= ORDER_LINES_MAX);
+    for (uint32_t i = 0; !c->failed && i < *count; i++) {
+        code_line(c, &lines[i]);
+    }
+}
+
+/* Ends a body, and is only there if it is used. */
+CODEC_INLINE void code_price(struct codec *c, struct command_price *p)
+{
+    bool agreed = CODE_MORE(c, p->agreed);
+    if (c->reading) {
+        *p = (struct command_price){agreed, 0};
+    }
+    if (agreed) {
+        code_i64(c, &p->amount_max, 0, INT64_MAX);
+    }
+    code_rule(c, agreed || p->amount_max == 0);
+}
+
+bool command_code_texts(struct codec *c, struct str texts[static ORDER_TEXT_COUNT])
+{
+    uint8_t last = ORDER_TEXT_REFERENCE, next = 0;
+    do {
+        next = (uint8_t)(last + 1);
+        while (!c->reading && next < ORDER_TEXT_COUNT && texts[next].len == 0) {
+            next++;
+        }
+        next = next < ORDER_TEXT_COUNT ? next : 0;
+        code_u8(c, &next, 0, UINT8_MAX);
+        if (next >= ORDER_TEXT_COUNT) {
+            return true;
+        }
+        if (next != 0) {
+            struct str text = code_str(c, &texts[next]);
+            code_only_if(c, next > last && text.len > 0);
+            code_rule(c, str_is_name(text, order_text_rules[next].size_max));
+            last = next;
+        }
+    } while (next != 0 && !c->failed);
+    code_only_if(c, last != ORDER_TEXT_REFERENCE);
+    return false;
+}
+
+/* What a mask says: the price, and texts. */
+static void code_masked(struct codec *c, struct command *p, uint64_t mask,
+                        struct command_price *price, struct str texts[static ORDER_TEXT_COUNT])
+{
+    if (c->reading) {
+        *price = (struct command_price){(mask & PLACE_PRICE) != 0, 0};
+    }
+    if (price->agreed) {
+        code_i64(c, &price->amount_max, 0, INT64_MAX);
+    }
+    if (command_code_texts(c, texts)) {
+        p->newer_bits |= PLACE_TEXTS;
+    }
+}
+
+static void code_order(struct codec *c, uint64_t *order)
+{
+    code_u64(c, order, 1, UINT64_MAX);
+}
+
+static void code_limits(struct codec *c, struct command_limits *l, enum engine_limit last)
+{
+    for (enum engine_limit i = LIMIT_SKUS; i <= last; i++) {
+        uint32_t limit = c->reading ? 0 : command_limits_get(l, i);
+        code_u32(c, &limit, 1, LIMIT_VALUE_MAX);
+        if (c->reading) {
+            command_limits_set(l, i, limit);
+        }
+    }
+}
+
+/* ---- bodies ---- */
+
+static void code_init(struct codec *c, struct command *p)
+{
+    code_bytes(c, p->init.cluster_id, sizeof p->init.cluster_id);
+    code_bytes(c, p->init.hash_seed, sizeof p->init.hash_seed);
+    code_u32(c, &p->init.shards, 1, SHARDS_MAX);
+    code_limits(c, &p->init.limits, LIMIT_EVENTS);
+    code_u32(c, &p->init.limits.expiries_per_batch_max, 1, UINT32_MAX);
+    code_u64(c, &p->init.limits.idempotency_retention_ms, 0, DURATION_MS_MAX);
+}
+
+static void code_sku_put(struct codec *c, struct command *p)
+{
+    code_id(c, &p->sku_put.sku);
+    code_prose(c, &p->sku_put.title, TITLE_SIZE_MAX);
+    code_u64(c, &p->sku_put.expected_version, 0, UINT64_MAX);
+    bool sets = CODE_MORE(c, p->sku_put.sets_low_units);
+    if (c->reading) {
+        p->sku_put.sets_low_units = sets;
+        p->sku_put.low_units = 0;
+    }
+    if (sets) {
+        code_i64(c, &p->sku_put.low_units, 0, STOCK_MAX);
+    }
+    code_rule(c, sets || p->sku_put.low_units == 0);
+}
+
+static void code_stock_change(struct codec *c, struct command *p)
+{
+    if (p->kind == COMMAND_STOCK_ADJUST) {
+        code_id(c, &p->stock_adjust.sku);
+        code_prose(c, &p->stock_adjust.reason, REASON_SIZE_MAX);
+        code_i64(c, &p->stock_adjust.delta, -STOCK_MAX, STOCK_MAX);
+        code_rule(c, p->stock_adjust.delta != 0);
+        code_later_prose(c, &p->stock_adjust.by, BY_SIZE_MAX);
+    } else if (p->kind == COMMAND_STOCK_COUNT) {
+        code_id(c, &p->stock_count.sku);
+        code_prose(c, &p->stock_count.reason, REASON_SIZE_MAX);
+        code_prose(c, &p->stock_count.by, BY_SIZE_MAX);
+        code_i64(c, &p->stock_count.counted, 0, STOCK_MAX);
+        code_i64(c, &p->stock_count.unshipped, -1, STOCK_MAX);
+    } else {
+        code_id(c, &p->stock_write_off.sku);
+        code_prose(c, &p->stock_write_off.reason, REASON_SIZE_MAX);
+        code_prose(c, &p->stock_write_off.by, BY_SIZE_MAX);
+        code_i64(c, &p->stock_write_off.units, 1, STOCK_MAX);
+    }
+}
+
+CODEC_INLINE void code_order_place(struct codec *c, struct command *p)
+{
+    struct command_price *price = &p->order_place.price;
+    struct str *texts = p->order_place.texts;
+    code_id(c, &p->order_place.sale);
+    code_id(c, &p->order_place.user);
+    code_lines(c, p->order_place.lines, &p->order_place.lines_count, 1);
+    bool newer = CODE_MORE(c, command_place_is_newer(p)), has_mask = false;
+    uint8_t mask = !c->reading && p->order_place.or_line ? PLACE_OR_LINE : 0;
+    for (int i = 0; c->reading && i < ORDER_TEXT_COUNT; i++) {
+        texts[i] = no_text;
+    }
+    if (newer) {
+        code_reference(c, &texts[ORDER_TEXT_REFERENCE]);
+        has_mask = CODE_MORE(c, p->order_place.or_line || price->agreed || order_texts_more(texts));
+    }
+    if (has_mask) {
+        if (!c->reading && order_texts_more(texts)) {
+            mask |= PLACE_TEXTS | (price->agreed ? PLACE_PRICE : 0);
+        }
+        code_u8(c, &mask, 0, UINT8_MAX);
+    }
+    bool has_texts = (mask & PLACE_TEXTS) != 0;
+    if (c->reading) {
+        p->newer_bits |= mask & ~(PLACE_OR_LINE | (has_texts ? PLACE_PRICE | PLACE_TEXTS : 0u));
+        p->order_place.or_line = (mask & PLACE_OR_LINE) != 0;
+    }
+    if (has_texts) {
+        code_masked(c, p, mask, price, texts);
+    } else {
+        code_price(c, price);
+    }
+    code_only_if(c, newer == command_place_is_newer(p) &&
+                        has_mask == (p->order_place.or_line || price->agreed || has_texts));
+    code_rule(c, !p->order_place.or_line || p->order_place.lines_count == 1);
+}
+
+static void code_order_cancel(struct codec *c, struct command *p)
+{
+    code_order(c, &p->order_cancel.order);
+    code_id_or_none(c, &p->order_cancel.user);
+    if (CODE_MORE(c, p->order_cancel.lines_count > 0)) {
+        code_lines(c, p->order_cancel.lines, &p->order_cancel.lines_count, 1);
+    } else if (c->reading) {
+        p->order_cancel.lines_count = 0;
+    }
+}
+
+static void code_order_replace(struct codec *c, struct command *p)
+{
+    struct command_price *price = &p->order_replace.price;
+    struct str *texts = p->order_replace.texts;
+    code_order(c, &p->order_replace.order);
+    code_id_or_none(c, &p->order_replace.user);
+    code_lines(c, p->order_replace.lines, &p->order_replace.lines_count, 1);
+    for (int i = 0; c->reading && i < ORDER_TEXT_COUNT; i++) {
+        texts[i] = no_text;
+    }
+    code_reference(c, &texts[ORDER_TEXT_REFERENCE]);
+    bool ends =
+        c->reading &&
+        codec_left(c) < sizeof(uint64_t); /* little-endian: the last byte has the highest bit */
+    if (c->reading ? ends || (c->at[7] & 0x80) == 0 : !order_texts_more(texts)) {
+        code_price(c, price);
+        return;
+    }
+    uint64_t known = REPLACE_HAS_MASK | PLACE_PRICE | PLACE_TEXTS;
+    uint64_t mask = REPLACE_HAS_MASK | PLACE_TEXTS |
+                    (!c->reading && price->agreed ? PLACE_PRICE : 0); /* read over */
+    code_u64(c, &mask, 0, UINT64_MAX);
+    p->newer_bits |= (mask & ~known) != 0 || (mask & PLACE_TEXTS) == 0 ? 1 : 0;
+    code_masked(c, p, mask, price, texts);
+}
+
+/* Which texts change, a bit each, and then these. */
+static void code_order_describe(struct codec *c, struct command *p)
+{
+    uint32_t *given = &p->order_describe.given;
+    code_order(c, &p->order_describe.order);
+    code_u32(c, given, 1, UINT32_MAX);
+    p->newer_bits |= *given >> ORDER_TEXT_COUNT;
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        struct str *text = &p->order_describe.texts[i];
+        if ((*given >> i & 1) != 0) {
+            code_str(c, text);
+            code_rule(c, text->len == 0 || str_is_name(*text, order_text_rules[i].size_max));
+        } else if (c->reading) {
+            *text = no_text;
+        }
+    }
+}
+
+/* Which fields change, a bit each, and then these. */
+static void code_page_set(struct codec *c, struct command *p)
+{
+    struct sale_page *page = &p->page_set.page;
+    code_id_or_none(c, &p->page_set.sale);
+    code_u32(c, &page->named, 1, UINT32_MAX);
+    if (c->reading) {
+        p->newer_bits |= page->named >> PAGE_FIELD_COUNT;
+    }
+    for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+        if ((page->named >> i & 1) != 0) {
+            code_long_prose(c, &page->texts[i], page_rules[i].size_max);
+        } else if (c->reading) {
+            page->texts[i] = no_text;
+        }
+    }
+}
+
+static bool is_partial_refund(const struct command *c)
+{
+    return c->order_refund.lines_count > 0 || c->order_refund.amount != 0;
+}
+
+static void code_order_refund(struct codec *c, struct command *p)
+{
+    code_order(c, &p->order_refund.order);
+    code_flag(c, &p->order_refund.restock);
+    code_prose(c, &p->order_refund.reason, REASON_SIZE_MAX);
+    if (CODE_MORE(c, is_partial_refund(p) || p->order_refund.by.len > 0)) {
+        code_lines(c, p->order_refund.lines, &p->order_refund.lines_count, 0);
+        code_i64(c, &p->order_refund.amount, 0, INT64_MAX);
+        code_later_prose(c, &p->order_refund.by, BY_SIZE_MAX);
+        code_only_if(c, is_partial_refund(p) || p->order_refund.by.len > 0);
+    } else if (c->reading) {
+        p->order_refund.lines_count = 0;
+        p->order_refund.amount = 0;
+        p->order_refund.by = no_text;
+    }
+    code_rule(c, p->order_refund.amount == 0 || /* money alone names no units to put on sale */
+                     (p->order_refund.lines_count == 0 && !p->order_refund.restock));
+}
+
+static void code_payment(struct codec *c, struct command *p)
+{
+    bool reported = p->kind == COMMAND_PAYMENT_REPORT;
+    code_u64(c, &p->payment.order, reported ? 0 : 1, UINT64_MAX);
+    code_i64(c, &p->payment.amount, 0, INT64_MAX);
+    code_currency(c, p->payment.currency);
+    code_rule(c, p->key.len > 0);
+    if (reported) {
+        code_time(c, &p->payment.paid_ms);
+        code_key_or_none(c, &p->payment.event);
+        code_prose(c, &p->payment.unreadable, KEY_SIZE_MAX);
+    } else if (c->reading) {
+        p->payment.paid_ms = 0;
+        p->payment.event = p->payment.unreadable = no_text;
+    }
+}
+
+static void code_payment_refunded(struct codec *c, struct command *p)
+{
+    code_key(c, &p->payment_refunded.payment);
+    code_u64(c, &p->payment_refunded.order, 0, UINT64_MAX);
+    code_i64(c, &p->payment_refunded.amount, 0, INT64_MAX);
+    code_currency(c, p->payment_refunded.currency);
+    code_prose(c, &p->payment_refunded.reason, REASON_SIZE_MAX);
+    code_later_time(c, &p->payment_refunded.as_of_ms);
+    code_rule(c, p->payment_refunded.amount > 0 || p->payment_refunded.as_of_ms != 0);
+}
+
+static void code_line_entry(struct codec *c, struct command *p)
+{
+    code_id(c, &p->line.sale);
+    code_id(c, &p->line.user);
+    if (p->kind == COMMAND_LINE_ENTER) {
+        code_line(c, &p->line.wish);
+    } else if (c->reading) {
+        p->line.wish = (struct command_line){no_text, 0};
+    } else {
+        code_rule(c, p->line.wish.sku.len == 0);
+    }
+}
+
+static void code_lease(struct codec *c, struct command *p)
+{
+    bool has_token = p->kind != COMMAND_LEASE_ACQUIRE, has_ttl = p->kind != COMMAND_LEASE_RELEASE;
+    code_id(c, &p->lease.name);
+    code_id(c, &p->lease.owner);
+    code_u64(c, &p->lease.token, has_token ? 1 : 0, has_token ? UINT64_MAX : 0);
+    code_u64(c, &p->lease.ttl_ms, has_ttl ? 1 : 0, has_ttl ? DURATION_MS_MAX : 0);
+}
+
+static void code_persist_ack(struct codec *c, struct command *p)
+{
+    code_u32(c, &p->persist_ack.count, 1, PERSIST_ACKS_MAX);
+    code_only_if(c, p->persist_ack.count <= PERSIST_ACKS_MAX);
+    for (uint32_t i = 0; !c->failed && i < p->persist_ack.count; i++) {
+        code_u32(c, &p->persist_ack.acks[i].shard, 0, SHARDS_MAX - 1);
+        code_u64(c, &p->persist_ack.acks[i].sequence, 0, UINT64_MAX);
+    }
+}
+
+static void code_credential(struct codec *c, struct str *name)
+{
+    struct str text = code_str(c, name);
+    code_rule(c, c->wrong || credential_name_is_valid(text));
+}
+
+/* Whoever adds a field at the end of a body: docs/adr/0035-room-to-grow.md. */
+static void code_body(struct codec *c, struct command *p)
+{
+    bool denies = p->kind == COMMAND_DENY_PUT;
+    uint32_t newer_bits;
+    switch (p->kind) {
+    case COMMAND_INIT:
+        code_init(c, p);
+        return;
+    case COMMAND_SKU_PUT:
+        code_sku_put(c, p);
+        return;
+    case COMMAND_STOCK_ADJUST:
+    case COMMAND_STOCK_COUNT:
+    case COMMAND_STOCK_WRITE_OFF:
+        code_stock_change(c, p);
+        return;
+    case COMMAND_SALE_PUT:
+        newer_bits = command_code_sale(c, &p->sale_put);
+        if (c->reading) {
+            p->newer_bits |= newer_bits;
+        }
+        return;
+    case COMMAND_SALE_PAUSE:
+    case COMMAND_SALE_RESUME:
+    case COMMAND_SALE_CLOSE:
+    case COMMAND_SALE_CLEAR:
+        code_id(c, &p->sale_control.sale);
+        code_u64(c, &p->sale_control.expected_version, 0, UINT64_MAX);
+        code_later_prose(c, &p->sale_control.by, BY_SIZE_MAX);
+        return;
+    case COMMAND_ELIGIBILITY_GRANT:
+    case COMMAND_ELIGIBILITY_REVOKE:
+        code_id(c, &p->eligibility.sale);
+        code_id(c, &p->eligibility.user);
+        code_later_time(c, &p->eligibility.use_by_ms);
+        code_rule(c, p->kind == COMMAND_ELIGIBILITY_GRANT || p->eligibility.use_by_ms == 0);
+        return;
+    case COMMAND_ORDER_PLACE:
+        code_order_place(c, p);
+        return;
+    case COMMAND_LINE_ENTER:
+    case COMMAND_LINE_LEAVE:
+        code_line_entry(c, p);
+        return;
+    case COMMAND_SALE_DRAW:
+        code_id(c, &p->sale_draw.sale);
+        code_prose(c, &p->sale_draw.value, DRAW_TEXT_SIZE_MAX);
+        code_rule(c, p->sale_draw.value.len > 0);
+        code_prose(c, &p->sale_draw.by, BY_SIZE_MAX);
+        return;
+    case COMMAND_ORDER_CANCEL:
+        code_order_cancel(c, p);
+        return;
+    case COMMAND_ORDER_REPLACE:
+        code_order_replace(c, p);
+        return;
+    case COMMAND_ORDER_EXTEND:
+        code_order(c, &p->order_extend.order);
+        code_time(c, &p->order_extend.pay_by_ms);
+        code_u64(c, &p->order_extend.extend_ms, 0, DURATION_MS_MAX);
+        code_rule(c, (p->order_extend.pay_by_ms != 0) != (p->order_extend.extend_ms != 0));
+        return;
+    case COMMAND_ORDER_REFERENCE:
+        code_order(c, &p->order_reference.order);
+        code_reference(c, &p->order_reference.reference);
+        return;
+    case COMMAND_ORDER_DESCRIBE:
+        code_order_describe(c, p);
+        return;
+    case COMMAND_PAYMENT_APPLY:
+    case COMMAND_PAYMENT_REPORT:
+        code_payment(c, p);
+        return;
+    case COMMAND_PAYMENT_RETURNED:
+        code_key(c, &p->payment_returned.payment);
+        code_key_or_none(c, &p->payment_returned.by);
+        return;
+    case COMMAND_PAYMENT_REFUNDED:
+        code_payment_refunded(c, p);
+        return;
+    case COMMAND_ORDER_REFUND:
+        code_order_refund(c, p);
+        return;
+    case COMMAND_LEASE_ACQUIRE:
+    case COMMAND_LEASE_RENEW:
+    case COMMAND_LEASE_RELEASE:
+        code_lease(c, p);
+        return;
+    case COMMAND_DENY_PUT:
+    case COMMAND_DENY_REMOVE:
+        code_id(c, &p->deny.user);
+        code_prose(c, &p->deny.reason, denies ? REASON_SIZE_MAX : 0);
+        code_i64(c, &p->deny.until_ms, 0, denies ? TIME_MS_MAX : 0);
+        return;
+    case COMMAND_PERSIST_ACK:
+        code_persist_ack(c, p);
+        return;
+    case COMMAND_DIGEST_MARK:
+        return;
+    case COMMAND_FORMAT_RAISE:
+        code_u32(c, &p->format_raise.format, FORMAT_INITIAL + 1, UINT32_MAX);
+        return;
+    case COMMAND_ORDER_RECALL:
+        p->newer_bits |= command_code_recall(c, &p->order_recall) ? 1 : 0;
+        return;
+    case COMMAND_DATABASE_SET:
+        code_flag(c, &p->database_set.none);
+        return;
+    case COMMAND_ORDERS_PRUNE:
+        code_u64(c, &p->orders_prune.before_index, 1, UINT64_MAX);
+        return;
+    case COMMAND_NOTE:
+        code_u8(c, &p->note.action, 1, UINT8_MAX);
+        code_u8(c, &p->note.outcome, 0, UINT8_MAX);
+        code_prose(c, &p->note.about, KEY_SIZE_MAX);
+        code_id_or_none(c, &p->note.user);
+        code_prose(c, &p->note.reason, REASON_SIZE_MAX);
+        code_u64(c, &p->note.order, 0, UINT64_MAX);
+        code_i64(c, &p->note.amount, INT64_MIN, INT64_MAX);
+        return;
+    case COMMAND_CREDENTIAL_REVOKE:
+        code_credential(c, &p->credential_revoke.name);
+        return;
+    case COMMAND_AUTHOR_ERASE:
+        code_prose(c, &p->author_erase.person, BY_SIZE_MAX);
+        code_prose(c, &p->author_erase.pseudonym, BY_SIZE_MAX);
+        code_u8(c, &p->author_erase.as, PERSON_STAFF, PERSON_STAFF | PERSON_BUYER);
+        code_rule(c, p->author_erase.person.len > 0 && p->author_erase.pseudonym.len > 0);
+        return;
+    case COMMAND_PAGE_SET:
+        code_page_set(c, p);
+        return;
+    case COMMAND_LIMITS_RAISE:
+        if (c->reading) {
+            p->limits_raise = (struct command_limits){.skus_max = 0};
+        }
+        code_limits(c, &p->limits_raise, LIMIT_RAISABLE_MAX);
+        return;
+    }
+    c->wrong = true; /* no such kind */
+}
+
+/* ---- commands ---- */
+
+/* Who has the command carried out. Returns, as bits of the kind, what else stands before the scope. */
+static uint8_t code_author(struct codec *c, struct command *p)
+{
+    struct command_author *a = &p->author;
+    uint8_t mask = 0;
+    if (!c->reading) {
+        mask = (uint8_t)((p->if_version != 0 ? HEAD_CONDITION : 0) |
+                         (p->claims_version != 0 ? HEAD_CLAIMS : 0));
+    }
+    struct str credential = code_str(c, &a->credential), person = code_str(c, &a->person),
+               from = code_str(c, &a->from);
+    code_u8(c, &mask, 0, UINT8_MAX);
+    code_rule(c, c->wrong || ((credential.len == 0 || credential_name_is_valid(credential)) &&
+                              (person.len == 0 || str_is_name(person, BY_SIZE_MAX)) &&
+                              str_is_name(from, AUTHOR_FROM_SIZE_MAX)));
+    if (c->reading) {
+        p->newer_bits = mask & ~(uint32_t)(HEAD_CONDITION | HEAD_CLAIMS);
+    }
+    return (uint8_t)(((mask & HEAD_CONDITION) != 0 ? KIND_HAS_CONDITION : 0) |
+                     ((mask & HEAD_CLAIMS) != 0 ? KIND_HAS_CLAIMS : 0));
+}
+
+/* What stands before the body; the kind is known. */
+CODEC_INLINE void code_head(struct codec *c, struct command *p)
+{
+    uint8_t kind = (uint8_t)p->kind;
+    if (!c->reading) {
+        kind |= p->claims_version != 0 ? KIND_HAS_CLAIMS : 0;
+        kind |= p->if_version != 0 ? KIND_HAS_CONDITION : 0;
+        kind |= author_is_known(&p->author) ? KIND_HAS_AUTHOR : 0;
+    }
+    code_u8(c, &kind, 0, UINT8_MAX);
+    if (c->reading) {
+        p->claims_version = 0;
+        p->if_version = 0;
+        p->author.from.len = 0;
+        p->newer_bits = 0;
+    }
+    if ((kind & KIND_HAS_AUTHOR) == KIND_HAS_AUTHOR) {
+        kind = code_author(c, p);
+    }
+    if ((kind & KIND_HAS_CLAIMS) != 0) {
+        code_u32(c, &p->claims_version, 1, UINT32_MAX);
+        code_rule(c, command_kind_is(p->kind, KIND_TAKES_PART));
+    }
+    if ((kind & KIND_HAS_CONDITION) != 0) {
+        code_u64(c, &p->if_version, 1, UINT64_MAX);
+        code_rule(c, command_kind_is(p->kind, KIND_TAKES_CONDITION));
+    }
+    struct str scope = code_str(c, &p->scope), key = code_str(c, &p->key);
+    code_rule(c, c->wrong || ((scope.len == 0 || str_is_name(scope, SCOPE_SIZE_MAX)) &&
+                              (key.len == 0 || str_is_identifier(key, KEY_SIZE_MAX))));
+}
+
+static void code_command(struct codec *c, struct command *p)
+{
+    code_head(c, p);
+    if (c->reading) {
+        p->body = c->at;
+        p->body_size = (uint32_t)codec_left(c);
+    }
+    code_body(c, p);
+}
+
+/* The same for the orders of a rush. Inline, so that the compiler makes one of it that only reads. */
+CODEC_INLINE void read_order_place(struct codec *c, struct command *p)
+{
+    code_head(c, p);
+    p->body = c->at;
+    p->body_size = (uint32_t)codec_left(c);
+    code_order_place(c, p);
+}
+
+/* Encoding changes nothing in the command. */
+static struct command *lend(const struct command *c)
+{
+    return (struct command *)(uintptr_t)c;
+}
+
+size_t command_encode(const struct command *c, void *out, size_t size)
+{
+    struct codec w = codec_writer(out, size < COMMAND_SIZE_MAX ? size : COMMAND_SIZE_MAX);
+    code_command(&w, lend(c));
+    return w.failed || w.wrong ? 0 : (size_t)(w.at - (uint8_t *)out);
+}
+
+uint8_t command_kind_of(const void *data, size_t size)
+{
+    return size > 0 ? *(const uint8_t *)data & (uint8_t) ~(KIND_HAS_CLAIMS | KIND_HAS_CONDITION)
+                    : 0;
+}
+
+bool command_has_key(const void *data, size_t size)
+{
+    struct command c; /* only its head is filled in */
+    struct codec r = codec_reader(data, size);
+    c.kind = (enum command_kind)command_kind_of(data, size);
+    r.wrong = true;
+    code_head(&r, &c);
+    return c.key.len > 0;
+}
+
+int command_decode(struct command *c, const void *data, size_t size)
+{
+    struct codec r = codec_reader(data, size);
+    uint8_t kind = command_kind_of(data, size);
+    if (size > COMMAND_SIZE_MAX || kind < 1 || kind > COMMAND_KIND_MAX) {
+        return -1;
+    }
+    c->kind = (enum command_kind)kind;
+    if (kind == COMMAND_ORDER_PLACE) {
+        read_order_place(&r, c);
+    } else {
+        code_command(&r, c);
+    }
+    if (c->newer_bits != 0) {
+        return COMMAND_NEWER;
+    }
+    return r.failed || r.wrong || codec_left(&r) != 0 ? -1 : 0;
+}
+
+bool command_is_newer(const void *data, size_t size)
+{
+    /* Only written to. On the stack it would have to be cleared for the static analyser, which cannot see that. */
+    static _Thread_local struct command c;
+    struct codec r = codec_reader(data, size);
+    c.kind = (enum command_kind)command_kind_of(data, size);
+    c.newer_bits = 0;
+    r.wrong = true;
+    bool authored = size > 0 && (*(const uint8_t *)data & KIND_HAS_AUTHOR) == KIND_HAS_AUTHOR;
+    if (authored || c.kind == COMMAND_ORDER_PLACE || c.kind == COMMAND_SALE_PUT ||
+        c.kind == COMMAND_ORDER_REPLACE || c.kind == COMMAND_ORDER_DESCRIBE ||
+        c.kind == COMMAND_ORDER_RECALL ||
+        c.kind == COMMAND_PAGE_SET) { /* the others have no mask */
+        code_command(&r, &c);
+    }
+    return c.newer_bits != 0;
+}
+
+/* ---- which format a command needs ---- */
+
+bool command_has_plain_ids(const struct command *c)
+{
+    uint8_t body[COMMAND_SIZE_MAX];
+    struct codec w = codec_writer(body, sizeof body);
+    if (command_kind_format(c->kind) == FORMAT_INITIAL) {
+        code_body(&w, lend(c));
+    }
+    return !w.odd_id && (c->scope.len == 0 || str_is_identifier(c->scope, SCOPE_SIZE_MAX));
+}
+
+bool command_place_is_newer(const struct command *c)
+{
+    return c->order_place.reference.len > 0 || c->order_place.or_line ||
+           c->order_place.price.agreed || order_texts_more(c->order_place.texts);
+}
+
+/* Whether a kind of format 1 uses what it got later. */
+static bool has_newer_field(const struct command *c)
+{
+    return (c->kind == COMMAND_ELIGIBILITY_GRANT && c->eligibility.use_by_ms != 0) ||
+           (c->kind == COMMAND_SKU_PUT && c->sku_put.sets_low_units) ||
+           (c->kind == COMMAND_ORDER_PLACE && command_place_is_newer(c)) ||
+           (c->kind == COMMAND_ORDER_CANCEL && c->order_cancel.lines_count > 0) ||
+           (c->kind == COMMAND_ORDER_REFUND && is_partial_refund(c)) || command_by(c).len > 0 ||
+           c->claims_version != 0;
+}
+
+/* Money of refunds that came again. */
+static bool regains_money(const struct command *c)
+{
+    return (c->kind == COMMAND_PAYMENT_REFUNDED && c->payment_refunded.as_of_ms != 0) ||
+           (c->kind == COMMAND_ORDER_RECALL && command_recall_is_newer(&c->order_recall.order));
+}
+
+static uint32_t texts_format(const struct command *c)
+{
+    return c->kind == COMMAND_ORDER_PLACE     ? order_texts_format(c->order_place.texts)
+           : c->kind == COMMAND_ORDER_REPLACE ? order_texts_format(c->order_replace.texts)
+           : c->kind == COMMAND_ORDER_RECALL  ? order_texts_format(c->order_recall.order.texts)
+                                              : 1;
+}
+
+uint32_t command_format(const struct command *c)
+{
+    uint32_t kind = command_kind_format(c->kind);
+    uint32_t sale = c->kind == COMMAND_SALE_PUT ? command_sale_format(&c->sale_put) : 1;
+    if (kind > 3 || author_is_known(&c->author)) {
+        return 4;
+    }
+    if (kind > 2 || sale > 2 || texts_format(c) > 2 || c->if_version != 0 || regains_money(c)) {
+        return 3;
+    }
+    return kind == 2 || sale == 2 || has_newer_field(c) || !command_has_plain_ids(c) ? 2 : 1;
+}

@@ -1,0 +1,307 @@
+/* Commands: what goes through the log.
+ *
+ * One encoding from the gateway to the log and into the state machine: the gateway (or CLI) encodes
+ * a command once, the leader copies its bytes into a batch, every replica decodes them in place.
+ * All integers little-endian; texts carry a one-byte length. The decoder checks every bound and
+ * every limit of limits.h, so that a command which decodes is well-formed by itself; whether it may
+ * happen is the engine's to say.
+ *
+ *     command = u8 kind, str8 scope, str8 key, body(kind)
+ *             | u8 kind + 128, u32 claims_version, str8 scope, str8 key, body(kind)
+ *             | u8 kind + 64, u64 if_version, str8 scope, str8 key, body(kind)
+ *             | u8 kind + 192, str8 credential, str8 person, str8 from, u8 mask, what it names, str8 scope, str8 key,
+ *               body(kind)
+ *
+ * Identity of a request: (scope, key). Scope is whose key it is: "u:" user id, "k:" API key name,
+ * "pay" for payment events, "sys" for the cluster itself. A command without key (empty) is
+ * idempotent by nature: putting the same thing, acknowledging, marking. */
+#ifndef PROTO_COMMAND_H
+#define PROTO_COMMAND_H
+
+#include "base/str.h"
+#include "proto/command/capacity.h"
+#include "proto/command/command_kind.h"
+#include "proto/limits.h"
+#include "proto/record/order_view.h"
+#include "proto/record/sale_definition.h"
+#include "proto/record/sale_page.h"
+
+#define COMMAND_IF_PRESENT UINT64_MAX
+#define COMMAND_IF_ABSENT  (UINT64_MAX - 1)
+
+/* What a change of stock can expect: the version of the SKU's definition, and how many units it has received. People
+ * change these two, and the orders of a running sale do not. */
+#define COMMAND_IF_STOCK ((uint64_t)1 << 63)
+#define COMMAND_IF_UNITS (((uint64_t)1 << 40) - 1)
+_Static_assert(STOCK_MAX < COMMAND_IF_UNITS, "each number of units is another one");
+static inline uint64_t command_if_stock(uint64_t version, int64_t received)
+{
+    return COMMAND_IF_STOCK | (version << 41 >> 1) | ((uint64_t)received & COMMAND_IF_UNITS);
+}
+/* The version alone. */
+static inline uint64_t command_if_definition(uint64_t if_version)
+{
+    return (if_version & COMMAND_IF_STOCK) != 0 ? if_version << 1 >> 41 : if_version;
+}
+
+struct command_line {
+    struct str sku;
+    uint32_t quantity; /* 1..QUANTITY_MAX */
+};
+
+/* What the buyer has agreed to pay for an order. */
+struct command_price {
+    bool agreed;        /* false: whatever it costs */
+    int64_t amount_max; /* ≥ 0; if it costs more by now, it is refused */
+};
+
+/* An order as PostgreSQL has it. ORDER_NONE: there is no such order, and nothing but its id is told. Its refunds count
+ * while it stays paid or refund_due; created_index follows from the id. */
+struct command_recall {
+    uint64_t read_index; /* it was read after this log entry was applied, and not in memory then */
+    struct order_view order;
+};
+
+struct command_ack {
+    uint32_t shard;
+    uint64_t sequence; /* all events of the shard up to this one are in PostgreSQL */
+};
+
+/* On whose behalf it is done: what the node that took the command knows of its sender. docs/adr/0065 */
+struct command_author {
+    struct str credential; /* that the sender proved; empty: it has the cluster's key */
+    struct str person;     /* whom the sender names, if it may, or whose credential it is */
+    struct str from;       /* an address. Empty: there is no author, and the others are not set */
+};
+#define AUTHOR_FROM_SIZE_MAX 47
+enum { PERSON_STAFF = 1, PERSON_BUYER = 2 };
+static inline bool author_is_known(const struct command_author *a)
+{
+    return a->from.len > 0;
+}
+
+struct command {
+    enum command_kind kind;
+    struct str scope, key; /* key empty: idempotent by nature */
+    /* Since format 2, of commands by which a user takes part in a sale: the user's token has the claims
+     * that the sale has asked for since this version. 0: not checked. It has no part in what makes two
+     * commands the same. */
+    uint32_t claims_version;
+    /* Since format 3, of kinds with KIND_TAKES_CONDITION: the version that the order, SKU or sale must have;
+     * command_if_stock for changes of stock; COMMAND_IF_PRESENT, COMMAND_IF_ABSENT for what has no version. Else nothing
+     * happens. 0: any. As claims_version it has no part in what makes two commands the same. */
+    uint64_t if_version;
+    /* Since format 4, and only from nodes: then the audit log gets an entry. Likewise no part of that. */
+    struct command_author author;
+    const uint8_t *body; /* set by decode: the encoded body, for the fingerprint */
+    uint32_t body_size;
+    uint32_t newer_bits; /* set by decode: fields that only a newer program knows */
+    union {
+        struct {
+            uint8_t cluster_id[16];
+            uint8_t hash_seed[16];
+            uint32_t shards; /* 1..SHARDS_MAX */
+            struct command_limits limits;
+        } init;
+        struct {
+            struct str sku, title;
+            uint64_t expected_version;
+            /* since format 2 */
+            bool sets_low_units; /* false: that number stays */
+            int64_t low_units; /* with so many available, or fewer, stock is low; 0: it never is */
+        } sku_put;
+        struct {
+            struct str sku, reason;
+            int64_t delta; /* not 0 */
+            struct str by; /* since format 2: who; empty: the name in the scope */
+        } stock_adjust;
+        struct {
+            struct str sku, reason, by;
+            int64_t counted;   /* units on the shelf: 0..STOCK_MAX */
+            int64_t unshipped; /* sold units among them; -1: all that are sold */
+        } stock_count;
+        struct {
+            struct str sku, reason, by;
+            int64_t units; /* 1..STOCK_MAX: gone, whether orders hold them or not */
+        } stock_write_off;
+        struct command_sale sale_put;
+        struct {
+            struct str sale;
+            uint64_t expected_version;
+            struct str by; /* as of sale_put */
+        } sale_control;    /* pause, resume, close; clear, without a version */
+        struct {
+            struct str sale, user;
+            int64_t use_by_ms; /* of a grant, since format 2: to be used until then; 0: no end */
+        } eligibility;         /* grant, revoke */
+        struct command_order {
+            struct str sale, user;
+            uint8_t lines_count; /* 1..ORDER_LINES_MAX; a SKU may repeat: it is summed */
+            struct command_line lines[ORDER_LINES_MAX];
+            ORDER_TEXT_MEMBERS; /* since format 2 */
+            /* since format 2, with one line: if it is sold out, the user waits for it in the line */
+            bool or_line;
+            struct command_price price; /* since format 2 */
+        } order_place;
+        struct {
+            struct str sale, user;
+            struct command_line wish; /* enter only */
+        } line;                       /* enter, leave */
+        struct {
+            struct str sale, value; /* DRAW_TEXT_SIZE_MAX at most */
+            struct str by;          /* as of sale_put */
+        } sale_draw;
+        struct {
+            uint64_t order;
+            struct str user;     /* must own the order; empty: not checked (an admin) */
+            uint8_t lines_count; /* 0: all of it; else these units, and the rest is a new order */
+            struct command_line lines[ORDER_LINES_MAX];
+        } order_cancel;
+        struct {
+            uint64_t order;
+            struct str user;     /* as for order_cancel */
+            uint8_t lines_count; /* as for order_place */
+            struct command_line lines[ORDER_LINES_MAX];
+            ORDER_TEXT_MEMBERS; /* empty: that of the order it replaces */
+            struct command_price price;
+        } order_replace;
+        struct {
+            uint64_t order;
+            /* One of them; the other is 0. */
+            int64_t pay_by_ms;  /* the new deadline */
+            uint64_t extend_ms; /* by how much it is later than the present one; needs a key */
+        } order_extend;
+        struct {
+            uint64_t order;
+            struct str reference; /* empty: none any more */
+        } order_reference;
+        struct {
+            uint64_t order;
+            uint32_t given;     /* bits by enum order_text: only these change, and at least one */
+            ORDER_TEXT_MEMBERS; /* empty: none any more */
+        } order_describe;
+        struct {
+            uint64_t order; /* PAYMENT_REPORT: 0 when the platform named none */
+            int64_t amount;
+            char currency[CURRENCY_SIZE + 1];
+            /* PAYMENT_REPORT only; not part of what makes two reports the same */
+            int64_t paid_ms;       /* when the money was sent; 0: not known */
+            struct str event;      /* id of the event that reported it; empty: the key */
+            struct str unreadable; /* what the platform wrote and nobody can read; empty: nothing */
+        } payment;                 /* key: the payment's id, scope "pay" */
+        struct {
+            struct str payment; /* its id */
+            struct str by;      /* who says so; empty: not told */
+        } payment_returned;
+        struct {
+            struct str payment; /* its id */
+            uint64_t order;     /* that it paid, as reported; 0: not told */
+            int64_t amount;     /* of it, that went back until now in all; 0 only with as_of_ms */
+            char currency[CURRENCY_SIZE + 1];
+            struct str reason;
+            int64_t as_of_ms; /* when that was so; 0: not told. Since format 3 */
+        } payment_refunded;
+        struct {
+            uint64_t order;
+            bool restock;
+            struct str reason;
+            /* A part of the order: lines, or an amount of money. Neither: all that is left. */
+            uint8_t lines_count; /* 0..ORDER_LINES_MAX; a SKU may repeat: it is summed */
+            struct command_line lines[ORDER_LINES_MAX];
+            int64_t amount; /* 0: not given */
+            struct str by;  /* who refunds, for the ledger of stock; empty: the scope tells */
+        } order_refund;
+        struct {
+            struct str name, owner;
+            uint64_t token;  /* renew, release: the fencing token that was granted */
+            uint64_t ttl_ms; /* acquire, renew: 1..DURATION_MS_MAX */
+        } lease;
+        struct {
+            struct str user, reason;
+            int64_t until_ms; /* 0: for good */
+        } deny;               /* put; remove uses user only */
+        struct {
+            uint32_t count; /* 1..PERSIST_ACKS_MAX */
+            struct command_ack acks[PERSIST_ACKS_MAX];
+        } persist_ack;
+        struct {
+            uint32_t format; /* above FORMAT_INITIAL */
+        } format_raise;
+        struct command_limits limits_raise; /* only those that can be raised: the others are 0 */
+        struct command_recall order_recall;
+        struct {
+            bool none;
+        } database_set;
+        struct {
+            uint64_t before_index; /* orders that were placed before this log index; not 0 */
+        } orders_prune;
+        struct {
+            uint8_t action, outcome; /* proto/record/audit.h */
+            /* What it was about; empty or 0: nothing of that kind. */
+            struct str about, user, reason;
+            uint64_t order;
+            int64_t amount;
+        } note; /* has an author */
+        struct {
+            struct str name; /* "gateway/berlin-1" */
+        } credential_revoke;
+        struct {
+            struct str person, pseudonym; /* that takes its place */
+            uint8_t as;                   /* PERSON_STAFF, PERSON_BUYER */
+        } author_erase;
+        struct {
+            struct str sale;       /* empty: all sales */
+            struct sale_page page; /* only the fields that it names change, and at least one */
+        } page_set;
+    };
+};
+
+/* The part of a payment's body, from its beginning, by which a repeated report is recognised: order,
+ * amount, currency. PAYMENT_APPLY has nothing else. */
+#define PAYMENT_IDENTITY_SIZE (8 + 8 + CURRENCY_SIZE)
+
+/* Encodes into out. Returns the size, or 0 when it does not fit or is not well-formed (the same
+ * checks as decode, so that whatever encodes decodes again). */
+size_t command_encode(const struct command *c, void *out, size_t size);
+
+/* Decodes; texts and body borrow from data. Returns 0, COMMAND_NEWER when it has a field that only a newer
+ * program knows, or -1 when it is not a well-formed command: unknown kind, bad text, value out of range,
+ * bytes missing or left over. Pure. */
+int command_decode(struct command *c, const void *data, size_t size);
+#define COMMAND_NEWER (-2)
+/* Whether command_decode would say COMMAND_NEWER, without its other checks. */
+bool command_is_newer(const void *data, size_t size);
+
+/* The kind of an encoded command, known or not; 0: it is empty. */
+uint8_t command_kind_of(const void *data, size_t size);
+
+/* Whether an encoded command has an idempotency key; false if it ends before its key. */
+bool command_has_key(const void *data, size_t size);
+
+/* Whether a user's token brought it: not an API key, nor holdfastctl. */
+static inline bool command_is_of_user(const struct command *c)
+{
+    return c->scope.len > 2 && memcmp(c->scope.ptr, "u:", 2) == 0;
+}
+
+/* The order that the command changes (0: none), the user whom it is about, and who runs it, where it says so. Of a sale's
+ * definition the author is a part. */
+uint64_t command_order(const struct command *c);
+struct str command_user(const struct command *c);
+struct str command_by(const struct command *c);
+void command_set_by(struct command *c, struct str by);
+/* For the audit log: what it changes besides order and user, why, and by how much; empty or 0: it does not say. */
+struct str command_about(const struct command *c);
+struct str command_reason(const struct command *c);
+int64_t command_number(const struct command *c);
+
+/* The format (proto/format.h) that must be in force before the command may be proposed: that of its
+ * kind, or a later one when it uses a field that came later. Fields that are not used are encoded
+ * as before they existed: the fingerprint of a repeated command covers its bytes. */
+uint32_t command_format(const struct command *c);
+/* Whether an ORDER_PLACE uses such a field. */
+bool command_place_is_newer(const struct command *c);
+/* Whether all ids of a command whose kind is of format 1 are such as format 1 knows. */
+bool command_has_plain_ids(const struct command *c);
+
+#endif

@@ -1,0 +1,20 @@
+/* What the encoding of commands is made of. Within proto/ only. */
+#ifndef PROTO_COMMAND_INTERNAL_H
+#define PROTO_COMMAND_INTERNAL_H
+
+#include "proto/command/codec.h"
+#include "proto/command/command.h"
+
+/* What an order has of order_text.h besides its reference, at least one text. Returns whether a newer program wrote it. */
+bool command_code_texts(struct codec *c, struct str texts[static ORDER_TEXT_COUNT]);
+
+/* An order that comes back (command_recall.c). Returns the same. */
+bool command_code_recall(struct codec *c, struct command_recall *q);
+/* Money of units that went back is here, or a paid order has no unit: since format 3. */
+bool command_recall_is_newer(const struct order_view *o);
+
+/* A sale's definition (command_sale.c). Returns the bits of fields that only a newer program knows. */
+uint32_t command_code_sale(struct codec *c, struct command_sale *s);
+uint32_t command_sale_format(const struct command_sale *s); /* that of the newest field it uses */
+
+#endif

@@ -1,0 +1,40 @@
+/* See new_id.h. */
+#include "proto/record/new_id.h"
+#include "proto/command/command.h"
+
+bool new_id_is_good(struct str id)
+{
+    return !str_equal(id, STR_LITERAL(".")) && !str_equal(id, STR_LITERAL(".."));
+}
+
+static const char *check(struct str id, const char *what)
+{
+    return new_id_is_good(id) ? NULL : what;
+}
+
+static const char *check_put(struct str id, const char *what, uint64_t expected_version,
+                             bool any_is_new)
+{
+    bool may_be_new =
+        expected_version == 0 || (any_is_new && expected_version == COMMAND_VERSION_ANY);
+    return may_be_new ? check(id, what) : NULL;
+}
+
+const char *new_id_find_bad(const struct command *c, bool any_is_new)
+{
+    switch ((int)c->kind) {
+    case COMMAND_SKU_PUT:
+        return check_put(c->sku_put.sku, "sku", c->sku_put.expected_version, any_is_new);
+    case COMMAND_SALE_PUT:
+        return check_put(c->sale_put.id, "sale", c->sale_put.expected_version, any_is_new);
+    case COMMAND_ORDER_PLACE:
+    case COMMAND_ELIGIBILITY_GRANT:
+    case COMMAND_LINE_ENTER:
+    case COMMAND_DENY_PUT:
+        return check(command_user(c), "user");
+    case COMMAND_LEASE_ACQUIRE:
+        return check(c->lease.name, "lease");
+    default:
+        return NULL;
+    }
+}

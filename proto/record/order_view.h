@@ -1,0 +1,39 @@
+/* An order as everybody outside the state machine sees it: nodes show it, events and PostgreSQL's rows tell of it, and it
+ * comes back into memory so. Texts borrow from where it was read. */
+#ifndef PROTO_ORDER_VIEW_H
+#define PROTO_ORDER_VIEW_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/str.h"
+#include "proto/limits.h"
+#include "proto/record/order_text.h"
+#include "proto/record/words.h"
+
+struct line_view {
+    struct str sku;
+    uint32_t quantity;
+    int64_t unit_price;
+    uint32_t refunded; /* of the quantity */
+};
+
+struct order_view {
+    uint64_t id, version; /* version: grows with each change of status */
+    struct str sale, user;
+    ORDER_TEXT_MEMBERS;
+    struct str payment; /* its id, of an order read from PostgreSQL; the engine has only a hash */
+    enum order_status status;
+    char currency[4];
+    int64_t amount, created_ms, pay_by_ms, changed_ms;
+    int64_t refunded_amount;        /* of the amount */
+    bool rehearsal;                 /* it was placed in one */
+    bool from_line;                 /* an entry of the line became it */
+    uint64_t replaces, replaced_by; /* ids of the orders before and after it; 0: none */
+    uint64_t created_index, changed_index;
+    uint32_t lines_count;
+    struct line_view
+        lines[ORDER_LINES_MAX]; /* one a SKU, repeats summed, in order of first mention */
+};
+
+#endif

@@ -1,0 +1,335 @@
+#include "proto/record/records.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "proto/record/sale_page.h"
+#include "proto/record/views.h"
+
+#define ROWS(name, descriptor, table)                                                              \
+    const struct record name = {&(descriptor), table, ARRAY_COUNT(table)}
+
+#define SKU(json, member, how) RECORD_FIELD(struct sku_view, Holdfast__Sku, json, member, how)
+static const struct record_field sku[] = {
+    {SKU("id", id, SHOW_PLAIN)},
+    {SKU("title", title, SHOW_PLAIN)},
+    {SKU("version", version, SHOW_PLAIN)},
+    {SKU("available", available, SHOW_PLAIN)},
+    {SKU("reserved", reserved, SHOW_PLAIN)},
+    {SKU("sold", sold, SHOW_PLAIN)},
+    {SKU("received", received, SHOW_PLAIN)},
+    {SKU("missing", missing, SHOW_PLAIN)},
+    {SKU("low_units", low_units, SHOW_FILLED)},
+    {SKU("oversell_allowance", oversell_allowance, SHOW_PLAIN)},
+};
+ROWS(record_sku, holdfast__sku__descriptor, sku);
+
+/* ---- sales ---- */
+
+#define OFFER(json, member, how) RECORD_FIELD(struct offer_view, Holdfast__Offer, json, member, how)
+static const struct record_field offer[] = {
+    {OFFER("sku", sku, SHOW_PLAIN)},
+    {OFFER("title", title, SHOW_FILLED)},
+    {OFFER("unit_price", unit_price, SHOW_PLAIN)},
+    {OFFER("units_per_order_max", units_per_order_max, SHOW_PLAIN)},
+    {OFFER("oversell_allowance", oversell_allowance, SHOW_PLAIN)},
+    {OFFER("available", available, SHOW_FIGURE)},
+    {OFFER("reserved", reserved, SHOW_FIGURE)},
+    {OFFER("sold", sold, SHOW_FIGURE)},
+    {OFFER("sold_out", sold_out, SHOW_FILLED)},
+    {OFFER(NULL, missing, SHOW_PLAIN)},
+};
+ROWS(record_offer, holdfast__offer__descriptor, offer);
+
+#define CLAIM(json, member)                                                                        \
+    RECORD_FIELD(struct command_claim, Holdfast__TokenClaim, json, member, SHOW_PLAIN)
+static const struct record_field token_claim[] = {
+    {CLAIM("name", name)},
+    {CLAIM("max_age_ms", max_age_ms)},
+};
+ROWS(record_token_claim, holdfast__token_claim__descriptor, token_claim);
+
+static const char *late_payment_name(unsigned policy)
+{
+    return policy == LATE_PAYMENT_REFUND                ? "refund"
+           : policy == LATE_PAYMENT_ACCEPT_IF_AVAILABLE ? "accept_if_available"
+                                                        : "";
+}
+
+#define SALE(json, member, how) RECORD_FIELD(struct sale_view, Holdfast__Sale, json, member, how)
+#define SALE_LIST(json, items, count, list, element)                                               \
+    RECORD_FIELD_LIST(struct sale_view, Holdfast__Sale, json, items, count, list, element)
+static const struct record_field sale[] = {
+    {SALE("id", id, SHOW_PLAIN)},
+    {SALE("title", title, SHOW_PLAIN)},
+    {SALE("version", version, SHOW_PLAIN)},
+    {SALE("phase", phase, SHOW_NAME), .name = sale_phase_name},
+    {SALE("sold_out", sold_out, SHOW_PLAIN)},
+    {SALE("currency", currency, SHOW_CURRENCY)},
+    {SALE("rehearsal", rehearsal, SHOW_IF_TRUE)},
+    {SALE("eligibility_opens_at", eligibility_opens_ms, SHOW_TIME | SHOW_FILLED)},
+    {SALE("eligibility_closes_at", eligibility_closes_ms, SHOW_TIME | SHOW_FILLED)},
+    {SALE("opens_at", opens_ms, SHOW_TIME)},
+    {SALE("closes_at", closes_ms, SHOW_TIME)},
+    {SALE("payment_timeout_ms", payment_timeout_ms, SHOW_PLAIN)},
+    {SALE("late_payment", late_payment, SHOW_NAME), .name = late_payment_name},
+    {SALE("eligibility_required", eligibility_required, SHOW_PLAIN)},
+    {SALE("open_to_all_at", open_to_all_ms, SHOW_TIME | SHOW_FILLED)},
+    {SALE("orders_per_user_max", orders_per_user_max, SHOW_PLAIN)},
+    {SALE("units_per_user_max", units_per_user_max, SHOW_PLAIN)},
+    {SALE("eligibility_limit", eligibility_limit, SHOW_PLAIN)},
+    {SALE("eligibility_ratio_permille", eligibility_ratio_permille, SHOW_PLAIN)},
+    {SALE("strikes_max", strikes_max, SHOW_PLAIN)},
+    {SALE("denial_ms", denial_ms, SHOW_PLAIN)},
+    {SALE("allocation", allocation, SHOW_NAME), .name = allocation_name},
+    {SALE("line_payment_timeout_ms", line_payment_timeout_ms, SHOW_PLAIN)},
+    {SALE("draws_at", draws_ms, SHOW_TIME | SHOW_FILLED)},
+    {SALE("draw_source", draw_source, SHOW_FILLED)},
+    {SALE_LIST("token_claims", claims.items, claims.count, claims, record_token_claim),
+     .how = SHOW_FILLED},
+    {SALE("eligibilities_granted", eligibilities_granted, SHOW_FIGURE)},
+    {SALE("orders_placed", orders_placed, SHOW_FIGURE)},
+    {SALE("orders_paid", orders_paid, SHOW_FIGURE)},
+    {SALE("orders_expired", orders_expired, SHOW_FIGURE)},
+    {SALE("orders_cancelled", orders_cancelled, SHOW_FIGURE)},
+    {SALE("waiting", waiting, SHOW_FIGURE)},
+    {SALE("draft", draft, SHOW_IF_TRUE)},
+    {SALE("figures_hidden", figures_hidden, SHOW_IF_TRUE)},
+    {SALE("changed_at", changed_ms, SHOW_TIME | SHOW_FILLED | SHOW_INTERNAL)},
+    {SALE_LIST("offers", offers, offers_count, offers, record_offer)},
+    /* as sale_shown leaves them */
+    {SALE("changed_by", changed_by, SHOW_FILLED | SHOW_INTERNAL)},
+    {SALE("eligibility_granted_by", granted_by, SHOW_NAME | SHOW_FILLED), .name = granted_by_name},
+    /* for the gateway alone */
+    {SALE(NULL, granted_by_now, SHOW_PLAIN)},
+    {SALE(NULL, claims_version, SHOW_PLAIN)},
+    {SALE(NULL, rights_exhausted, SHOW_PLAIN)},
+    {SALE(NULL, draw_stage, SHOW_PLAIN)},
+    {SALE(NULL, draw_entries, SHOW_PLAIN)},
+    {SALE(NULL, draw_value, SHOW_PLAIN)},
+};
+ROWS(record_sale, holdfast__sale__descriptor, sale);
+
+#define PAGE(json, member)                    RECORD_FIELD(struct sale_page, Holdfast__Page, json, member, SHOW_FILLED)
+#define PAGE_TEXT(ID, name, syntax, size_max) {PAGE(#name, name)},
+static const struct record_field page[] = {PAGE_FIELDS(PAGE_TEXT){PAGE(NULL, named)}};
+ROWS(record_page, holdfast__page__descriptor, page);
+
+/* ---- orders ---- */
+
+#define ORDER_LINE(member)                                                                         \
+    RECORD_FIELD(struct line_view, Holdfast__OrderLine, #member, member, SHOW_PLAIN)
+static const struct record_field order_line[] = {
+    {ORDER_LINE(sku)},
+    {ORDER_LINE(quantity)},
+    {ORDER_LINE(unit_price)},
+    {ORDER_LINE(refunded)},
+};
+ROWS(record_order_line, holdfast__order_line__descriptor, order_line);
+
+#define ORDER(json, member, how)                          RECORD_FIELD(struct order_view, Holdfast__Order, json, member, how)
+#define ORDER_TEXT(ID, name, size_max, format, by_buyers) {ORDER(#name, name, SHOW_FILLED)},
+static const struct record_field order[] = {
+    {ORDER("order_id", id, SHOW_ORDER)},
+    {ORDER("version", version, SHOW_PLAIN)},
+    {ORDER("sale_id", sale, SHOW_PLAIN)},
+    {ORDER("user_id", user, SHOW_PLAIN)},
+    {ORDER("status", status, SHOW_NAME), .name = order_status_name},
+    {RECORD_FIELD_LIST(struct order_view, Holdfast__Order, "lines", lines, lines_count, lines,
+                       record_order_line)},
+    {ORDER("amount", amount, SHOW_PLAIN)},
+    {ORDER("refunded_amount", refunded_amount, SHOW_PLAIN)},
+    {ORDER("rehearsal", rehearsal, SHOW_FILLED)},
+    {ORDER("from_line", from_line, SHOW_FILLED)},
+    {ORDER("currency", currency, SHOW_PLAIN)},
+    {ORDER("created_at", created_ms, SHOW_TIME)},
+    {ORDER("pay_by", pay_by_ms, SHOW_TIME)},
+    {ORDER("changed_at", changed_ms, SHOW_TIME)},
+    {ORDER("created_index", created_index, SHOW_PLAIN)},
+    {ORDER("changed_index", changed_index, SHOW_PLAIN)},
+    ORDER_TEXTS(ORDER_TEXT){ORDER("replaces", replaces, SHOW_ORDER | SHOW_FILLED)},
+    {ORDER("replaced_by", replaced_by, SHOW_ORDER | SHOW_FILLED)},
+};
+ROWS(record_order, holdfast__order__descriptor, order);
+
+/* ---- people ---- */
+
+#define ELIGIBILITY(json, member, how)                                                             \
+    RECORD_FIELD(struct eligibility_view, Holdfast__Eligibility, json, member, how)
+static const struct record_field eligibility[] = {
+    {ELIGIBILITY("sale_id", sale, SHOW_PLAIN)},
+    {ELIGIBILITY("user_id", user, SHOW_PLAIN)},
+    {ELIGIBILITY("granted", granted, SHOW_PLAIN)},
+    {ELIGIBILITY("granted_at", granted_ms, SHOW_TIME | SHOW_FILLED)},
+    {ELIGIBILITY("use_by", use_by_ms, SHOW_TIME | SHOW_FILLED)},
+    {ELIGIBILITY("orders", orders, SHOW_PLAIN)},
+    {ELIGIBILITY("units", units, SHOW_PLAIN)},
+};
+ROWS(record_eligibility, holdfast__eligibility__descriptor, eligibility);
+
+#define ENTRY(json, member, how) RECORD_FIELD(struct entry_view, Holdfast__Entry, json, member, how)
+static const struct record_field entry[] = {
+    {ENTRY("entry_id", id, SHOW_ENTRY)},
+    {ENTRY("sale_id", sale, SHOW_PLAIN)},
+    {ENTRY("user_id", user, SHOW_PLAIN)},
+    {ENTRY("state", state, SHOW_NAME), .name = entry_state_name},
+    {ENTRY("sku", sku, SHOW_PLAIN)},
+    {ENTRY("quantity", quantity, SHOW_PLAIN)},
+    {ENTRY("entered_at", entered_ms, SHOW_TIME)},
+    {ENTRY("order_id", order, SHOW_ORDER | SHOW_FILLED)},
+    /* these two are known if it is ranked */
+    {ENTRY(NULL, ranked, SHOW_PLAIN)},
+    {ENTRY(NULL, ahead_people, SHOW_PLAIN)},
+    {ENTRY(NULL, ahead_units, SHOW_PLAIN)},
+};
+ROWS(record_entry, holdfast__entry__descriptor, entry);
+
+#define LEASE(json, member, how) RECORD_FIELD(struct lease_view, Holdfast__Lease, json, member, how)
+static const struct record_field lease[] = {
+    {LEASE("name", name, SHOW_PLAIN)},
+    {LEASE("owner", owner, SHOW_PLAIN)},
+    {LEASE("fencing_token", token, SHOW_PLAIN)},
+    {LEASE("expires_at", expires_ms, SHOW_TIME)},
+};
+ROWS(record_lease, holdfast__lease__descriptor, lease);
+
+#define DENIAL(json, member, how)                                                                  \
+    RECORD_FIELD(struct denial_view, Holdfast__Denial, json, member, how)
+static const struct record_field denial[] = {
+    {DENIAL("user_id", user, SHOW_PLAIN)},
+    {DENIAL("denied", denied, SHOW_PLAIN)},
+    {DENIAL("reason", reason, SHOW_PLAIN)},
+    {DENIAL("strikes", strikes, SHOW_PLAIN)},
+    {DENIAL("until", until_ms, SHOW_TIME | SHOW_FILLED)},
+};
+ROWS(record_denial, holdfast__denial__descriptor, denial);
+
+/* ---- money to return ---- */
+
+#define PAYMENT(json, member, how)                                                                 \
+    RECORD_FIELD(struct return_view, Holdfast__Payment, json, member, how)
+static const struct record_field payment[] = {
+    {RECORD_FIELD_AS(struct return_view, Holdfast__Payment, "payment_id", payment, id, SHOW_PLAIN)},
+    {PAYMENT("reason", reason, SHOW_PLAIN)},
+    {PAYMENT("refunded_amount", refunded_amount, SHOW_FILLED)},
+    {PAYMENT("unreadable", unreadable, SHOW_FILLED)},
+    {PAYMENT("order_id", order, SHOW_ORDER | SHOW_FILLED)},
+    {PAYMENT("received_at", received_ms, SHOW_TIME)},
+    {PAYMENT("paid_at", paid_ms, SHOW_TIME | SHOW_FILLED)},
+    /* what nobody can read has none of them */
+    {PAYMENT(NULL, amount, SHOW_PLAIN)},
+    {PAYMENT(NULL, currency, SHOW_PLAIN)},
+    {PAYMENT(NULL, reported, SHOW_PLAIN)},
+    {PAYMENT(NULL, shard, SHOW_PLAIN)},
+};
+ROWS(record_payment, holdfast__payment__descriptor, payment);
+
+/* ---- histories ---- */
+
+#define STOCK_CHANGE(json, member, how)                                                            \
+    RECORD_FIELD(Holdfast__StockChange, Holdfast__StockChange, json, member, how)
+static const struct record_field stock_change[] = {
+    {STOCK_CHANGE("sequence", sequence, SHOW_PLAIN)},
+    {STOCK_CHANGE("kind", kind, SHOW_NAME), .name = stock_change_kind_name},
+    {STOCK_CHANGE("change", change, SHOW_PLAIN)},
+    {STOCK_CHANGE("received", received, SHOW_PLAIN)},
+    {STOCK_CHANGE("available", available, SHOW_PLAIN)},
+    {STOCK_CHANGE("reserved", reserved, SHOW_PLAIN)},
+    {STOCK_CHANGE("sold", sold, SHOW_PLAIN)},
+    {STOCK_CHANGE("missing", missing, SHOW_PLAIN)},
+    {STOCK_CHANGE("order", order, SHOW_ORDER | SHOW_FILLED)},
+    {STOCK_CHANGE("changed_at", time_ms, SHOW_TIME)},
+    {STOCK_CHANGE("by", by, SHOW_PLAIN)},
+    {STOCK_CHANGE("reason", reason, SHOW_PLAIN)},
+    {STOCK_CHANGE("log_index", log_index, SHOW_PLAIN)},
+};
+ROWS(record_stock_change, holdfast__stock_change__descriptor, stock_change);
+
+#define SALE_CHANGE(json, member, how)                                                             \
+    RECORD_FIELD(Holdfast__SaleChange, Holdfast__SaleChange, json, member, how)
+static const struct record_field sale_change[] = {
+    {SALE_CHANGE("sequence", sequence, SHOW_PLAIN)},
+    {SALE_CHANGE("version", version, SHOW_PLAIN)},
+    {SALE_CHANGE("changed_at", time_ms, SHOW_TIME)},
+    {SALE_CHANGE("by", by, SHOW_PLAIN)},
+    {SALE_CHANGE("sku", sku, SHOW_FILLED)},
+    {SALE_CHANGE("fields", fields, SHOW_JSON)},
+    {SALE_CHANGE("log_index", log_index, SHOW_PLAIN)},
+};
+ROWS(record_sale_change, holdfast__sale_change__descriptor, sale_change);
+
+#define MISSING(json, member, how)                                                                 \
+    RECORD_FIELD(Holdfast__MissingOrder, Holdfast__MissingOrder, json, member, how)
+static const struct record_field missing_order[] = {
+    {MISSING("id", order, SHOW_ORDER)},
+    {MISSING("order_id", order, SHOW_ORDER)},
+    {MISSING("reference", reference, SHOW_FILLED)},
+    {MISSING("sale_id", sale, SHOW_PLAIN)},
+    {MISSING("user_id", user, SHOW_PLAIN)},
+    {MISSING("status", status, SHOW_NAME), .name = order_status_name},
+    {MISSING("created_at", created_ms, SHOW_TIME)},
+    {MISSING("units", units, SHOW_PLAIN)},
+    {MISSING("missing", missing, SHOW_PLAIN)},
+};
+ROWS(record_missing_order, holdfast__missing_order__descriptor, missing_order);
+
+/* ---- who did what, and who may no longer ---- */
+
+#define AUDIT(json, member, how)                                                                   \
+    RECORD_FIELD(Holdfast__AuditEntry, Holdfast__AuditEntry, json, member, how)
+static const struct record_field audit_entry[] = {
+    {AUDIT("id", id, SHOW_PLAIN)},
+    {AUDIT("number", number, SHOW_PLAIN)},
+    {AUDIT("happened_at", time_ms, SHOW_TIME)},
+    {AUDIT("person", person, SHOW_FILLED)},
+    {AUDIT("credential", credential, SHOW_FILLED)},
+    {AUDIT("address", address, SHOW_PLAIN)},
+    {AUDIT("action", action, SHOW_PLAIN)},
+    {AUDIT("about", about, SHOW_FILLED)},
+    {AUDIT("order_id", order, SHOW_ORDER | SHOW_FILLED)},
+    {AUDIT("user_id", user, SHOW_FILLED)},
+    {AUDIT("amount", amount, SHOW_FILLED)},
+    {AUDIT("currency", currency, SHOW_FILLED)},
+    {AUDIT("outcome", outcome, SHOW_PLAIN)},
+    {AUDIT("reason", reason, SHOW_FILLED)},
+};
+ROWS(record_audit_entry, holdfast__audit_entry__descriptor, audit_entry);
+
+#define REVOKED(json, member, how)                                                                 \
+    RECORD_FIELD(struct revoked_view, Holdfast__RevokedCredential, json, member, how)
+static const struct record_field revoked[] = {
+    {REVOKED("name", name, SHOW_PLAIN)},
+    {REVOKED("revoked_at", time_ms, SHOW_TIME)},
+};
+ROWS(record_revoked, holdfast__revoked_credential__descriptor, revoked);
+
+/* ---- answers ---- */
+
+static const struct record *const records[] = {
+    &record_sku,          &record_sale,        &record_order,         &record_eligibility,
+    &record_entry,        &record_lease,       &record_denial,        &record_payment,
+    &record_stock_change, &record_sale_change, &record_missing_order, &record_audit_entry,
+    &record_revoked,      &record_page,
+};
+
+const struct record *records_in(const Holdfast__Response *r, void *const **items, size_t *count)
+{
+    const ProtobufCFieldDescriptor *body =
+        protobuf_c_message_descriptor_get_field(&holdfast__response__descriptor, r->body_case);
+    const ProtobufCMessage *list;
+    *count = 0;
+    if (body == NULL || body->type != PROTOBUF_C_TYPE_MESSAGE) {
+        return NULL;
+    }
+    memcpy(&list, (const char *)r + body->offset, sizeof list);
+    const ProtobufCFieldDescriptor *f =
+        protobuf_c_message_descriptor_get_field_by_name(list->descriptor, "items");
+    for (size_t i = 0; i < ARRAY_COUNT(records); i++) {
+        if (f != NULL && f->descriptor == records[i]->message) {
+            memcpy(count, (const char *)list + f->quantifier_offset, sizeof *count);
+            memcpy(items, (const char *)list + f->offset, sizeof *items);
+            return records[i];
+        }
+    }
+    return NULL;
+}

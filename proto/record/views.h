@@ -1,0 +1,115 @@
+/* What the state machine shows of each record, and PostgreSQL of those that left memory. Texts borrow from where they
+ * were read. records.h has the tables of their fields. */
+#ifndef PROTO_VIEWS_H
+#define PROTO_VIEWS_H
+
+#include "proto/limits.h"
+#include "proto/record/order_view.h"
+#include "proto/record/sale_definition.h"
+#include "proto/record/words.h"
+
+struct sku_view {
+    struct str id, title;
+    uint64_t version;
+    /* available + reserved + sold = received + missing */
+    int64_t available, reserved, sold, received;
+    int64_t missing;            /* units that orders hold, and that were written off */
+    int64_t low_units;          /* with so many available, or fewer, stock is low; 0: it never is */
+    int64_t oversell_allowance; /* the largest that any offer of it has had */
+};
+
+struct offer_view {
+    struct str sku, title; /* title: of the SKU */
+    int64_t unit_price;
+    uint32_t units_per_order_max, oversell_allowance;
+    int64_t available, reserved, sold; /* of the SKU */
+    int64_t missing;                   /* so many that come back go to the orders that lack them */
+    bool sold_out;
+};
+
+struct sale_view {
+    struct str id, title;
+    uint64_t version;
+    enum sale_phase phase; /* at engine_time_ms */
+    bool sold_out;         /* no offer has a unit left */
+    char currency[4];
+    int64_t eligibility_opens_ms, eligibility_closes_ms, opens_ms, closes_ms;
+    uint64_t payment_timeout_ms, eligibility_limit, denial_ms;
+    enum late_payment_policy late_payment;
+    bool eligibility_required;
+    uint32_t orders_per_user_max, units_per_user_max, eligibility_ratio_permille, strikes_max;
+    uint64_t eligibilities_granted, orders_placed, orders_paid, orders_expired, orders_cancelled;
+    bool rights_exhausted; /* nobody else can become eligible now */
+    bool draft, figures_hidden, rehearsal;
+    int64_t open_to_all_ms; /* 0: who must be eligible must be so to the end */
+    enum granted_by granted_by,
+        granted_by_now;    /* as it is named, and what holds: sale_granted_by */
+    int64_t changed_ms;    /* 0: not known */
+    struct str changed_by; /* scope of the command */
+    enum allocation allocation;
+    uint64_t line_payment_timeout_ms; /* 0: payment_timeout_ms */
+    uint64_t waiting;                 /* people in the line */
+    int64_t draws_ms;                 /* of a draw: when entries close; else 0 */
+    struct str draw_source, draw_value;
+    enum draw_stage draw_stage;
+    uint64_t draw_entries;        /* of the sealed list */
+    const uint8_t *draw_seal;     /* its SHA-256, 32 bytes; NULL: it is not sealed yet */
+    struct command_claims claims; /* that users' tokens must have */
+    uint32_t claims_version;      /* since when, for struct command; 0: none */
+    uint32_t offers_count;
+    struct offer_view offers[SALE_OFFERS_MAX];
+};
+
+struct eligibility_view {
+    struct str sale, user;
+    int64_t granted_ms;
+    bool granted;           /* false: revoked or lapsed, or the user only ordered */
+    int64_t use_by_ms;      /* 0: no end */
+    uint32_t orders, units; /* live or paid */
+};
+
+/* What a user waits for in the line of a sale, or did last. */
+struct entry_view {
+    uint64_t id;
+    struct str sale, user, sku;
+    enum entry_state state;
+    uint32_t quantity;
+    int64_t entered_ms;
+    /* Of a waiting one with a rank (in a draw: once it is ranked): who has a turn before. */
+    bool ranked;
+    uint64_t ahead_people, ahead_units;
+    uint64_t order; /* that it became; 0: none */
+};
+
+struct lease_view {
+    struct str name, owner;
+    uint64_t token;
+    int64_t expires_ms;
+};
+
+struct denial_view {
+    struct str user, reason;
+    uint32_t strikes;
+    int64_t until_ms; /* 0: for good */
+    bool denied;      /* now */
+};
+
+/* A payment that is to be returned. */
+struct return_view {
+    struct str payment, reason; /* LATE, or the refusal's code */
+    uint64_t order;             /* that the platform named; 0: none */
+    uint64_t reported;          /* sequence of the event that told of it */
+    uint32_t shard;             /* of that event */
+    int64_t amount, received_ms, paid_ms;
+    int64_t refunded_amount; /* of the amount: a part that went back already */
+    char currency[4];
+    struct str unreadable; /* what the platform wrote and nobody can read */
+};
+
+/* A credential that is refused. */
+struct revoked_view {
+    struct str name;
+    int64_t time_ms; /* since then */
+};
+
+#endif
