@@ -44,3 +44,13 @@ proto_lib = static_library('proto',
 # Consumers include "proto/node.pb-c.h" and "proto/refusals.h": the build directory's root is on the include path.
 proto = declare_dependency(link_with: [proto_lib, node_pb_lib], sources: [node_pb[0], refusals[0]],
   include_directories: root_inc, dependencies: [base, libprotobuf_c, libsodium])
+
+# JSON documents that both the gateway and holdfastctl read or write. A separate library keeps jansson out of the engine.
+proto_json_lib = static_library('proto_json',
+  'json/api_keys.c',
+  'json/json_explain.c',
+  'json/json_read.c',
+  'json/json_write.c',
+  'json/sale_document.c',
+  implicit_include_directories: false, include_directories: root_inc, dependencies: [proto, libjansson])
+proto_json = declare_dependency(link_with: proto_json_lib, dependencies: [proto, libjansson])

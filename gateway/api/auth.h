@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "base/str.h"
-#include "gateway/api/api_keys.h"
 #include "gateway/api/jwks.h"
+#include "proto/json/api_keys.h"
 #include "proto/limits.h"
 
 #define API_KEY_SIZE_MIN     16

@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "gateway/api/line_estimate.h"
-#include "gateway/api/sale_document.h"
+#include "proto/json/sale_document.h"
 
 #define LAST_MINUTE_MS 60000
 #define CALM_MS        60000

@@ -8,8 +8,8 @@
 #include <strings.h>
 
 #include "base/log.h"
-#include "gateway/api/json_write.h"
 #include "gateway/api/response.h"
+#include "proto/json/json_write.h"
 #include "proto/record/order_id.h"
 
 #define TOKEN_SIZE_MAX 2048

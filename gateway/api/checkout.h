@@ -6,8 +6,8 @@
 #ifndef GATEWAY_CHECKOUT_H
 #define GATEWAY_CHECKOUT_H
 
+#include "base/out.h"
 #include "gateway/api/auth.h"
-#include "gateway/http/out.h"
 
 #define CHECKOUT_URL_SIZE_MAX 1024
 

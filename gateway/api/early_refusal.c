@@ -3,8 +3,8 @@
 
 #include "gateway/api/hot_sales.h"
 #include "gateway/api/response.h"
-#include "gateway/api/sale_document.h"
 #include "proto/command/command.h"
+#include "proto/json/sale_document.h"
 
 static const Holdfast__Offer *find_offer(const Holdfast__Sale *s, struct str sku)
 {

@@ -14,10 +14,10 @@
 
 #include "gateway/api/author.h"
 #include "gateway/api/gateway.h"
-#include "gateway/api/json_read.h"
-#include "gateway/api/json_write.h"
 #include "gateway/http/http_exchange.h"
 #include "net/client/client.h"
+#include "proto/json/json_read.h"
+#include "proto/json/json_write.h"
 #include "proto/limits.h"
 #include "proto/problem/problem.h"
 

@@ -21,8 +21,8 @@
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
 #include "gateway/api/route.h"
-#include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
+#include "proto/json/sale_document.h"
 
 #define PLACES    1024 /* a power of two */
 #define WINDOW_MS 500

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "gateway/api/json_cursor.h"
+#include "proto/json/json_cursor.h"
 
 #define PLAIN_AMOUNT_MAX 1000000000000 /* few orders cost more: jansson reads those */
 

@@ -2,8 +2,8 @@
 #ifndef GATEWAY_JSON_ORDER_H
 #define GATEWAY_JSON_ORDER_H
 
-#include "gateway/api/json_read.h"
 #include "proto/command/command.h"
+#include "proto/json/json_read.h"
 
 /* Reads {"sale_id", "lines": [{"sku", "quantity"}], "user_id"?, "reference"?, "amount_max"?} without a tree. Texts
  * borrow from body. Returns true only for bodies that json_order_read accepts with the very same values; false

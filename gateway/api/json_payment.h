@@ -9,7 +9,7 @@
 #ifndef GATEWAY_JSON_PAYMENT_H
 #define GATEWAY_JSON_PAYMENT_H
 
-#include "gateway/api/json_read.h"
+#include "proto/json/json_read.h"
 #include "proto/limits.h"
 
 enum payment_fault {

@@ -5,7 +5,7 @@
 
 #include <uv.h>
 
-#include "gateway/http/out.h"
+#include "base/out.h"
 
 struct log_file;
 

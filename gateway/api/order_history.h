@@ -4,7 +4,7 @@
 #define GATEWAY_ORDER_HISTORY_H
 
 #include "gateway/api/gateway.h"
-#include "gateway/api/json_write.h"
+#include "proto/json/json_write.h"
 
 #define HISTORY_STEP_MS 5000
 #define HISTORY_STEPS   120

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "gateway/api/json_read.h"
+#include "proto/json/json_read.h"
 #include "proto/record/order_id.h"
 #include "proto/record/user_id.h"
 

@@ -14,9 +14,9 @@
 #include "gateway/admission/tally.h"
 #include "gateway/api/handlers.h"
 #include "gateway/api/response.h"
-#include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
 #include "gateway/http/http_stream.h"
+#include "proto/json/sale_document.h"
 
 #define CHANNELS_MAX 64
 #define READ_MS      250

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "gateway/api/json_cursor.h"
+#include "proto/json/json_cursor.h"
 
 /* Behind the closing quote. */
 static bool skip_string(struct cursor *c)

@@ -11,8 +11,8 @@
 #ifndef GATEWAY_HTTP_EXCHANGE_H
 #define GATEWAY_HTTP_EXCHANGE_H
 
+#include "base/out.h"
 #include "gateway/http/http_parse.h"
-#include "gateway/http/out.h"
 #include "gateway/http/peers.h"
 
 #define HTTP_STATUSES_MAX 48  /* places in http_statuses */

@@ -14,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/out.h"
 #include "base/str.h"
 #include "gateway/http/http_chunked.h"
-#include "gateway/http/out.h"
 
 #define HTTP_HEAD_SIZE_MAX   8192  /* request line and fields: 431 */
 #define HTTP_TARGET_SIZE_MAX 2048  /* 414 */

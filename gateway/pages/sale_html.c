@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "gateway/api/json_write.h"
-#include "gateway/api/sale_document.h"
+#include "proto/json/json_write.h"
+#include "proto/json/sale_document.h"
 #include "proto/record/currency.h"
 #include "proto/record/sale_page.h"
 

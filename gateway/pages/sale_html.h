@@ -3,7 +3,7 @@
 #ifndef GATEWAY_SALE_HTML_H
 #define GATEWAY_SALE_HTML_H
 
-#include "gateway/http/out.h"
+#include "base/out.h"
 #include "gateway/pages/words.h"
 #include "proto/node.pb-c.h"
 

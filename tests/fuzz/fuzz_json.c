@@ -1,4 +1,4 @@
-/* JSON bodies of every resource (gateway/api/json_read.h, json_order.h, handlers), with a good head
+/* JSON bodies of every resource (proto/json/json_read.h, json_order.h, handlers), with a good head
  * around them, in front of the real state machine; and the two readers of an order's body against
  * each other.
  *

@@ -25,13 +25,11 @@ MAY_INCLUDE = {
 }
 # The doors beside the rule, all for what the CLI does without a node: migrations; a snapshot's file; a data
 # directory from one (docs/adr/0013); looking at a data directory (docs/adr/0014); trying a webhook (docs/adr/0029);
-# the gateway's file of API keys; a sale's definition, which a file has as PUT /v1/sales/{id} takes it;
 # and one way for all to connect to PostgreSQL (docs/adr/0037).
 EXCEPTIONS = {("relay", "storage/postgres/connect.h"), ("tools", "storage/postgres/connect.h"),
               ("tools", "storage/postgres/migrate.h"), ("tools", "storage/postgres/servers.h"),
               ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/restore.h"), ("tools", "server/data_dir.h"),
-              ("tools", "raft/log/wal_inspect.h"), ("tools", "relay/probe.h"),
-              ("tools", "gateway/api/api_keys.h"), ("tools", "gateway/api/sale_document.h")}
+              ("tools", "raft/log/wal_inspect.h"), ("tools", "relay/probe.h")}
 # Within a folder: a subfolder named here may include of its own folder only these subfolders, and what is below them.
 MAY_INCLUDE_INSIDE = {
     "gateway/http": {"gateway/http"},

@@ -16,7 +16,7 @@ test('python-finds', python, args: [files('test_python_source.py')], suite: 'tid
 test('operations', python, args: [files('operations.py'), meson.project_source_root()], suite: 'tidy')
 test('operations-finds', python, args: [files('test_operations.py')], suite: 'tidy')
 # What is linked together has every name once.
-test('duplicate-symbols', python, args: [files('duplicate_symbols.py'), base_lib, proto_lib, net_lib, node_pb_lib, engine_lib,
+test('duplicate-symbols', python, args: [files('duplicate_symbols.py'), base_lib, proto_lib, proto_json_lib, net_lib, node_pb_lib, engine_lib,
   raft_lib, connect_lib, migrate_lib, storage_lib, server_lib, relay_sink_lib, relay_lib, ctl_lib], suite: 'tidy', timeout: 300)
 # Failpoints are in builds with -Dfailpoints=true only.
 if not get_option('failpoints')

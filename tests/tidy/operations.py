@@ -13,7 +13,7 @@ Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if
 - the same pages: every alert `Holdfast...` is one of the rules for Prometheus; the table in monitoring.md has all of
   them, and every number in a row (a limit, a time) stands in the rules of that row.
 - an operations page with the URL of a PostgreSQL or a NATS elsewhere says, or links to, how to have it encrypted.
-- docs/http-api.md and docs/cli.md: the roles of API keys are those of gateway/api/api_keys.c, in the list of roles, in the
+- docs/http-api.md and docs/cli.md: the roles of API keys are those of proto/json/api_keys.c, in the list of roles, in the
   column `who` of each route, and in `holdfastctl key add`.
 """
 import pathlib
@@ -159,7 +159,7 @@ def alerts(root):
 
 
 def roles(root):
-    source = root / "gateway/api/api_keys.c"
+    source = root / "proto/json/api_keys.c"
     if not source.exists():
         return
     real = set(re.findall(r'\{"([a-z]+)", +ROLE_', source.read_text()))

@@ -13,7 +13,7 @@ CASES = [
     ("gateway", {"gateway/a.c": '#include "engine/engine.h"\n'}, "gateway/ may not include"),
     ("inside", {"gateway/http/a.c": '#include "gateway/api/route.h"\n'}, "gateway/http/ may not include gateway/api/route.h"),
     ("inside, from below", {"gateway/api/handlers/a.c": '#include "gateway/main.h"\n'}, "may not include gateway/main.h"),
-    ("inside, as it may", {"gateway/api/handlers/a.c": '#include "gateway/http/out.h"\n'}, None),
+    ("inside, as it may", {"gateway/api/handlers/a.c": '#include "base/out.h"\n'}, None),
     ("inside, server", {"server/group/a.c": '#include "server/options.h"\n'}, "server/group/ may not include server/options.h"),
     ("inside, from above", {"server/a.c": '#include "server/group/group.h"\n'}, None),
     ("library", {"engine/a.c": "#include <uv.h>\n"}, "<uv.h> may not be included from engine/"),

@@ -29,7 +29,7 @@ def alert(table, rule=RULE):
 
 
 def roles(who="user (own), viewer", listed="`admin` `viewer`", key="admin\\|viewer"):
-    return {"gateway/api/api_keys.c": 'roles[] = {{"admin", ROLE_ADMIN}, {"viewer",  ROLE_VIEWER}};\n',
+    return {"proto/json/api_keys.c": 'roles[] = {{"admin", ROLE_ADMIN}, {"viewer",  ROLE_VIEWER}};\n',
             "docs/http-api.md": f"| role of an API key | for |\n|---|---|\n| {listed} | all |\n\n"
                                 f"| route | who |\n|---|---|\n| `GET /` | {who} |\n| `POST /` | the bank, by hand |\n",
             "docs/cli.md": FILES["docs/cli.md"] + f"| `ROLE` | the caller's role: {key} |\n"}

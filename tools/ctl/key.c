@@ -19,7 +19,7 @@
 
 #include "base/check.h"
 #include "base/str.h"
-#include "gateway/api/api_keys.h"
+#include "proto/json/api_keys.h"
 #include "proto/limits.h"
 #include "tools/ctl/ctl.h"
 #include "tools/ctl/shell.h"

@@ -1,6 +1,5 @@
 # holdfastctl. All but main is a library, so that tests can walk the table and the parser.
-ctl_lib = static_library('ctl', files('../../gateway/api/api_keys.c', '../../gateway/api/json_explain.c', '../../gateway/api/json_read.c', '../../gateway/api/json_write.c',
-  '../../gateway/api/sale_document.c', '../../gateway/http/out.c'),
+ctl_lib = static_library('ctl',
   'adopt.c',
   'audit.c',
   'audit_engine.c',
@@ -115,9 +114,9 @@ ctl_lib = static_library('ctl', files('../../gateway/api/api_keys.c', '../../gat
   'user_log.c',
   'webhook.c',
   include_directories: root_inc,
-  dependencies: [base, proto, net, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
+  dependencies: [base, proto, proto_json, net, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
 ctl_dep = declare_dependency(link_with: ctl_lib, include_directories: root_inc,
-  dependencies: [base, proto, net, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
+  dependencies: [base, proto, proto_json, net, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
 
 holdfastctl = executable('holdfastctl', 'main.c', commit_of_build, dependencies: ctl_dep, install: true)
 

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "gateway/api/sale_document.h"
 #include "proto/command/command.h"
+#include "proto/json/sale_document.h"
 #include "proto/record/sale_options.h"
 #include "tools/ctl/ctl.h"
 

@@ -14,8 +14,8 @@
 #include "gateway/api/query_plus.h"
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
-#include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
+#include "proto/json/sale_document.h"
 
 /* Where the buyer pays this order, for as long as it can be paid. */
 static void write_checkout_url(struct exchange *x, struct json_writer *w, const Holdfast__Order *o)

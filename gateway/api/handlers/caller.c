@@ -3,10 +3,10 @@
 
 #include <stdio.h>
 
-#include "gateway/api/api_keys.h"
 #include "gateway/api/body.h"
 #include "gateway/api/response.h"
 #include "gateway/api/routes.h"
+#include "proto/json/api_keys.h"
 
 static void write_route(struct json_writer *w, const struct route *r)
 {

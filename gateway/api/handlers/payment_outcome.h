@@ -5,7 +5,7 @@
 #include "gateway/api/exchange.h"
 #include "gateway/api/gateway.h"
 #include "gateway/api/json_payment.h"
-#include "gateway/api/json_write.h"
+#include "proto/json/json_write.h"
 
 #define PAYMENT_DETAIL_SIZE 256
 

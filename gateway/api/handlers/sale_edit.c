@@ -15,9 +15,9 @@
 #include "gateway/api/handlers.h"
 #include "gateway/api/response.h"
 #include "gateway/api/routes.h"
-#include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
 #include "proto/command/command.h"
+#include "proto/json/sale_document.h"
 #include "proto/record/currency.h"
 #include "proto/record/sale_definition.h"
 

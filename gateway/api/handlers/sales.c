@@ -5,9 +5,9 @@
 #include "gateway/api/hot_sales.h"
 #include "gateway/api/reads.h"
 #include "gateway/api/response.h"
-#include "gateway/api/sale_document.h"
 #include "gateway/api/upstream.h"
 #include "proto/command/command.h"
+#include "proto/json/sale_document.h"
 
 bool sales_is_public(const struct exchange *x)
 {

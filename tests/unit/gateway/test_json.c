@@ -8,8 +8,8 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "gateway/api/json_read.h"
-#include "gateway/api/json_write.h"
+#include "proto/json/json_read.h"
+#include "proto/json/json_write.h"
 #include "proto/limits.h"
 
 static void expect_text(struct out *o, const char *expected)

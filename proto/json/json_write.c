@@ -1,6 +1,6 @@
 /* Owns: the text form of JSON values. Refuses: to check that an object is closed or that a key
  * comes once; the callers are few and each answer is pinned by a test. */
-#include "gateway/api/json_write.h"
+#include "proto/json/json_write.h"
 
 #include <inttypes.h>
 #include <stdio.h>

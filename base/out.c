@@ -1,4 +1,4 @@
-#include "gateway/http/out.h"
+#include "base/out.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Owns: the words for a body that does not parse. jansson says where it stopped; which field stands
  * there is found by reading the text up to that byte again. */
-#include "gateway/api/json_explain.h"
+#include "proto/json/json_explain.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #ifndef GATEWAY_JSON_WRITE_H
 #define GATEWAY_JSON_WRITE_H
 
-#include "gateway/http/out.h"
+#include "base/out.h"
 #include "proto/record/records.h"
 
 struct json_writer {

@@ -1,4 +1,4 @@
-#include "gateway/api/api_keys.h"
+#include "proto/json/api_keys.h"
 
 #include <sodium.h>
 #include <stdio.h>

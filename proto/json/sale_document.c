@@ -5,7 +5,7 @@
  *
  * Refuses: fields that no answer has. Fields that answers have and nobody sets (phase, figures) are
  * ignored when they come back. */
-#include "gateway/api/sale_document.h"
+#include "proto/json/sale_document.h"
 
 #include "proto/record/currency.h"
 #include "proto/record/sale_definition.h"

@@ -5,7 +5,7 @@
  *
  * Failure modes: all of them are the caller's, and all end in a fault, which becomes 400
  * INVALID_REQUEST with `field`. */
-#include "gateway/api/json_read.h"
+#include "proto/json/json_read.h"
 
 #include <stdio.h>
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "gateway/api/json_explain.h"
+#include "proto/json/json_explain.h"
 
 #define JSON_FIELDS_MAX 48
 

@@ -2,8 +2,8 @@
 #ifndef GATEWAY_SALE_DOCUMENT_H
 #define GATEWAY_SALE_DOCUMENT_H
 
-#include "gateway/api/json_read.h"
-#include "gateway/api/json_write.h"
+#include "proto/json/json_read.h"
+#include "proto/json/json_write.h"
 #include "proto/node.pb-c.h"
 #include "proto/record/sale_definition.h"
 
