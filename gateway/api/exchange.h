@@ -12,8 +12,8 @@
 #ifndef GATEWAY_EXCHANGE_H
 #define GATEWAY_EXCHANGE_H
 
-#include "gateway/api/author.h"
 #include "gateway/api/gateway.h"
+#include "gateway/api/upstream/author.h"
 #include "gateway/http/http_exchange.h"
 #include "net/client/client.h"
 #include "proto/json/json_read.h"

@@ -6,17 +6,17 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "gateway/api/access_log.h"
-#include "gateway/api/claims.h"
-#include "gateway/api/cluster_watch.h"
-#include "gateway/api/hot_sales.h"
-#include "gateway/api/metrics.h"
-#include "gateway/api/order_history.h"
-#include "gateway/api/order_requests.h"
+#include "gateway/api/monitor/access_log.h"
+#include "gateway/api/monitor/metrics.h"
+#include "gateway/api/monitor/order_history.h"
+#include "gateway/api/monitor/trace.h"
+#include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
-#include "gateway/api/route.h"
-#include "gateway/api/sale_events.h"
-#include "gateway/api/trace.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/sale_events.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/cluster_watch.h"
+#include "gateway/api/upstream/order_requests.h"
 
 #define OVERLOAD_BODY                                                                              \
     "{\"type\":\"/problems/queue-full\",\"title\":\"Too many requests are waiting\","              \

@@ -10,10 +10,10 @@
 #include <stdio.h>
 #include <xxhash.h>
 
-#include "gateway/api/access_log.h"
-#include "gateway/api/change_log.h"
-#include "gateway/api/request_id.h"
-#include "gateway/api/routes.h"
+#include "gateway/api/monitor/access_log.h"
+#include "gateway/api/monitor/change_log.h"
+#include "gateway/api/monitor/request_id.h"
+#include "gateway/api/request/routes.h"
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
 

@@ -14,7 +14,7 @@
 #include <time.h>
 
 #include "base/check.h"
-#include "gateway/api/auth.h"
+#include "gateway/auth/auth.h"
 
 #define NOW_S      1800000000
 #define FIRST      5000

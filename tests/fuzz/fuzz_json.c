@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "gateway/api/json_mend.h"
-#include "gateway/api/json_order.h"
+#include "gateway/api/request/json_mend.h"
+#include "gateway/api/request/json_order.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/http_world.h"
 

@@ -1,11 +1,11 @@
-/* Keys of identity providers (gateway/api/jwks.h): a file that somebody else wrote.
+/* Keys of identity providers (gateway/auth/jwks.h): a file that somebody else wrote.
  *
  * Input: the file. Asserted: what is refused has a reason; what is taken has keys, which do not take a
  * signature that nobody has made. */
 #include <sodium.h>
 #include <stdio.h>
 
-#include "gateway/api/jwks.h"
+#include "gateway/auth/jwks.h"
 #include "tests/fuzz/fuzz.h"
 
 void fuzz_begin(void)

@@ -1,4 +1,4 @@
-/* Who asks: the Authorization header, API keys and their file, user tokens (gateway/api/auth.h).
+/* Who asks: the Authorization header, API keys and their file, user tokens (gateway/auth/auth.h).
  *
  * Input: first byte 0: a whole Authorization value; 1: a file of API keys; 2: payload of a user
  * token, which is signed here, so that what lies behind the signature is reached; 3: header of one,
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "gateway/api/auth.h"
+#include "gateway/auth/auth.h"
 #include "proto/record/user_id.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,5 +1,5 @@
 """Orders that cannot succeed are refused by the gateway, from its own copy of the sale: nobody else, and nobody who may get a
-unit (gateway/api/early_refusal.h).
+unit (gateway/api/sales/early_refusal.h).
 
     gateway_refuses.py GATEWAY NODE [NAME …]        only the tests with these names
 """

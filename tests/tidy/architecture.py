@@ -34,7 +34,8 @@ EXCEPTIONS = {("relay", "storage/postgres/connect.h"), ("tools", "storage/postgr
 MAY_INCLUDE_INSIDE = {
     "gateway/http": {"gateway/http"},
     "gateway/admission": {"gateway/admission", "gateway/http"},
-    "gateway/api": {"gateway/admission", "gateway/api", "gateway/http"},
+    "gateway/auth": {"gateway/auth", "gateway/http"},
+    "gateway/api": {"gateway/admission", "gateway/api", "gateway/auth", "gateway/http"},
     "gateway/pages": {"gateway/api", "gateway/http", "gateway/pages"},
     "server/group": {"server/group"},
     "storage/checkpoint": {"storage/checkpoint"},

@@ -11,7 +11,7 @@ CASES = [
     ("up", {"base/a.c": '#include "engine/engine.h"\n'}, "base/ may not include engine/engine.h"),
     ("across", {"raft/a.c": '#include "storage/postgres/persister.h"\n'}, "raft/ may not include storage/postgres/persister.h"),
     ("gateway", {"gateway/a.c": '#include "engine/engine.h"\n'}, "gateway/ may not include"),
-    ("inside", {"gateway/http/a.c": '#include "gateway/api/route.h"\n'}, "gateway/http/ may not include gateway/api/route.h"),
+    ("inside", {"gateway/http/a.c": '#include "gateway/api/request/route.h"\n'}, "gateway/http/ may not include gateway/api/request/route.h"),
     ("inside, from below", {"gateway/api/handlers/a.c": '#include "gateway/main.h"\n'}, "may not include gateway/main.h"),
     ("inside, as it may", {"gateway/api/handlers/a.c": '#include "base/out.h"\n'}, None),
     ("inside, server", {"server/group/a.c": '#include "server/options.h"\n'}, "server/group/ may not include server/options.h"),

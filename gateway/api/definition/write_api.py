@@ -241,7 +241,7 @@ def main() -> None:
     files = {
         "route_handlers.h": HEAD + "struct exchange;\n" +
         "".join(f"void {name}(struct exchange *x);\n" for name in sorted(set(map(function_of, ROUTES)))),
-        "routes.c": HEAD + '#include "gateway/api/handlers.h"\n#include "gateway/api/routes.h"\n\n' +
+        "routes.c": HEAD + '#include "gateway/api/handlers/handlers.h"\n#include "gateway/api/request/routes.h"\n\n' +
         "const struct route routes[] = {\n" + "".join(map(c_entry, ROUTES)) +
         "};\nconst size_t routes_count = ARRAY_COUNT(routes);\n",
         "openapi.json": description,

@@ -5,16 +5,16 @@
  *
  * Happy path in a crowd: the gateway has a copy of the sale, asks a node for the buyer's part only, which is
  * often nothing, and puts both together. Else the node sends the sale, too. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/buyer_state.h"
-#include "gateway/api/claims.h"
-#include "gateway/api/hot_sales.h"
-#include "gateway/api/query_plus.h"
-#include "gateway/api/reads.h"
+#include "gateway/api/request/body.h"
+#include "gateway/api/request/query_plus.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/sales/buyer_state.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/json/sale_document.h"
 
 /* Where the buyer pays this order, for as long as it can be paid. */

@@ -1,11 +1,11 @@
 /* Whose API key a request has, and what it may do: programs and pages need not try, which the audit log would note. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
 #include <stdio.h>
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
+#include "gateway/api/request/routes.h"
 #include "gateway/api/response.h"
-#include "gateway/api/routes.h"
 #include "proto/json/api_keys.h"
 
 static void write_route(struct json_writer *w, const struct route *r)

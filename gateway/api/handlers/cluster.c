@@ -1,11 +1,11 @@
 /* The cluster as a whole: how it is, what needs somebody, and who leads. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/cluster_watch.h"
-#include "gateway/api/order_history.h"
+#include "gateway/api/monitor/order_history.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/cluster_watch.h"
+#include "gateway/api/upstream/upstream.h"
 
 static const char *role_name(const struct cluster_member *m)
 {

@@ -1,9 +1,9 @@
 /* Denylist: users refused, by an operator or because of too many strikes. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 static void was_put(struct exchange *x, const struct command *c, const struct reply *r)

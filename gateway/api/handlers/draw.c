@@ -3,14 +3,14 @@
  *
  * The list is text, 16 hex digits and a line feed for each entry, because its SHA-256 is the seal: all pages
  * one behind the other are the very bytes that were sealed. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include <inttypes.h>
 
-#include "gateway/api/reads.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 static void put_text(struct json_writer *w, struct str key, const char *value)

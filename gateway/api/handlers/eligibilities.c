@@ -1,11 +1,11 @@
 /* Eligibilities: a user's right to order in a sale, at most one each. Granting is idempotent by
  * nature: the second time the right is there already. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/claims.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 /* The window is over, the sale is not. */

@@ -1,10 +1,10 @@
 /* Leases: named locks with an owner, an expiry and a fencing token that grows with every
  * acquisition. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 static void write_held(struct exchange *x, const struct command *c, const struct reply *r)

@@ -2,14 +2,14 @@
  *
  * Entering and leaving are idempotent by nature, so they need no key: entering again with the same wish
  * changes nothing. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/claims.h"
-#include "gateway/api/line_estimate.h"
-#include "gateway/api/reads.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/sales/line_estimate.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 static void put_estimate(struct json_writer *w, const Holdfast__Sale *s, const Holdfast__Entry *e,

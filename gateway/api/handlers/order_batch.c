@@ -8,16 +8,16 @@
  * Failure modes: anything wrong in the body → 400 for all, and nothing happened. What becomes of each order
  * is in its place of the answer, also when it was not executed or its outcome is not known. When the caller
  * vanishes, its orders are placed all the same: the same keys find them again. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "gateway/api/author.h"
-#include "gateway/api/json_order.h"
+#include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/author.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/record/new_id.h"
 
 struct batch_order {

@@ -1,10 +1,10 @@
 /* Changes of orders: cancelling, replacing, extending, refunding, and what people write about them. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/json_order.h"
+#include "gateway/api/request/body.h"
+#include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 
 static void put_change(struct json_writer *w, uint64_t order, const struct reply *r)
 {

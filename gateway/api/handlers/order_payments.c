@@ -1,11 +1,11 @@
 /* What was paid for an order, and what went back of it: for support, with the buyer on the phone. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include <string.h>
 
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/record/currency.h"
 
 static void put_money(struct json_writer *w, const Holdfast__Money *m)

@@ -6,14 +6,14 @@
  * since, also to another gateway.
  *
  * "There is no such order" is only said by the leader: whoever reads it may order again with another key. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
 #include "base/clock.h"
-#include "gateway/api/body.h"
-#include "gateway/api/claims.h"
-#include "gateway/api/order_requests.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/order_requests.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/record/words.h"
 
 #define TRUSTED_MS                                                                                 \

@@ -4,21 +4,21 @@
  * Placing is the hot path: the body is read without a tree, the command is encoded once into the
  * exchange, and the answer is written from that command and the reply, so that a repetition of the
  * key gives the very same bytes. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
 #include <stdio.h>
 
 #include "base/clock.h"
-#include "gateway/api/admit.h"
-#include "gateway/api/body.h"
-#include "gateway/api/claims.h"
-#include "gateway/api/early_refusal.h"
-#include "gateway/api/json_order.h"
-#include "gateway/api/order_requests.h"
-#include "gateway/api/query_plus.h"
-#include "gateway/api/reads.h"
+#include "gateway/api/request/admit.h"
+#include "gateway/api/request/body.h"
+#include "gateway/api/request/json_order.h"
+#include "gateway/api/request/query_plus.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/sales/early_refusal.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/order_requests.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 
 void orders_put_texts(struct json_writer *w, const struct str texts[static ORDER_TEXT_COUNT])
 {

@@ -4,7 +4,7 @@
 
 #include "gateway/api/exchange.h"
 #include "gateway/api/gateway.h"
-#include "gateway/api/json_payment.h"
+#include "gateway/api/request/json_payment.h"
 #include "proto/json/json_write.h"
 
 #define PAYMENT_DETAIL_SIZE 256

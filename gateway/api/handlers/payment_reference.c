@@ -17,7 +17,7 @@
 
 #include "base/check.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 static bool is_preferred(enum command_kind kind, uint32_t status)

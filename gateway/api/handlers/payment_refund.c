@@ -7,7 +7,7 @@
 
 #include "base/log.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 #include "proto/record/currency.h"
 

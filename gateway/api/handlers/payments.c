@@ -5,16 +5,16 @@
  * again".
  *
  * The payment's id is the idempotency key: a payment that is reported twice is settled once. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "gateway/api/body.h"
 #include "gateway/api/handlers/payment_outcome.h"
-#include "gateway/api/reads.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 #include "proto/record/currency.h"
 

@@ -8,14 +8,14 @@
  *
  * Failure modes: If-Match names another version, and there is something to change → 412. What the
  * merge makes is no sale → 400 with the field. */
-#include "gateway/api/sale_edit.h"
+#include "gateway/api/handlers/sale_edit.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/claims.h"
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
+#include "gateway/api/request/body.h"
+#include "gateway/api/request/routes.h"
 #include "gateway/api/response.h"
-#include "gateway/api/routes.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 #include "proto/json/sale_document.h"
 #include "proto/record/currency.h"

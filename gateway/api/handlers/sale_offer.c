@@ -3,10 +3,10 @@
  *
  * The state machine has only whole sales: sale_edit.c reads the sale, has its list of offers changed
  * here, and puts it back. So the checks are those of the sale. */
-#include "gateway/api/sale_edit.h"
+#include "gateway/api/handlers/sale_edit.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
 #include "proto/record/sale_definition.h"
 

@@ -1,11 +1,11 @@
 /* What the pages of sales show of the shop: for all sales, or for the one that the path names. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/hot_sales.h"
-#include "gateway/api/reads.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 const Holdfast__Page *sale_page_of(const Holdfast__Sale *s)

@@ -1,11 +1,11 @@
 /* Sales: what is offered, when, to whom, under which limits. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
-#include "gateway/api/hot_sales.h"
-#include "gateway/api/reads.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 #include "proto/json/sale_document.h"
 

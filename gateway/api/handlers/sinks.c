@@ -1,8 +1,8 @@
 /* Webhooks and other sinks of events: which of them are behind, by how much, and why. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/reads.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/reads.h"
+#include "gateway/api/upstream/upstream.h"
 
 #define LAG_MAX_MS                                                                                 \
     30000 /* a sink that is further behind is not keeping up, or no relay serves it */

@@ -1,9 +1,9 @@
 /* SKUs: what is counted, and how many of it there are. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 static void got(struct exchange *x, const Holdfast__Response *r)

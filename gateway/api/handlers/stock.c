@@ -1,12 +1,12 @@
 /* Stock as a warehouse knows it: counts of the shelf, and write-offs with the orders that they hit. */
-#include "gateway/api/handlers.h"
+#include "gateway/api/handlers/handlers.h"
 
-#include "gateway/api/body.h"
+#include "gateway/api/request/body.h"
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "gateway/api/response.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 /* The units have changed: the newest entry of the ledger says how. */

@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "gateway/api/auth.h"
-#include "gateway/api/token_claim.h"
+#include "gateway/auth/auth.h"
+#include "gateway/auth/token_claim.h"
 #include "tests/unit/scratch.h"
 
 #define NOW 1800000000

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "gateway/api/buyer_state.h"
-#include "gateway/api/line_estimate.h"
-#include "gateway/api/pace.h"
+#include "gateway/api/sales/buyer_state.h"
+#include "gateway/api/sales/line_estimate.h"
+#include "gateway/api/sales/pace.h"
 #include "proto/record/words.h"
 
 #define MINUTE_MS 60000

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "gateway/api/early_refusal.h"
-#include "gateway/api/hot_sales.h"
-#include "gateway/api/upstream.h"
+#include "gateway/api/sales/early_refusal.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
 #define OPENS_MS  1800000000000 /* by the cluster's clock */

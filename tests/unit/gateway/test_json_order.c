@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "gateway/api/json_order.h"
+#include "gateway/api/request/json_order.h"
 
 static const char *const seeds[] = {
     "{\"sale_id\":\"s1\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",

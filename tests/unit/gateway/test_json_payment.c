@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "gateway/api/json_payment.h"
+#include "gateway/api/request/json_payment.h"
 #include "proto/record/currency.h"
 
 #define ORDER "\"order_id\":\"00000G0008041\""

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "gateway/api/auth.h"
+#include "gateway/auth/auth.h"
 
 #define NOW 1800000000
 

@@ -11,9 +11,9 @@
 #include <strings.h>
 
 #include "gateway/api/openapi.h"
+#include "gateway/api/request/route.h"
+#include "gateway/api/request/routes.h"
 #include "gateway/api/response.h"
-#include "gateway/api/route.h"
-#include "gateway/api/routes.h"
 #include "proto/problem/problem.h"
 #include "proto/record/sale_options.h"
 

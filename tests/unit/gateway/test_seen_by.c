@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "gateway/api/seen_by.h"
+#include "gateway/api/sales/seen_by.h"
 
 #define NOON_MS 43200000u
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "gateway/api/token_claim.h"
+#include "gateway/auth/token_claim.h"
 
 #define NOW_MS 1766271600000 /* 2025-12-20T23:00:00Z */
 

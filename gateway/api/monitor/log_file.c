@@ -1,0 +1,177 @@
+/* Owns: two buffers, and the file.
+ *
+ * Happy path: a line is added to `next` → a timer, or a full buffer, hands it over as `writing` → a thread of
+ * libuv's pool writes it → the buffers change places.
+ *
+ * Failure modes: the disk is slower than the requests → `next` is full, lines are lost and counted. The disk
+ * is full → said once a minute, and those lines are lost. */
+#include "gateway/api/monitor/log_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/log.h"
+
+#define BUFFER_SIZE (1u << 20)
+#define FLUSH_MS    200
+
+struct log_file {
+    const char *what;
+    uv_loop_t *loop;
+    char *path;      /* NULL: none */
+    int fd, next_fd; /* -1: none; next_fd takes the place of fd when nothing is being written */
+    bool changes;    /* next_fd counts */
+    char *next, *writing;
+    size_t next_size;
+    bool busy;
+    uv_fs_t request;
+    uv_timer_t timer;
+    uint64_t lost;
+    struct log_repeat repeat;
+};
+
+static void close_file(int fd)
+{
+    if (fd >= 0 && fd != STDOUT_FILENO) {
+        close(fd);
+    }
+}
+
+static void change(struct log_file *f)
+{
+    if (f->changes && !f->busy) {
+        close_file(f->fd);
+        f->fd = f->next_fd;
+        f->changes = false;
+    }
+}
+
+static void flush(struct log_file *f);
+
+static void written_cb(uv_fs_t *request)
+{
+    struct log_file *f = request->data;
+    if (request->result < 0) {
+        log_repeated(&f->repeat, LOG_LEVEL_ERROR, "cannot write the %s %s: %s", f->what,
+                     f->path != NULL ? f->path : "", uv_strerror((int)request->result));
+    }
+    uv_fs_req_cleanup(request);
+    f->busy = false;
+    change(f);
+    if (f->next_size > BUFFER_SIZE / 2) {
+        flush(f);
+    }
+}
+
+static void flush(struct log_file *f)
+{
+    if (f->busy || f->next_size == 0) {
+        return;
+    }
+    if (f->fd < 0) {
+        f->next_size = 0;
+        return;
+    }
+    char *full = f->next;
+    uv_buf_t buffer = uv_buf_init(full, (unsigned)f->next_size);
+    f->next = f->writing;
+    f->writing = full;
+    f->next_size = 0;
+    f->busy = true;
+    f->request.data = f;
+    CHECK(uv_fs_write(f->loop, &f->request, f->fd, &buffer, 1, -1, written_cb) == 0);
+}
+
+static void timer_cb(uv_timer_t *timer)
+{
+    flush(timer->data);
+}
+
+void log_file_add(struct log_file *f, const struct out *lines)
+{
+    if (f->next_size + lines->size > BUFFER_SIZE) {
+        f->lost++;
+        return;
+    }
+    memcpy(f->next + f->next_size, lines->data, lines->size);
+    f->next_size += lines->size;
+    if (f->next_size > BUFFER_SIZE / 2) {
+        flush(f);
+    }
+}
+
+uint64_t log_file_lost(const struct log_file *f)
+{
+    return f->lost;
+}
+
+bool log_file_is_open(const struct log_file *f)
+{
+    return f->path != NULL;
+}
+
+/* ---- life ---- */
+
+struct log_file *log_file_create(uv_loop_t *loop, const char *what)
+{
+    struct log_file *f = check_calloc(1, sizeof *f);
+    f->what = what;
+    f->loop = loop;
+    f->fd = -1;
+    return f;
+}
+
+int log_file_set(struct log_file *f, const char *path)
+{
+    int fd = -1;
+    if (path != NULL) {
+        fd = strcmp(path, "-") == 0 ? STDOUT_FILENO
+                                    : open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+        if (fd < 0) {
+            log_error("cannot open the %s %s: %s", f->what, path, strerror(errno));
+            return -1;
+        }
+    }
+    if (path != NULL && f->next == NULL) {
+        f->next = check_malloc(BUFFER_SIZE);
+        f->writing = check_malloc(BUFFER_SIZE);
+        CHECK(uv_timer_init(f->loop, &f->timer) == 0);
+        f->timer.data = f;
+        CHECK(uv_timer_start(&f->timer, timer_cb, FLUSH_MS, FLUSH_MS) == 0);
+    }
+    char *copy = path != NULL ? check_strdup(path) : NULL; /* path may be f->path */
+    free(f->path);
+    f->path = copy;
+    if (f->changes) {
+        close_file(f->next_fd); /* it was never written to */
+    }
+    f->next_fd = fd;
+    f->changes = true;
+    if (path == NULL) {
+        flush(f);
+    }
+    change(f);
+    return 0;
+}
+
+void log_file_close(struct log_file *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    CHECK(!f->busy && !f->changes);
+    for (size_t done = 0; f->fd >= 0 && done < f->next_size;) {
+        ssize_t n = write(f->fd, f->next + done, f->next_size - done);
+        if (n <= 0) {
+            log_error("the %s %s lacks its last lines: %s", f->what, f->path, strerror(errno));
+            break;
+        }
+        done += (size_t)n;
+    }
+    close_file(f->fd);
+    free(f->path);
+    free(f->next);
+    free(f->writing);
+    free(f);
+}

@@ -1,0 +1,74 @@
+/* See early_refusal.h. */
+#include "gateway/api/sales/early_refusal.h"
+
+#include "gateway/api/response.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "proto/command/command.h"
+#include "proto/json/sale_document.h"
+
+static const Holdfast__Offer *find_offer(const Holdfast__Sale *s, struct str sku)
+{
+    for (size_t i = 0; i < s->n_offers; i++) {
+        if (str_equal(str_from(s->offers[i]->sku), sku)) {
+            return s->offers[i];
+        }
+    }
+    return NULL;
+}
+
+/* The first line of which there is no unit, as the engine names it; 0: there are some of each, or it is not in the copy. */
+static uint8_t find_sold_out(const Holdfast__Sale *s, const struct command_order *o)
+{
+    for (uint8_t i = 0; i < o->lines_count; i++) {
+        const Holdfast__Offer *offer = find_offer(s, o->lines[i].sku);
+        if (offer == NULL) {
+            return 0;
+        }
+        if (offer->available + offer->oversell_allowance <= 0) {
+            return (uint8_t)(i + 1);
+        }
+    }
+    return 0;
+}
+
+static bool is_drawing(const Holdfast__Sale *s)
+{
+    return s->allocation == ALLOCATION_DRAW && s->draw_stage != DRAW_DONE;
+}
+
+/* Fills the reply that the engine would give. False: it may accept the order. */
+static bool judge(const struct sale_now *now, const struct command_order *o, struct reply *r)
+{
+    const Holdfast__Sale *s = now->sale;
+    enum sale_phase phase = sale_document_phase(s, now->time_ms);
+    r->sale_phase = (uint8_t)phase;
+    if (phase == SALE_CLOSED || phase == SALE_PAUSED) {
+        r->result = phase == SALE_CLOSED ? RESULT_SALE_CLOSED : RESULT_SALE_PAUSED;
+    } else if (now->now_latest_ms < s->opens_ms) {
+        r->result = RESULT_SALE_NOT_OPEN;
+        r->opens_ms = s->opens_ms;
+    } else if (now->time_ms >= s->opens_ms && !is_drawing(s) &&
+               (r->line = find_sold_out(s, o)) != 0) {
+        r->result = RESULT_SOLD_OUT;
+        r->flags = s->figures_hidden ? REPLY_AVAILABLE_HIDDEN : 0;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+bool refuse_early(struct exchange *x, const struct command_order *o)
+{
+    struct gateway *g = x->gateway;
+    struct sale_now now;
+    struct reply r = {0};
+    if (!response_is_first_try(x) || o->or_line || x->respond_async ||
+        !hot_sales_now(x, o->sale, &now) || !judge(&now, o, &r)) {
+        return false;
+    }
+    g->orders[r.result]++;
+    g->refused_early++;
+    x->log_index = now.index;
+    problem_send_reply(x, &r);
+    return true;
+}

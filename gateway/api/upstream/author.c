@@ -1,0 +1,24 @@
+/* See author.h. */
+#include "gateway/api/upstream/author.h"
+
+#include "gateway/api/exchange.h"
+
+_Static_assert(ID_SIZE_MAX <= BY_SIZE_MAX && PEER_ADDRESS_TEXT_SIZE - 1 <= AUTHOR_FROM_SIZE_MAX,
+               "the cluster takes each name and address");
+
+void author_write(struct author *a, const struct exchange *x)
+{
+    (void)str_copy(a->person, sizeof a->person, str_from(x->caller.name));
+    a->names = (struct command_author){.credential = {"", 0},
+                                       .person = str_from(a->person),
+                                       .from = str_from(peer_address_text(x->client, a->from))};
+}
+
+const struct command_author *author_of(struct exchange *x)
+{
+    if ((x->caller.role & ROLES_OF_PEOPLE) == 0) {
+        return NULL;
+    }
+    author_write(&x->author, x);
+    return &x->author.names;
+}
