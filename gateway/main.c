@@ -29,7 +29,7 @@
 #include "gateway/api/monitor/trace.h"
 #include "gateway/api/request/admit.h"
 #include "gateway/api/secrets.h"
-#include "gateway/pages/pages.h"
+#include "gateway/pages/server/pages.h"
 #include "net/client/client.h"
 #include "net/link/address.h"
 

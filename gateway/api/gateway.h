@@ -80,7 +80,7 @@ struct gateway {
     struct seen_by changed_by;     /* users, by the last thing that they did */
     struct seen_by sales_seen;     /* by sale: what others than users were shown */
     struct access_log *access_log; /* NULL: none; opened and closed by the owner */
-    struct pages *pages;           /* gateway/pages/pages.h; made and destroyed by the owner */
+    struct pages *pages; /* gateway/pages/server/pages.h; made and destroyed by the owner */
     struct tracing *tracing;
     struct refusal_notes refusal_notes;
     char request_id_prefix[17];

@@ -65,16 +65,16 @@ class Sources:
         return subprocess.run(command, cwd=self.folder, stdout=subprocess.PIPE, check=True, encoding="utf-8").stdout.strip()
 
     def element(self) -> str:
-        return self.small("element.js", "--bundle", "--format=esm", "--external:./@*",
+        return self.small("sale/element.js", "--bundle", "--format=esm", "--external:./@*",
                           f"--mangle-props=^({'|'.join(OWN_NAMES)})$",
-                          f"--define:SALE_CSS={json.dumps(self.small('sale.css'))}")
+                          f"--define:SALE_CSS={json.dumps(self.small('sale/sale.css'))}")
 
     def languages(self) -> dict[str, str]:
         """English first. Each has all its sentences, with the same names to fill in."""
-        found = {path.stem: json.loads(path.read_bytes()) for path in sorted((self.folder / "words").glob("*.json"))}
+        found = {path.stem: json.loads(path.read_bytes()) for path in sorted((self.folder / "sale/words").glob("*.json"))}
         for language, words in found.items():
             if different := shape(words) ^ shape(found["en"]):
-                sys.exit(f"words/{language}.json differs from English in: {', '.join(sorted(different))}")
+                sys.exit(f"sale/words/{language}.json differs from English in: {', '.join(sorted(different))}")
         return {language: json.dumps(found[language], ensure_ascii=False, separators=(",", ":")) for language in ("en", *found)}
 
     def html(self, name: str) -> str:
@@ -99,7 +99,7 @@ class Pack:
         packed = {name: gzip.compress(data, mtime=0) for name, data in plain.items()}
         packed |= compress(zopfli, {name: data for name, data in plain.items() if self.files[name][0]})
         with open(target, "w", encoding="ascii") as f:
-            f.write('#include "gateway/pages/page_files.h"\n')
+            f.write('#include "gateway/pages/server/page_files.h"\n')
             rows = []
             for i, (name, (lasting, _)) in enumerate(self.files.items()):
                 for array, data in ((f"plain{i}", plain[name]), (f"packed{i}", packed[name])):
@@ -117,14 +117,15 @@ def main() -> None:
     for language, words in sources.languages().items():
         pack.add(f"words-{language}.json", words, lasting=False)
     for name in ("draw.js", "calendar.js"):
-        pack.add(name, sources.small(name))
+        pack.add(name, sources.small(f"sale/{name}"))
     pack.add("sale.js", sources.element())
-    pack.add("dashboard.js", sources.small("dashboard.js", "--bundle", "--format=esm"))
-    for name in ("page.js", "page.css", "dashboard.css"):
-        pack.add(name, sources.small(name))
-    pack.add("holdfast-sale.js", sources.small("holdfast-sale.js"), lasting=False)
-    pack.add("dashboard.html", sources.html("dashboard.html"), lasting=False)
-    pack.add("sale.html", sources.html("sale.html"), lasting=False)
+    pack.add("dashboard.js", sources.small("dashboard/dashboard.js", "--bundle", "--format=esm"))
+    for name in ("page.js", "page.css"):
+        pack.add(name, sources.small(f"sale/{name}"))
+    pack.add("dashboard.css", sources.small("dashboard/dashboard.css"))
+    pack.add("holdfast-sale.js", sources.small("sale/holdfast-sale.js"), lasting=False)
+    pack.add("dashboard.html", sources.html("dashboard/dashboard.html"), lasting=False)
+    pack.add("sale.html", sources.html("sale/sale.html"), lasting=False)
     pack.add("problem.css", sources.small("problem.css"))
     for name, page in problems.pages(sources.folder / "../../docs/problems.md").items():
         pack.add(f"problem.{name}.html", page, lasting=False)

@@ -1,10 +1,10 @@
-/* What a shop brings to the sale page: its sentences (gateway/pages/words_merge.h), and the fields of proto/record/sale_page.h.
+/* What a shop brings to the sale page: its sentences (gateway/pages/server/words_merge.h), and the fields of proto/record/sale_page.h.
  *
  * Input: a file of words, and the same bytes as each field. Asserted: no sentence goes missing; a field that is accepted
  * makes a command; and nothing of either becomes a tag or an attribute of the page. */
 #include "base/log.h"
-#include "gateway/pages/sale_html.h"
-#include "gateway/pages/words_merge.h"
+#include "gateway/pages/server/sale_html.h"
+#include "gateway/pages/server/words_merge.h"
 #include "proto/command/command.h"
 #include "proto/record/records.h"
 #include "tests/fuzz/fuzz.h"

@@ -14,7 +14,7 @@
 #include "gateway/api/upstream/order_requests.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/socket_batch.h"
-#include "gateway/pages/pages.h"
+#include "gateway/pages/server/pages.h"
 #include "proto/node/arena.h"
 #include "proto/record/order_id.h"
 #include "server/group/views.h"

@@ -1,4 +1,4 @@
-/* One open sale page. gateway/pages/element.js is the original of what it does, and how long it waits. */
+/* One open sale page. gateway/pages/sale/element.js is the original of what it does, and how long it waits. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

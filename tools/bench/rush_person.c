@@ -1,4 +1,4 @@
-/* What somebody in a rush does with an answer, and when they come again. gateway/pages/element.js is the original. */
+/* What somebody in a rush does with an answer, and when they come again. gateway/pages/sale/element.js is the original. */
 #include <string.h>
 
 #include "base/clock.h"

@@ -4,7 +4,7 @@
 #define GATEWAY_SALE_HTML_H
 
 #include "base/out.h"
-#include "gateway/pages/words.h"
+#include "gateway/pages/server/words.h"
 #include "proto/node.pb-c.h"
 
 struct sale_html {

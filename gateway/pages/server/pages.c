@@ -7,7 +7,7 @@
  * Failure modes: no node tells of the sale in time, or it is a draft → the page without it, which caches keep for a second.
  * While gateways are upgraded, a page of one release asks a gateway of another for its files. It gets those of that gateway's
  * release, and no cache keeps them. */
-#include "gateway/pages/pages.h"
+#include "gateway/pages/server/pages.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -21,8 +21,8 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/upstream.h"
-#include "gateway/pages/page_files.h"
-#include "gateway/pages/sale_html.h"
+#include "gateway/pages/server/page_files.h"
+#include "gateway/pages/server/sale_html.h"
 #include "proto/record/sale_page.h"
 
 /* Nothing from other hosts, no script or style within the page, and nobody puts the page into a frame to have

@@ -1,5 +1,5 @@
 /* See words_merge.h. Words are objects, lists and texts; null leaves what is there. */
-#include "gateway/pages/words_merge.h"
+#include "gateway/pages/server/words_merge.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,14 +3,14 @@
  * Happy path: signing in → what the key's role allows → the cluster, the sales, and every fifth round what changes seldom →
  * each part of the page (dashboard/) shows its own. A part that cannot be read keeps what it showed: the first line says what
  * is wrong, and no other. */
-import { ask, may, Refusal, signIn, SignedOut, signOut, whoAmI } from "./dashboard/api.js"
-import { showCharts } from "./dashboard/charts.js"
-import { readChanges, showHistory } from "./dashboard/history.js"
-import { needsOfSinks, readMoney, readSinks, showEvents, showMoney, showNodes } from "./dashboard/machines.js"
-import "./dashboard/orders.js"
-import { $, clock, now, put, setClock } from "./dashboard/parts.js"
-import { readSales, showSales, titleOf } from "./dashboard/sales.js"
-import { judge, showVerdict } from "./dashboard/verdict.js"
+import { ask, may, Refusal, signIn, SignedOut, signOut, whoAmI } from "./api.js"
+import { showCharts } from "./charts.js"
+import { readChanges, showHistory } from "./history.js"
+import { needsOfSinks, readMoney, readSinks, showEvents, showMoney, showNodes } from "./machines.js"
+import "./orders.js"
+import { $, clock, now, put, setClock } from "./parts.js"
+import { readSales, showSales, titleOf } from "./sales.js"
+import { judge, showVerdict } from "./verdict.js"
 
 const PAUSE_MS = 2000, SLOWLY = 5 /* rounds */
 const UNKNOWN = { what: "This gateway does not answer.", more: "Whether orders are taken is not known here: open the dashboard of another gateway, or ask holdfastctl status." }

@@ -1,5 +1,5 @@
 /* See sale_html.h. Every text, the shop's sentences too, goes through put_text. */
-#include "gateway/pages/sale_html.h"
+#include "gateway/pages/server/sale_html.h"
 
 #include <stdio.h>
 #include <time.h>

@@ -3,7 +3,7 @@
  * Happy path: the built-in files → those of the shop's folder, by name → each language is written and compressed once.
  *
  * Failure modes: a file cannot be read, is no JSON, or has a sentence that cannot work → nothing is taken. */
-#include "gateway/pages/words.h"
+#include "gateway/pages/server/words.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -17,8 +17,8 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "gateway/api/gzip.h"
-#include "gateway/pages/page_files.h"
-#include "gateway/pages/words_merge.h"
+#include "gateway/pages/server/page_files.h"
+#include "gateway/pages/server/words_merge.h"
 #include "proto/record/sale_page.h"
 
 #define FILE_SIZE_MAX (256 << 10) /* twenty times what a language has */
