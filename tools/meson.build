@@ -1,5 +1,6 @@
 # tools
 subdir('bench')
+subdir('sheet')
 subdir('ctl')
 
 # The fault tool, and `holdfastctl demo`: Python, whole; chaos/programs.py finds the programs that it starts. In the build

@@ -1,4 +1,4 @@
-/* Files of SKUs (tools/ctl/stock_file.h).
+/* Files of SKUs (tools/ctl/import/stock_file.h).
  *
  * Input: one byte, then the file. Asserted: what is read is within its limits, and written again as
  * export does, with any separator, it is read as the same; and so is the input itself as a title and
@@ -7,7 +7,7 @@
 
 #include "proto/limits.h"
 #include "tests/fuzz/fuzz.h"
-#include "tools/ctl/stock_file.h"
+#include "tools/ctl/import/stock_file.h"
 
 void fuzz_begin(void) {}
 

@@ -19,7 +19,7 @@ COLUMN = re.compile(r"(\w+)(?::\w+)?(?:=.*)?")
 def tables() -> list[tuple[str, list[str]]]:
     """(source file, names of its columns) of each text that can be a list of columns."""
     found = []
-    for path in sorted((HERE.parents[1] / "tools/ctl").glob("*.c")):
+    for path in sorted((HERE.parents[1] / "tools/ctl").rglob("*.c")):
         source = path.read_text()
         for macro, text in re.findall(r'#define ([A-Z_]+)\s+\\?\s*(".*?")\n(?!\s*")', source, re.DOTALL):
             source = re.sub(rf'(?<!#define )\b{macro}\b', lambda _, text=text: text.replace("\\\n", "\n"), source)

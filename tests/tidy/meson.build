@@ -17,7 +17,7 @@ test('operations', python, args: [files('operations.py'), meson.project_source_r
 test('operations-finds', python, args: [files('test_operations.py')], suite: 'tidy')
 # What is linked together has every name once.
 test('duplicate-symbols', python, args: [files('duplicate_symbols.py'), base_lib, proto_lib, proto_json_lib, net_lib, node_pb_lib, engine_lib,
-  raft_lib, connect_lib, migrate_lib, storage_lib, server_lib, relay_sink_lib, relay_lib, ctl_lib], suite: 'tidy', timeout: 300)
+  raft_lib, connect_lib, migrate_lib, storage_lib, server_lib, relay_sink_lib, relay_lib, sheet_lib, ctl_lib], suite: 'tidy', timeout: 300)
 # Failpoints are in builds with -Dfailpoints=true only.
 if not get_option('failpoints')
   test('failpoints', python, args: [files('failpoints.py'), meson.project_source_root(), test_failpoint,

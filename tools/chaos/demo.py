@@ -10,7 +10,7 @@
                      second one
     DIR/lock         held while something is started or stopped here
 
-tools/ctl/demo.c runs this with a request as JSON in HOLDFAST_DEMO, and prints what comes as JSON on standard output. The
+tools/ctl/cluster/demo.c runs this with a request as JSON in HOLDFAST_DEMO, and prints what comes as JSON on standard output. The
 exit status is that of holdfastctl.
 
 What it owns: exactly these files, and the processes in demo.json. What it refuses: to touch a service or a process it did

@@ -11,7 +11,7 @@ import uuid
 import programs
 from processes import free_port
 
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)  # as in tools/ctl/table.h
+OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)  # as in tools/ctl/core/table.h
 FORMAT = 1
 POLL_S = 0.05
 LOG_LINES = 15

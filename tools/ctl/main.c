@@ -13,10 +13,10 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "tools/ctl/context.h"
-#include "tools/ctl/ctl.h"
-#include "tools/ctl/host_config.h"
-#include "tools/ctl/pages.h"
+#include "tools/ctl/core/context.h"
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/host_config.h"
+#include "tools/ctl/help/pages.h"
 
 static size_t terminal_width(void)
 {

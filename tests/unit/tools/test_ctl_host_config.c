@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "tools/ctl/host_config.h"
+#include "tools/ctl/core/host_config.h"
 
 static int read_text(const char *text)
 {

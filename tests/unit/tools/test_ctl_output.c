@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "tools/ctl/output.h"
+#include "tools/ctl/core/output.h"
 
 static const char columns[] = "id=SKU, units, timeout:time=WAIT, ok:verdict=VERDICT, lines";
 

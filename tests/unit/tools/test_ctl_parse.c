@@ -11,7 +11,7 @@
 #include <time.h>
 
 #include "base/check.h"
-#include "tools/ctl/parse.h"
+#include "tools/ctl/core/parse.h"
 
 #define WORDS_MAX 16
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "tools/ctl/ctl.h"
+#include "tools/ctl/core/ctl.h"
 
 /* Some editors write a byte-order mark in front. */
 static void a_file_with_a_mark(void **state)

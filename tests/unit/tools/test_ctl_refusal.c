@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "proto/command/capacity.h"
-#include "tools/ctl/ctl.h"
+#include "tools/ctl/core/ctl.h"
 
 static void expect_fields(const struct reply *refusal, const char *wanted)
 {

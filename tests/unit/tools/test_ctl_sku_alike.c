@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "tools/ctl/sku_alike.h"
+#include "tools/ctl/import/sku_alike.h"
 
 static void test_marks(void **state)
 {

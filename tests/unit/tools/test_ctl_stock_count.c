@@ -11,8 +11,8 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "tools/ctl/sheet_garbled.h"
-#include "tools/ctl/stock_file.h"
+#include "tools/ctl/import/stock_file.h"
+#include "tools/sheet/sheet_garbled.h"
 
 /* "sku|title|units" of each row, or the faults; then the notes, without how the columns were read. */
 static void read_to(struct text *out, const char *data, const struct stock_hints *hints)

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "tools/ctl/sheet_date.h"
-#include "tools/ctl/stock_file.h"
+#include "tools/ctl/import/stock_file.h"
+#include "tools/sheet/sheet_date.h"
 
 /* "sku|title|received|add" of each row, or the faults. */
 static void read_to(struct text *out, const void *data, size_t size, const char *encoding,

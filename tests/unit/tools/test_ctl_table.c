@@ -11,8 +11,8 @@
 
 #include "base/check.h"
 #include "engine/engine.h"
-#include "tools/ctl/pages.h"
-#include "tools/ctl/parse.h"
+#include "tools/ctl/core/parse.h"
+#include "tools/ctl/help/pages.h"
 
 static const char *nothing(const char *name)
 {

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "tools/ctl/top.h"
+#include "tools/ctl/top/top.h"
 
 /* The caller's to close. */
 static struct text draw(const char *json, struct top_view view)

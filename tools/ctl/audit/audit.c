@@ -1,0 +1,217 @@
+/* The verdicts on the nodes, and the table of all of them: see audit.h. */
+#include "tools/ctl/audit/audit.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "tools/ctl/audit/digest.h"
+#include "tools/ctl/postgres/postgres.h"
+
+#define SKU_ROUNDS 5
+
+void audit_verdict(struct audit *a, const char *check, const char *subject,
+                   enum audit_result result, const char *format, ...)
+{
+    char detail[512];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(detail, sizeof detail, format, arguments);
+    va_end(arguments);
+    a->green = a->green && result != AUDIT_WRONG;
+    json_t *ok = result == AUDIT_OPEN ? json_null() : json_boolean(result == AUDIT_GOOD);
+    json_array_append_new(a->verdicts,
+                          json_pack("{s:s, s:s, s:o, s:o}", "check", check, "subject", subject,
+                                    "ok", ok, "detail", ctl_json_text(detail)));
+}
+
+static void check_digests(struct audit *a, const struct digest_report *report)
+{
+    for (size_t i = 0; i < report->count; i++) {
+        const struct digest_node *n = &report->nodes[i];
+        char subject[32];
+        snprintf(subject, sizeof subject, "node %" PRIu64, n->member.id);
+        if (n->known) {
+            audit_verdict(a, "digest", subject, digest_agrees(report, n) ? AUDIT_GOOD : AUDIT_WRONG,
+                          "%016" PRIx64 " at index %" PRIu64, n->digest, report->index);
+        } else {
+            audit_verdict(a, "digest", subject, AUDIT_WRONG, "%s", n->wrong);
+        }
+    }
+}
+
+/* Returns false when the node cannot be asked. */
+static bool check_invariants(struct audit *a, uint64_t id)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    char subject[32];
+    snprintf(subject, sizeof subject, "node %" PRIu64, id);
+    enum ctl_exit rv = ctl_ask_quietly(a->ctl, ASK(CHECK_INVARIANTS, NULL, id), &response, &wrong);
+    if (rv == CTL_OK) {
+        const Holdfast__CheckInvariantsResult *r = response->check_invariants;
+        audit_verdict(a, "invariants", subject, r->violations == 0 ? AUDIT_GOOD : AUDIT_WRONG,
+                      "%" PRIu64 " violations at index %" PRIu64 "%s%s", r->violations,
+                      response->index, r->violations > 0 ? ": " : "", r->first);
+    } else {
+        audit_verdict(a, "invariants", subject, AUDIT_WRONG, "%s", wrong);
+    }
+    ctl_free(response);
+    return rv != CTL_UNREACHABLE;
+}
+
+/* ---- conservation ---- */
+
+/* s: NULL when it cannot be read. */
+static void check_conservation(struct audit *a, uint64_t id, const struct known_skus *s)
+{
+    char subject[32];
+    int64_t units = 0;
+    snprintf(subject, sizeof subject, "node %" PRIu64, id);
+    if (s == NULL) {
+        audit_verdict(a, "conservation", subject, AUDIT_WRONG, "its SKUs cannot be read");
+        return;
+    }
+    for (size_t i = 0; i < s->count; i++) {
+        const struct known_sku *k = &s->skus[i];
+        units += k->received;
+        if (k->available + k->reserved + k->sold != k->received + k->missing || k->reserved < 0 ||
+            k->sold < 0 || k->missing < 0) {
+            audit_verdict(a, "conservation", subject, AUDIT_WRONG,
+                          "SKU %s: %" PRId64 " available + %" PRId64 " reserved + %" PRId64
+                          " sold is not %" PRId64 " received + %" PRId64 " missing",
+                          k->id, k->available, k->reserved, k->sold, k->received, k->missing);
+            return;
+        }
+    }
+    audit_verdict(a, "conservation", subject, AUDIT_GOOD, "%zu SKUs, %" PRId64 " units", s->count,
+                  units);
+}
+
+static bool same_stock(const struct known_skus *x, const struct known_skus *y)
+{
+    bool same = x->count == y->count;
+    for (size_t i = 0; same && i < x->count; i++) {
+        const struct known_sku *p = &x->skus[i], *q = &y->skus[i];
+        same = strcmp(p->id, q->id) == 0 && p->available == q->available &&
+               p->reserved == q->reserved && p->sold == q->sold && p->received == q->received &&
+               p->missing == q->missing;
+    }
+    return same;
+}
+
+/* Equal stock at equal indexes. While commands come the nodes are read at different ones: then
+ * again. */
+static void check_stock(struct audit *a, const bool answers[static CTL_NODES_MAX])
+{
+    struct known_skus stocks[CTL_NODES_MAX] = {{.count = 0}};
+    bool known[CTL_NODES_MAX] = {false};
+    enum audit_result result = AUDIT_OPEN;
+    for (int round = 0; round < SKU_ROUNDS && result == AUDIT_OPEN; round++) {
+        bool same = true, one_index = true, all = true;
+        for (size_t i = 0; i < a->members_count; i++) {
+            struct known_skus *s = &stocks[i];
+            known[i] =
+                answers[i] && known_skus_read(a->ctl, a->members[i].id, a->mark, s) == CTL_OK;
+            all = all && known[i];
+            same = same && known[i] && same_stock(s, &stocks[0]);
+            one_index = one_index && s->index == stocks[0].index;
+        }
+        result = same ? AUDIT_GOOD : one_index || !all ? AUDIT_WRONG : AUDIT_OPEN;
+        if (result != AUDIT_OPEN || round + 1 == SKU_ROUNDS) {
+            for (size_t i = 0; i < a->members_count; i++) {
+                check_conservation(a, a->members[i].id, known[i] ? &stocks[i] : NULL);
+            }
+        }
+        for (size_t i = 0; i < a->members_count; i++) {
+            known_skus_clear(&stocks[i]);
+        }
+    }
+    audit_verdict(a, "stock equal", "all nodes", result, "%s",
+                  result == AUDIT_GOOD    ? "the same units of each SKU on every node"
+                  : result == AUDIT_WRONG ? "nodes differ at one index, or one does not answer"
+                                          : "commands keep coming: the digests tell");
+}
+
+/* ---- the command ---- */
+
+static void print(struct audit *a)
+{
+    ctl_print(a->ctl, "check, subject=OF, ok:verdict=VERDICT, detail", a->verdicts);
+    if (a->green) {
+        ctl_say("audit: all green");
+    } else {
+        ctl_say("audit: NOT GREEN");
+        ctl_hint(
+            "holdfastctl endpoint status, holdfastctl persist status, holdfastctl migrate status");
+    }
+}
+
+/* With a credential that may not read the stock every node would look wrong. */
+static enum ctl_exit check_rights(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    list.limit = 1;
+    enum ctl_exit rv = ctl_ask(ctl, ASK(LIST_SKUS, &list), &response);
+    ctl_free(response);
+    if (rv == CTL_REFUSED) {
+        ctl_hint("a credential admin/NAME: an audit reads everything");
+    }
+    return rv;
+}
+
+enum ctl_exit audit_run(struct ctl *ctl)
+{
+    struct ctl_servers servers;
+    bool no_postgres = ctl_given(ctl, "no-postgres");
+    enum ctl_exit rv = servers_given(ctl, false, &servers);
+    if (rv == CTL_OK && ctl_value(ctl, "postgres-url")->explicit && no_postgres) {
+        rv = ctl_usage(ctl, "--no-postgres and --postgres-url exclude each other");
+    }
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    struct digest_report report;
+    struct audit a = {.ctl = ctl, .green = true, .servers = servers};
+    rv = check_rights(ctl);
+    rv = rv == CTL_OK ? digest_collect(ctl, &report) : rv;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    a.verdicts = json_array();
+    a.mark = report.index;
+    a.members_count = report.count;
+    for (size_t i = 0; i < report.count; i++) {
+        a.members[i] = report.nodes[i].member;
+    }
+    bool answers[CTL_NODES_MAX] = {false}; /* who is silent once is not asked again and again */
+    check_digests(&a, &report);
+    for (size_t i = 0; i < a.members_count; i++) {
+        answers[i] = check_invariants(&a, a.members[i].id);
+    }
+    check_stock(&a, answers);
+    struct audit_persist persist;
+    if (no_postgres) {
+        audit_verdict(&a, "PostgreSQL", "-", AUDIT_OPEN, "not looked at (--no-postgres)");
+    } else if (a.servers.known.count > 0) {
+        rv = audit_postgres(&a);
+    } else if ((rv = audit_persist_read(&a, &persist, NULL, 0)) == CTL_OK) {
+        /* A cluster that writes to PostgreSQL is not green by not looking there. */
+        audit_verdict(&a, "PostgreSQL", "-", persist.configured ? AUDIT_WRONG : AUDIT_OPEN, "%s",
+                      persist.configured ? "the nodes write to one: give --postgres-url (or "
+                                           "--no-postgres)"
+                                         : "the nodes have none");
+    }
+    servers_release(&a.servers);
+    if (rv != CTL_OK && rv != CTL_UNREACHABLE) {
+        json_decref(a.verdicts);
+        return rv;
+    }
+    a.green = a.green && rv == CTL_OK;
+    print(&a); /* also what was found before something could not be reached */
+    return rv != CTL_OK ? rv : a.green ? CTL_OK : CTL_FAILURE;
+}

@@ -1,0 +1,82 @@
+/* checkup: what `holdfastctl check` looks at, one file a subject. It needs no running node, and changes nothing.
+ *
+ * Happy path: checkup_programs runs the installed programs with their own --check-config, so that no rule of a
+ * configuration is repeated here, and keeps the values that they print → the other subjects look at the host by these
+ * values → each tells its verdicts, which are printed at once.
+ *
+ * Failure modes: what cannot be looked at, for lack of rights or of a tool, is a warning that says so, never ok. */
+#ifndef TOOLS_CTL_CHECKUP_H
+#define TOOLS_CTL_CHECKUP_H
+
+#include <pwd.h>
+
+#include "tools/ctl/core/ctl.h"
+
+#define CHECKUP_PROGRAMS_MAX 32
+
+enum verdict { VERDICT_OK, VERDICT_WARNING, VERDICT_WRONG };
+
+/* A program as it is configured on this host. */
+struct checkup_program {
+    const char *name; /* "holdfastd" */
+    const char *file; /* its configuration */
+    const struct passwd
+        *user;      /* that its service runs as; NULL: it is looked at as whoever runs this */
+    json_t *values; /* of its options, as texts */
+};
+
+struct checkup {
+    struct ctl *ctl;
+    json_t *records;     /* for -o json */
+    json_t *known_nodes; /* addresses and credentials that were judged: keys */
+    size_t wrong, warnings;
+    struct checkup_program programs[CHECKUP_PROGRAMS_MAX];
+    size_t programs_count;
+};
+
+/* One verdict. subject: "disk"; cure: what to do, NULL if it is ok; the rest is printf's, one sentence. */
+void checkup_tell(struct checkup *c, enum verdict verdict, const char *subject, const char *cure,
+                  const char *format, ...) __attribute__((format(printf, 5, 6)));
+
+/* An option's value, NULL: it has none. */
+const char *checkup_value(const struct checkup_program *p, const char *option);
+
+/* What it can prove. False: a file cannot be used, or none is named. */
+bool checkup_read_keys(const struct checkup_program *p, struct link_keys *keys);
+
+/* "2=10.0.0.2:7001/10.0.0.2:7101" */
+struct checkup_member {
+    char id[16], raft[CLIENT_ADDRESS_SIZE], node[CLIENT_ADDRESS_SIZE];
+};
+/* The next of a node's members from *at on, a list with commas. False: there are no more. */
+bool checkup_next_member(const char **at, struct checkup_member *m);
+/* The member with this id. */
+bool checkup_find_member(const struct checkup_program *node, const char *id,
+                         struct checkup_member *m);
+
+/* Runs `look` as a service's user (NULL: as whoever runs this), in a process of its own, and copies what it leaves in
+ * result. False: that process failed. */
+typedef void (*checkup_look)(const void *question, void *result);
+bool checkup_run_as(const struct passwd *user, checkup_look look, const void *question,
+                    void *result, size_t size);
+/* What the process of a service's user does first. False: it may not. */
+bool checkup_become(const struct passwd *user);
+
+/* The subjects. */
+void checkup_programs(struct checkup *c); /* fills programs */
+void checkup_disk(struct checkup *c, const struct checkup_program *node);
+void checkup_clock(struct checkup *c);
+void checkup_ports(struct checkup *c, const struct checkup_program *p);
+void checkup_cluster(struct checkup *c); /* with checkup_keys */
+void checkup_keys(struct checkup *c);
+void checkup_database(struct checkup *c);
+
+/* The process that keeps others from listening at this numeric address. Of several that share it, that of `p`. Returns its
+ * id; 0: it cannot be seen. */
+int checkup_find_listener(const struct checkup_program *p, const char *host, uint16_t port,
+                          char name[static 32]);
+/* Whether this process runs with this configuration: a node has locked its data directory, other programs were started
+ * with its file. */
+bool checkup_is_process_of(const struct checkup_program *p, int pid);
+
+#endif

@@ -1,0 +1,124 @@
+/* PostgreSQL: reachable, its encoding, its schema, and what the role may do. */
+#include <string.h>
+
+#include "base/check.h"
+#include "base/file.h"
+#include "storage/postgres/migrate.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/postgres/postgres.h"
+
+#define SUBJECT  "postgresql"
+#define URL_SIZE 4096
+
+static void count_missing(void *ctx, const struct migrate_state *state)
+{
+    *(size_t *)ctx += state->applied ? 0 : 1;
+}
+
+/* The tables that a node could not write to: docs/sql-schema.md, Rights. */
+static void judge_rights(struct checkup *c, PGconn *connection)
+{
+    static const char lacking[] =
+        "SELECT string_agg(relname, ', ' ORDER BY relname) FROM pg_class"
+        " WHERE relnamespace = to_regnamespace('holdfast') AND relkind IN ('r', 'p')"
+        " AND NOT relispartition AND relname <> 'sinks' AND NOT"
+        " (has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT')"
+        " AND has_table_privilege(oid, 'INSERT') AND has_table_privilege(oid, 'UPDATE'))";
+    char tables[256];
+    if (postgres_value(connection, lacking, NULL, tables, sizeof tables) < 0) {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "docs/sql-schema.md, Rights",
+                     "the rights of role %s could not be examined", PQuser(connection));
+    } else if (tables[0] != '\0') {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, "the GRANTs in docs/sql-schema.md, Rights",
+                     "role %s may not write: %s", PQuser(connection), tables);
+    } else {
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "role %s may do what a node does",
+                     PQuser(connection));
+    }
+}
+
+static void judge_schema(struct checkup *c, PGconn *connection, const char *url)
+{
+    char error[512] = "", may[2];
+    size_t missing = 0;
+    enum migrate_result result =
+        migrate_status(url, c->ctl->timeout_ms, count_missing, &missing, error, sizeof error);
+    if (result != MIGRATE_OK) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, "holdfastctl migrate status", "schema: %s: %s",
+                     migrate_result_name(result), error);
+        return;
+    }
+    if (missing == 0) {
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "the schema is up to date");
+        judge_rights(c, connection);
+        return;
+    }
+    (void)postgres_value(connection, "SELECT has_database_privilege(current_database(), 'CREATE')",
+                         NULL, may, sizeof may);
+    checkup_tell(c, VERDICT_WARNING, SUBJECT,
+                 may[0] == 't' ? "holdfastctl migrate up; for a new cluster, cluster init does it"
+                               : "holdfastctl migrate up with a role that may create a schema",
+                 "%zu of %zu migrations are missing%s", missing, migrations_count,
+                 may[0] == 't' ? "" : ", and this role may not apply them");
+}
+
+static void judge(struct checkup *c, const char *url)
+{
+    char error[CONNECT_ERROR_SIZE], about[256], encoding[256];
+    const struct connect_config config = {.url = url,
+                                          .application_name = "holdfastctl",
+                                          .purpose = CONNECT_SESSION,
+                                          .timeout_ms = c->ctl->timeout_ms};
+    PGconn *connection = connect_database(&config, error);
+    if (connection == NULL) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, "docs/operations/postgresql.md", "%s", error);
+        return;
+    }
+    (void)migrate_describe_url(url, about, sizeof about);
+    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "it answers at %s", about);
+    if (connect_has_other_encoding(connection, encoding, sizeof encoding)) {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "docs/operations/postgresql.md, Encodings", "%s",
+                     encoding);
+    }
+    judge_schema(c, connection, url);
+    PQfinish(connection);
+}
+
+/* The URL of a program. False: it has none, or one that only the program knows in full. */
+static bool read_url(struct checkup *c, const struct checkup_program *p, char url[static URL_SIZE])
+{
+    const char *file = checkup_value(p, "postgres-url-file");
+    const char *given = checkup_value(p, "postgres-url");
+    if (file != NULL && file_read_line(file, url, URL_SIZE) == 0) {
+        return true;
+    }
+    if (given != NULL && strstr(given, "...") != NULL) { /* --check-config leaves passwords out */
+        checkup_tell(c, VERDICT_WARNING, SUBJECT,
+                     "postgres-url-file, or passfile= in the URL: then the file can be read by all",
+                     "%s has a password in postgres-url, so its database was not examined",
+                     p->file);
+        return false;
+    }
+    return given != NULL && str_copy(url, URL_SIZE, str_from(given));
+}
+
+/* The relay's role has other rights, and its database is that of a node. */
+void checkup_database(struct checkup *c)
+{
+    char known[CHECKUP_PROGRAMS_MAX + 1][URL_SIZE], *url = known[0];
+    const char *own = ctl_text(c->ctl, "postgres-url");
+    size_t count = 0;
+    for (size_t i = 0; i <= c->programs_count; i++) {
+        bool there = i < c->programs_count ? (strcmp(c->programs[i].name, "holdfastd") == 0 ||
+                                              strcmp(c->programs[i].name, "holdfastctl") == 0) &&
+                                                 read_url(c, &c->programs[i], url)
+                                           : own != NULL && str_copy(url, URL_SIZE, str_from(own));
+        for (size_t k = 0; k < count; k++) {
+            there = there && strcmp(known[k], url) != 0;
+        }
+        if (there) {
+            judge(c, url);
+            url = known[++count];
+        }
+    }
+}

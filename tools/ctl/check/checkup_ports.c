@@ -1,0 +1,135 @@
+/* The addresses at which a program will listen: free, or held by the program itself. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "net/link/address.h"
+#include "tools/ctl/check/checkup.h"
+
+#define SUBJECT "ports"
+
+/* Tries to take the address, without listening there. Returns 0 or an errno. */
+static int try_address(const char *host, uint16_t port)
+{
+    struct addrinfo hints = {.ai_family = AF_UNSPEC,
+                             .ai_socktype = SOCK_STREAM,
+                             .ai_flags = AI_PASSIVE | AI_NUMERICHOST | AI_NUMERICSERV};
+    struct addrinfo *found;
+    char service[8];
+    int on = 1, error = 0;
+    snprintf(service, sizeof service, "%u", port);
+    if (getaddrinfo(host, service, &hints, &found) != 0) {
+        return EADDRNOTAVAIL;
+    }
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        bind(fd, found->ai_addr, found->ai_addrlen) != 0) {
+        error = errno;
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    freeaddrinfo(found);
+    return error;
+}
+
+struct listener {
+    const char *host;
+    uint16_t port;
+};
+
+static void look(const void *question, void *result)
+{
+    const struct listener *l = question;
+    *(int *)result = try_address(l->host, l->port);
+}
+
+static void judge_holder(struct checkup *c, const struct checkup_program *p, const char *option,
+                         const char *address, const struct listener *l)
+{
+    char name[32], cure[160];
+    int pid = checkup_find_listener(p, l->host, l->port, name);
+    /* The kernel keeps the first 15 letters. */
+    bool same_program = pid != 0 && strncmp(name, p->name, 15) == 0;
+    if (same_program && checkup_is_process_of(p, pid)) {
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s runs, and listens at %s", p->name, address);
+    } else if (pid != 0) {
+        snprintf(cure, sizeof cure, "stop process %d, or choose another port for %s", pid, option);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure,
+                     "%s, for %s of %s, is held by %s%s (process %d)", address, option, p->name,
+                     same_program ? "another " : "", same_program ? p->name : name, pid);
+    } else {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check, or ss -ltnp",
+                     "%s, for %s of %s, is in use; this user cannot see by whom", address, option,
+                     p->name);
+    }
+}
+
+static void judge_address(struct checkup *c, const struct checkup_program *p, const char *option,
+                          const char *address)
+{
+    char host[ADDRESS_HOST_SIZE], why[256], cure[160];
+    uint16_t port;
+    if (address_resolve(address, host, &port, why, sizeof why) != 0) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, "an address of this host", "%s: %s", option, why);
+        return;
+    }
+    const struct listener l = {host, port};
+    int error = 0;
+    if (port != 0 && !checkup_run_as(p->user, look, &l, &error, sizeof error)) {
+        error = EPERM;
+    }
+    if (error == EACCES) { /* the services have no capabilities */
+        snprintf(cure, sizeof cure, "a port above 1023 for %s, with a proxy in front", option);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s may not listen at %s", p->name, address);
+    } else if (error == EADDRINUSE) {
+        judge_holder(c, p, option, address, &l);
+    } else if (error != 0) {
+        snprintf(cure, sizeof cure, "an address of this host (ip address) for %s", option);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot listen at %s: %s", p->name,
+                     address, strerror(error));
+    } else {
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s is free for %s", address, p->name);
+    }
+}
+
+/* Where a node listens if its options do not say: at its own address among the members. A name of its own may mean
+ * another address to this host, so then it listens everywhere. */
+static void judge_member(struct checkup *c, const struct checkup_program *node)
+{
+    static const char *const options[] = {"listen-raft", "listen-node"};
+    struct checkup_member self;
+    bool known = checkup_find_member(node, checkup_value(node, "id"), &self);
+    for (size_t i = 0; i < ARRAY_COUNT(options); i++) {
+        const char *own = i == 0 ? self.raft : self.node;
+        char host[ADDRESS_HOST_SIZE], anywhere[16];
+        uint16_t port;
+        if (checkup_value(node, options[i]) != NULL || !known ||
+            address_parse(own, host, &port) != 0) {
+            continue;
+        }
+        snprintf(anywhere, sizeof anywhere, ":%u", port);
+        judge_address(c, node, options[i], address_is_numeric(host) ? own : anywhere);
+    }
+}
+
+void checkup_ports(struct checkup *c, const struct checkup_program *p)
+{
+    static const char *const options[] = {"listen-raft", "listen-node", "listen-http", "listen",
+                                          "listen-admin"};
+    for (size_t i = 0; i < ARRAY_COUNT(options); i++) {
+        const char *address = checkup_value(p, options[i]);
+        if (address != NULL && strcmp(address, "off") != 0) {
+            judge_address(c, p, options[i], address);
+        }
+    }
+    if (strcmp(p->name, "holdfastd") == 0) {
+        judge_member(c, p);
+    }
+}

@@ -1,0 +1,276 @@
+/* The programs' configuration files, by their own --check-config. */
+#include <ctype.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/file.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/core/host_config.h"
+#include "tools/ctl/core/shell.h"
+
+#define SUBJECT       "configuration"
+#define ANSWER_SIZE   65536
+#define SERVICE_FILES "/etc/holdfast/"
+
+/* The file and the user are those of its systemd unit; the places are beside holdfastctl, and in a build directory. */
+static const struct program {
+    const char *name, *file, *user;
+    const char *places[3];
+} programs[] = {
+    {"holdfastd", SERVICE_FILES "node.ini", "holdfast", {"holdfastd", "../../server/holdfastd"}},
+    {"holdfast-gateway",
+     SERVICE_FILES "gateway.ini",
+     "holdfast-gateway",
+     {"holdfast-gateway", "../../gateway/holdfast-gateway"}},
+    {"holdfast-relay",
+     SERVICE_FILES "relay.ini",
+     "holdfast-relay",
+     {"holdfast-relay", "../../relay/holdfast-relay"}},
+};
+
+struct answer {
+    int status; /* exit status; -1: it did not run */
+    char out[ANSWER_SIZE], error[ANSWER_SIZE];
+};
+
+static void read_back(int fd, char to[static ANSWER_SIZE])
+{
+    ssize_t size = pread(fd, to, ANSWER_SIZE - 1, 0);
+    to[size > 0 ? size : 0] = '\0';
+    close(fd);
+}
+
+/* As systemd starts it: the variables of this shell do not count. */
+static void forget_environment(void)
+{
+    extern char **environ;
+    for (size_t i = 0; environ[i] != NULL;) {
+        char name[128];
+        size_t len = strcspn(environ[i], "=");
+        bool ours = strncmp(environ[i], "HOLDFAST_", 9) == 0 &&
+                    str_copy(name, sizeof name, (struct str){environ[i], (uint32_t)len});
+        i = ours && unsetenv(name) == 0 ? 0 : i + 1;
+    }
+}
+
+static void ask(const char *path, const char *file, const struct passwd *user, struct answer *a)
+{
+    int out = memfd_create("out", MFD_CLOEXEC), error = memfd_create("error", MFD_CLOEXEC);
+    int status = -1;
+    pid_t child = out >= 0 && error >= 0 ? fork() : -1;
+    if (child == 0) {
+        if (checkup_become(user) && dup2(out, STDOUT_FILENO) >= 0 &&
+            dup2(error, STDERR_FILENO) >= 0) {
+            forget_environment();
+            execl(path, path, "--config", file, "--check-config", (char *)NULL);
+        }
+        _exit(127);
+    }
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    a->status = child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    read_back(out, a->out);
+    read_back(error, a->error);
+}
+
+/* "name = value ; where it came from", as options_print_values has it. */
+static json_t *read_values(char *out)
+{
+    json_t *values = json_object();
+    for (char *line; (line = strsep(&out, "\n")) != NULL;) {
+        char *value = strstr(line, " = "), *end = NULL;
+        for (char *c = line; (c = strstr(c, " ; ")) != NULL; c++) {
+            end = c;
+        }
+        if (value == NULL || end == NULL || end < value + 3) {
+            continue;
+        }
+        *value = *end = '\0';
+        value += 3;
+        if (strchr("\"'", value[0]) != NULL && end > value + 1 && end[-1] == value[0]) {
+            end[-1] = '\0';
+            value++;
+        }
+        json_object_set_new(values, line, ctl_json_text(value));
+    }
+    return values;
+}
+
+/* The first line without the program's name, which stands elsewhere: "holdfastd: …", or as it is logged, "TIME error
+ * holdfastd: …". */
+static char *first_line(char *error, const char *program)
+{
+    error[strcspn(error, "\n")] = '\0';
+    char *logged = isdigit((unsigned char)error[0]) ? strstr(error, " error ") : NULL;
+    char *message = logged != NULL ? strstr(logged, ": ") : NULL;
+    size_t len = strlen(program);
+    return message != NULL                                          ? message + 2
+           : strncmp(error, program, len) == 0 && error[len] == ':' ? error + len + 2
+                                                                    : error;
+}
+
+/* False: the program does not take the file, and that was not told because of `quiet`. */
+static bool look_at(struct checkup *c, const struct program *p, const char *file, bool quiet)
+{
+    static struct answer a;
+    char path[4096], cure[4400];
+    bool service = strncmp(file, SERVICE_FILES, strlen(SERVICE_FILES)) == 0 && geteuid() == 0;
+    if (!file_find(p->places, path, sizeof path)) {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "install it, or remove the file",
+                     "%s is not installed here, so %s was not examined", p->name, file);
+        return true;
+    }
+    const struct passwd *user = service ? getpwnam(p->user) : NULL;
+    struct passwd *kept = NULL;
+    if (user != NULL) { /* getpwnam's is overwritten by the next one */
+        kept = check_malloc(sizeof *kept);
+        *kept = *user;
+        kept->pw_name = ctl_lend(p->user);
+    }
+    ask(path, file, kept, &a);
+    if (a.status != 0 && quiet) {
+        free(kept);
+        return false;
+    }
+    bool too_few_rights =
+        geteuid() != 0 && strncmp(file, SERVICE_FILES, strlen(SERVICE_FILES)) == 0;
+    if (a.status != 0 && too_few_rights) {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
+                     "%s could not be examined by this user: %s", file,
+                     first_line(a.error, p->name));
+        free(kept);
+        return true;
+    }
+    if (a.status != 0) {
+        snprintf(cure, sizeof cure, "correct it, then %s --config %s --check-config", p->name,
+                 shell_word(file));
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s refuses %s: %s", p->name, file,
+                     a.error[0] != '\0' ? first_line(a.error, p->name) : "it cannot be run");
+        free(kept);
+        return true;
+    }
+    if (a.error[0] != '\0') {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "write what is meant in quotes", "%s: %s",
+                     p->name, first_line(a.error, p->name));
+    }
+    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s accepts %s", p->name, file);
+    if (c->programs_count < CHECKUP_PROGRAMS_MAX) {
+        c->programs[c->programs_count++] =
+            (struct checkup_program){p->name, file, kept, read_values(a.out)};
+    }
+    return true;
+}
+
+/* ---- holdfastctl's own file ---- */
+
+struct ctl_file {
+    bool good;
+    char endpoints[2048], key_file[PATH_MAX], url[4096], url_file[PATH_MAX], error[512];
+};
+
+static void keep(char *to, size_t size, const char *value)
+{
+    snprintf(to, size, "%s", value != NULL ? value : "");
+}
+
+/* In a process of its own: it replaces the file that this command was started with. */
+static void read_ctl_file(const void *path, void *result)
+{
+    struct ctl_file *f = result;
+    int error = memfd_create("error", MFD_CLOEXEC);
+    f->good = error >= 0 && dup2(error, STDERR_FILENO) >= 0 && host_config_read(path) == 0;
+    const struct host_config *given = host_config_given();
+    keep(f->endpoints, sizeof f->endpoints, given->endpoints);
+    keep(f->key_file, sizeof f->key_file, given->cluster_key_file);
+    keep(f->url, sizeof f->url, given->postgres_url);
+    keep(f->url_file, sizeof f->url_file, given->postgres_url_file);
+    f->good = f->good && host_config_read_url();
+    ssize_t size = pread(error, f->error, sizeof f->error - 1, 0);
+    f->error[size > 0 ? size : 0] = '\0';
+}
+
+/* Its values get the names that the other programs have for them. */
+static void look_at_ctl(struct checkup *c, const char *file)
+{
+    struct ctl_file f = {.good = false};
+    if (!checkup_run_as(NULL, read_ctl_file, file, &f, sizeof f) || !f.good) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT,
+                     "correct it; docs/operations/deploy.md has an example",
+                     "holdfastctl refuses %s: %s", file, first_line(f.error, "holdfastctl"));
+        return;
+    }
+    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "holdfastctl accepts %s", file);
+    if (c->programs_count == CHECKUP_PROGRAMS_MAX) {
+        return;
+    }
+    const char *const pairs[][2] = {{"nodes", f.endpoints},
+                                    {"cluster-key-file", f.key_file},
+                                    {"postgres-url", f.url},
+                                    {"postgres-url-file", f.url_file}};
+    json_t *values = json_object();
+    for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
+        if (pairs[i][1][0] != '\0') {
+            json_object_set_new(values, pairs[i][0], ctl_json_text(pairs[i][1]));
+        }
+    }
+    c->programs[c->programs_count++] = (struct checkup_program){"holdfastctl", file, NULL, values};
+}
+
+/* ---- all files ---- */
+
+/* The programs that have a section in the file. Without sections it is for the one that takes it. */
+static void look_at_named(struct checkup *c, const char *file)
+{
+    struct text text = TEXT_INIT, wrong = TEXT_INIT;
+    bool any = false;
+    if (!ctl_read_file(file, 1 << 20, &text, &wrong)) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, "--config with another path", "cannot read %s: %s",
+                     file, text_cstring(&wrong));
+        any = true;
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(programs) && wrong.len == 0; i++) {
+        char section[64];
+        snprintf(section, sizeof section, "[%s]", programs[i].name);
+        if (strcasestr(text_cstring(&text), section) != NULL) {
+            any = look_at(c, &programs[i], file, false);
+        }
+    }
+    if (wrong.len == 0 && strcasestr(text_cstring(&text), "[holdfastctl]") != NULL) {
+        look_at_ctl(c, file);
+        any = true;
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(programs) && !any; i++) {
+        any = look_at(c, &programs[i], file, true);
+    }
+    if (!any) {
+        (void)look_at(c, &programs[0], file, false);
+    }
+    text_close(&text);
+    text_close(&wrong);
+}
+
+void checkup_programs(struct checkup *c)
+{
+    const struct ctl_value *named = ctl_value(c->ctl, "config");
+    bool any = named->items_count > 0;
+    for (size_t i = 0; i < named->items_count; i++) {
+        look_at_named(c, named->items[i]);
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(programs) && named->items_count == 0; i++) {
+        if (access(programs[i].file, F_OK) == 0) {
+            any = look_at(c, &programs[i], programs[i].file, false);
+        }
+    }
+    if (!any) {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT,
+                     "--config FILE for each configuration file; docs/operations/deploy.md has "
+                     "examples",
+                     "there is none in " SERVICE_FILES ", so disk and ports were not examined");
+    }
+}

@@ -1,0 +1,123 @@
+/* demo up|down|status: a whole cluster on one machine. tools/chaos/demo.py does it, with what starts clusters for the fault
+ * tool and the tests; here the data's owner is asked before they go, and answers are printed. */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/file.h"
+#include "tools/ctl/core/ctl.h"
+
+/* The program and what it shall do go by the environment: arguments could be read by everybody, and nothing needs quoting.
+ * It ends when we do. */
+#define COMMAND "exec setpriv --pdeathsig TERM /usr/bin/python3 -B \"$HOLDFAST_DEMO_PROGRAM\""
+
+/* Has it done; *answer is what is to be printed, NULL for nothing. */
+static enum ctl_exit ask(json_t *request, json_t **answer)
+{
+    *answer = NULL;
+    char path[PATH_MAX];
+    bool found = file_find(FILE_TOOL("demo.py"), path, sizeof path);
+    char *text = json_dumps(request, JSON_COMPACT);
+    CHECK(text != NULL && setenv("HOLDFAST_DEMO", text, 1) == 0 &&
+          setenv("HOLDFAST_DEMO_PROGRAM", path, 1) == 0);
+    free(text);
+    json_decref(request);
+    /* NOLINTNEXTLINE(cert-env33-c): nothing of the command comes from outside */
+    FILE *out = found ? popen(COMMAND, "re") : NULL;
+    if (out == NULL) {
+        ctl_say("%s is not there: install all of holdfast", path);
+        return CTL_FAILURE;
+    }
+    *answer = json_loadf(out, 0, NULL);
+    int status = pclose(out);
+    return WIFEXITED(status) ? (enum ctl_exit)WEXITSTATUS(status) : CTL_FAILURE;
+}
+
+/* The command line: its values, and the names of those that were typed. */
+static json_t *request_of(const struct ctl *ctl, const char *command)
+{
+    json_t *options = json_object(), *typed = json_array();
+    for (size_t i = 0; i < ctl->arguments.count; i++) {
+        const struct ctl_value *v = &ctl->arguments.values[i];
+        enum ctl_type type = v->parameter->type;
+        if (v->given) {
+            json_object_set_new(options, v->parameter->name,
+                                type == CTL_FLAG                          ? json_true()
+                                : type == CTL_U64 || type == CTL_DURATION ? ctl_json_u64(v->u64)
+                                                                          : ctl_json_text(v->text));
+        }
+        if (v->explicit) {
+            json_array_append_new(typed, json_string(v->parameter->name));
+        }
+    }
+    return json_pack("{s:s, s:o, s:o}", "command", command, "options", options, "typed", typed);
+}
+
+static enum ctl_exit run(struct ctl *ctl, const char *command, const char *columns)
+{
+    json_t *answer;
+    enum ctl_exit rv = ask(request_of(ctl, command), &answer);
+    if (answer != NULL) {
+        ctl_print(ctl, columns, answer);
+    }
+    return rv;
+}
+
+enum ctl_exit demo_up(struct ctl *ctl)
+{
+    const char *wrong = NULL;
+    if (ctl_given(ctl, "no-postgres") && ctl_given(ctl, "postgres-url")) {
+        wrong = "--no-postgres and --postgres-url exclude each other";
+    } else if (ctl_value(ctl, "postgres-servers")->u64 == 2 &&
+               (ctl_given(ctl, "no-postgres") || ctl_given(ctl, "postgres-url"))) {
+        wrong = "--postgres-servers 2 is for private servers: leave out --no-postgres and "
+                "--postgres-url";
+    }
+    if (wrong != NULL) {
+        return ctl_usage(ctl, "%s", wrong);
+    }
+    return run(ctl, "up",
+               "dir=DIRECTORY, url=GATEWAY, admin_url=ADMIN, endpoints=NODES, "
+               "postgres_url=POSTGRESQL, env=ENVIRONMENT, monitoring, shop_url=SHOP");
+}
+
+enum ctl_exit demo_down(struct ctl *ctl)
+{
+    char state[PATH_MAX + 16];
+    const char *dir = ctl_text(ctl, "dir");
+    snprintf(state, sizeof state, "%s/demo.json", dir);
+    enum ctl_exit rv =
+        ctl_given(ctl, "wipe") && access(state, F_OK) == 0
+            ? ctl_confirm(ctl, "demo", "the demo cluster in %s and all its data will be removed",
+                          dir)
+            : CTL_OK;
+    return rv == CTL_OK ? run(ctl, "down", "dir=DIRECTORY, stopped, wiped=DATA REMOVED") : rv;
+}
+
+enum ctl_exit demo_status(struct ctl *ctl)
+{
+    return run(ctl, "status", "name=PROCESS, pid, alive, address, log, monitoring");
+}
+
+bool demo_hint_reload(const char *api_keys_file)
+{
+    static const char tail[] = "/secrets/api-keys";
+    char *whole = realpath(api_keys_file, NULL), state[PATH_MAX + 16];
+    size_t len = whole != NULL ? strlen(whole) : 0, tail_len = sizeof tail - 1;
+    bool found = len > tail_len && strcmp(whole + len - tail_len, tail) == 0;
+    if (found) {
+        json_t *answer;
+        whole[len - tail_len] = '\0';
+        snprintf(state, sizeof state, "%s/demo.json", whole);
+        found =
+            access(state, F_OK) == 0 && ask(json_pack("{s:s, s:{s:s}, s:[]}", "command", "reload",
+                                                      "options", "dir", whole, "typed"),
+                                            &answer) == CTL_OK;
+    }
+    free(whole);
+    return found;
+}

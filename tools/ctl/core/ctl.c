@@ -1,0 +1,273 @@
+/* Messages, confirmation and the small makers of JSON values. */
+#include "tools/ctl/core/ctl.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "proto/record/order_id.h"
+#include "proto/record/user_id.h"
+#include "tools/ctl/core/context.h"
+#include "tools/ctl/core/shell.h"
+
+#define JSON_FILE_SIZE_MAX ((size_t)1 << 20)
+
+const struct ctl_value *ctl_value(const struct ctl *ctl, const char *name)
+{
+    const struct ctl_value *value = parse_find(&ctl->arguments, name);
+    CHECK(value != NULL);
+    return value;
+}
+
+const char *ctl_text(const struct ctl *ctl, const char *name)
+{
+    return ctl_value(ctl, name)->text;
+}
+
+bool ctl_given(const struct ctl *ctl, const char *name)
+{
+    return ctl_value(ctl, name)->given;
+}
+
+struct str ctl_str(const struct ctl *ctl, const char *name)
+{
+    return str_from(ctl_text(ctl, name));
+}
+
+void ctl_free(Holdfast__Response *response)
+{
+    holdfast__response__free_unpacked(response, NULL);
+}
+
+/* Parts of it come from nodes, databases and files. */
+static void __attribute__((format(printf, 2, 0)))
+print_line(const char *begin, const char *format, va_list arguments)
+{
+    char *text, *rest;
+    struct text harmless = TEXT_INIT;
+    CHECK(vasprintf(&text, format, arguments) >= 0);
+    rest = text;
+    for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
+        output_append_harmless(&harmless, line);
+        text_append(&harmless, "\n", 1);
+    }
+    fprintf(stderr, "%s%s", begin, text_cstring(&harmless));
+    text_close(&harmless);
+    free(text);
+}
+
+void ctl_say(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    print_line("holdfastctl: ", format, arguments);
+    va_end(arguments);
+}
+
+void ctl_hint(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    print_line("try: ", format, arguments);
+    va_end(arguments);
+}
+
+enum ctl_exit ctl_usage(const struct ctl *ctl, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    print_line("holdfastctl: ", format, arguments);
+    va_end(arguments);
+    ctl_hint("holdfastctl %s --help", ctl->arguments.command->path);
+    return CTL_USAGE;
+}
+
+void ctl_say_more(size_t printed)
+{
+    ctl_say("these are the first %zu, there are more", printed);
+    ctl_hint("the same command with --all or a larger --limit");
+}
+
+/* Also a user's long name where `name` is its short form. */
+static bool names(const char *typed, const char *name)
+{
+    char id[ID_SIZE_MAX + 1];
+    return strcmp(typed, name) == 0 || (user_id_make(str_from(typed), id) && strcmp(id, name) == 0);
+}
+
+static enum ctl_exit confirm(struct ctl *ctl, const char *name, const char *what)
+{
+    const char *confirm = ctl_text(ctl, "confirm");
+    if (confirm != NULL) {
+        if (names(confirm, name)) {
+            return CTL_OK;
+        }
+        ctl_say("--confirm %s does not name %s: nothing was done", confirm, name);
+        return CTL_USAGE;
+    }
+    if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+        ctl_say("%s: nothing was done without being confirmed", what);
+        ctl_hint("the same command with --confirm %s", shell_word(name));
+        return CTL_USAGE;
+    }
+    char line[256];
+    struct text where = TEXT_INIT;
+    if (ctl->arguments.command->role != CTL_LOCAL) {
+        context_describe(ctl, &where);
+        ctl_say("this changes %s", text_cstring(&where));
+        text_close(&where);
+    }
+    fprintf(stderr, "%s.\nType %s to go on: ", what, name);
+    if (fgets(line, sizeof line, stdin) == NULL) {
+        line[0] = '\0';
+    }
+    line[strcspn(line, "\r\n")] = '\0';
+    if (names(line, name)) {
+        return CTL_OK;
+    }
+    ctl_say("not confirmed: nothing was done");
+    return CTL_FAILURE;
+}
+
+enum ctl_exit ctl_confirm(struct ctl *ctl, const char *name, const char *format, ...)
+{
+    char *what;
+    va_list arguments;
+    va_start(arguments, format);
+    CHECK(vasprintf(&what, format, arguments) >= 0);
+    va_end(arguments);
+    enum ctl_exit rv = ctl_given(ctl, "yes") ? CTL_OK : confirm(ctl, name, what);
+    free(what);
+    return rv;
+}
+
+struct str ctl_name_attempt(struct ctl *ctl, int number, char key[static KEY_SIZE_MAX + 1])
+{
+    const char *given = ctl_text(ctl, "idempotency-key");
+    ctl->key[0] = '\0';
+    if (given == NULL || number == 1) {
+        return str_from(given != NULL ? given : "");
+    }
+    snprintf(key, KEY_SIZE_MAX + 1, "%.100s.%d", given, number);
+    return str_from(key);
+}
+
+void ctl_say_changing(const char *what)
+{
+    ctl_say("others change this %s all the time: nothing was changed", what);
+    ctl_hint("the same command again");
+}
+
+void ctl_print(struct ctl *ctl, const char *columns, json_t *records)
+{
+    output_print(&ctl->output, columns, records);
+}
+
+bool ctl_read_file(const char *path, size_t size_max, struct text *data, struct text *wrong)
+{
+    bool standard = strcmp(path, "-") == 0;
+    FILE *file = standard ? stdin : fopen(path, "re");
+    char part[65536];
+    size_t got = file != NULL ? 1 : 0;
+    while (got > 0 && data->len <= size_max) {
+        got = fread(part, 1, sizeof part, file);
+        text_append(data, part, got);
+    }
+    if (file == NULL || ferror(file) != 0) {
+        text_appendf(wrong, "%s", strerror(errno));
+    } else if (data->len > size_max) {
+        text_appendf(wrong, "larger than %zu %s: split it", size_max >> (size_max >> 20 ? 20 : 10),
+                     size_max >> 20 ? "MiB" : "KiB");
+    }
+    if (file != NULL && !standard) {
+        fclose(file);
+    }
+    return wrong->len == 0;
+}
+
+json_t *ctl_read_json(const char *path, struct text *wrong)
+{
+    json_error_t error;
+    struct text data = TEXT_INIT;
+    json_t *root = NULL;
+    if (ctl_read_file(path, JSON_FILE_SIZE_MAX, &data, wrong)) {
+        uint32_t mark = str_mark_size((struct str){text_cstring(&data), (uint32_t)data.len});
+        root =
+            json_loadb(text_cstring(&data) + mark, data.len - mark, JSON_REJECT_DUPLICATES, &error);
+    }
+    text_close(&data);
+    if (root == NULL && wrong->len == 0) {
+        text_appendf(wrong, "line %d, column %d: %s", error.line, error.column, error.text);
+    } else if (root != NULL && !json_is_object(root)) {
+        text_appendf(wrong, "it must hold one JSON object");
+        json_decref(root);
+        root = NULL;
+    }
+    return root;
+}
+
+void ctl_random_letters(char *out, size_t count)
+{
+    static const char letters[] = "0123456789abcdefghjkmnpqrstvwxyz";
+    randombytes_buf(out, count);
+    for (size_t i = 0; i < count; i++) {
+        out[i] = letters[out[i] & 31];
+    }
+    out[count] = '\0';
+}
+
+char *ctl_lend(const char *text)
+{
+    return (char *)(uintptr_t)(text != NULL ? text : "");
+}
+
+json_t *ctl_json_text(const char *text)
+{
+    struct text t = TEXT_INIT;
+    for (size_t i = 0, len = strlen(text); i < len;) {
+        size_t size = 1;
+        while (size < 4 && i + size < len && ((unsigned char)text[i + size] & 0xc0) == 0x80) {
+            size++;
+        }
+        bool good = str_is_utf8((struct str){text + i, (uint32_t)size});
+        text_append(&t, good ? text + i : "?", good ? size : 1);
+        i += size;
+    }
+    json_t *value = json_string(text_cstring(&t));
+    text_close(&t);
+    return value;
+}
+
+json_t *ctl_json_time(int64_t ms)
+{
+    if (ms == 0) {
+        return json_null();
+    }
+    char text[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(ms, text);
+    return json_string(text);
+}
+
+json_t *ctl_json_u64(uint64_t n)
+{
+    return json_integer((json_int_t)n);
+}
+
+json_t *ctl_json_alias(json_t *record, const char *name, const char *former)
+{
+    json_object_set(record, name, json_object_get(record, former));
+    return record;
+}
+
+json_t *ctl_json_order(uint64_t id)
+{
+    char text[ORDER_ID_TEXT_SIZE];
+    order_id_format(id, text);
+    return json_string(text);
+}

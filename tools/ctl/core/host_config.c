@@ -1,0 +1,145 @@
+/* The file is read by base/options, as those of the daemons are: the same format, the same messages. */
+#include "tools/ctl/core/host_config.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/file.h"
+#include "base/options.h"
+#include "base/str.h"
+
+#define URL_SIZE 4096 /* as the nodes take it */
+
+static struct host_config given;
+static char path_read[PATH_MAX] = HOST_CONFIG_PATH;
+static bool outranks_environment;
+
+static const struct option table[] = {
+    {"endpoints", 0, OPTION_TEXT, &given.endpoints, NULL, "HOST:PORT,...", "node addresses", 0, 0},
+    {"cluster-key-file", 0, OPTION_TEXT, &given.cluster_key_file, NULL, "FILE", "the cluster's key",
+     0, 0},
+    {"postgres-url", 0, OPTION_TEXT, &given.postgres_url, NULL, "URL", "its database", 0, 0},
+    {"postgres-url-file", 0, OPTION_TEXT, &given.postgres_url_file, NULL, "FILE",
+     "a file that holds that URL", 0, 0},
+    {"postgres-servers-file", 0, OPTION_TEXT, &given.postgres_servers_file, NULL, "FILE",
+     "its further PostgreSQL servers", 0, 0},
+};
+
+static const struct options options = {
+    .program = "holdfastctl",
+    .summary = "how to reach the cluster",
+    .table = table,
+    .count = ARRAY_COUNT(table),
+    .file_only = true,
+};
+
+/* "a, b" as a person writes it: addresses have no blanks. */
+static char *without_blanks(const char *text)
+{
+    char *copy = check_strdup(text), *out = copy;
+    for (const char *c = copy; *c != '\0'; c++) {
+        if (*c != ' ' && *c != '\t') {
+            *out++ = *c;
+        }
+    }
+    *out = '\0';
+    return copy;
+}
+
+int host_config_read(const char *path)
+{
+    char program[] = "holdfastctl", flag[] = "--config", *file = check_strdup(path);
+    char *argv[] = {program, flag, file, NULL};
+    int operands;
+    given = (struct host_config){0};
+    str_copy(path_read, sizeof path_read, str_from(path));
+    if (access(path, F_OK) != 0) {
+        free(file);
+        return 0;
+    }
+    enum options_result rv = options_parse(&options, 3, argv, &operands);
+    static char *endpoints; /* of the last file read */
+    if (given.endpoints != NULL) {
+        free(endpoints);
+        given.endpoints = endpoints = without_blanks(given.endpoints);
+    }
+    free(file);
+    bool good = rv == OPTIONS_OK &&
+                options_choose(&options, &given.postgres_url, &given.postgres_url_file) >= 0;
+    return good ? 0 : -1;
+}
+
+const struct host_config *host_config_given(void)
+{
+    return &given;
+}
+
+const char *host_config_path(void)
+{
+    return path_read;
+}
+
+bool host_config_read_url(void)
+{
+    static char url[URL_SIZE];
+    if (given.postgres_url_file == NULL) {
+        return true;
+    }
+    if (file_read_line(given.postgres_url_file, url, sizeof url) != 0) {
+        fprintf(stderr,
+                "holdfastctl: %s: cannot read %s: %s\ntry: a file that holds the URL in its first "
+                "line, and that you may read\n",
+                path_read, given.postgres_url_file, strerror(errno));
+        return false;
+    }
+    given.postgres_url = url;
+    return true;
+}
+
+void host_config_outrank_environment(void)
+{
+    outranks_environment = true;
+}
+
+static const char *environment(const char *name)
+{
+    return outranks_environment ? NULL : getenv(name);
+}
+
+/* In the shell of a demo (. DIR/env) the file's database is that of another cluster. */
+static const char *database(void)
+{
+    return environment("HOLDFAST_DEMO_DIR") == NULL ? given.postgres_url : NULL;
+}
+
+/* The file's further servers belong to the file's URL: whoever names another database in the environment does not mean
+ * them. */
+static const char *servers_file(void)
+{
+    const char *url = environment("HOLDFAST_POSTGRES_URL");
+    const char *theirs = database();
+    bool same = theirs != NULL && (url == NULL || strcmp(url, theirs) == 0);
+    return same ? given.postgres_servers_file : NULL;
+}
+
+const char *host_config_value(const char *name)
+{
+    const struct {
+        const char *name, *value;
+    } ours[] = {{"HOLDFAST_ENDPOINTS", given.endpoints},
+                {"HOLDFAST_CLUSTER_KEY_FILE", given.cluster_key_file},
+                {"HOLDFAST_POSTGRES_URL", database()},
+                {"HOLDFAST_POSTGRES_SERVERS_FILE", servers_file()}};
+    for (size_t i = 0; i < ARRAY_COUNT(ours); i++) {
+        if (strcmp(name, ours[i].name) == 0) {
+            const char *value = environment(name);
+            return value != NULL ? value : ours[i].value;
+        }
+    }
+    return getenv(name);
+}

@@ -1,0 +1,607 @@
+/* The connection of one run of holdfastctl: see ctl.h. proto/client follows the leader and retries
+ * what is safe; here its outcomes become exit statuses and messages. */
+#include <errno.h>
+#include <inttypes.h>
+#include <pwd.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/options.h"
+#include "net/link/address.h"
+#include "proto/command/command.h"
+#include "proto/record/new_id.h"
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/host_config.h"
+
+#define NOT_BEGUN_PATIENCE_MS 1000 /* after a request that found no leader */
+#define UNKNOWN_ANSWER        "the node's answer is unknown"
+
+enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys)
+{
+    if (link_read_keys(keys, file) == 0) {
+        return CTL_OK;
+    }
+    bool forbidden = access(file, R_OK) != 0 && errno == EACCES;
+    ctl_say("the cluster key %s cannot be used", file);
+    ctl_hint("%s", forbidden ? "the same command with sudo, or as a user whose group may read "
+                               "that file"
+                             : "a credential, or the cluster's key as the nodes have it, with "
+                               "mode 0600");
+    return CTL_USAGE;
+}
+
+enum ctl_exit ctl_open(struct ctl *ctl)
+{
+    if (ctl->session != NULL) {
+        return CTL_OK;
+    }
+    const char *key_file = ctl_text(ctl, "cluster-key-file");
+    if (key_file == NULL) {
+        ctl_say("no cluster key: give --cluster-key-file or HOLDFAST_CLUSTER_KEY_FILE, or name it "
+                "in %s",
+                host_config_path());
+        ctl_hint("holdfastctl demo up, then: . .demo/env");
+        return CTL_USAGE;
+    }
+    struct client_config config = {.silent = true}; /* say_unreachable tells why */
+    if (ctl_read_keys(key_file, &config.keys) != CTL_OK) {
+        return CTL_USAGE;
+    }
+    ctl->credential_kind = credential_kind_of(config.keys.credential.name);
+    config.person = config.keys.credential.name[0] != '\0' ? "" : ctl_user();
+    char *list = check_strdup(ctl_text(ctl, "endpoints"));
+    const char *endpoints[CLIENT_NODES_MAX];
+    char *rest = list;
+    enum ctl_exit rv = CTL_OK;
+    for (char *item; rv == CTL_OK && (item = strsep(&rest, ",")) != NULL;) {
+        item += strspn(item, " ");
+        item[strcspn(item, " ")] = '\0';
+        if (item[0] == '\0') {
+            continue;
+        }
+        if (config.endpoints_count == CLIENT_NODES_MAX) {
+            ctl_say("more than %d endpoints", CLIENT_NODES_MAX);
+            rv = CTL_USAGE;
+            break;
+        }
+        char host[ADDRESS_HOST_SIZE];
+        uint16_t port;
+        if (address_parse(item, host, &port) != 0) {
+            ctl_say("'%s' is not an address", item);
+            ctl_hint("--endpoints 127.0.0.1:7101 or --endpoints node-1:7101");
+            rv = CTL_USAGE;
+        }
+        endpoints[config.endpoints_count++] = item;
+    }
+    config.endpoints = endpoints;
+    if (rv == CTL_OK && config.endpoints_count == 0) {
+        ctl_say("no endpoints: give --endpoints HOST:PORT,... or HOLDFAST_ENDPOINTS");
+        rv = CTL_USAGE;
+    }
+    if (rv == CTL_OK && client_sync_open(&config, &ctl->session) != 0) {
+        ctl->session = NULL;
+        ctl_hint("holdfastctl status --endpoints 127.0.0.1:7101");
+        rv = CTL_USAGE;
+    }
+    sodium_memzero(&config.keys, sizeof config.keys);
+    free(list);
+    return rv;
+}
+
+bool ctl_may(const struct ctl *ctl, uint32_t kinds)
+{
+    return ctl->credential_kind == 0 ||
+           (ctl->credential_kind & (kinds | CREDENTIAL_ADMIN | CREDENTIAL_NODE)) != 0;
+}
+
+void ctl_close(struct ctl *ctl)
+{
+    text_close(&ctl->resolved);
+    if (ctl->session != NULL) {
+        client_sync_close(ctl->session);
+        ctl->session = NULL;
+    }
+}
+
+/* ---- what went wrong, in words ---- */
+
+/* A node can be known under several addresses, of which some are out of date. */
+static size_t count_connected(const struct client_info *info, const Holdfast__NodeStatusResult *s)
+{
+    size_t count = 0;
+    for (size_t m = 0; m < s->n_members; m++) {
+        bool connected = false;
+        for (size_t i = 0; i < info->nodes_count; i++) {
+            connected =
+                connected || (info->nodes[i].connected && info->nodes[i].id == s->members[m]->id);
+        }
+        count += connected ? 1 : 0;
+    }
+    return count;
+}
+
+/* Some nodes answer. A cluster that has not begun has no leader either; its nodes say what they wait for. */
+static void say_no_leader(struct ctl *ctl, const struct client_info *info, const char *waited)
+{
+    Holdfast__Response *response;
+    const char *wrong,
+        *done = ctl->has_changed ? "the changes so far were made, and stay" : "nothing was done";
+    bool told = ctl_read_status_quietly(ctl, CLIENT_TARGET_ANY, NOT_BEGUN_PATIENCE_MS, &response,
+                                        &wrong) == CTL_OK;
+    const Holdfast__NodeStatusResult *s = told ? response->node_status : NULL;
+    bool waits = told && s->waiting_for[0] != '\0';
+    if (waits) {
+        ctl_say("no leader, so nothing was done. Node %" PRIu64 " has no data and waits for %s",
+                s->id, s->waiting_for);
+    } else if (told && s->n_members > 0) {
+        ctl_say("%zu of %zu nodes answer, but none of them led within %s: %s",
+                count_connected(info, s), s->n_members, waited, done);
+    } else {
+        ctl_say("some nodes answer, but none of them led within %s: %s", waited, done);
+    }
+    ctl_hint("%s", waits ? "holdfastctl status" : "holdfastctl endpoint health");
+    if (told) {
+        ctl_free(response);
+    }
+}
+
+static void say_unreachable(struct ctl *ctl)
+{
+    char waited[OPTION_NUMBER_SIZE];
+    option_format_number(OPTION_DURATION, ctl->timeout_ms, waited);
+    ctl_print_problem(ctl, PROBLEM_NO_LEADER);
+    struct client_info info;
+    client_get_info(client_sync_client(ctl->session), &info);
+    size_t known = info.nodes_count, connected = 0;
+    for (size_t i = 0; i < known; i++) {
+        connected += info.nodes[i].connected ? 1 : 0;
+    }
+    if (connected == 0) {
+        ctl_say("none of the nodes at %s answered within %s", ctl_text(ctl, "endpoints"), waited);
+        for (size_t i = 0; i < known; i++) {
+            const char *trouble = info.nodes[i].trouble;
+            ctl_say("%s: %s", info.nodes[i].address, trouble[0] != '\0' ? trouble : "no answer");
+        }
+        if (known > 0 && strstr(info.nodes[0].trouble, "credential") != NULL) {
+            ctl_hint("a credential from an administrator: holdfastctl credential create --help");
+        } else if (getenv("HOLDFAST_DEMO_DIR") != NULL) {
+            ctl_hint("holdfastctl demo status, or another --endpoints or --cluster-key-file");
+        } else {
+            ctl_hint("another --endpoints or --cluster-key-file, or other values in %s",
+                     host_config_path());
+        }
+    } else {
+        say_no_leader(ctl, &info, waited);
+    }
+}
+
+/* What a node's status means here: how the command ends, and why. */
+static enum ctl_exit explain_status(Holdfast__Status status, const char **wrong)
+{
+    static const struct {
+        enum ctl_exit rv;
+        const char *wrong;
+    } known[] = {
+        [HOLDFAST__STATUS__STATUS_NOT_FOUND] = {CTL_REFUSED, "there is no such thing"},
+        [HOLDFAST__STATUS__STATUS_REFUSED] = {CTL_REFUSED, "not possible now"},
+        [HOLDFAST__STATUS__STATUS_FORBIDDEN] = {CTL_REFUSED, "not allowed"},
+        [HOLDFAST__STATUS__STATUS_TIMEOUT] = {CTL_UNREACHABLE,
+                                              "the node could not serve the read in time"},
+        [HOLDFAST__STATUS__STATUS_NOT_LEADER] = {CTL_UNREACHABLE, "the node does not lead"},
+        [HOLDFAST__STATUS__STATUS_BUSY] = {CTL_UNREACHABLE, "the node is busy"},
+        [HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN] = {CTL_UNKNOWN, UNKNOWN_ANSWER},
+        [HOLDFAST__STATUS__STATUS_MALFORMED] = {CTL_FAILURE,
+                                                "the node does not understand the request"},
+        [HOLDFAST__STATUS__STATUS_UNSUPPORTED] =
+            {CTL_FAILURE, "the node runs an older release, or the data format that this needs is "
+                          "not in force (holdfastctl cluster format)"},
+    };
+    bool there = (size_t)status < ARRAY_COUNT(known) && known[status].wrong != NULL;
+    *wrong = there ? known[status].wrong : UNKNOWN_ANSWER;
+    return there ? known[status].rv : CTL_FAILURE;
+}
+
+/* ---- commands ---- */
+
+static const char *own_key(struct ctl *ctl)
+{
+    if (ctl->key[0] == '\0') {
+        memcpy(ctl->key, "ctl-", 4);
+        ctl_random_letters(ctl->key + 4, 24);
+    }
+    return ctl->key;
+}
+_Static_assert(CTL_KEY_SIZE > 4 + 24, "prefix, 24 letters and NUL");
+
+/* key: of a command that may have happened; empty: it can be given again without one. */
+static void say_unknown(struct ctl *ctl, struct str key)
+{
+    char waited[OPTION_NUMBER_SIZE];
+    option_format_number(OPTION_DURATION, ctl->timeout_ms, waited);
+    ctl_print_problem(ctl, PROBLEM_OUTCOME_UNKNOWN);
+    ctl_say("outcome unknown: no answer within %s; it may or may not have happened", waited);
+    if (key.len == 0) {
+        ctl_hint("the same command again: repeating it does no harm");
+    } else {
+        ctl_hint("the same command with --idempotency-key %.*s%s: it tells, and does it only once",
+                 (int)key.len, key.ptr, text_cstring(&ctl->resolved));
+    }
+}
+
+/* Why a command got no reply. */
+static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcome, struct str key)
+{
+    static const struct {
+        enum problem problem;
+        enum ctl_exit rv;
+        const char *what, *hint;
+    } known[] = {
+        [CLIENT_QUEUE_FULL] = {PROBLEM_QUEUE_FULL, CTL_UNREACHABLE,
+                               "the leader's queue is full: nothing was changed",
+                               "the same command again, later"},
+        [CLIENT_LOW_SPACE] = {PROBLEM_LOW_SPACE, CTL_REFUSED,
+                              "the leader's disk is short of space: nothing was changed",
+                              "holdfastctl endpoint status shows the free space of each node; make "
+                              "room there"},
+        [CLIENT_MALFORMED] = {PROBLEM_INVALID_REQUEST, CTL_USAGE,
+                              "not a well-formed command: a value is outside of what "
+                              "docs/limits.md allows"},
+        [CLIENT_UNSUPPORTED] =
+            {PROBLEM_UNSUPPORTED, CTL_REFUSED,
+             "the cluster cannot do this yet: its nodes run an older release, or "
+             "the data format that this needs is not in force; nothing was changed",
+             "holdfastctl cluster format tells which, and raises it"},
+        [CLIENT_FORBIDDEN] =
+            {PROBLEM_FORBIDDEN, CTL_REFUSED,
+             "your credential does not allow this: nothing was changed",
+             "ask for a credential of another kind: docs/operations/credentials.md"},
+    };
+    if (outcome == CLIENT_UNKNOWN) {
+        say_unknown(ctl, key);
+        return CTL_UNKNOWN;
+    }
+    if ((size_t)outcome >= ARRAY_COUNT(known) || known[outcome].what == NULL) {
+        say_unreachable(ctl);
+        return CTL_UNREACHABLE;
+    }
+    ctl_print_problem(ctl, known[outcome].problem);
+    const char *refusal = client_refusal(client_sync_client(ctl->session));
+    if (outcome == CLIENT_FORBIDDEN &&
+        refusal[0] != '\0') { /* of the credential, not the command */
+        ctl_say("%s: nothing was changed", refusal);
+        ctl_hint("ask an administrator for a new credential, with another name");
+        return known[outcome].rv;
+    }
+    ctl_say("%s", known[outcome].what);
+    if (known[outcome].hint != NULL) {
+        ctl_hint("%s", known[outcome].hint);
+    } else {
+        ctl_hint("holdfastctl %s --help", ctl->arguments.command->path);
+    }
+    return known[outcome].rv;
+}
+
+const char *ctl_user(void)
+{
+    const char *before = getuid() == 0 ? getenv("SUDO_USER") : NULL;
+    const struct passwd *user = getpwuid(getuid());
+    const char *name = before != NULL && before[0] != '\0' ? before
+                       : user != NULL                      ? user->pw_name
+                                                           : "";
+    static char number[16]; /* of containers, whose users have no names */
+    snprintf(number, sizeof number, "uid %u", (unsigned)getuid());
+    return str_is_name(str_from(name), BY_SIZE_MAX) ? name : number;
+}
+
+enum ctl_exit ctl_find_author(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    if (ctl->has_author) {
+        return CTL_OK;
+    }
+    /* Not any node: one that is still loading tells no format, and the histories would lack the name. */
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    const char *name = ctl_user();
+    if (response->node_status->format >= 2) {
+        int size = snprintf(ctl->author, sizeof ctl->author, "holdfastctl (%s)", name);
+        if (size >= (int)sizeof ctl->author) {
+            str_copy(ctl->author, sizeof ctl->author, str_from("holdfastctl"));
+        }
+    }
+    ctl->has_author = true;
+    ctl_free(response);
+    return CTL_OK;
+}
+
+/* Where a command has its author; NULL: nowhere. */
+static struct str *author_of(struct command *c)
+{
+    return c->kind == COMMAND_SALE_PUT          ? &c->sale_put.by
+           : c->kind == COMMAND_SALE_PAUSE      ? &c->sale_control.by
+           : c->kind == COMMAND_SALE_RESUME     ? &c->sale_control.by
+           : c->kind == COMMAND_SALE_CLOSE      ? &c->sale_control.by
+           : c->kind == COMMAND_SALE_CLEAR      ? &c->sale_control.by
+           : c->kind == COMMAND_SALE_DRAW       ? &c->sale_draw.by
+           : c->kind == COMMAND_STOCK_ADJUST    ? &c->stock_adjust.by
+           : c->kind == COMMAND_STOCK_COUNT     ? &c->stock_count.by
+           : c->kind == COMMAND_STOCK_WRITE_OFF ? &c->stock_write_off.by
+           : c->kind == COMMAND_ORDER_REFUND    ? &c->order_refund.by
+                                                : NULL;
+}
+
+enum ctl_exit ctl_submit(struct ctl *ctl, struct command *command, struct reply *reply)
+{
+    return ctl_submit_unless(ctl, command, reply, RESULT_OK);
+}
+
+enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct reply *reply,
+                                enum result handled)
+{
+    struct reply own = {0};
+    reply = reply != NULL ? reply : &own;
+    const char *bad = new_id_find_bad(command, true);
+    if (bad != NULL) {
+        ctl_say("nothing was done: " NEW_ID_RULE "; choose another id for the %s%s", bad,
+                command->kind == COMMAND_SKU_PUT || command->kind == COMMAND_SALE_PUT
+                    ? ", or give --expected-version to change one that exists"
+                    : "");
+        *reply = own;
+        return CTL_USAGE;
+    }
+    struct str *author = author_of(command);
+    enum ctl_exit rv = ctl_open(ctl);
+    rv = rv == CTL_OK && author != NULL ? ctl_find_author(ctl) : rv;
+    if (rv != CTL_OK) {
+        *reply = own;
+        return rv;
+    }
+    if (author != NULL) {
+        *author = str_from(ctl->author);
+    }
+    if (command->scope.len == 0) {
+        command->scope = str_from(CTL_SCOPE);
+    }
+    bool takes_key = ctl->arguments.command->role == CTL_WRITER;
+    const char *given = takes_key ? ctl_text(ctl, "idempotency-key") : NULL;
+    if (command->key.len == 0 && command->kind != COMMAND_DIGEST_MARK) {
+        command->key = str_from(given != NULL ? given : own_key(ctl));
+    }
+    enum client_outcome outcome = client_sync_submit(ctl->session, command, ctl->timeout_ms, reply);
+    if (outcome != CLIENT_OK) {
+        return explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});
+    }
+    if (reply->result != RESULT_OK && reply->result != handled) {
+        ctl_refused(ctl, reply, command);
+    }
+    return reply->result == RESULT_OK ? CTL_OK : CTL_REFUSED;
+}
+
+/* ---- requests ---- */
+
+/* What is answered with what. The others change something, and are answered with a status alone. */
+#define ANSWER(request, response)                                                                  \
+    HOLDFAST__REQUEST__BODY_##request, HOLDFAST__RESPONSE__BODY_##response
+static const struct answer {
+    Holdfast__Request__BodyCase what;
+    Holdfast__Response__BodyCase body;
+    bool one; /* a list of one */
+} answers[] = {
+    {ANSWER(GET_SKU, SKUS), .one = true},
+    {ANSWER(LIST_SKUS, SKUS)},
+    {ANSWER(GET_SALE, SALES), .one = true},
+    {ANSWER(LIST_SALES, SALES)},
+    {ANSWER(GET_PAGE, PAGES), .one = true},
+    {ANSWER(GET_ORDER, ORDERS), .one = true},
+    {ANSWER(LIST_ORDERS, ORDERS)},
+    {ANSWER(GET_ELIGIBILITY, ELIGIBILITIES), .one = true},
+    {ANSWER(LIST_ELIGIBILITIES, ELIGIBILITIES)},
+    {ANSWER(GET_DENIAL, DENIALS), .one = true},
+    {ANSWER(LIST_DENIALS, DENIALS)},
+    {ANSWER(GET_BUYER, BUYER)},
+    {ANSWER(LIST_ENTRIES, ENTRIES)},
+    {ANSWER(LIST_LEASES, LEASES)},
+    {ANSWER(LIST_PAYMENTS, PAYMENTS)},
+    {ANSWER(GET_ORDER_MONEY, ORDER_MONEY)},
+    {ANSWER(LIST_MISSING, MISSING)},
+    {ANSWER(LIST_STOCK_CHANGES, STOCK_CHANGES)},
+    {ANSWER(LIST_SALE_CHANGES, SALE_CHANGES)},
+    {ANSWER(LIST_SINKS, SINKS)},
+    {ANSWER(LIST_AUDIT_LOG, AUDIT_LOG)},
+    {ANSWER(LIST_REVOKED, REVOKED)},
+    {ANSWER(NODE_STATUS, NODE_STATUS)},
+    {ANSWER(PERSIST_STATUS, PERSIST_STATUS)},
+    {ANSWER(MARKED_DIGEST, DIGEST)},
+    {ANSWER(CHECK_INVARIANTS, CHECK_INVARIANTS)},
+    {ANSWER(METRICS, METRICS)},
+    {ANSWER(SNAPSHOT_OPEN, SNAPSHOT_OPEN)},
+    {ANSWER(SNAPSHOT_CHUNK, SNAPSHOT_CHUNK)},
+};
+
+/* NULL: a status alone. */
+static const struct answer *answer_to(Holdfast__Request__BodyCase what)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(answers); i++) {
+        if (answers[i].what == what) {
+            return &answers[i];
+        }
+    }
+    return NULL;
+}
+
+/* CLIENT_TARGET_* or a node, and how new a state it must have for that. */
+static uint64_t choose_target(const struct ctl *ctl, uint64_t target, Holdfast__Request *request)
+{
+    if (target == CTL_TARGET_CHOSEN) {
+        bool local = strcmp(ctl_text(ctl, "consistency"), "local") == 0;
+        target = local ? CLIENT_TARGET_ANY : CLIENT_TARGET_LEADER;
+    }
+    request->consistency = target == CLIENT_TARGET_LEADER
+                               ? HOLDFAST__CONSISTENCY__CONSISTENCY_STRONG
+                           : request->min_index != 0 ? HOLDFAST__CONSISTENCY__CONSISTENCY_INDEX
+                                                     : HOLDFAST__CONSISTENCY__CONSISTENCY_LOCAL;
+    return target;
+}
+
+/* The operand or option with the name of a field, in capitals or not; NULL: there is none. */
+static const struct ctl_value *find_value(const struct ctl_arguments *a, const char *field)
+{
+    bool first = strcmp(field, "id") == 0;
+    for (size_t i = 0; i < a->count; i++) {
+        if (first || strcasecmp(a->values[i].parameter->name, field) == 0) {
+            return &a->values[i];
+        }
+    }
+    return NULL;
+}
+
+void *ctl_make_body(const struct ctl *ctl, Holdfast__Request__BodyCase what)
+{
+    const ProtobufCMessageDescriptor *d =
+        protobuf_c_message_descriptor_get_field(&holdfast__request__descriptor, what)->descriptor;
+    ProtobufCMessage *body = check_calloc(1, d->sizeof_message);
+    d->message_init(body);
+    for (unsigned i = 0; i < d->n_fields; i++) {
+        const struct ctl_value *v = find_value(&ctl->arguments, d->fields[i].name);
+        char *to = (char *)body + d->fields[i].offset;
+        if (v != NULL && d->fields[i].type == PROTOBUF_C_TYPE_STRING) {
+            *(char **)(void *)to = ctl_lend(v->text);
+        } else if (v != NULL && d->fields[i].type == PROTOBUF_C_TYPE_UINT64) {
+            *(uint64_t *)(void *)to = v->u64;
+        }
+    }
+    return body;
+}
+
+enum ctl_exit ctl_ask_quietly(struct ctl *ctl, const struct ctl_question *q,
+                              Holdfast__Response **response, const char **wrong)
+{
+    Holdfast__Request request = HOLDFAST__REQUEST__INIT;
+    *response = NULL;
+    *wrong = "";
+    enum ctl_exit rv = ctl_open(ctl);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    request.body_case = q->what;
+    void *own = q->body == NULL ? ctl_make_body(ctl, q->what) : NULL;
+    request.get_sku = own != NULL ? own : q->body; /* all bodies share one place */
+    request.min_index = q->min_index;
+    request.timeout_ms = q->node_timeout_ms;
+    uint64_t target = choose_target(ctl, q->target, &request);
+    enum client_outcome outcome =
+        client_sync_call(ctl->session, &request, target,
+                         q->timeout_ms != 0 ? q->timeout_ms : ctl->timeout_ms, response);
+    free(own);
+    const struct answer *answer = answer_to(q->what);
+    if (outcome != CLIENT_OK) {
+        *wrong = outcome == CLIENT_UNKNOWN ? "no answer in time" : "not reachable";
+        return outcome == CLIENT_MALFORMED                   ? CTL_FAILURE
+               : outcome == CLIENT_UNKNOWN && answer == NULL ? CTL_UNKNOWN
+                                                             : CTL_UNREACHABLE;
+    }
+    Holdfast__Status status = (*response)->status;
+    if (status != HOLDFAST__STATUS__STATUS_OK) {
+        return explain_status(status, wrong);
+    }
+    void *const *items;
+    size_t count;
+    (void)records_in(*response, &items, &count);
+    if (answer != NULL && ((*response)->body_case != answer->body || (answer->one && count != 1))) {
+        *wrong = "the node answered something else";
+        return CTL_FAILURE;
+    }
+    return CTL_OK;
+}
+
+/* Names the list in which to look, when the command's group has one. */
+static void say_not_found(const struct ctl *ctl)
+{
+    char list[64];
+    const char *path = ctl->arguments.command->path;
+    int len = (int)strcspn(path, " ");
+    ctl_say("not found");
+    snprintf(list, sizeof list, "%.*s list", len, path);
+    if (ctl_find_command(list) != NULL) {
+        ctl_hint("holdfastctl %s", list);
+    }
+}
+
+enum ctl_exit ctl_ask(struct ctl *ctl, const struct ctl_question *q, Holdfast__Response **response)
+{
+    enum ctl_exit rv = ctl_find(ctl, q, response);
+    if (rv == CTL_OK && *response == NULL) {
+        ctl_print_problem(ctl, PROBLEM_NOT_FOUND);
+        say_not_found(ctl);
+        rv = CTL_REFUSED;
+    }
+    return rv;
+}
+
+/* An id that no member has is a typing error. */
+static void say_node_unreachable(struct ctl *ctl, uint64_t id, const char *wrong)
+{
+    struct ctl_member members[CTL_NODES_MAX];
+    size_t count = 0;
+    bool is_member = false;
+    enum ctl_exit rv = ctl_members(ctl, members, &count);
+    for (size_t i = 0; i < count; i++) {
+        is_member |= members[i].id == id;
+    }
+    if (rv == CTL_OK && !is_member) {
+        ctl_say("node %" PRIu64 " is not a member", id);
+        ctl_hint("holdfastctl member list");
+    } else if (rv == CTL_OK) {
+        ctl_say("node %" PRIu64 ": %s", id, wrong);
+        ctl_hint("holdfastctl endpoint health");
+    }
+}
+
+enum ctl_exit ctl_find(struct ctl *ctl, const struct ctl_question *q, Holdfast__Response **response)
+{
+    const char *wrong;
+    enum ctl_exit rv = ctl_ask_quietly(ctl, q, response, &wrong);
+    if (rv == CTL_OK || ctl->session == NULL) {
+        return rv;
+    }
+    if (rv == CTL_UNKNOWN) {
+        const char *message = *response != NULL ? (*response)->message : "";
+        ctl_say("it is not known whether this was done: %s", message[0] != '\0' ? message : wrong);
+        ctl_hint("the same command again: repeating it does no harm");
+    } else if (*response == NULL && q->target != CLIENT_TARGET_LEADER &&
+               q->target < CTL_TARGET_CHOSEN) {
+        say_node_unreachable(ctl, q->target, wrong);
+    } else if (*response == NULL) {
+        say_unreachable(ctl);
+    } else if ((*response)->status == HOLDFAST__STATUS__STATUS_NOT_FOUND) {
+        rv = CTL_OK;
+    } else if ((*response)->archive_away) {
+        ctl_print_problem(ctl, PROBLEM_ARCHIVE_AWAY);
+        ctl_say("%s", (*response)->message);
+        ctl_hint("the same command again, later; holdfastctl persist status");
+        rv = CTL_UNREACHABLE;
+    } else if ((*response)->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED &&
+               strcmp((*response)->message, PROBLEM_UNKNOWN_REQUEST) != 0) {
+        ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
+        ctl_say("%s", (*response)->message);
+        if ((*response)->needs_format != 0) {
+            ctl_hint("holdfastctl cluster format tells whether this cluster can be raised to "
+                     "format %u",
+                     (*response)->needs_format);
+        }
+        rv = CTL_REFUSED;
+    } else {
+        const char *message = (*response)->message;
+        ctl_say("%s%s%s", wrong, message[0] != '\0' ? ": " : "", message);
+    }
+    ctl_free(*response);
+    *response = NULL;
+    return rv;
+}

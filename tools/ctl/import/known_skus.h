@@ -1,0 +1,37 @@
+/* known_skus: all SKUs of the cluster at once, for import, export and audit. */
+#ifndef TOOLS_CTL_KNOWN_SKUS_H
+#define TOOLS_CTL_KNOWN_SKUS_H
+
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/import/sku_alike.h"
+
+struct known_sku {
+    char *id, *title;
+    int64_t available, reserved, sold, received, missing;
+    uint64_t version;
+    uint64_t index; /* of the log, that these figures reflect */
+};
+
+struct plain_sku {
+    const struct known_sku *sku;
+    char plain[SKU_PLAIN_SIZE];
+};
+
+struct known_skus {
+    struct known_sku *skus; /* in order of id */
+    size_t count;
+    uint64_t index;             /* of the log, that the last page reflects */
+    struct plain_sku *by_plain; /* private; NULL until it is needed */
+};
+
+/* Reads them anew, page by page, as a target (struct ctl_question) has them that has applied the entry min_index. Any
+ * other result than CTL_OK was explained, unless a single node was asked; clear it either way. */
+enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_index,
+                              struct known_skus *c);
+void known_skus_clear(struct known_skus *c);
+/* NULL: there is no such SKU. */
+const struct known_sku *known_skus_find(const struct known_skus *c, struct str id);
+/* One that looks like this SKU, and may be meant. */
+const struct known_sku *known_skus_find_alike(struct known_skus *c, struct str id);
+
+#endif

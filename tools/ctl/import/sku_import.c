@@ -1,0 +1,355 @@
+/* sku import: thousands of SKUs from a file. What differs: sku_import_plan.c; how it is sent: sku_import_send.c.
+ *
+ * Happy path: read the file → compare with the cluster → refuse with every fault, or send what differs,
+ * many commands at once. Each row is told by two commands at most: title, then units.
+ *
+ * A second run continues a broken one, because what differs is worked out anew. Commands of the broken
+ * run may still arrive then, so each step has a key that is the same in every run.
+ *
+ * A total is reached as often as it is wanted: the key follows from SKU, total before and total after.
+ * If the cluster knows the key from an earlier import, it is read again, and what still differs is sent
+ * under the next key.
+ *
+ * A delivery (column `add`) counts once: the key follows from SKU and delivery, whatever the stock is
+ * now. The delivery's name is that of the export the file comes from. As long as the cluster remembers every import of
+ * the file, its memory alone decides: each row is sent, and those that came in before change nothing. Totals cannot
+ * tell, for refunds, write-offs and other deliveries change them, too.
+ *
+ * The cluster remembers keys for a day, so a file that is older, or was written by hand, needs a name from the user.
+ * Such a row is sent if its total is the one before the delivery, or if the ledger shows that it cannot have come in so
+ * long ago that the cluster has forgotten it (sku_import_ledger.c). Else it is refused: the user must look. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/check.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/import/sku_import.h"
+#include "tools/ctl/import/stock_columns.h"
+
+#define ATTEMPTS_MAX 64 /* times that one adjustment may be repeated within the life of its key */
+
+static void say_faults(const struct import *m, const char *path)
+{
+    const char *all = text_cstring(&m->file.faults);
+    for (const char *at = all, *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+        ctl_say("%s: %.*s", path, (int)(end - at), at);
+    }
+    if (m->file.faults_count > STOCK_FILE_FAULTS_MAX) {
+        ctl_say("and %" PRIu64 " more", m->file.faults_count - STOCK_FILE_FAULTS_MAX);
+    }
+}
+
+static void print_plan(struct import *m)
+{
+    json_t *records = json_array();
+    for (size_t i = 0; i < m->count; i++) {
+        const struct change *c = &m->changes[i];
+        struct str title = c->put && (c->row->title.len > 0 || c->now == NULL)
+                               ? c->row->title
+                               : str_from(c->now->title);
+        json_array_append_new(
+            records, json_pack("{s:I, s:s%, s:b, s:s%, s:I, s:I}", "line", (json_int_t)c->row->line,
+                               "id", c->row->sku.ptr, (size_t)c->row->sku.len, "new",
+                               c->now == NULL, "title", title.ptr, (size_t)title.len, "received",
+                               (json_int_t)c->after, "change", (json_int_t)(c->after - c->before)));
+    }
+    ctl_print(m->ctl, "line, id=SKU, new, title, received, change", records);
+    ctl_say("%zu of %zu %s would change something; nothing was done", m->count,
+            COUNTED(m->file.count, "row"));
+}
+
+/* What was planned first, less the deliveries that had come in before. */
+static void correct_sum(const struct import *m, json_t *sum)
+{
+    const struct {
+        const char *name;
+        json_int_t change;
+    } corrections[] = {{"unchanged", m->again_rows},
+                       {"units_added", -m->again_added},
+                       {"units_taken", -m->again_taken}};
+    for (size_t i = 0; i < ARRAY_COUNT(corrections); i++) {
+        json_t *number = json_object_get(sum, corrections[i].name);
+        json_integer_set(number, json_integer_value(number) + corrections[i].change);
+    }
+}
+
+static json_t *sum_up(const struct import *m)
+{
+    json_int_t created = 0, titles = 0, added = 0, taken = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct change *c = &m->changes[i];
+        created += c->now == NULL ? 1 : 0;
+        titles += c->now != NULL && c->put ? 1 : 0;
+        added += c->after > c->before ? c->after - c->before : 0;
+        taken += c->after < c->before ? c->before - c->after : 0;
+    }
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "rows", (json_int_t)m->file.count,
+                     "unchanged", (json_int_t)(m->file.count - m->count), "created", created,
+                     "titles_changed", titles, "units_added", added, "units_taken", taken);
+}
+
+/* Two people may have entered the same pallet: one of them must hear of it. */
+static void say_on_top(const struct import *m, const char *path)
+{
+    size_t count = 0;
+    const struct stock_row *first = NULL;
+    for (size_t i = m->file.count; i-- > 0;) {
+        if (m->deliveries[i].on_top && m->deliveries[i].added) {
+            first = &m->file.rows[i];
+            count++;
+        }
+    }
+    if (count > 0) {
+        ctl_say("%s: since the file was written, others %s %zu of these products, too, beginning "
+                "with '%.*s'. Both count",
+                path, first->add.value > 0 ? "added units to" : "took units from", count,
+                (int)first->sku.len, first->sku.ptr);
+        char sku[ID_SIZE_MAX + 1];
+        (void)str_copy(sku, sizeof sku, first->sku);
+        ctl_hint("holdfastctl sku changes %s; if both entered the same units, correct it with sku "
+                 "adjust",
+                 shell_word(sku));
+    }
+}
+
+/* A total that is lower than the cluster's may be a correction. Or the file is older than a delivery, which it would
+ * take back. Only the user knows. Returns whether it may be done. */
+static bool may_lower_totals(const struct import *m, const char *path)
+{
+    size_t count = 0;
+    const struct change *first = NULL;
+    for (size_t i = m->count; i-- > 0;) {
+        if (m->changes[i].after < m->changes[i].before) {
+            first = &m->changes[i];
+            count++;
+        }
+    }
+    if (m->file.adds || count == 0 || ctl_given(m->ctl, "lower")) {
+        return true;
+    }
+    if (m->file.counts) {
+        int64_t counted = first->row->counted;
+        ctl_say("%s: line %u, '%s' has received %" PRId64 " units. The file counts %" PRId64
+                ", and %" PRId64 " were shipped: %" PRId64 " are missing. It is so with %zu %s",
+                path, first->row->line, first->now->id, first->before, counted,
+                first->after - counted, first->before - first->after, COUNTED(count, "row"));
+        ctl_hint("the same command with --lower takes them away; if a delivery came in after the "
+                 "file was written, export the file again");
+        return false;
+    }
+    ctl_say("%s: line %u, '%s' has received %" PRId64 " units, and the file says %" PRId64
+            ": a delivery may have come in since the file was written. It is so with %zu %s",
+            path, first->row->line, first->now->id, first->before, first->after,
+            COUNTED(count, "row"));
+    if (first->now->sold >= first->before - first->after) {
+        ctl_hint("received counts sold units, too. If the file has the units that are there now, "
+                 "call the column stock");
+    }
+    ctl_hint(
+        "holdfastctl sku export, for a new file; or the same command with --lower, to take the "
+        "units away");
+    return false;
+}
+
+static enum ctl_exit apply(struct import *m, const char *path)
+{
+    enum ctl_exit rv = ctl_find_author(m->ctl);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    json_t *sum = sum_up(m);
+    size_t wanted = m->count;
+    for (m->attempt = 0; m->count > 0; m->attempt++) {
+        import_send(m);
+        if (m->stop || m->refused || !m->replayed) {
+            break;
+        }
+        m->rv = import_plan(m);
+        if (m->rv == CTL_OK && m->attempt + 1 == ATTEMPTS_MAX && m->count > 0) {
+            ctl_say("the same changes were made and taken back too often today");
+            m->rv = CTL_REFUSED;
+        }
+        if (m->rv != CTL_OK) {
+            break;
+        }
+    }
+    m->rv = m->rv == CTL_OK && m->refused ? CTL_REFUSED : m->rv;
+    if (m->rv == CTL_OK) {
+        correct_sum(m, sum);
+        if (m->outdated > 0) {
+            ctl_say("%s: %zu %s came in with an earlier import of this delivery, and the total "
+                    "is another one now: nothing was added again",
+                    path, COUNTED(m->outdated, "row"));
+            ctl_hint("for another delivery, export again and enter it there");
+        }
+        say_on_top(m, path);
+        ctl_print(m->ctl,
+                  "rows, unchanged, created=NEW SKUS, titles_changed, units_added, units_taken",
+                  sum);
+        return CTL_OK;
+    }
+    json_decref(sum);
+    say_faults(m, path);
+    /* Else the second look at the file found faults: these rows must be changed first. */
+    bool again = m->rv != CTL_REFUSED || m->stop || m->refused;
+    size_t left = m->count - m->done + (again ? 0 : m->file.faults_count);
+    ctl_say("%zu of %zu rows that change something are done", wanted > left ? wanted - left : 0,
+            wanted);
+    if (again) {
+        ctl_hint("the same command again: it does only what is missing");
+    }
+    return m->rv;
+}
+
+/* ---- commands ---- */
+
+static void say_notes(const struct import *m, const char *path)
+{
+    const char *all = text_cstring(&m->file.notes);
+    for (const char *at = all, *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+        ctl_say("%s: %.*s", path, (int)(end - at), at);
+    }
+}
+
+static enum ctl_exit import_data(struct import *m, const char *path)
+{
+    if (m->file.guessed_line != 0) {
+        ctl_say("%s: not UTF-8, read as Windows-1252. Line %u: %s", path, m->file.guessed_line,
+                text_cstring(&m->file.guessed));
+        ctl_hint("--encoding windows-1250 (or another) if that is not what you wrote");
+    }
+    if (m->file.ignored.len > 0) {
+        ctl_say("%s: not read: column %s", path, text_cstring(&m->file.ignored));
+    }
+    say_notes(m, path);
+    m->changes = calloc(m->file.count + 1, sizeof m->changes[0]);
+    m->deliveries = calloc(m->file.count + 1, sizeof m->deliveries[0]);
+    CHECK(m->changes != NULL && m->deliveries != NULL);
+    m->delivery = import_name_delivery(m);
+    enum ctl_exit rv = import_plan(m);
+    if (rv != CTL_OK) {
+        if (rv == CTL_REFUSED) {
+            say_faults(m, path);
+            ctl_say("nothing was changed");
+        }
+        return rv;
+    }
+    if (m->unknown > 0) {
+        ctl_say("%s: left out %zu %s whose SKU is not known here", path,
+                COUNTED(m->unknown, "row"));
+    }
+    if (m->overtaken > 0) {
+        struct str sku = m->overtaken_row->sku;
+        char id[ID_SIZE_MAX + 1];
+        (void)str_copy(id, sizeof id, sku);
+        ctl_say("%s: line %u, '%s' was left alone: units were taken out of it after the file was "
+                "written. It is so with %zu %s",
+                path, m->overtaken_row->line, id, COUNTED(m->overtaken, "row"));
+        ctl_hint("holdfastctl sku changes %s; then export the file again", shell_word(id));
+    }
+    if (m->differing > 0) {
+        ctl_say("%s: left the units alone in %zu %s with an empty `add` and another `received` "
+                "than the cluster",
+                path, COUNTED(m->differing, "row"));
+    }
+    if (m->assumed > 0) {
+        ctl_say("%s: took %zu %s for imported before: the cluster has the total that the file "
+                "leads to",
+                path, COUNTED(m->assumed, "row"));
+        ctl_hint("for another delivery, export again and enter it there");
+    }
+    bool may_lower = may_lower_totals(m, path);
+    if (ctl_given(m->ctl, "dry-run")) {
+        print_plan(m);
+        if (m->asked > 0) {
+            ctl_say(
+                "%s: the total of %zu %s has changed since the file was written. If the units came "
+                "in with an earlier import of this delivery, nothing is added again",
+                path, COUNTED(m->asked, "row"));
+        }
+        return CTL_OK;
+    }
+    if (!may_lower) {
+        ctl_say("nothing was changed");
+        return CTL_REFUSED;
+    }
+    return apply(m, path);
+}
+
+/* When the file was written, and until when sold units are no longer in a count: never later than that. */
+static enum ctl_exit read_times(struct import *m, const char *path)
+{
+    struct stat file;
+    const struct ctl_value *given = ctl_value(m->ctl, "shipped-until");
+    if (given->given && !m->file.counts) {
+        return ctl_usage(m->ctl, "--shipped-until is for files that count what is there now, in a "
+                                 "column stock or with such a name: this file has none");
+    }
+    enum ctl_exit rv =
+        given->given ? ctl_resolve_time(m->ctl, given, &m->shipped_until_ms) : CTL_OK;
+    if (stat(path, &file) == 0 && S_ISREG(file.st_mode)) {
+        m->written_ms = (int64_t)file.st_mtim.tv_sec * 1000 + file.st_mtim.tv_nsec / 1000000;
+        m->shipped_until_ms =
+            m->written_ms < m->shipped_until_ms ? m->written_ms : m->shipped_until_ms;
+    }
+    return rv;
+}
+
+static enum ctl_exit check_columns(struct ctl *ctl)
+{
+    const struct ctl_value *given = ctl_value(ctl, "column");
+    for (size_t i = 0; i < given->items_count; i++) {
+        if (!stock_columns_check(given->items[i])) {
+            return ctl_usage(
+                ctl,
+                "'%s' for --column must be NAME=HEADING, such as sku=Artikelcode. "
+                "Names: sku, title, stock, committed, unavailable, location, received, "
+                "add",
+                given->items[i]);
+        }
+    }
+    return CTL_OK;
+}
+
+enum ctl_exit sku_import(struct ctl *ctl)
+{
+    const char *path = ctl_text(ctl, "FILE"), *decimal = ctl_text(ctl, "decimal");
+    const struct ctl_value *columns = ctl_value(ctl, "column");
+    struct text data = TEXT_INIT, wrong = TEXT_INIT;
+    struct import m = {.ctl = ctl};
+    enum ctl_exit rv = check_columns(ctl);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (!ctl_read_file(path, STOCK_FILE_SIZE_MAX, &data, &wrong)) {
+        ctl_say("%s: %s", path, text_cstring(&wrong));
+        text_close(&wrong);
+        text_close(&data);
+        return CTL_USAGE;
+    }
+    struct stock_hints hints = {.encoding = ctl_text(ctl, "encoding"),
+                                .decimal = decimal == NULL                 ? '\0'
+                                           : strcmp(decimal, "comma") == 0 ? ','
+                                                                           : '.',
+                                .columns = columns->items,
+                                .columns_count = columns->items_count};
+    int read = stock_file_read(&m.file, data.data, data.len, &hints);
+    text_close(&data);
+    rv = read == 0 ? read_times(&m, path) : CTL_USAGE;
+    path = strcmp(path, "-") == 0 ? "standard input" : path;
+    if (read != 0) {
+        say_faults(&m, path);
+        ctl_say("nothing was changed");
+    } else if (rv == CTL_OK) {
+        rv = import_data(&m, path);
+    }
+    known_skus_clear(&m.known);
+    free(m.unshipped);
+    free(m.changes);
+    free(m.deliveries);
+    stock_file_close(&m.file);
+    return rv;
+}

@@ -1,0 +1,85 @@
+/* sku_import: what `sku import` knows while it works, and its two halves: see sku_import.c. */
+#ifndef TOOLS_CTL_SKU_IMPORT_H
+#define TOOLS_CTL_SKU_IMPORT_H
+
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/import/known_skus.h"
+#include "tools/ctl/import/stock_file.h"
+
+struct change {
+    const struct stock_row *row;
+    const struct known_sku *now; /* NULL: a new SKU */
+    int64_t before, after;       /* units received */
+    bool put;                    /* the SKU is new, or its title is another one */
+    bool overtaken;              /* a count: units were taken out since the file was written */
+    bool asks; /* perhaps these units came in before: by the delivery's key the cluster knows */
+};
+
+/* What the cluster said to a row's delivery. */
+struct delivery {
+    bool counted;    /* it came in with an earlier import */
+    bool key_reused; /* it was in one, with another number or reason */
+    bool added;      /* it came in with this one */
+    bool on_top;     /* others added (or took) units since the export, too: perhaps the same ones */
+    uint32_t refused; /* times that it was refused in earlier imports: each took a key */
+};
+
+struct import {
+    struct ctl *ctl;
+    struct stock_file file;
+    struct known_skus known;
+    uint32_t format; /* of the cluster's data */
+    size_t skus_max; /* that the cluster can ever have; 0: not known */
+    struct change *changes;
+    size_t count, next, done;
+    const char *delivery;        /* its name; NULL: the file and the user give none */
+    struct delivery *deliveries; /* one a row of the file */
+    size_t unnamed, outdated;    /* rows that need a name; that came in before and changed since */
+    json_int_t again_rows, again_added, again_taken; /* planned, but they had come in before */
+    size_t asked;                                    /* changes that `asks` */
+    size_t assumed;     /* rows taken for imported before, because their total is reached */
+    size_t differing;   /* rows without `add` whose total is another one */
+    size_t unknown;     /* rows of new SKUs that --known-only leaves out */
+    size_t unanchored;  /* rows that add to units of which the file does not know */
+    int64_t written_ms; /* when the file was; 0: not known */
+    size_t overtaken;   /* rows of a count that lost units since then */
+    const struct stock_row *overtaken_row; /* the first */
+    int64_t shipped_until_ms;              /* of a count: see sku_import_count.c; 0: not known */
+    int64_t *unshipped; /* one a known SKU: units that were paid since then; NULL: not known */
+    size_t unclear;     /* rows that need to know it */
+    uint32_t attempt, in_flight;
+    bool ledger_away; /* it could not be read: it is not asked again */
+    bool replayed, refused, stop;
+    enum ctl_exit rv;
+};
+
+/* The cluster remembers a delivery for 24 hours; less some for clocks that differ. */
+#define IMPORT_REMEMBERED_S (20 * 3600)
+
+/* The cluster still remembers every import of this file. */
+bool import_is_recent(const struct stock_file *file);
+/* The delivery's name. NULL: it has none that the cluster would still remember. */
+const char *import_name_delivery(const struct import *m);
+/* Reads the cluster's SKUs and works out m->changes, the rows that differ. CTL_REFUSED: the file has faults. */
+enum ctl_exit import_plan(struct import *m);
+/* What the ledger of stock has of units that a row adds. An entry names no delivery: it may be another one of the same
+ * size. */
+enum recorded {
+    RECORDED_NOT, /* they never came in */
+    RECORDED_YES,
+    RECORDED_UNKNOWN, /* there is no ledger that goes back so far, or nobody can read it now */
+};
+/* Looks for an adjustment by c->row->add from since_s until before until_s, in seconds since 1970. *found_ms: when the
+ * latest one was made, if there is one. */
+enum recorded import_find_record(struct import *m, const struct change *c, int64_t since_s,
+                                 int64_t until_s, int64_t *found_ms);
+/* Reads which units were sold and are still part of the count, if it matters for one of the rows. */
+enum ctl_exit import_read_unshipped(struct import *m);
+/* Works out c->after of a row of a count. */
+void import_plan_count(struct import *m, struct change *c);
+/* Takes SKUs of a count out of m->changes that would get more units, and lost some after the file was written. */
+void import_leave_overtaken(struct import *m);
+/* Sends the changes and waits for all answers: see m->rv, replayed, refused and stop. */
+void import_send(struct import *m);
+
+#endif

@@ -1,0 +1,424 @@
+/* What differs between a stock file and the cluster: see sku_import.c. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "proto/record/new_id.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/import/sku_import.h"
+#include "tools/sheet/sheet_garbled.h"
+
+#define CLOCKS_DIFFER_S (4 * 3600) /* at most: of those who export and of the cluster */
+
+#define IF_NEW ". If it is a new product, make it with holdfastctl sku put first"
+
+/* A delivery that the cluster knew when it was sent. */
+static void plan_known_delivery(struct import *m, const struct change *c)
+{
+    const struct stock_row *row = c->row;
+    if (c->before == row->received.value + row->add.value) {
+        return; /* a command of a broken run arrived meanwhile */
+    }
+    int64_t since_s = m->file.exported_s != 0 ? m->file.exported_s - CLOCKS_DIFFER_S
+                                              : (int64_t)time(NULL) - 24 * 3600 - CLOCKS_DIFFER_S;
+    int64_t recorded_ms;
+    /* The key's command had another number, another reason, or was of somebody else. */
+    if (m->deliveries[row - m->file.rows].key_reused &&
+        import_find_record(m, c, since_s, INT64_MAX, &recorded_ms) != RECORDED_YES) {
+        stock_file_fault(&m->file, row->line,
+                         "'%.*s' was in an earlier import of this delivery, and its number or "
+                         "the reason was another one then. If it was the number, export again, and "
+                         "enter what is still to be added",
+                         (int)row->sku.len, row->sku.ptr);
+        return;
+    }
+    m->outdated++;
+}
+
+/* The total is another one than before the delivery: by this delivery, by others, or by both. The cluster knows, for
+ * it remembers the delivery. So the row is sent, and counts once. */
+static void ask_cluster(struct import *m, struct change *c)
+{
+    const struct stock_row *row = c->row;
+    int64_t others = c->before - row->received.value;
+    c->after = c->before + row->add.value;
+    c->asks = true;
+    m->asked++;
+    m->deliveries[row - m->file.rows].on_top =
+        row->received.given ? (others > 0) == (row->add.value > 0) : others == row->add.value;
+}
+
+/* Nobody can tell whether the row came in: whoever enters it again may add the units twice. recorded_ms: when as many
+ * came in; 0: not known. */
+static void refuse_unclear(struct import *m, const struct change *c, int64_t recorded_ms)
+{
+    const struct stock_row *row = c->row;
+    char when[CLOCK_RFC3339_SIZE] = "", how[ID_SIZE_MAX + 64];
+    clock_format_rfc3339(recorded_ms, when);
+    snprintf(how, sizeof how, "holdfastctl sku changes %s shows it", shell_word(c->now->id));
+    stock_file_fault(&m->file, row->line,
+                     "'%s' has received %" PRId64 " units now, and the file says %" PRId64
+                     ", or %" PRId64 " with what it adds. Perhaps this row came in before%s%s: %s. "
+                     "If it did, delete the row. If not, export again, and enter it there",
+                     c->now->id, c->before, row->received.value,
+                     row->received.value + row->add.value, recorded_ms != 0 ? ", at " : "",
+                     recorded_ms != 0 ? when : "",
+                     m->format >= 2 ? how : "compare the total with what was delivered");
+}
+
+/* As above, but the cluster may have forgotten the delivery. The ledger tells whether it can have come in so long
+ * ago; if not, the key decides. */
+static void plan_forgotten(struct import *m, struct change *c)
+{
+    const struct stock_row *row = c->row;
+    const struct stock_file *f = &m->file;
+    bool reached = c->before == row->received.value + row->add.value;
+    int64_t remembered_s = (int64_t)time(NULL) - IMPORT_REMEMBERED_S;
+    int64_t recorded_ms = 0;
+    if (reached && (row->received.given || m->delivery != NULL)) {
+        m->assumed++;
+        return;
+    }
+    if (m->delivery == NULL && !row->received.given) {
+        m->unanchored++;
+        if (f->has_received) { /* else it is said once, for the whole file */
+            stock_file_fault(
+                &m->file, row->line,
+                "'%.*s' has received %" PRId64
+                " units, and the cell of column received is empty: write them there. "
+                "Only with them the delivery counts once, however often it is imported",
+                (int)row->sku.len, row->sku.ptr, c->before);
+        }
+        return;
+    }
+    if (m->delivery == NULL) {
+        refuse_unclear(m, c, 0);
+        return;
+    }
+    if (f->exported_s != 0 && f->exported_s + IMPORT_REMEMBERED_S > remembered_s) {
+        remembered_s = f->exported_s + IMPORT_REMEMBERED_S; /* before, it had the export's name */
+    }
+    int64_t since_s = f->exported_s != 0 ? f->exported_s - CLOCKS_DIFFER_S : 0;
+    switch (import_find_record(m, c, since_s, remembered_s, &recorded_ms)) {
+    case RECORDED_NOT:
+        ask_cluster(m, c);
+        break;
+    case RECORDED_YES:
+    case RECORDED_UNKNOWN:
+        refuse_unclear(m, c, recorded_ms);
+        break;
+    }
+}
+
+/* A row of a file with the column `add`: from `received` to `received` + `add`. */
+static void plan_addition(struct import *m, struct change *c)
+{
+    const struct stock_row *row = c->row;
+    const struct delivery *d = &m->deliveries[row - m->file.rows];
+    int64_t expected = row->received.value;
+    c->after = c->before;
+    if (d->added) {
+        return; /* a moment ago, by this command */
+    }
+    if (c->now == NULL && expected != 0) {
+        stock_file_fault(&m->file, row->line,
+                         "'%.*s' is new here: write its units into the column add, and 0 into "
+                         "received. To copy a whole stock, delete the column add",
+                         (int)row->sku.len, row->sku.ptr);
+    } else if (row->add.value == 0) {
+        m->differing += row->received.given && c->before != expected ? 1 : 0;
+    } else if (d->counted) {
+        plan_known_delivery(m, c);
+    } else if (c->before == expected) {
+        c->after = expected + row->add.value;
+        m->unnamed += m->delivery == NULL ? 1 : 0;
+    } else if (import_is_recent(&m->file)) {
+        ask_cluster(m, c);
+    } else {
+        plan_forgotten(m, c);
+    }
+}
+
+static bool is_digits(struct str t)
+{
+    uint32_t digits = 0;
+    while (digits < t.len && isdigit((unsigned char)t.ptr[digits])) {
+        digits++;
+    }
+    return digits == t.len;
+}
+
+static void refuse_alike(struct import *m, const struct stock_row *row, const char *known)
+{
+    bool zeros = is_digits(row->sku) && strlen(known) > row->sku.len && is_digits(str_from(known));
+    stock_file_fault(&m->file, row->line, "'%.*s' is not known, but '%s' is: %s" IF_NEW,
+                     (int)row->sku.len, row->sku.ptr, known,
+                     zeros
+                         ? "a spreadsheet has removed the zeros. Format the column as text before "
+                           "you open the file"
+                         : "write it in the same letters and signs");
+}
+
+/* A slip would become a product, and none can be removed. */
+static bool refuse_no_product(struct import *m, const struct stock_row *row)
+{
+    const struct known_sku *alike = known_skus_find_alike(&m->known, row->sku);
+    struct text repaired = TEXT_INIT;
+    uint64_t faults = m->file.faults_count;
+    int size = (int)row->sku.len;
+    if (row->like_note) {
+        stock_file_fault(&m->file, row->line,
+                         "'%.*s' stands alone in its line, like a note below a table: delete the "
+                         "line, or give the new product a title",
+                         size, row->sku.ptr);
+    } else if (row->like_total || row->like_subtotal) {
+        stock_file_fault(&m->file, row->line, "'%.*s' looks like a sum: delete the line" IF_NEW,
+                         size, row->sku.ptr);
+    } else if (alike != NULL) {
+        refuse_alike(m, row, alike->id);
+    } else if (sheet_garbled(row->sku, &repaired)) {
+        stock_file_fault(&m->file, row->line,
+                         "'%.*s' should probably be '%s': a program has read UTF-8 as "
+                         "Windows-1252" IF_NEW,
+                         size, row->sku.ptr, text_cstring(&repaired));
+    } else if (sku_without_marks(row->sku).len != row->sku.len) {
+        stock_file_fault(&m->file, row->line,
+                         "'%.*s' looks like '%.*s' that a program has changed: write it so" IF_NEW,
+                         size, row->sku.ptr, (int)sku_without_marks(row->sku).len,
+                         sku_without_marks(row->sku).ptr);
+    } else if (row->like_date) {
+        stock_file_fault(&m->file, row->line,
+                         "'%.*s' looks like a date that a spreadsheet made of a SKU such as 3-4: "
+                         "format the column as text, and enter the SKU again" IF_NEW,
+                         size, row->sku.ptr);
+    }
+    text_close(&repaired);
+    return m->file.faults_count > faults;
+}
+
+/* --known-only. A slip for a known SKU is no other product: it is still refused. */
+static bool leave_out_new(struct import *m, const struct stock_row *row)
+{
+    if (!ctl_given(m->ctl, "known-only") || known_skus_find_alike(&m->known, row->sku) != NULL) {
+        return false;
+    }
+    m->unknown++;
+    return true;
+}
+
+static void plan_row(struct import *m, const struct stock_row *row)
+{
+    const struct known_sku *now = known_skus_find(&m->known, row->sku);
+    if (now == NULL && leave_out_new(m, row)) {
+        return;
+    }
+    int64_t before = now != NULL ? now->received : 0;
+    struct change c = {.row = row, .now = now, .before = before};
+    if (now == NULL && m->format < 2 && !str_is_identifier(row->sku, ID_SIZE_MAX)) {
+        stock_file_fault(
+            &m->file, row->line,
+            "'%.*s' has characters that need data format 2 (holdfastctl cluster format)",
+            (int)row->sku.len, row->sku.ptr);
+        return;
+    }
+    if (now == NULL && !new_id_is_good(row->sku)) {
+        stock_file_fault(&m->file, row->line, "'%.*s' cannot be a SKU: " NEW_ID_RULE,
+                         (int)row->sku.len, row->sku.ptr);
+        return;
+    }
+    if (now == NULL && refuse_no_product(m, row)) {
+        return;
+    }
+    if (m->file.adds) {
+        plan_addition(m, &c);
+    } else if (m->file.counts) {
+        import_plan_count(m, &c);
+    } else {
+        c.after = row->received.given ? row->received.value : before;
+    }
+    int64_t available = now != NULL ? now->available : 0;
+    if (c.asks) {
+        /* The cluster judges it: perhaps these units were taken away before. */
+    } else if (c.after < before && available + c.after - before < 0) {
+        stock_file_fault(
+            &m->file, row->line,
+            "'%.*s': %" PRId64 " units cannot be taken away, only %" PRId64 " are available",
+            (int)row->sku.len, row->sku.ptr, before - c.after, available > 0 ? available : 0);
+    } else if (c.after > STOCK_MAX) {
+        stock_file_fault(&m->file, row->line, "'%.*s' would have more than 1000000000000 units",
+                         (int)row->sku.len, row->sku.ptr);
+    }
+    /* A count names products as another program does, perhaps each night: buyers read the title that is here. */
+    c.put = now == NULL ||
+            (!m->file.counts && row->title.len > 0 && !str_equal(row->title, str_from(now->title)));
+    if (c.put || c.after != before) {
+        m->changes[m->count++] = c;
+    }
+}
+
+/* A row is about the SKU that is meant, where only one can be. */
+static void recognise_skus(struct import *m)
+{
+    for (size_t i = 0; i < m->file.count; i++) {
+        struct stock_row *row = &m->file.rows[i];
+        struct str meant = sku_without_marks(row->sku);
+        if (meant.len != row->sku.len && known_skus_find(&m->known, row->sku) == NULL &&
+            known_skus_find(&m->known, meant) != NULL) {
+            row->sku = meant;
+        }
+    }
+}
+
+struct plain_row {
+    const struct stock_row *row;
+    char plain[SKU_PLAIN_SIZE];
+};
+
+static int compare_plain(const void *a, const void *b)
+{
+    const struct plain_row *x = a, *y = b;
+    int order = strcmp(x->plain, y->plain);
+    return order != 0 ? order : (x->row->line > y->row->line) - (x->row->line < y->row->line);
+}
+
+/* Two rows of one product: each would be right by itself. */
+static void refuse_alike_rows(struct import *m)
+{
+    size_t count = m->file.count;
+    struct plain_row *rows = check_malloc((count + 1) * sizeof rows[0]);
+    for (size_t i = 0; i < count; i++) {
+        rows[i].row = &m->file.rows[i];
+        sku_plain(rows[i].row->sku, rows[i].plain);
+    }
+    qsort(rows, count, sizeof rows[0], compare_plain);
+    for (size_t i = 1; i < count; i++) {
+        const struct stock_row *first = rows[i - 1].row, *row = rows[i].row;
+        if (strcmp(rows[i - 1].plain, rows[i].plain) != 0) {
+            continue;
+        }
+        if (str_equal(first->sku, row->sku)) {
+            stock_file_fault(&m->file, row->line,
+                             "'%.*s' stands on line %u already: one line a SKU", (int)row->sku.len,
+                             row->sku.ptr, first->line);
+        } else if (!ctl_given(m->ctl, "known-only") &&
+                   known_skus_find(&m->known, first->sku) == NULL &&
+                   known_skus_find(&m->known, row->sku) == NULL) {
+            stock_file_fault(
+                &m->file, row->line, "'%.*s' looks like '%.*s' on line %u, and both are new" IF_NEW,
+                (int)row->sku.len, row->sku.ptr, (int)first->sku.len, first->sku.ptr, first->line);
+        }
+    }
+    free(rows);
+}
+
+static enum ctl_exit read_format(struct import *m)
+{
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_read_status(m->ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv == CTL_OK) {
+        m->format = response->node_status->format;
+        ctl_free(response);
+    }
+    return rv;
+}
+
+/* Only the leader's metrics have it. Those of an older release do not: 0 then. */
+static enum ctl_exit read_skus_max(struct import *m)
+{
+    static const char name[] = "\nholdfast_skus_max ";
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_ask(m->ctl, ASK(METRICS, NULL, CLIENT_TARGET_LEADER), &response);
+    if (rv == CTL_OK) {
+        const char *found = response->body_case == HOLDFAST__RESPONSE__BODY_METRICS
+                                ? strstr(response->metrics, name)
+                                : NULL;
+        m->skus_max = found != NULL ? strtoull(found + sizeof name - 1, NULL, 10) : 0;
+        ctl_free(response);
+    }
+    return rv;
+}
+
+/* A SKU is there for good, so a column of serial numbers would take the room of all products to come. */
+static enum ctl_exit refuse_too_many(struct import *m)
+{
+    size_t created = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        created += m->changes[i].now == NULL ? 1 : 0;
+    }
+    enum ctl_exit rv = created > 0 ? read_skus_max(m) : CTL_OK;
+    size_t free = m->skus_max > m->known.count ? m->skus_max - m->known.count : 0;
+    if (rv == CTL_OK && m->skus_max != 0 && created > free) {
+        stock_file_fault(&m->file, 0,
+                         "the file has %zu new SKUs, and the cluster has room for %zu more "
+                         "(skus-max is %zu). A SKU cannot be removed: does the column sku hold "
+                         "something else, such as serial numbers? If not, raise skus-max first",
+                         created, free, m->skus_max);
+    }
+    return rv;
+}
+
+enum ctl_exit import_plan(struct import *m)
+{
+    enum ctl_exit rv = read_format(m);
+    rv = rv == CTL_OK ? known_skus_read(m->ctl, CLIENT_TARGET_LEADER, 0, &m->known) : rv;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    m->count = m->next = m->done = m->differing = m->unanchored = m->unnamed = m->outdated = 0;
+    m->assumed = m->asked = m->unclear = m->unknown = m->overtaken = 0;
+    if (m->attempt == 0) {
+        recognise_skus(m);
+        refuse_alike_rows(m);
+    }
+    rv = m->file.counts ? import_read_unshipped(m) : CTL_OK;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    for (size_t i = 0; i < m->file.count; i++) {
+        plan_row(m, &m->file.rows[i]);
+    }
+    rv = refuse_too_many(m);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (m->unanchored > 0 && !m->file.has_received) {
+        stock_file_fault(
+            &m->file, 0,
+            "the file has a column add and none called received, with the total before: "
+            "a second import would add the units again. Begin with the file that "
+            "holdfastctl sku export writes, and fill in its column add");
+    }
+    if (m->unnamed > 0) {
+        stock_file_fault(&m->file, 0,
+                         "%s, so nobody can tell whether this delivery came in before. If it did "
+                         "not, export again, and enter it there; or give it a name of its own: "
+                         "--idempotency-key 'delivery-4712'",
+                         m->file.exported_s != 0
+                             ? "the file was exported more than 20 hours ago"
+                             : "the file has a column add and no text in the column export");
+    }
+    if (m->file.faults_count > 0) {
+        return CTL_REFUSED;
+    }
+    /* A file of before the pallet fell would bring its units back. */
+    if (m->file.counts && m->written_ms != 0 && m->format >= 2) {
+        import_leave_overtaken(m);
+    }
+    return CTL_OK;
+}
+
+bool import_is_recent(const struct stock_file *file)
+{
+    return file->exported_s != 0 && (int64_t)time(NULL) - file->exported_s <= IMPORT_REMEMBERED_S;
+}
+
+/* A recent export has its name already: under another one, given now and then, its units would count twice. */
+const char *import_name_delivery(const struct import *m)
+{
+    return import_is_recent(&m->file) ? m->file.export_id : ctl_text(m->ctl, "idempotency-key");
+}

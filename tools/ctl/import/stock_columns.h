@@ -1,0 +1,59 @@
+/* stock_columns: which column of a file is which.
+ *
+ * Files that people write for holdfast name their columns as `sku export` does. Exports of shops and ERP systems have
+ * names of their own. The usual ones are known, the others are given (--column sku=Artikelcode). Such a file is a count:
+ * its units are those that are there now, not all that ever came in (docs/adr/0066).
+ *
+ * Pure: a row of headings in, numbers of columns and sentences out. */
+#ifndef TOOLS_CTL_STOCK_COLUMNS_H
+#define TOOLS_CTL_STOCK_COLUMNS_H
+
+#include "tools/sheet/sheet.h"
+
+struct stock_file;
+
+enum stock_column {
+    COLUMN_SKU,
+    COLUMN_TITLE,
+    COLUMN_RECEIVED,
+    COLUMN_ADD,
+    COLUMN_EXPORT,
+    /* only of counts */
+    COLUMN_STOCK,
+    COLUMN_RECOUNT, /* takes the place of COLUMN_STOCK where it has a number */
+    COLUMN_COMMITTED,
+    COLUMN_UNAVAILABLE,
+    COLUMN_LOCATION,
+    COLUMN_PRODUCT, /* rows with the same one are variants of a product, whose title only the first may have */
+    COLUMN_OPTION_1,
+    COLUMN_OPTION_2,
+    COLUMN_OPTION_3,
+    COLUMNS
+};
+
+#define STOCK_PLACES_MAX 32 /* columns with units, one a location */
+
+struct stock_columns {
+    const char *const *given; /* "sku=Artikelcode", each checked by stock_columns_check */
+    size_t given_count;
+    uint32_t at[COLUMNS]; /* which column of the sheet, from 1; 0: none */
+    uint32_t
+        places[STOCK_PLACES_MAX]; /* all that are COLUMN_STOCK: at[] has one of them at a time */
+    uint32_t places_count;
+    char headings[SHEET_COLUMNS_MAX]; /* whether there is one */
+    uint32_t count;                   /* that have a heading */
+    bool counts;                      /* the units are those that are there now */
+};
+
+const char *stock_column_name(enum stock_column c);
+/* Whether "NAME=HEADING" names a column that can be given. */
+bool stock_columns_check(const char *given);
+/* Whether this heading may be that of the SKUs: for sheet_open. */
+bool stock_columns_has_sku(const void *columns, struct str heading);
+/* Returns whether this row has the headings. Faults go to the file, and what was not read, or how a count was read. */
+bool stock_columns_find(struct stock_columns *c, const struct sheet_row *row, struct stock_file *f);
+/* "A (sku), B (price)": the columns of a row, or only those that have no meaning yet. */
+void stock_columns_list(const struct stock_columns *c, const struct sheet_row *row,
+                        bool only_unknown, struct text *out);
+
+#endif

@@ -1,0 +1,220 @@
+/* Rows of a count: see stock_count.h. */
+#include "tools/ctl/import/stock_count.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/check.h"
+#include "base/str.h"
+#include "proto/limits.h"
+
+struct stock_number *stock_count_number(struct count_row *row, enum stock_column c)
+{
+    CHECK(c >= COLUMN_STOCK && c <= COLUMN_UNAVAILABLE);
+    return &row->numbers[c - COLUMN_STOCK];
+}
+
+static struct str cell_of(const struct stock_columns *c, const struct sheet_row *row,
+                          enum stock_column column)
+{
+    uint32_t at = c->at[column];
+    return at != 0 && at <= row->count ? sheet_trim(row->cells[at - 1].text) : (struct str){"", 0};
+}
+
+static bool is_text(struct str cell, const char *text)
+{
+    return cell.len == strlen(text) && strncasecmp(cell.ptr, text, cell.len) == 0;
+}
+
+void stock_count_leave_out(struct count_reading *reading, enum count_row_kind kind, uint32_t line)
+{
+    bool unitless = kind == COUNT_ROW_UNITLESS;
+    uint32_t *rows = unitless ? &reading->unitless : &reading->nameless;
+    uint32_t *first = unitless ? &reading->unitless_line : &reading->nameless_line;
+    *first = (*rows)++ == 0 ? line : *first;
+}
+
+enum count_row_kind stock_count_read(struct count_row *out, const struct stock_columns *c,
+                                     const struct sheet_row *row, struct count_reading *reading)
+{
+    struct str product = cell_of(c, row, COLUMN_PRODUCT), title = cell_of(c, row, COLUMN_TITLE);
+    *out = (struct count_row){.location = cell_of(c, row, COLUMN_LOCATION),
+                              .column = c->at[COLUMN_STOCK]};
+    bool same = product.len > 0 && str_equal(product, reading->product);
+    reading->title = title.len > 0 || !same ? title : reading->title;
+    reading->product = product;
+    for (enum stock_column i = COLUMN_STOCK; i <= COLUMN_UNAVAILABLE; i++) {
+        struct str cell = cell_of(c, row, i);
+        /* "parent": WooCommerce keeps the units of this variant with its product. */
+        bool none = is_text(cell, "not stocked") || is_text(cell, "parent") || is_text(cell, "-");
+        stock_count_number(out, i)->written = none ? (struct str){"", 0} : cell;
+    }
+    if (stock_count_number(out, COLUMN_STOCK)->written.len == 0 &&
+        stock_count_number(out, COLUMN_RECOUNT)->written.len == 0) {
+        return COUNT_ROW_UNITLESS;
+    }
+    return cell_of(c, row, COLUMN_SKU).len == 0 ? COUNT_ROW_NAMELESS : COUNT_ROW_GOOD;
+}
+
+/* ---- titles ---- */
+
+struct str stock_count_title(const struct count_reading *reading, const struct stock_columns *c,
+                             const struct sheet_row *row, struct stock_file *f)
+{
+    struct text all = TEXT_INIT;
+    uint32_t options = 0;
+    text_append_str(&all, reading->title);
+    for (enum stock_column i = COLUMN_OPTION_1; i <= COLUMN_OPTION_3; i++) {
+        struct str option = cell_of(c, row, i);
+        if (option.len > 0 &&
+            !is_text(option, "Default Title")) { /* of products without variants */
+            text_appendf(&all, "%s", options++ > 0 ? " / " : " - ");
+            text_append_str(&all, option);
+        }
+    }
+    if (reading->title.len > 0 && options > 0) {
+        return sheet_shorten(stock_file_keep(f, all), TITLE_SIZE_MAX);
+    }
+    text_close(&all);
+    return sheet_shorten(reading->title, TITLE_SIZE_MAX);
+}
+
+/* ---- sums ---- */
+
+static int64_t units_of(struct count_row *row)
+{
+    const struct stock_number *stock = stock_count_number(row, COLUMN_STOCK),
+                              *again = stock_count_number(row, COLUMN_RECOUNT);
+    return (again->given ? again->value : stock->value) -
+           stock_count_number(row, COLUMN_COMMITTED)->value -
+           stock_count_number(row, COLUMN_UNAVAILABLE)->value;
+}
+
+struct place { /* where units of a SKU are */
+    struct stock_row *row;
+    struct str location;
+    uint32_t column;
+};
+
+static int compare_texts(struct str a, struct str b)
+{
+    uint32_t least = a.len < b.len ? a.len : b.len;
+    int order = least > 0 ? memcmp(a.ptr, b.ptr, least) : 0;
+    return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
+}
+
+static int compare_places(const void *a, const void *b)
+{
+    const struct place *x = a, *y = b;
+    int order = compare_texts(x->row->sku, y->row->sku);
+    order = order != 0 ? order : compare_texts(x->location, y->location);
+    order = order != 0 ? order : (x->column > y->column) - (x->column < y->column);
+    return order != 0 ? order : (x->row->line > y->row->line) - (x->row->line < y->row->line);
+}
+
+/* The same row twice would count twice. */
+static void refuse_twice(struct stock_file *f, const struct place *first, const struct place *place,
+                         const struct stock_columns *c)
+{
+    bool located = c->at[COLUMN_LOCATION] != 0;
+    stock_file_fault(f, place->row->line, "'%.*s' stands on line %u already%s%.*s%s",
+                     (int)place->row->sku.len, place->row->sku.ptr, first->row->line,
+                     located ? ", for the location '" : "", (int)place->location.len,
+                     place->location.ptr,
+                     located ? "', too"
+                             : ". If these are two places, name the column that tells them apart: "
+                               "--column location=NAME");
+}
+
+/* Adds the units of all places to the SKU's first row. The others get line 0. */
+static void add_places(struct stock_file *f, struct place *places, size_t count,
+                       const struct stock_columns *c)
+{
+    struct stock_row *first = places[0].row;
+    int64_t units = 0;
+    for (size_t i = 0; i < count; i++) {
+        first = places[i].row < first ? places[i].row : first;
+        units += places[i].row->counted;
+        if (i > 0 && places[i - 1].column == places[i].column &&
+            str_equal(places[i - 1].location, places[i].location)) {
+            refuse_twice(f, &places[i - 1], &places[i], c);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        places[i].row->line = places[i].row == first ? first->line : 0;
+    }
+    first->counted = units;
+}
+
+/* A last line with a sum is not a SKU. It may count rows that were left out, so its number proves nothing. */
+static void leave_out_total(struct stock_file *f)
+{
+    const struct stock_row *last = &f->rows[f->count - 1];
+    if (last->like_total && f->rows[0].line != last->line) {
+        text_appendf(&f->notes, "line %u, '%.*s', was taken for a sum and left out\n", last->line,
+                     (int)last->sku.len, last->sku.ptr);
+        while (f->rows[f->count - 1].line == last->line) { /* one a column with units */
+            f->count--;
+        }
+    }
+}
+
+static void tell_left_out(const struct count_reading *reading, struct text *notes)
+{
+    if (reading->unitless > 0) {
+        text_appendf(notes, "left out %zu %s without units, beginning with line %u\n",
+                     COUNTED(reading->unitless, "row"), reading->unitless_line);
+    }
+    if (reading->nameless > 0) {
+        text_appendf(notes,
+                     "left out %zu %s with units and without a SKU, beginning with line %u\n",
+                     COUNTED(reading->nameless, "row"), reading->nameless_line);
+    }
+}
+
+static void keep_first_rows(struct stock_file *f)
+{
+    size_t kept = 0, negative = 0;
+    for (size_t i = 0; i < f->count; i++) {
+        if (f->rows[i].line != 0) {
+            f->rows[kept++] = f->rows[i];
+            negative += f->rows[i].counted < 0 ? 1 : 0;
+            f->rows[kept - 1].counted = f->rows[i].counted < 0 ? 0 : f->rows[i].counted;
+        }
+    }
+    f->count = kept;
+    if (negative > 0) {
+        text_appendf(&f->notes, "%zu SKUs have less than no units, which is taken for none\n",
+                     negative);
+    }
+}
+
+void stock_count_add_up(struct stock_file *f, struct count_row *counted,
+                        const struct stock_columns *c, const struct count_reading *reading)
+{
+    tell_left_out(reading, &f->notes);
+    if (f->count == 0) {
+        stock_file_fault(f, 0, "no row has both a SKU and units");
+    }
+    if (f->faults_count > 0) {
+        return; /* units are missing */
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        f->rows[i].counted = units_of(&counted[i]);
+    }
+    leave_out_total(f);
+    struct place *places = check_malloc(f->count * sizeof places[0]);
+    for (size_t i = 0; i < f->count; i++) {
+        places[i] = (struct place){&f->rows[i], counted[i].location, counted[i].column};
+    }
+    qsort(places, f->count, sizeof places[0], compare_places);
+    for (size_t begin = 0, end; begin < f->count; begin = end) {
+        for (end = begin + 1;
+             end < f->count && str_equal(places[begin].row->sku, places[end].row->sku); end++) {
+        }
+        add_places(f, &places[begin], end - begin, c);
+    }
+    free(places);
+    keep_first_rows(f);
+}

@@ -1,0 +1,513 @@
+/* Files of SKUs: see stock_file.h.
+ *
+ * Numbers are read last, for 1,000 may be a thousand or one. The others of its column tell which:
+ * 1,234,567 and 12.50 do, and so does a 7 without decimals, as a column has one format. When nothing
+ * tells, the file is refused. */
+#include "tools/ctl/import/stock_file.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/check.h"
+#include "base/str.h"
+#include "proto/limits.h"
+#include "tools/ctl/import/stock_columns.h"
+#include "tools/ctl/import/stock_count.h"
+#include "tools/sheet/sheet_date.h"
+#include "tools/sheet/sheet_garbled.h"
+#include "tools/sheet/sheet_number.h"
+
+struct reading {
+    struct stock_file *file;
+    struct sheet_row row;
+    struct stock_columns columns;
+    struct count_row *counted; /* of a count: what else each row says */
+    size_t capacity;
+    struct count_reading reading;
+    struct garbled garbled;
+    struct text wrong; /* what the sheet says */
+};
+
+void stock_file_fault(struct stock_file *f, uint32_t line, const char *format, ...)
+{
+    if (f->faults_count++ >= STOCK_FILE_FAULTS_MAX) {
+        return;
+    }
+    char sentence[512];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(sentence, sizeof sentence, format, arguments);
+    va_end(arguments);
+    if (line != 0) {
+        text_appendf(&f->faults, "line %u, ", line);
+    }
+    text_appendf(&f->faults, "%s\n", sentence);
+}
+
+static void cell_fault(struct reading *r, enum stock_column c, struct str text, const char *what)
+{
+    char letters[SHEET_LETTERS_SIZE];
+    struct str shown = sheet_shorten(text, 40);
+    stock_file_fault(r->file, r->row.line, "column %s (%s): '%.*s%s' %s",
+                     sheet_column_letters(r->columns.at[c], letters), stock_column_name(c),
+                     (int)shown.len, shown.ptr, shown.len < text.len ? "..." : "", what);
+}
+
+/* ---- numbers ---- */
+
+static struct stock_number *number_of(struct reading *r, size_t row, enum stock_column c)
+{
+    return c == COLUMN_RECEIVED ? &r->file->rows[row].received
+           : c == COLUMN_ADD    ? &r->file->rows[row].add
+                                : stock_count_number(&r->counted[row], c);
+}
+
+static struct number_format find_format(struct reading *r, enum stock_column c)
+{
+    struct number_format format = {.decimal = 0};
+    for (size_t i = 0; i < r->file->count; i++) {
+        int64_t value;
+        struct str written = number_of(r, i, c)->written;
+        if (written.len > 0) {
+            (void)sheet_number_read(written, 0, &format, &value);
+        }
+    }
+    return format;
+}
+
+/* The second reading, when the whole column is known. */
+static void read_numbers(struct reading *r, enum stock_column c, struct number_format format)
+{
+    static const char *const wrong[] = {
+        [NUMBER_NONE] = "is not a whole number",
+        [NUMBER_FRACTION] = "is not a whole number",
+        [NUMBER_TOO_LARGE] = "is more than 1000000000000 units",
+        [NUMBER_UNCLEAR] = "may be a thousand or one: write it without separator, or give "
+                           "--decimal point or --decimal comma",
+        [NUMBER_SHORTENED] = "was shortened by a spreadsheet, and digits may be lost: format the "
+                             "column as a number without decimals and save again"};
+    struct stock_file *f = r->file;
+    struct number_format ignored = {.decimal = 0};
+    char decimal = format.contrary ? '\0' : format.decimal;
+    /* Whole numbers without decimals: a separator parts thousands, whichever it is. */
+    bool thousands = format.decimal == 0 && format.small && !format.large;
+    for (size_t i = 0; i < f->count; i++) {
+        struct stock_number *n = number_of(r, i, c);
+        if (n->written.len == 0) {
+            continue;
+        }
+        char mark = decimal;
+        if (thousands) {
+            mark = memchr(n->written.ptr, ',', n->written.len) != NULL ? '.' : ',';
+        }
+        n->given = true;
+        r->row.line = f->rows[i].line;
+        r->columns.at[c] = c == COLUMN_STOCK ? r->counted[i].column : r->columns.at[c];
+        enum number_kind kind = sheet_number_read(n->written, mark, &ignored, &n->value);
+        if (kind != NUMBER_WHOLE) {
+            cell_fault(r, c, n->written, wrong[kind]);
+        } else if (n->value < 0 && c == COLUMN_RECEIVED) {
+            cell_fault(r, c, n->written, "is negative: a total is 0 or more");
+        }
+    }
+}
+
+/* A file has one decimal mark: each column may tell it to the others. */
+static void read_all_numbers(struct reading *r, char decimal)
+{
+    static const enum stock_column totals[] = {COLUMN_RECEIVED, COLUMN_ADD},
+                                   counts[] = {COLUMN_STOCK, COLUMN_RECOUNT, COLUMN_COMMITTED,
+                                               COLUMN_UNAVAILABLE};
+    const enum stock_column *columns = r->file->counts ? counts : totals;
+    size_t count = r->file->counts ? ARRAY_COUNT(counts) : ARRAY_COUNT(totals);
+    struct number_format formats[ARRAY_COUNT(counts)];
+    for (size_t i = 0; i < count; i++) {
+        formats[i] =
+            decimal != 0 ? (struct number_format){.decimal = decimal} : find_format(r, columns[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct number_format format = formats[i];
+        for (size_t other = 0; other < count && format.decimal == 0; other++) {
+            format.decimal = formats[other].contrary ? '\0' : formats[other].decimal;
+        }
+        read_numbers(r, columns[i], format);
+    }
+}
+
+/* ---- texts ---- */
+
+struct str stock_file_keep(struct stock_file *f, struct text text)
+{
+    if ((f->texts_count & (f->texts_count + 1)) == 0) { /* 0, 1, 3, 7: full */
+        f->texts = check_realloc(f->texts, 2 * (f->texts_count + 1) * sizeof f->texts[0]);
+    }
+    f->texts[f->texts_count++] = text;
+    return (struct str){text_cstring(&f->texts[f->texts_count - 1]), (uint32_t)text.len};
+}
+
+/* What a cell means. */
+static struct str read_text(struct stock_file *f, struct str cell)
+{
+    struct text room = TEXT_INIT;
+    struct str text = sheet_text(cell, &room);
+    if (text.ptr != room.data) {
+        text_close(&room);
+        return text;
+    }
+    return stock_file_keep(f, room);
+}
+
+/* "12E5" may be a SKU. Programs write a shortened number with a sign or decimals: 1,2E+06, 1.2E6. */
+static bool is_number_with_e(struct str t)
+{
+    return memchr(t.ptr, '+', t.len) == NULL && memchr(t.ptr, '.', t.len) == NULL &&
+           memchr(t.ptr, ',', t.len) == NULL;
+}
+
+static struct str read_sku(struct reading *r, struct str cell)
+{
+    cell = sheet_trim(cell);
+    struct str sku = read_text(r->file, cell);
+    if (sku.len == 0) {
+        stock_file_fault(
+            r->file, r->row.line, "column %s (sku): it is empty",
+            sheet_column_letters(r->columns.at[COLUMN_SKU], (char[SHEET_LETTERS_SIZE]){0}));
+    } else if (sheet_is_error(cell)) {
+        cell_fault(r, COLUMN_SKU, sku, "is the error of a formula");
+    } else if (sku.ptr == cell.ptr && sheet_number_is_shortened(sku) && !is_number_with_e(sku)) {
+        cell_fault(r, COLUMN_SKU, sku,
+                   "was shortened by a spreadsheet, and digits are lost: format the column as text "
+                   "before you enter or open the SKUs");
+    } else if (!str_is_name(sku, ID_SIZE_MAX)) {
+        cell_fault(
+            r, COLUMN_SKU, sku,
+            "cannot be a SKU: it is longer than 64 bytes, or has characters that nobody sees");
+    }
+    return sku;
+}
+
+static struct str read_title(struct reading *r, struct str cell)
+{
+    struct str title = read_text(r->file, cell);
+    if (sheet_is_error(cell)) {
+        cell_fault(r, COLUMN_TITLE, title, "is the error of a formula");
+    } else if (title.len > TITLE_SIZE_MAX) {
+        cell_fault(r, COLUMN_TITLE, title, "is longer than 120 bytes");
+    }
+    garbled_note(&r->garbled, r->row.line, title);
+    return title;
+}
+
+/* ---- the export that a file comes from ---- */
+
+/* All rows that have the cell must agree: two deliveries in one file would be taken for one. */
+static void read_export_id(struct reading *r, struct str cell)
+{
+    struct stock_file *f = r->file;
+    cell = sheet_trim(cell);
+    if (cell.len == 0 || !f->adds || str_equal(cell, str_from(f->export_id))) {
+        return;
+    }
+    int64_t time_s = stock_export_id_read(cell);
+    if (time_s == 0) {
+        cell_fault(r, COLUMN_EXPORT, cell,
+                   "is not what sku export writes there: leave the column as it was exported");
+    } else if (f->export_id[0] != '\0') {
+        cell_fault(r, COLUMN_EXPORT, cell,
+                   "is of another export than the rows above: import the files one by one");
+    } else {
+        CHECK(str_copy(f->export_id, sizeof f->export_id, cell));
+        f->exported_s = time_s;
+    }
+}
+
+/* ---- rows ---- */
+
+static struct str cell_of(const struct reading *r, enum stock_column c)
+{
+    uint32_t at = r->columns.at[c];
+    return at != 0 && at <= r->row.count ? r->row.cells[at - 1].text : (struct str){"", 0};
+}
+
+#define HEAD_ROWS_MAX 20 /* above that of the headings */
+
+/* Finds the row of headings. Above it may be a title and other notes. */
+static int read_headings(struct reading *r)
+{
+    struct stock_file *f = r->file;
+    struct text likely = TEXT_INIT; /* the row with the most texts */
+    uint32_t most = 1, line = 0;
+    int rv = 0;
+    for (int i = 0; i < HEAD_ROWS_MAX && (rv = sheet_next(&f->sheet, &r->row, &r->wrong)) > 0;
+         i++) {
+        if (stock_columns_find(&r->columns, &r->row, f)) {
+            f->adds = r->columns.at[COLUMN_ADD] != 0;
+            f->has_received = r->columns.at[COLUMN_RECEIVED] != 0;
+            f->counts = r->columns.counts;
+            text_close(&likely);
+            return f->faults_count == 0 ? 0 : -1;
+        }
+        if (r->columns.count > most) {
+            most = r->columns.count;
+            line = r->row.line;
+            text_clear(&likely);
+            stock_columns_list(&r->columns, &r->row, false, &likely);
+        }
+    }
+    if (rv >= 0 && line != 0) {
+        stock_file_fault(f, line,
+                         "no column is called sku. There are %s: "
+                         "say which is which, such as --column sku=NAME --column stock=NAME",
+                         text_cstring(&likely));
+    } else if (rv >= 0) {
+        stock_file_fault(f, 0,
+                         "the file has no line that names the columns, such as sku,title,received");
+    }
+    text_close(&likely);
+    return -1;
+}
+
+/* "Summe", "Total:", "Grand total". */
+static bool is_total(struct str sku)
+{
+    static const char *const words[] = {
+        "total",    "totals",        "sum",        "subtotal",       "sub-total",   "grand total",
+        "summe",    "summen",        "gesamt",     "insgesamt",      "gesamtsumme", "zwischensumme",
+        "endsumme", "gesamtbestand", "ergebnis",   "gesamtergebnis", "somme",       "sous-total",
+        "totale",   "totaal",        "eindtotaal", "suma",           "soma"};
+    if (sku.len > 0 && sku.ptr[sku.len - 1] == ':') {
+        sku = sheet_trim((struct str){sku.ptr, sku.len - 1});
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
+        if (sku.len == strlen(words[i]) && strncasecmp(sku.ptr, words[i], sku.len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "Summe Berlin", "Mugs Total": the first or the last word is one for a sum. */
+static bool is_subtotal(struct str sku)
+{
+    uint32_t first_end = 0, last = sku.len;
+    while (first_end < sku.len && sku.ptr[first_end] != ' ') {
+        first_end++;
+    }
+    while (last > 0 && sku.ptr[last - 1] != ' ') {
+        last--;
+    }
+    return is_total((struct str){sku.ptr, first_end}) ||
+           is_total((struct str){sku.ptr + last, sku.len - last});
+}
+
+/* Texts in columns without a heading show that the row has a separator too many: its cells are shifted. */
+static bool is_shifted(struct reading *r)
+{
+    for (uint32_t i = 0; i < r->row.count; i++) {
+        if (!r->columns.headings[i] && sheet_trim(r->row.cells[i].text).len > 0) {
+            stock_file_fault(r->file, r->row.line, "column %s: it has no name in the first line",
+                             sheet_column_letters(i + 1, (char[SHEET_LETTERS_SIZE]){0}));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Nothing stands in the columns that are read. */
+static bool is_empty(const struct reading *r)
+{
+    for (enum stock_column c = COLUMN_SKU; c <= COLUMN_ADD; c++) {
+        if (sheet_trim(cell_of(r, c)).len > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void make_room(struct reading *r)
+{
+    struct stock_file *f = r->file;
+    if (f->count == r->capacity) {
+        r->capacity = r->capacity == 0 ? 1024 : 2 * r->capacity;
+        f->rows = check_realloc(f->rows, r->capacity * sizeof f->rows[0]);
+        if (f->counts) {
+            r->counted = check_realloc(r->counted, r->capacity * sizeof r->counted[0]);
+        }
+    }
+}
+
+static void add_row(struct reading *r, const struct count_row *counted)
+{
+    struct stock_file *f = r->file;
+    uint32_t texts = 0;
+    for (uint32_t i = 0; i < r->row.count; i++) {
+        texts += sheet_trim(r->row.cells[i].text).len > 0 ? 1 : 0;
+    }
+    make_room(r);
+    struct stock_row *row = &f->rows[f->count];
+    *row = (struct stock_row){.line = r->row.line};
+    struct str sku = sheet_trim(cell_of(r, COLUMN_SKU));
+    row->sku = read_sku(r, sku);
+    row->title = read_title(r, f->counts ? stock_count_title(&r->reading, &r->columns, &r->row, f)
+                                         : cell_of(r, COLUMN_TITLE));
+    row->received.written = sheet_trim(cell_of(r, COLUMN_RECEIVED));
+    row->add.written = sheet_trim(cell_of(r, COLUMN_ADD));
+    row->like_note = texts == 1 && r->columns.count > 1;
+    /* Export writes no sums: in its rows, "Total" is the name of a product. */
+    bool exported = stock_export_id_read(sheet_trim(cell_of(r, COLUMN_EXPORT))) != 0;
+    row->like_total = !exported && is_total(row->sku);
+    row->like_subtotal = !exported && is_subtotal(row->sku);
+    row->like_date = sheet_date_is_written(sku); /* not if an apostrophe protected it */
+    if (f->counts) {
+        r->counted[f->count] = *counted;
+    }
+    f->count++;
+    read_export_id(r, cell_of(r, COLUMN_EXPORT));
+}
+
+/* A row for each column that has units. */
+static void read_row_of_count(struct reading *r)
+{
+    enum count_row_kind kind = COUNT_ROW_GOOD;
+    bool any = false;
+    for (uint32_t i = 0; i < r->columns.places_count; i++) {
+        struct count_row counted;
+        r->columns.at[COLUMN_STOCK] = r->columns.places[i];
+        kind = stock_count_read(&counted, &r->columns, &r->row, &r->reading);
+        if (kind != COUNT_ROW_GOOD) {
+            continue;
+        }
+        if (!any && is_shifted(r)) {
+            return;
+        }
+        any = true;
+        add_row(r, &counted);
+    }
+    if (!any) {
+        stock_count_leave_out(&r->reading, kind, r->row.line);
+    }
+}
+
+static void read_row(struct reading *r)
+{
+    if (r->file->counts) {
+        read_row_of_count(r);
+    } else if (!is_empty(r) && !is_shifted(r)) {
+        add_row(r, NULL);
+    }
+}
+
+static int compare_rows(const void *a, const void *b)
+{
+    const struct stock_row *x = *(const struct stock_row *const *)a,
+                           *y = *(const struct stock_row *const *)b;
+    uint32_t least = x->sku.len < y->sku.len ? x->sku.len : y->sku.len;
+    int order = least > 0 ? memcmp(x->sku.ptr, y->sku.ptr, least) : 0;
+    order = order != 0 ? order : (x->sku.len > y->sku.len) - (x->sku.len < y->sku.len);
+    return order != 0 ? order : (x->line > y->line) - (x->line < y->line);
+}
+
+static void find_duplicates(struct stock_file *f)
+{
+    const struct stock_row **sorted =
+        check_malloc((f->count + 1) * sizeof(const struct stock_row *));
+    for (size_t i = 0; i < f->count; i++) {
+        sorted[i] = &f->rows[i];
+    }
+    qsort(sorted, f->count, sizeof(const struct stock_row *), compare_rows);
+    for (size_t i = 1; i < f->count; i++) {
+        if (sorted[i]->sku.len > 0 && str_equal(sorted[i - 1]->sku, sorted[i]->sku)) {
+            stock_file_fault(f, sorted[i]->line, "'%.*s' stands on line %u already: one line a SKU",
+                             (int)sorted[i]->sku.len, sorted[i]->sku.ptr, sorted[i - 1]->line);
+        }
+    }
+    free(sorted);
+}
+
+/* A last line with the sum of the others is not a SKU. */
+static void find_total(struct stock_file *f)
+{
+    if (f->count < 2) {
+        return;
+    }
+    const struct stock_row *last = &f->rows[f->count - 1];
+    int64_t received = 0, added = 0;
+    for (size_t i = 0; i + 1 < f->count; i++) {
+        received += f->rows[i].received.value;
+        added += f->rows[i].add.value;
+    }
+    if (last->like_total && last->received.value == received && last->add.value == added) {
+        stock_file_fault(f, last->line, "this looks like the sum of the other lines: delete it");
+    }
+}
+
+static int read_all(struct reading *r, const void *data, size_t size,
+                    const struct stock_hints *hints)
+{
+    struct stock_file *f = r->file;
+    struct sheet_headings headings = {stock_columns_has_sku, &r->columns};
+    int rv = sheet_open(&f->sheet, data, size, hints->encoding, &headings, &r->wrong);
+    if (rv == 0 && f->sheet.guessed_line != 0) {
+        f->guessed_line = f->sheet.guessed_line;
+        text_append_str(&f->guessed, sheet_line(&f->sheet, f->guessed_line));
+    }
+    rv = rv == 0 ? read_headings(r) : rv;
+    while (rv == 0 && (rv = sheet_next(&f->sheet, &r->row, &r->wrong)) > 0) {
+        if (f->count == STOCK_FILE_ROWS_MAX) {
+            stock_file_fault(f, r->row.line, "the file has more than %d rows: split it",
+                             STOCK_FILE_ROWS_MAX);
+            break;
+        }
+        read_row(r);
+        rv = 0;
+    }
+    return rv;
+}
+
+int stock_file_read(struct stock_file *f, const void *data, size_t size,
+                    const struct stock_hints *hints)
+{
+    static const struct stock_hints none = {.encoding = NULL};
+    hints = hints != NULL ? hints : &none;
+    *f = (struct stock_file){.count = 0};
+    struct reading *r = check_calloc(1, sizeof *r);
+    r->file = f;
+    r->columns.given = hints->columns;
+    r->columns.given_count = hints->columns_count;
+    int rv = read_all(r, data, size, hints);
+    if (r->wrong.len > 0) {
+        stock_file_fault(f, 0, "%s", text_cstring(&r->wrong));
+    }
+    if (rv == 0) {
+        read_all_numbers(r, hints->decimal);
+    }
+    if (rv == 0 && f->counts) {
+        stock_count_add_up(f, r->counted, &r->columns, &r->reading);
+    } else if (rv == 0) {
+        find_duplicates(f);
+        find_total(f);
+    }
+    garbled_tell(&r->garbled, &f->notes);
+    text_close(&r->wrong);
+    free(r->counted);
+    free(r);
+    return f->faults_count == 0 ? 0 : -1;
+}
+
+void stock_file_close(struct stock_file *f)
+{
+    for (size_t i = 0; i < f->texts_count; i++) {
+        text_close(&f->texts[i]);
+    }
+    free(f->texts);
+    free(f->rows);
+    text_close(&f->faults);
+    text_close(&f->guessed);
+    text_close(&f->ignored);
+    text_close(&f->notes);
+    sheet_close(&f->sheet);
+}

@@ -1,0 +1,93 @@
+/* stock_file: a file of SKUs and their stock, as `sku export` writes it, people edit it in a
+ * spreadsheet, and `sku import` reads it.
+ *
+ * Columns, in any order: sku, title, received, add, export. `received` is a total, never a change;
+ * `add` is a change, and then `received` is the total before it. `export` is the same text in each row,
+ * another one in each exported file: by it a delivery that is imported again is known. An empty cell
+ * changes nothing.
+ *
+ * Or a count, such as shops and ERP systems export it: units that are there now. stock_columns.h knows its columns,
+ * stock_count.h adds up its rows.
+ *
+ * Reading finds every fault of the file, not only the first. Pure: bytes in, rows and sentences out.
+ * docs/warehouse.md describes the file for its users. */
+#ifndef TOOLS_CTL_STOCK_FILE_H
+#define TOOLS_CTL_STOCK_FILE_H
+
+#include "tools/sheet/sheet.h"
+
+#define STOCK_FILE_SIZE_MAX   (64u << 20)
+#define STOCK_FILE_ROWS_MAX   1000000
+#define STOCK_FILE_FAULTS_MAX 20 /* described; the others are counted */
+#define STOCK_EXPORT_ID_SIZE  32 /* with NUL */
+
+struct stock_number {
+    int64_t value;
+    bool given;
+    struct str written; /* as it stands in the file */
+};
+
+struct stock_row {
+    uint32_t line;
+    struct str sku, title; /* title empty: not given */
+    struct stock_number received, add;
+    int64_t counted;    /* in a count: units that are there now */
+    bool like_note;     /* the table has more columns, and here only the SKU has a text */
+    bool like_total;    /* the SKU is a word for a sum, and export did not write the row */
+    bool like_subtotal; /* the same of its first or last word: it may be a product, too */
+    bool like_date;     /* the SKU may have been another text, of which a spreadsheet made a date */
+};
+
+struct stock_file {
+    struct stock_row *rows; /* texts live as long as the file */
+    size_t count;
+    bool adds;                            /* it has the column `add` */
+    bool has_received;                    /* it has the column `received` */
+    bool counts;                          /* each row has `counted`, and neither received nor add */
+    char export_id[STOCK_EXPORT_ID_SIZE]; /* of the column `export`; empty: none */
+    int64_t exported_s;                   /* when, as seconds since 1970; 0: unknown */
+    struct text faults;                   /* a line each */
+    uint64_t faults_count;
+    uint32_t guessed_line; /* as in struct sheet */
+    struct text guessed;   /* what stands there */
+    struct text ignored;   /* columns that are not read: "D (price), E (colour)" */
+    struct text notes;     /* what else the user should know: a line each */
+    /* private */
+    struct sheet sheet;
+    struct text *texts; /* of cells that had to be changed */
+    size_t texts_count;
+};
+
+/* What the user says of the file. Zero: nothing. */
+struct stock_hints {
+    const char *encoding;       /* NULL: to be found out */
+    char decimal;               /* '.' or ','; 0: to be found out */
+    const char *const *columns; /* "sku=Artikelcode": see stock_columns.h */
+    size_t columns_count;
+};
+
+/* hints: or NULL. Returns 0, or -1 when there are faults; close it either way. */
+int stock_file_read(struct stock_file *f, const void *data, size_t size,
+                    const struct stock_hints *hints);
+void stock_file_close(struct stock_file *f);
+
+/* Adds a fault that was found later, by comparing with the cluster. */
+void stock_file_fault(struct stock_file *f, uint32_t line, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Keeps a text for the life of the file, which owns it then. */
+struct str stock_file_keep(struct stock_file *f, struct text text);
+
+/* The text of the column `export`. Spreadsheets leave it as it is: it is no number and no date, and
+ * copying it downwards does not count it up. */
+void stock_export_id_make(char id[static STOCK_EXPORT_ID_SIZE], int64_t now_s,
+                          const uint8_t random[static 8]);
+/* Returns when the file was exported, in seconds since 1970, or 0: this is not what export writes. */
+int64_t stock_export_id_read(struct str id);
+
+/* What export writes; begins with a byte-order mark, by which Excel knows UTF-8. */
+void stock_file_write_head(struct text *out, char separator);
+void stock_file_write_row(struct text *out, char separator, struct str sku, struct str title,
+                          int64_t received, const char *export_id);
+
+#endif

@@ -1,0 +1,317 @@
+/* persist adopt: a restored cluster takes over the old one's database (docs/adr/0013-backups.md).
+ *
+ * The work is holdfast.adopt's (storage/postgres/functions/adopt.sql), in one transaction on each PostgreSQL
+ * server: either the databases are the restored cluster's and exactly at the snapshot, or nothing happened. Here the
+ * snapshot is proved and asked where that is. Whoever takes the database from a cluster that still
+ * runs is warned: that cluster cannot get it back. A database is refused that lacks orders which the
+ * snapshot has in memory: holdfastctl order prune has deleted them since.
+ *
+ * It must be the snapshot that the new cluster was restored from. A newer one, and the cluster's next events
+ * would count as written; an older one, and the database would lack events that the cluster has let go of. So
+ * the new cluster's leader is asked where its log begins and which events it knows to be in PostgreSQL. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/check.h"
+#include "server/restore.h"
+#include "storage/checkpoint/snapshot.h"
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/postgres/servers.h"
+
+#define ACTIVE_S 300 /* a cluster that wrote within this time seems to be running */
+
+/* Says so when the snapshot's cluster wrote to the database a moment ago. */
+static enum ctl_exit warn_if_active(struct ctl *ctl, struct ctl_servers *s, const char *from)
+{
+    const struct postgres_statement statement = {
+        .sql = "SELECT extract(epoch FROM clock_timestamp() - max(w.updated_at))::bigint AS age_s "
+               "FROM holdfast.watermark w, holdfast.cluster c "
+               "WHERE c.cluster_id = $1::uuid AND w.sequence > 0 HAVING count(*) > 0",
+        .values = &from,
+        .count = 1};
+    json_t *records;
+    enum ctl_exit rv = servers_change(ctl, s, &statement, ctl->timeout_ms, true, &records);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        const json_t *age = json_object_get(json_array_get(json_array_get(records, i), 0), "age_s");
+        if (age != NULL && json_integer_value(age) < ACTIVE_S) {
+            ctl_say("warning: cluster %s seems to be running: it wrote to this database %lld s ago",
+                    from, (long long)json_integer_value(age));
+            break;
+        }
+    }
+    json_decref(records);
+    return CTL_OK;
+}
+
+/* ---- is it the snapshot that the cluster was restored from ---- */
+
+enum origin {
+    ORIGIN_UNKNOWN, /* the new cluster does not answer */
+    ORIGIN_THIS,
+    ORIGIN_NEWER, /* than the file */
+    ORIGIN_OLDER,
+};
+
+/* By what PostgreSQL was known to have: that does not change before the cluster has a database. */
+static enum origin compare_events(const Holdfast__PersistStatusResult *s,
+                                  const struct snapshot_contents *contents)
+{
+    enum origin origin = s->events_next > contents->last_event ? ORIGIN_THIS : ORIGIN_OLDER;
+    for (size_t i = 0; i < s->n_shards && origin == ORIGIN_THIS && !s->connected; i++) {
+        uint64_t acked = s->shards[i]->shard < contents->shards
+                             ? contents->acked[s->shards[i]->shard]
+                             : s->shards[i]->sequence;
+        origin = s->shards[i]->sequence > acked   ? ORIGIN_NEWER
+                 : s->shards[i]->sequence < acked ? ORIGIN_OLDER
+                                                  : ORIGIN_THIS;
+    }
+    return origin;
+}
+
+/* Where the log of the new cluster's leader begins. It may have dropped its beginning since, so a later one
+ * says nothing. 0: no leader of that cluster answers. */
+static uint64_t read_first_index(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    char id[CTL_CLUSTER_SIZE] = "";
+    uint64_t first = 0;
+    if (ctl_text(ctl, "cluster-key-file") == NULL ||
+        ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response, &wrong) !=
+            CTL_OK) {
+        return 0;
+    }
+    const Holdfast__NodeStatusResult *s = response->node_status;
+    if (s->cluster_id.len == LINK_CLUSTER_ID_SIZE) {
+        cluster_id_format(s->cluster_id.data, id);
+    }
+    if (strcasecmp(id, ctl_text(ctl, "cluster-id")) == 0) {
+        first = s->first_index;
+    }
+    ctl_free(response);
+    return first;
+}
+
+static enum origin find_origin(struct ctl *ctl, const struct snapshot_header *h,
+                               const struct snapshot_contents *contents)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    uint64_t first = read_first_index(ctl);
+    if (first == 0 || first < restore_first_index(h)) {
+        return first == 0 ? ORIGIN_UNKNOWN : ORIGIN_OLDER;
+    }
+    enum origin origin = ORIGIN_UNKNOWN;
+    if (ctl_ask_quietly(ctl, ASK(PERSIST_STATUS, NULL, CLIENT_TARGET_LEADER), &response, &wrong) ==
+            CTL_OK &&
+        response->body_case == HOLDFAST__RESPONSE__BODY_PERSIST_STATUS) {
+        origin = compare_events(response->persist_status, contents);
+    }
+    ctl_free(response);
+    return origin;
+}
+
+/* Refuses the snapshot when the new cluster says that it was restored from another one. When it says nothing, it
+ * is told before the confirmation what to compare. */
+static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header *h,
+                                  const struct snapshot_contents *contents)
+{
+    const char *to = ctl_text(ctl, "cluster-id");
+    char from[CTL_CLUSTER_SIZE];
+    cluster_id_format(h->cluster_id, from);
+    if (strcasecmp(from, to) == 0) {
+        return CTL_OK; /* no restored cluster: the database says so */
+    }
+    enum origin origin = find_origin(ctl, h, contents);
+    if (origin == ORIGIN_OLDER || origin == ORIGIN_NEWER) {
+        ctl_say("cluster %s was restored from %s backup than this one of index %" PRIu64
+                ": nothing was changed",
+                to, origin == ORIGIN_OLDER ? "an older" : "a newer", h->index);
+        ctl_hint("the file that snapshot restore was given: its INDEX in holdfastctl snapshot "
+                 "inspect is the FROM INDEX that snapshot restore printed");
+        return CTL_REFUSED;
+    }
+    if (origin == ORIGIN_UNKNOWN) {
+        ctl_say(
+            "warning: no leader of cluster %s answers, so nobody can tell whether it was "
+            "restored from this file. With another backup orders are lost: compare INDEX %" PRIu64
+            " with the FROM INDEX that snapshot restore printed",
+            to, h->index);
+    }
+    return CTL_OK;
+}
+
+static enum ctl_exit confirm(struct ctl *ctl, const char *from)
+{
+    return ctl_confirm(
+        ctl, ctl_text(ctl, "cluster-id"),
+        "the database goes back to the snapshot, and cluster %s stops writing to it for good",
+        from);
+}
+
+/* The orders that the snapshot has in memory, if they were placed up to a log index: two arrays, their ids and the log
+ * indexes at which they were placed. */
+static void put_old_orders(const struct engine *e, uint64_t last_index, struct text *ids,
+                           struct text *indexes)
+{
+    static struct order_view views[64];
+    const struct str any = {"", 0};
+    uint64_t cursor = 0;
+    text_append(ids, "{", 1);
+    text_append(indexes, "{", 1);
+    do {
+        size_t count = engine_list_orders(e, any, any, &cursor, views, ARRAY_COUNT(views));
+        for (size_t i = 0; i < count; i++) {
+            if (views[i].created_index <= last_index) {
+                const char *comma = ids->len > 1 ? "," : "";
+                text_appendf(ids, "%s%" PRIu64, comma, views[i].id);
+                text_appendf(indexes, "%s%" PRIu64, comma, views[i].created_index);
+            }
+        }
+    } while (cursor != 0);
+    text_append(ids, "}", 1);
+    text_append(indexes, "}", 1);
+}
+
+/* The number that a statement gives, of all servers the sum. */
+static enum ctl_exit read_number(struct ctl *ctl, struct ctl_servers *s, const char *sql,
+                                 const char *const values[2], json_int_t *number)
+{
+    const struct postgres_statement statement = {
+        .sql = sql, .values = values, .count = values != NULL ? 2 : 0};
+    json_t *records;
+    enum ctl_exit rv = servers_change(ctl, s, &statement, ctl->timeout_ms, true, &records);
+    if (rv == CTL_OK) {
+        json_t *sum = servers_sum(records);
+        *number = json_integer_value(json_object_get(sum, "n"));
+        json_decref(sum);
+        json_decref(records);
+    }
+    return rv;
+}
+
+/* Refuses a database from which orders were pruned that are in memory after a restore: their next change
+ * would have no row. */
+static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
+                                         const struct engine *e)
+{
+    json_int_t there = 0, last_index = 0, missing = 0;
+    enum ctl_exit rv = read_number(
+        ctl, s, "SELECT (to_regclass('holdfast.pruned_orders') IS NOT NULL)::integer AS n", NULL,
+        &there);
+    if (rv == CTL_OK && there != 0) { /* else the schema is of before */
+        /* The sum is no less than what each server has, which the statement below looks at. */
+        rv = read_number(ctl, s,
+                         "SELECT coalesce(max(last_index), 0) AS n FROM holdfast.pruned_orders",
+                         NULL, &last_index);
+    }
+    if (rv != CTL_OK || last_index == 0) {
+        return rv;
+    }
+    struct text ids = TEXT_INIT, indexes = TEXT_INIT;
+    put_old_orders(e, (uint64_t)last_index, &ids, &indexes);
+    rv = read_number(ctl, s,
+                     "SELECT count(*) AS n FROM unnest($1::bigint[], $2::bigint[]) x (id, placed)"
+                     " JOIN holdfast.watermark w ON w.shard = x.id & 1023"
+                     " WHERE x.placed <= (SELECT max(last_index) FROM holdfast.pruned_orders)"
+                     " AND NOT EXISTS (SELECT FROM holdfast.orders o"
+                     "  WHERE o.id = x.id AND o.shard = x.id & 1023)",
+                     (const char *const[]){text_cstring(&ids), text_cstring(&indexes)}, &missing);
+    text_close(&ids);
+    text_close(&indexes);
+    if (rv == CTL_OK && missing > 0) {
+        ctl_say("%lld orders that the backup has in memory were pruned from the database since; "
+                "nothing "
+                "was changed",
+                (long long)missing);
+        ctl_hint(
+            "a newer backup, or another --postgres-url: docs/operations/backup-and-restore.md");
+        rv = CTL_REFUSED;
+    }
+    return rv;
+}
+
+static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct snapshot_header *h,
+                           const struct snapshot_contents *contents, bool dry)
+{
+    char from[CTL_CLUSTER_SIZE], sequence[24], index[24];
+    struct text acked = TEXT_INIT;
+    const char *to = ctl_text(ctl, "cluster-id");
+    cluster_id_format(h->cluster_id, from);
+    snprintf(sequence, sizeof sequence, "%" PRIu64, contents->last_event);
+    snprintf(index, sizeof index, "%" PRIu64, h->index);
+    for (uint32_t i = 0; i < contents->shards; i++) {
+        text_appendf(&acked, "%s%" PRIu64, i == 0 ? "{" : ",", contents->acked[i]);
+    }
+    text_append(&acked, "}", 1);
+    const struct postgres_statement statement = {
+        .sql = "SELECT * FROM holdfast.adopt($1::uuid, $2::uuid, $3, $4, $5::bigint[])",
+        VALUES(from, to, sequence, index, text_cstring(&acked)),
+        .hint = "holdfastctl snapshot inspect, and another --postgres-url: "
+                "docs/operations/backup-and-restore.md"};
+    json_t *records;
+    enum ctl_exit rv = servers_change(ctl, s, &statement, 0, dry, &records);
+    text_close(&acked);
+    if (rv == CTL_OK) {
+        json_t *record =
+            json_pack("{s:s, s:s, s:I, s:I}", "cluster_id", to, "from_cluster_id", from, "index",
+                      (json_int_t)h->index, "last_event", (json_int_t)contents->last_event);
+        json_t *rows = servers_sum(records); /* how many of each kind */
+        json_object_update(record, rows);
+        json_decref(rows);
+        json_object_set_new(record, "adopted", json_boolean(!dry));
+        ctl_print(
+            ctl,
+            "cluster_id=CLUSTER, from_cluster_id=FROM CLUSTER, index, last_event, orders=ORDERS "
+            "SET ASIDE, changed_orders=ORDERS PUT BACK, payments, eligibilities, events, adopted",
+            record);
+        json_decref(records);
+    }
+    return rv;
+}
+
+enum ctl_exit persist_adopt(struct ctl *ctl)
+{
+    static struct snapshot_contents contents;
+    const char *path = ctl_text(ctl, "FILE");
+    bool dry = ctl_given(ctl, "dry-run");
+    struct snapshot_header header;
+    char error[SNAPSHOT_ERROR_SIZE], from[CTL_CLUSTER_SIZE];
+    struct snapshot_reader *reader;
+    struct ctl_servers s;
+    enum ctl_exit rv = servers_given(ctl, true, &s);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (snapshot_reader_open(path, &reader, &header, error) < 0) {
+        ctl_say("%s", error);
+        servers_release(&s);
+        return CTL_FAILURE;
+    }
+    snapshot_reader_close(reader);
+    cluster_id_format(header.cluster_id, from);
+    rv = servers_connect(ctl, CONNECT_WRITE, SERVERS_HOLD_ROWS, &s);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    rv = warn_if_active(ctl, &s, from);
+    struct engine *engine = NULL;
+    if (rv == CTL_OK && snapshot_load(path, &header, &contents, &engine, error) < 0) {
+        ctl_say("%s", error);
+        rv = CTL_FAILURE;
+    }
+    rv = rv == CTL_OK ? check_origin(ctl, &header, &contents) : rv;
+    rv = rv == CTL_OK && !dry ? confirm(ctl, from) : rv;
+    rv = rv == CTL_OK ? check_pruned_orders(ctl, &s, engine) : rv;
+    if (engine != NULL) {
+        engine_destroy(engine);
+    }
+    rv = rv == CTL_OK ? adopt(ctl, &s, &header, &contents, dry) : rv;
+    servers_release(&s);
+    return rv;
+}

@@ -1,0 +1,236 @@
+/* persist accept-loss: PostgreSQL has lost events that no node has any more, and writing is to go on all the same.
+ *
+ * Happy path: the leader says from which event on it can write again → each server's watermarks say how far it is; the
+ * events in between are lost → a person confirms that → the watermarks pass over them → the leader writes from its oldest
+ * event on → once it has caught up, what is in its memory and not in PostgreSQL gets rows (persist_rewrite.c).
+ *
+ * A server may have lost whole shards, with the move that brought them: they begin anew there, and then are behind like any
+ * other (lost_shards.c).
+ *
+ * Failure modes: interrupted, the same command goes on. While it waits for the leader, a busy cluster may need the room of
+ * its oldest events: then those are passed over, too. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "tools/ctl/postgres/lost_shards.h"
+#include "tools/ctl/postgres/persist_rewrite.h"
+
+#define POLL_MS 200
+
+struct loss { /* of events, as far as the servers say */
+    json_int_t first, last;
+    bool told;
+};
+
+static enum ctl_exit check_cluster(struct ctl *ctl, const struct ctl_servers *s)
+{
+    char ours[CTL_CLUSTER_SIZE], theirs[CTL_CLUSTER_SIZE];
+    enum ctl_exit rv = ctl_read_cluster(ctl, ours);
+    for (size_t i = 0; i < s->known.count && rv == CTL_OK; i++) {
+        servers_read_cluster(s->connections[i], theirs);
+        if (strcmp(ours, theirs) != 0) {
+            ctl_say("the database of the PostgreSQL server '%s' belongs to %s%s, not to this "
+                    "cluster: nothing was changed",
+                    s->known.items[i].name, theirs[0] != '\0' ? "cluster " : "no cluster", theirs);
+            ctl_hint("the --postgres-url of the nodes' configuration");
+            rv = CTL_REFUSED;
+        }
+    }
+    return rv;
+}
+
+/* The event up to which a shard's database must have all, for the leader to write there: two arrays. */
+static void put_needed(const struct rewrite_leader *l, struct text *shards, struct text *sequences)
+{
+    for (uint32_t i = 0; i < l->shards; i++) {
+        uint64_t needed = l->events_oldest - 1;
+        if (l->servers > 1 && l->acked[i] < needed) { /* the others' events have left memory */
+            needed = l->acked[i];
+        }
+        text_appendf(shards, "%s%u", i == 0 ? "{" : ",", i);
+        text_appendf(sequences, "%s%" PRIu64, i == 0 ? "{" : ",", needed);
+    }
+    text_append(shards, "}", 1);
+    text_append(sequences, "}", 1);
+}
+
+static void add_shard(struct loss *loss, const json_t *record)
+{
+    json_int_t from = json_integer_value(json_object_get(record, "lost_from"));
+    json_int_t to = json_integer_value(json_object_get(record, "lost_to"));
+    loss->first = loss->first == 0 || from < loss->first ? from : loss->first;
+    loss->last = to > loss->last ? to : loss->last;
+}
+
+/* Says for each server what is lost. */
+static void say_lost(const struct ctl_servers *s, const json_t *records)
+{
+    for (size_t i = 0; i < s->known.count; i++) {
+        const json_t *shards = json_array_get(records, i), *record;
+        struct loss here = {0};
+        size_t k;
+        json_array_foreach(shards, k, record)
+        {
+            add_shard(&here, record);
+        }
+        if (k > 0) {
+            ctl_say("the PostgreSQL server '%s' lacks events %lld to %lld of %zu shards, and no "
+                    "node has them any more",
+                    s->known.items[i].name, (long long)here.first, (long long)here.last, k);
+        }
+    }
+}
+
+/* Moves the watermarks behind what is lost; dry: only tells what that is. */
+static enum ctl_exit pass_over(struct ctl *ctl, struct ctl_servers *s,
+                               const struct rewrite_leader *l, bool dry, struct loss *loss)
+{
+    struct text shards = TEXT_INIT, sequences = TEXT_INIT;
+    put_needed(l, &shards, &sequences);
+    const struct postgres_statement statement = {
+        .sql = "UPDATE holdfast.watermark w SET sequence = n.sequence"
+               " FROM unnest($1::integer[], $2::bigint[]) n (shard, sequence)"
+               " JOIN holdfast.watermark old ON old.shard = n.shard"
+               " WHERE w.shard = n.shard AND w.sequence < n.sequence"
+               " RETURNING old.sequence + 1 AS lost_from, n.sequence AS lost_to",
+        VALUES(text_cstring(&shards), text_cstring(&sequences)),
+        .unknown_hint = "the same command again"};
+    json_t *records, *server, *record;
+    size_t i, k;
+    enum ctl_exit rv = servers_change(ctl, s, &statement, ctl->timeout_ms, dry, &records);
+    text_close(&shards);
+    text_close(&sequences);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    json_array_foreach(records, i, server)
+    {
+        json_array_foreach(server, k, record)
+        {
+            add_shard(loss, record);
+        }
+    }
+    if (!loss->told) {
+        say_lost(s, records);
+        loss->told = true;
+    }
+    json_decref(records);
+    return CTL_OK;
+}
+
+/* Whether the databases have every event before `next`. They are asked themselves: the leader may not know yet that one has
+ * lost some. */
+static bool is_written(const struct ctl_servers *s, uint64_t next)
+{
+    bool written = true;
+    for (size_t i = 0; i < s->known.count && written; i++) {
+        PGresult *r = PQexec(s->connections[i], "SELECT min(sequence) FROM holdfast.watermark");
+        written = PQntuples(r) == 1 && (PQgetisnull(r, 0, 0) || /* no shard lies there */
+                                        strtoull(PQgetvalue(r, 0, 0), NULL, 10) + 1 >= next);
+        PQclear(r);
+    }
+    return written;
+}
+
+/* Until all events that there are now are in PostgreSQL. */
+static enum ctl_exit wait_written(struct ctl *ctl, struct ctl_servers *s, struct loss *loss)
+{
+    uint64_t deadline_ms = clock_monotonic_ms() + ctl_value(ctl, "wait")->u64;
+    for (uint64_t next = 0;;) {
+        struct rewrite_leader l;
+        enum ctl_exit rv = rewrite_ask_leader(ctl, &l);
+        next = next == 0 ? l.events_next : next;
+        if (rv == CTL_OK && !l.connected) {
+            rv = pass_over(ctl, s, &l, false, loss);
+        }
+        if (rv != CTL_OK || (l.connected && l.events_first >= next && is_written(s, next))) {
+            return rv;
+        }
+        if (clock_monotonic_ms() >= deadline_ms) {
+            ctl_say(
+                "the loss is accepted, but the leader has not written all of its events yet%s%s",
+                l.error[0] != '\0' ? ": " : "", l.error);
+            ctl_hint(
+                "holdfastctl persist status; then the same command again, for what is missing");
+            return CTL_FAILURE;
+        }
+        clock_sleep_ms(POLL_MS);
+    }
+}
+
+static void print(struct ctl *ctl, const struct loss *loss, const struct rewritten *r, bool done)
+{
+    ctl_print(ctl, "lost_from, lost_to=TO, orders, eligibilities, payments, accepted",
+              json_pack("{s:I, s:I, s:I, s:I, s:I, s:b}", "lost_from", loss->first, "lost_to",
+                        loss->last, "orders", r->orders, "eligibilities", r->eligibilities,
+                        "payments", r->payments, "accepted", (int)done));
+    if (done && r->unpaid > 0) {
+        ctl_say("%lld of these orders were paid, and their payments are lost: the payment platform "
+                "has them",
+                (long long)r->unpaid);
+    }
+    if (done && loss->last > 0) {
+        ctl_say("events %lld to %lld are lost: refunds, changes of stock and sales among them, and "
+                "what webhooks had not received; orders that had left memory, too",
+                (long long)loss->first, (long long)loss->last);
+        ctl_hint("holdfastctl audit, which names what stays missing");
+    }
+}
+
+/* Goes on behind what is lost, and writes what memory has of it. */
+static enum ctl_exit go_on(struct ctl *ctl, struct ctl_servers *s, struct loss *loss,
+                           struct rewritten *written)
+{
+    struct rewrite_missing missing = {0};
+    enum ctl_exit rv = wait_written(ctl, s, loss);
+    rv = rv == CTL_OK ? rewrite_find(ctl, s, &missing) : rv;
+    /* An event that finds a newer row stops all writing: all that are in memory come first. */
+    rv = rv == CTL_OK && rewrite_any(&missing) ? wait_written(ctl, s, loss) : rv;
+    rv = rv == CTL_OK ? rewrite_missing(ctl, s, &missing, written) : rv;
+    rewrite_release(&missing);
+    return rv;
+}
+
+static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
+{
+    bool dry = ctl_given(ctl, "dry-run");
+    struct rewrite_leader l;
+    struct rewritten written = {0};
+    struct lost_shards shards;
+    struct loss loss = {0};
+    enum ctl_exit rv = check_cluster(ctl, s);
+    rv = rv == CTL_OK ? lost_shards_find(ctl, s, &shards) : rv;
+    rv = rv == CTL_OK && shards.count == 0 ? servers_check_all(ctl, s) : rv;
+    rv = rv == CTL_OK ? rewrite_ask_leader(ctl, &l) : rv;
+    rv = rv == CTL_OK ? pass_over(ctl, s, &l, true, &loss) : rv;
+    if (rv == CTL_OK && !dry && (loss.last > 0 || shards.count > 0)) {
+        rv = ctl_confirm(ctl, "loss", "these events are given up, and writing goes on behind them");
+    }
+    if (rv == CTL_OK && !dry && shards.count > 0) {
+        rv = lost_shards_create(ctl, s, &shards);
+        rv = rv == CTL_OK ? servers_check_all(ctl, s) : rv;
+    }
+    if (rv == CTL_OK && !dry) {
+        rv = go_on(ctl, s, &loss, &written);
+    }
+    if (rv == CTL_OK) {
+        print(ctl, &loss, &written, !dry);
+    }
+    return rv;
+}
+
+enum ctl_exit persist_accept_loss(struct ctl *ctl)
+{
+    struct ctl_servers s;
+    enum ctl_exit rv = servers_given(ctl, true, &s);
+    rv = rv == CTL_OK ? servers_connect(ctl, CONNECT_WRITE, SERVERS_HOLD_ANY, &s) : rv;
+    if (rv == CTL_OK) {
+        rv = accept_loss(ctl, &s);
+        servers_release(&s);
+    }
+    return rv;
+}

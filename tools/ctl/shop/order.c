@@ -1,0 +1,420 @@
+/* order list|place|pay|cancel|replace|extend|set|refund. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
+#include "proto/record/order_id.h"
+#include "proto/record/order_text.h"
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/shell.h"
+
+#define CHANGED "id=ORDER, status, amount:money, currency, pay_by, log_index, replayed"
+
+/* What a reply does not say by itself. */
+static json_t *record_of_reply(const struct reply *r)
+{
+    return ctl_json_alias(json_pack("{s:o}", "id", ctl_json_order(r->order)), "order_id", "id");
+}
+
+static void print_refund(struct ctl *ctl, const struct reply *r)
+{
+    /* Under format 1 an order is refunded once, and whole. */
+    int64_t all = r->refunded_amount != 0 ? r->refunded_amount : r->amount;
+    json_t *record = record_of_reply(r);
+    json_object_set_new(record, "amount", json_integer(r->amount));
+    json_object_set_new(record, "refunded_now", json_integer(r->amount));
+    json_object_set_new(record, "refunded_amount", json_integer(all));
+    ctl_print_reply(ctl,
+                    "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
+                    "refunded_amount:money=REFUNDED IN ALL",
+                    record, r);
+}
+
+static enum ctl_exit submit(struct ctl *ctl, struct command *command)
+{
+    struct reply reply;
+    enum ctl_exit rv = ctl_submit(ctl, command, &reply);
+    if (rv == CTL_OK) {
+        ctl_print_reply(ctl, CHANGED, record_of_reply(&reply), &reply);
+    }
+    return rv;
+}
+
+static bool has_status(const Holdfast__List *list, const char *name)
+{
+    bool found = list->n_statuses == 0;
+    for (size_t i = 0; i < list->n_statuses; i++) {
+        found = found || strcmp(name, order_status_name(list->statuses[i])) == 0;
+    }
+    return found;
+}
+
+/* Nodes of the first release ignore these filters. */
+static bool is_wanted(const void *body, const json_t *record)
+{
+    const Holdfast__List *list = body;
+    const char *reference = json_string_value(json_object_get(record, "reference"));
+    int64_t created_ms = 0;
+    const char *status = json_string_value(json_object_get(record, "status"));
+    const char *created_at = json_string_value(json_object_get(record, "created_at"));
+    (void)clock_parse_rfc3339(str_from(created_at), &created_ms);
+    return has_status(list, status) &&
+           (list->reference[0] == '\0' ||
+            (reference != NULL && strcmp(reference, list->reference) == 0)) &&
+           created_ms >= list->from_ms && (list->to_ms == 0 || created_ms < list->to_ms);
+}
+
+/* --status: each once, however often it is given. */
+static void read_statuses(const struct ctl_value *given, Holdfast__List *list)
+{
+    for (enum order_status s = ORDER_PENDING_PAYMENT; s <= ORDER_REFUNDED; s++) {
+        bool wanted = false;
+        for (size_t i = 0; i < given->items_count; i++) {
+            wanted = wanted || strcmp(given->items[i], order_status_name(s)) == 0;
+        }
+        if (wanted) {
+            list->statuses[list->n_statuses++] = s;
+        }
+    }
+}
+
+enum ctl_exit order_list(struct ctl *ctl)
+{
+    uint32_t statuses[ORDER_REFUNDED];
+    Holdfast__List *body = ctl_make_body(ctl, HOLDFAST__REQUEST__BODY_LIST_ORDERS);
+    bool filters = ctl_given(ctl, "status") || ctl_given(ctl, "from") || ctl_given(ctl, "to") ||
+                   ctl_given(ctl, "reference");
+    body->archive = true;
+    body->statuses = statuses;
+    read_statuses(ctl_value(ctl, "status"), body);
+    enum ctl_exit rv = ctl_resolve_time(ctl, ctl_value(ctl, "from"), &body->from_ms);
+    rv = rv == CTL_OK ? ctl_resolve_time(ctl, ctl_value(ctl, "to"), &body->to_ms) : rv;
+    rv = rv == CTL_OK ? ctl_print_list(ctl, body, filters ? is_wanted : NULL) : rv;
+    free(body);
+    return rv;
+}
+
+/* "SKU" or "SKU=QUANTITY"; the last equals sign counts. */
+static bool parse_line(const char *text, struct command_line *line)
+{
+    const char *equals = strrchr(text, '=');
+    uint64_t quantity = 1;
+    if (equals != NULL &&
+        (!str_to_u64(str_from(equals + 1), &quantity) || quantity < 1 || quantity > QUANTITY_MAX)) {
+        return false;
+    }
+    line->sku =
+        (struct str){text, equals != NULL ? (uint32_t)(equals - text) : (uint32_t)strlen(text)};
+    line->quantity = (uint32_t)quantity;
+    return str_is_name(line->sku, ID_SIZE_MAX);
+}
+
+/* The values of --line. */
+static enum ctl_exit read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
+{
+    const struct ctl_value *lines = ctl_value(ctl, "line");
+    if (lines->items_count > ORDER_LINES_MAX) {
+        ctl_say("an order has at most %d lines", ORDER_LINES_MAX);
+        ctl_hint("several orders");
+        return CTL_USAGE;
+    }
+    for (size_t i = 0; i < lines->items_count; i++) {
+        if (!parse_line(lines->items[i], &out[i])) {
+            return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, 1 to %d units",
+                             lines->items[i], QUANTITY_MAX);
+        }
+    }
+    *count = (uint8_t)lines->items_count;
+    return CTL_OK;
+}
+
+/* The options that are texts of an order. given: which are there, also empty. */
+static enum ctl_exit read_texts(struct ctl *ctl, struct str texts[static ORDER_TEXT_COUNT],
+                                uint32_t *given)
+{
+    char why[ORDER_TEXT_WHY_SIZE];
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        const struct order_text_rule *rule = &order_text_rules[i];
+        texts[i] = str_from(ctl_text(ctl, rule->name));
+        *given |= ctl_given(ctl, rule->name) ? 1u << i : 0;
+        if (texts[i].len > 0 && !order_text_take(i, &texts[i], why)) {
+            return ctl_usage(ctl, "%s", why);
+        }
+    }
+    return CTL_OK;
+}
+
+enum ctl_exit order_place_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_ORDER_PLACE};
+    command.order_place.sale = ctl_str(ctl, "SALE");
+    command.order_place.user = ctl_str(ctl, "user");
+    uint32_t given = 0;
+    enum ctl_exit rv = read_lines(ctl, command.order_place.lines, &command.order_place.lines_count);
+    rv = rv == CTL_OK ? read_texts(ctl, command.order_place.texts, &given) : rv;
+    return rv == CTL_OK ? submit(ctl, &command) : rv;
+}
+
+static bool is_payable(const Holdfast__Order *o)
+{
+    return o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_EXPIRED;
+}
+
+/* A payment that the order cannot take would be listed as money to return. What a person mistypes
+ * never came, so it is refused here, and nothing is recorded. */
+static enum ctl_exit check_payment(struct ctl *ctl, const Holdfast__Order *o,
+                                   const struct command *command)
+{
+    struct reply refusal = {
+        .order = o->id, .order_status = (uint8_t)o->status, .amount = o->amount};
+    str_copy(refusal.currency, sizeof refusal.currency, str_from(o->currency));
+    if (command->payment.amount != o->amount ||
+        strcmp(command->payment.currency, o->currency) != 0) {
+        refusal.result = RESULT_AMOUNT_MISMATCH;
+    } else if (!is_payable(o) && !ctl_given(ctl, "idempotency-key")) {
+        refusal.result = RESULT_ORDER_NOT_PAYABLE; /* with a key it may be a repetition */
+    } else {
+        return CTL_OK;
+    }
+    ctl_refused(ctl, &refusal, command);
+    return CTL_REFUSED;
+}
+
+/* Looks for a payment in the list of those to return: *found, within pages->page, which is the caller's; NULL: it is not
+ * there. *has_list false: the cluster's format has none, and then nothing is known of any payment. */
+static enum ctl_exit find_payment(struct ctl *ctl, const char *id, struct ctl_pages *pages,
+                                  bool *has_list, const Holdfast__Payment **found)
+{
+    while (*found == NULL && ctl_next_page(ctl, pages)) {
+        *has_list = true;
+        for (size_t i = 0; i < pages->count; i++) {
+            const Holdfast__Payment *p = pages->items[i];
+            *found = strcmp(p->id, id) == 0 ? p : *found;
+        }
+    }
+    if (pages->rv != CTL_OK && pages->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED) {
+        return CTL_OK;
+    }
+    if (pages->rv != CTL_OK) {
+        ctl_say("the list of payments to return cannot be read: %s", pages->wrong);
+    }
+    return pages->rv;
+}
+
+/* Money in the list pays an order whole, or it stays there: a part of it would be lost sight of. What came too
+ * late for one order pays no other one, for its own waits until it is returned. */
+static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, const char *id,
+                                  const Holdfast__Payment *p)
+{
+    char paid[MONEY_TEXT_SIZE], price[MONEY_TEXT_SIZE], order[ORDER_ID_TEXT_SIZE];
+    struct reply refusal = {.result = RESULT_AMOUNT_MISMATCH, .order = o->id, .amount = o->amount};
+    bool same_currency = strcmp(p->currency, o->currency) == 0;
+    bool fits = same_currency && p->amount == o->amount;
+    bool late = strcmp(p->reason, "LATE") == 0 && p->order != o->id;
+    if (strcmp(p->currency, CURRENCY_UNREADABLE) == 0 || (fits && !late)) {
+        return CTL_OK;
+    }
+    if (fits) {
+        order_id_format(p->order, order);
+        ctl_print_problem(ctl, PROBLEM_IDEMPOTENCY_KEY_REUSED);
+        ctl_say("refused: payment %s came too late for order %s, which waits until this money is "
+                "returned",
+                id, order);
+    } else {
+        str_copy(refusal.currency, sizeof refusal.currency, str_from(o->currency));
+        ctl_print_refusal(ctl, &refusal);
+        ctl_say("refused: %s: payment %s is %s, and the order costs %s",
+                result_code(RESULT_AMOUNT_MISMATCH), id, money_format(p->amount, p->currency, paid),
+                money_format(o->amount, o->currency, price));
+    }
+    if (same_currency && p->amount - p->refunded_amount >= o->amount) {
+        order_id_format(o->id, order);
+        ctl_hint("%sholdfastctl payment returned %s, then: holdfastctl order pay %s "
+                 "--idempotency-key %s-again",
+                 fits ? "" : "return the rest to the buyer; ", shell_word(id), order,
+                 shell_word(id));
+    } else {
+        ctl_hint("docs/payments.md, A payment that was recorded wrongly");
+    }
+    return CTL_REFUSED;
+}
+
+/* What is paid: what the options say, else what the order costs. */
+static void find_amount(const struct ctl *ctl, const Holdfast__Order *o, struct command *command)
+{
+    if (ctl_given(ctl, "amount")) {
+        command->payment.amount = (int64_t)ctl_value(ctl, "amount")->u64;
+        return;
+    }
+    command->payment.amount = o->amount;
+    str_copy(command->payment.currency, sizeof command->payment.currency, str_from(o->currency));
+}
+
+/* The order may be payable, and its money is gone: its refund was reported first. */
+static void refuse_payment(struct ctl *ctl, const struct reply *r, const struct command *command)
+{
+    if ((r->flags & REPLY_RETURNED) == 0) {
+        ctl_refused(ctl, r, command);
+        return;
+    }
+    ctl_print_refusal(ctl, r);
+    ctl_say("refused: %s: the money of payment %.*s went back already, so it pays no order",
+            result_code((enum result)r->result), (int)command->key.len, command->key.ptr);
+    ctl_hint("if the buyer has paid once more, that payment has an id of its own");
+}
+
+/* Submits it. Whoever mistypes the id of a payment in the list hears that other money was recorded. */
+static enum ctl_exit pay(struct ctl *ctl, struct command *command, const char *id, bool is_new)
+{
+    struct reply reply;
+    enum ctl_exit rv = ctl_submit_unless(ctl, command, &reply, RESULT_ORDER_NOT_PAYABLE);
+    if (rv == CTL_REFUSED && reply.result == RESULT_ORDER_NOT_PAYABLE) {
+        refuse_payment(ctl, &reply, command);
+    }
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    ctl_print_reply(ctl, CHANGED, record_of_reply(&reply), &reply);
+    if (is_new && (reply.flags & REPLY_REPLAYED) == 0) {
+        ctl_say("no payment %s was in the list of those to return: it was recorded as new money",
+                id);
+    }
+    return CTL_OK;
+}
+
+enum ctl_exit order_pay_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_PAYMENT_APPLY, .scope = STR_LITERAL("pay")};
+    command.payment.order = ctl_value(ctl, "ORDER")->u64;
+    const char *currency = ctl_text(ctl, "currency"), *id = ctl_text(ctl, "idempotency-key");
+    if (ctl_given(ctl, "amount") != (currency != NULL)) {
+        return ctl_usage(
+            ctl, "--amount and --currency belong together; without both the order's own are paid");
+    }
+    if (currency != NULL && !currency_normalize(str_from(currency), command.payment.currency)) {
+        return ctl_usage(ctl, "'%s' for --currency must be a code of three letters such as EUR",
+                         currency);
+    }
+    Holdfast__Response *response;
+    const Holdfast__Payment *listed = NULL;
+    bool has_list = false;
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    struct ctl_pages pages = {
+        .question = {HOLDFAST__REQUEST__BODY_LIST_PAYMENTS, &list, CLIENT_TARGET_LEADER},
+        .quiet = true};
+    enum ctl_exit rv = ctl_ask(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    const Holdfast__Order *o = response->orders->items[0];
+    find_amount(ctl, o, &command);
+    rv = id != NULL ? find_payment(ctl, id, &pages, &has_list, &listed) : CTL_OK;
+    rv = rv == CTL_OK && listed != NULL ? check_listed(ctl, o, id, listed) : rv;
+    rv = rv == CTL_OK ? check_payment(ctl, o, &command) : rv;
+    bool is_new = has_list && listed == NULL && is_payable(o);
+    ctl_free(pages.page);
+    ctl_free(response);
+    return rv == CTL_OK ? pay(ctl, &command, id, is_new) : rv;
+}
+
+enum ctl_exit order_cancel_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_ORDER_CANCEL};
+    command.order_cancel.order = ctl_value(ctl, "ORDER")->u64;
+    command.order_cancel.user = ctl_str(ctl, "user");
+    enum ctl_exit rv =
+        read_lines(ctl, command.order_cancel.lines, &command.order_cancel.lines_count);
+    return rv == CTL_OK ? submit(ctl, &command) : rv;
+}
+
+enum ctl_exit order_replace_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_ORDER_REPLACE};
+    command.order_replace.order = ctl_value(ctl, "ORDER")->u64;
+    command.order_replace.user = ctl_str(ctl, "user");
+    uint32_t given = 0;
+    enum ctl_exit rv =
+        read_lines(ctl, command.order_replace.lines, &command.order_replace.lines_count);
+    rv = rv == CTL_OK ? read_texts(ctl, command.order_replace.texts, &given) : rv;
+    return rv == CTL_OK ? submit(ctl, &command) : rv;
+}
+
+enum ctl_exit order_extend_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_ORDER_EXTEND};
+    command.order_extend.order = ctl_value(ctl, "ORDER")->u64;
+    if (ctl_given(ctl, "for") == ctl_given(ctl, "until")) {
+        return ctl_usage(ctl, "give either --for or --until");
+    }
+    if (ctl_given(ctl, "for")) {
+        command.order_extend.extend_ms = ctl_value(ctl, "for")->u64;
+    }
+    enum ctl_exit rv =
+        ctl_resolve_time(ctl, ctl_value(ctl, "until"), &command.order_extend.pay_by_ms);
+    return rv == CTL_OK ? submit(ctl, &command) : rv;
+}
+
+/* Of an order that is described the reply does not say it. Without the right to read orders it stays unknown. */
+static void find_pay_by(struct ctl *ctl, struct reply *r)
+{
+    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
+    Holdfast__Response *response;
+    const char *wrong;
+    body.id = r->order;
+    if (r->pay_by_ms == 0 && r->order_status == ORDER_PENDING_PAYMENT &&
+        ctl_ask_quietly(ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response, &wrong) ==
+            CTL_OK) {
+        r->pay_by_ms = response->orders->items[0]->pay_by_ms;
+        ctl_free(response);
+    }
+}
+
+enum ctl_exit order_set_run(struct ctl *ctl)
+{
+    uint64_t order = ctl_value(ctl, "ORDER")->u64;
+    struct command command = {.kind = COMMAND_ORDER_DESCRIBE, .order_describe = {.order = order}};
+    enum ctl_exit rv = read_texts(ctl, command.order_describe.texts, &command.order_describe.given);
+    if (rv == CTL_OK && command.order_describe.given == 0) {
+        return ctl_usage(ctl, "nothing is to be changed");
+    }
+    if (command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
+        struct str reference = command.order_describe.reference;
+        command = (struct command){.kind = COMMAND_ORDER_REFERENCE,
+                                   .order_reference = {.order = order, .reference = reference}};
+    }
+    struct reply reply;
+    rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
+    if (rv == CTL_OK) {
+        find_pay_by(ctl, &reply);
+        ctl_print_reply(ctl, CHANGED, record_of_reply(&reply), &reply);
+    }
+    return rv;
+}
+
+enum ctl_exit order_refund_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_ORDER_REFUND};
+    command.order_refund.order = ctl_value(ctl, "ORDER")->u64;
+    command.order_refund.restock = ctl_given(ctl, "restock");
+    command.order_refund.reason = ctl_str(ctl, "reason");
+    if (ctl_given(ctl, "amount")) {
+        command.order_refund.amount = (int64_t)ctl_value(ctl, "amount")->u64;
+        if (ctl_given(ctl, "line") || command.order_refund.restock) {
+            return ctl_usage(ctl,
+                             "--amount names no units: it goes with neither --line nor --restock");
+        }
+    }
+    enum ctl_exit rv =
+        read_lines(ctl, command.order_refund.lines, &command.order_refund.lines_count);
+    struct reply reply;
+    rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
+    if (rv == CTL_OK) {
+        print_refund(ctl, &reply);
+    }
+    return rv;
+}

@@ -1,0 +1,67 @@
+/* payment returned: money that must go back to the buyers. */
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "proto/command/command.h"
+#include "proto/record/currency.h"
+#include "tools/ctl/core/ctl.h"
+
+void ctl_put_decimals(json_t *record, const char *currency)
+{
+    bool known = strlen(currency) == CURRENCY_SIZE && strcmp(currency, CURRENCY_UNREADABLE) != 0;
+    int decimals = known ? currency_decimals(currency) : -1;
+    if (decimals >= 0) {
+        json_object_set_new(record, "currency_decimals", json_integer(decimals));
+    }
+}
+
+void ctl_put_money(json_t *record, int64_t amount, const char *currency)
+{
+    bool known = strcmp(currency, CURRENCY_UNREADABLE) != 0;
+    json_object_set_new(record, "amount", known ? json_integer((json_int_t)amount) : json_null());
+    json_object_set_new(record, "currency", known ? json_string(currency) : json_null());
+    ctl_put_decimals(record, currency);
+}
+
+/* Who runs this: what the history shows. */
+static struct str who_am_i(char out[static KEY_SIZE_MAX + 1])
+{
+    const struct passwd *user = getpwuid(geteuid());
+    snprintf(out, KEY_SIZE_MAX + 1, "holdfastctl:%s", user != NULL ? user->pw_name : "");
+    if (user == NULL || !str_is_identifier(str_from(out), KEY_SIZE_MAX)) {
+        snprintf(out, KEY_SIZE_MAX + 1, "holdfastctl:%lu", (unsigned long)geteuid());
+    }
+    return str_from(out);
+}
+
+enum ctl_exit payment_returned_run(struct ctl *ctl)
+{
+    char who[KEY_SIZE_MAX + 1], currency[CURRENCY_SIZE + 1] = "";
+    const char *payment = ctl_text(ctl, "PAYMENT");
+    struct command command = {.kind = COMMAND_PAYMENT_RETURNED};
+    if (!str_is_identifier(str_from(payment), KEY_SIZE_MAX)) {
+        ctl_say("'%s' is not a payment's id", payment);
+        ctl_hint("holdfastctl payment list");
+        return CTL_USAGE;
+    }
+    command.payment_returned.payment = str_from(payment);
+    command.payment_returned.by = who_am_i(who);
+    struct reply reply;
+    enum ctl_exit rv = ctl_submit(ctl, &command, &reply);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    memcpy(currency, reply.currency, CURRENCY_SIZE);
+    json_t *record =
+        json_pack("{s:s, s:s, s:o, s:I}", "payment_id", payment, "state", "returned", "order_id",
+                  reply.order != 0 ? ctl_json_order(reply.order) : json_null(), "log_index",
+                  (json_int_t)reply.index);
+    ctl_put_money(record, reply.amount, currency);
+    ctl_print(ctl, "payment_id=PAYMENT, state, amount:money, currency, order_id=ORDER, log_index",
+              record);
+    return CTL_OK;
+}
