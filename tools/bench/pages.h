@@ -13,7 +13,7 @@
 #include "base/histogram.h"
 #include "base/prng.h"
 #include "tools/bench/catalog.h"
-#include "tools/bench/listeners.h"
+#include "tools/bench/http/listeners.h"
 #include "tools/bench/report.h"
 #include "tools/bench/user_tokens.h"
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "base/histogram.h"
-#include "tools/bench/request.h"
+#include "tools/bench/http/request.h"
 
 struct report {
     FILE *out;         /* table and checks: standard output, or error when that gets JSON */

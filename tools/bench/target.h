@@ -10,7 +10,7 @@
 
 #include "base/options.h"
 #include "net/webhook.h"
-#include "tools/bench/request.h"
+#include "tools/bench/http/request.h"
 
 #define TARGET_KEY_SIZE_MAX 256
 

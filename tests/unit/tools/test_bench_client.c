@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "tools/bench/request.h"
+#include "tools/bench/http/request.h"
 
 #define PEERS_MAX 64
 

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "tools/bench/people.h"
-#include "tools/bench/witness.h"
+#include "tools/bench/rush/people.h"
+#include "tools/bench/rush/witness.h"
 
 #define ALLOWED WITNESS_ALLOWED_MS
 #define END_MS  10000

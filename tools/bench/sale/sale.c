@@ -1,4 +1,4 @@
-#include "tools/bench/sale.h"
+#include "tools/bench/sale/sale.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "proto/record/order_id.h"
-#include "tools/bench/sale.h"
+#include "tools/bench/sale/sale.h"
 
 static uint64_t tally_sum(const struct tally *t)
 {

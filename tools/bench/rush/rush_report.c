@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "tools/bench/process.h"
-#include "tools/bench/rush.h"
+#include "tools/bench/rush/rush.h"
 
 #define LATE_MS 1000 /* from here on people were not as fast as they wanted to be */
 

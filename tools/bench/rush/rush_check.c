@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "tools/bench/rush.h"
+#include "tools/bench/rush/rush.h"
 
 /* What the cluster lists, against what people were told. */
 struct listed {

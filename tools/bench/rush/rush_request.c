@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "proto/record/order_id.h"
-#include "tools/bench/rush.h"
+#include "tools/bench/rush/rush.h"
 
 #define USER_DIGITS  8 /* PEOPLE_MAX */
 #define CLICK_DIGITS 3

@@ -1,4 +1,4 @@
-#include "tools/bench/http_client.h"
+#include "tools/bench/http/http_client.h"
 
 #include <netdb.h>
 #include <stdio.h>

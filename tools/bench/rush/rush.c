@@ -1,4 +1,4 @@
-#include "tools/bench/rush.h"
+#include "tools/bench/rush/rush.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "tools/bench/request.h"
+#include "tools/bench/http/request.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "tools/bench/draw.h"
+#include "tools/bench/draw/draw.h"
 
 #define PATIENCE_NS   60000000000ULL /* how long one request is asked again and again */
 #define PAY_AFTER_MS  200 /* the quickest pays this long after it was seen to have an order, */

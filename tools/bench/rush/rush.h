@@ -21,11 +21,11 @@
 #include "tools/bench/catalog.h"
 #include "tools/bench/cluster.h"
 #include "tools/bench/gateways.h"
-#include "tools/bench/people.h"
 #include "tools/bench/report.h"
+#include "tools/bench/rush/people.h"
+#include "tools/bench/rush/witness.h"
 #include "tools/bench/usage.h"
 #include "tools/bench/user_tokens.h"
-#include "tools/bench/witness.h"
 
 #define NS_PER_MS 1000000ULL
 

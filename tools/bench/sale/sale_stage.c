@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "proto/record/order_id.h"
 #include "tools/bench/loop.h"
-#include "tools/bench/sale.h"
+#include "tools/bench/sale/sale.h"
 
 #define PAGE_INTERVAL_NS 250000000ULL
 #define CALL_BACK_NS     400000000ULL

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "tools/bench/loop.h"
 #include "tools/bench/process.h"
-#include "tools/bench/rush.h"
+#include "tools/bench/rush/rush.h"
 
 #define RESTART_AFTER_NS 2000000000ULL /* as fast as a supervisor would */
 #define LAST_CALL_MS     5000          /* so long without a new order ends it */

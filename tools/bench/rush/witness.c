@@ -1,4 +1,4 @@
-#include "tools/bench/witness.h"
+#include "tools/bench/rush/witness.h"
 
 #include <stdlib.h>
 

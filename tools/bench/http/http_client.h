@@ -19,7 +19,7 @@
 #include <sys/queue.h>
 #include <uv.h>
 
-#include "tools/bench/http_reply.h"
+#include "tools/bench/http/http_reply.h"
 
 #define HTTP_CONNECTIONS_MAX 16384
 

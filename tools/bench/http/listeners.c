@@ -1,4 +1,4 @@
-#include "tools/bench/listeners.h"
+#include "tools/bench/http/listeners.h"
 
 #include <stdio.h>
 #include <stdlib.h>

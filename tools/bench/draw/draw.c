@@ -1,4 +1,4 @@
-#include "tools/bench/draw.h"
+#include "tools/bench/draw/draw.h"
 
 #include <stdio.h>
 #include <stdlib.h>

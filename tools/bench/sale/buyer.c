@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "proto/record/order_id.h"
-#include "tools/bench/sale.h"
+#include "tools/bench/sale/sale.h"
 
 #define PATIENCE_NS   60000000000ULL /* how long one request is asked again and again */
 #define PAY_AFTER_MS  200            /* the quickest pays this long after the order, */

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "tools/bench/rush.h"
+#include "tools/bench/rush/rush.h"
 
 #define EARLY_ONE_IN 20   /* so many cannot wait, and press … */
 #define EARLY_MS     2000 /* … up to so long before the opening */

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "tools/bench/draw.h"
+#include "tools/bench/draw/draw.h"
 
 /* ---- what everybody can get ---- */
 

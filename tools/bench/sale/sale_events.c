@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "tools/bench/sale.h"
+#include "tools/bench/sale/sale.h"
 
 int sale_events_open(struct sale *s)
 {

@@ -4,7 +4,7 @@
 #define TOOLS_BENCH_REQUEST_H
 
 #include "base/text.h"
-#include "tools/bench/http_client.h"
+#include "tools/bench/http/http_client.h"
 
 struct request {
     const char *method, *path; /* path: with its query, already encoded */

@@ -1,4 +1,4 @@
-#include "tools/bench/http_reply.h"
+#include "tools/bench/http/http_reply.h"
 
 #include <strings.h>
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "tools/bench/draw.h"
+#include "tools/bench/draw/draw.h"
 #include "tools/bench/loop.h"
 
 #define LOOK_MS 100
