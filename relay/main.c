@@ -21,7 +21,7 @@
 #include "base/secret_file.h"
 #include "relay/relay.h"
 #include "relay/status.h"
-#include "storage/postgres/connect.h"
+#include "storage/postgres/connection/connect.h"
 
 #define POSTGRES_URL_SIZE 4096
 

@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
-#include "storage/postgres/connect.h"
+#include "storage/postgres/connection/connect.h"
 
 #define TYPE_SIZE_MAX 64
 #define STAY_MS       3000 /* silence of ours that PostgreSQL takes for granted: see SETTINGS */

@@ -1,4 +1,4 @@
-/* outbox: all that the relay asks of PostgreSQL (storage/postgres/functions/sinks.sql), over one
+/* outbox: all that the relay asks of PostgreSQL (storage/postgres/schema/functions/sinks.sql), over one
  * connection.
  *
  * Every call blocks, for OUTBOX_TIMEOUT_MS at most, and returns a negative int when PostgreSQL

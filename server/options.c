@@ -14,7 +14,7 @@
 #include "base/secret_file.h"
 #include "base/str.h"
 #include "proto/limits.h"
-#include "storage/postgres/connect.h"
+#include "storage/postgres/connection/connect.h"
 
 /* What the table fills: some options as they are, others are checked and read afterwards. */
 static struct {

@@ -12,7 +12,7 @@
 #include "proto/command/capacity.h"
 #include "proto/node/cluster_id.h"
 #include "raft/replica.h"
-#include "storage/postgres/servers.h"
+#include "storage/postgres/connection/servers.h"
 
 /* One member of the cluster: --member ID=RAFT_HOST:PORT/NODE_HOST:PORT */
 struct node_member {

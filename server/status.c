@@ -25,7 +25,7 @@
 #include "server/pass_on.h"
 #include "server/session.h"
 #include "server/start.h"
-#include "storage/postgres/archive.h"
+#include "storage/postgres/reader/archive.h"
 
 #define METRIC_SKUS_MAX 1000 /* with a label each; more are left to the API */
 

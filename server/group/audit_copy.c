@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "storage/postgres/audit_writer.h"
+#include "storage/postgres/writer/audit_writer.h"
 
 struct audit_copy {
     const struct group *group;

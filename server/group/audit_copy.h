@@ -1,7 +1,7 @@
 /* audit_copy: the leader copies new entries of the audit log to the first PostgreSQL server. docs/adr/0065
  *
  * What it owns: whose turn it is, and when. What it refuses: to keep an account of what was copied: PostgreSQL knows
- * (storage/postgres/audit_writer.h).
+ * (storage/postgres/writer/audit_writer.h).
  *
  * Without PostgreSQL, and before format 4, it does nothing. */
 #ifndef SERVER_GROUP_AUDIT_COPY_H

@@ -2,7 +2,7 @@
  *
  * PostgreSQL is asked first, and says which entry is its newest. What is newer comes from memory, which has them all but
  * after a long absence of PostgreSQL. Both know the same filters: here matches(), there HISTORY_AUDIT in
- * storage/postgres/archive_history.c. */
+ * storage/postgres/reader/archive_history.c. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
-#include "storage/postgres/schema_look.h"
+#include "storage/postgres/schema/schema_look.h"
 
 /* tests/first_format builds a program that begins clusters as the first release did. */
 #ifndef BEGINNING_FORMAT

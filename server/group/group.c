@@ -25,7 +25,7 @@
 #include "server/group/recalls.h"
 #include "server/group/settings.h"
 #include "server/group/snapshots.h"
-#include "storage/postgres/archive.h"
+#include "storage/postgres/reader/archive.h"
 
 /* ---- hooks of the replica ---- */
 

@@ -12,8 +12,8 @@
 #include "proto/record/shard.h"
 #include "server/group/order_read.h"
 #include "server/group/views.h"
-#include "storage/postgres/persister_json.h"
-#include "storage/postgres/sale_change_json.h"
+#include "storage/postgres/writer/persister_json.h"
+#include "storage/postgres/writer/sale_change_json.h"
 
 #define LIMIT_DEFAULT 100
 #define LIMIT_MAX     500

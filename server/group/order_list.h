@@ -21,7 +21,7 @@
 #include "engine/engine.h"
 #include "proto/node.pb-c.h"
 #include "proto/node/arena.h"
-#include "storage/postgres/archive.h"
+#include "storage/postgres/reader/archive.h"
 
 enum order_list_source {
     ORDER_LIST_MEMORY,  /* memory has all of this page */

@@ -16,8 +16,8 @@
 
 #include "engine/engine.h"
 #include "server/group/persist_loss.h"
-#include "storage/postgres/persister.h"
-#include "storage/postgres/servers.h"
+#include "storage/postgres/connection/servers.h"
+#include "storage/postgres/writer/persister.h"
 
 #define PERSIST_OFFER_MAX    256 /* events handed over in one iteration */
 #define PERSIST_ACK_RETRY_MS 1000

@@ -13,7 +13,7 @@
 #define SERVER_PERSIST_LOSS_H
 
 #include "engine/engine.h"
-#include "storage/postgres/persister.h"
+#include "storage/postgres/writer/persister.h"
 
 /* Proposes one command of the node itself; false: not now. */
 struct command;

@@ -16,7 +16,7 @@
 #include "base/log.h"
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
-#include "storage/postgres/archive.h"
+#include "storage/postgres/reader/archive.h"
 
 #define FAILED_MS 1000 /* commands that come again meanwhile are told at once */
 

@@ -22,7 +22,7 @@
 #include "base/log.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
-#include "storage/postgres/schema_look.h"
+#include "storage/postgres/schema/schema_look.h"
 
 #define MESSAGE_SIZE 240 /* group_respond_status cuts at 256 */
 

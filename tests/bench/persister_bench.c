@@ -22,8 +22,8 @@
 #include "event_source.h"
 #include "pg_fixture.h"
 #include "proto/command/command.h"
-#include "storage/postgres/migrate.h"
-#include "storage/postgres/persister.h"
+#include "storage/postgres/schema/migrate.h"
+#include "storage/postgres/writer/persister.h"
 
 struct bench {
     struct event_source source;

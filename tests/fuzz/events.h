@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "storage/postgres/persister_event.h"
+#include "storage/postgres/writer/persister_event.h"
 
 #define EVENTS_MAX        24
 #define EVENTS_ORDERS_MAX 6

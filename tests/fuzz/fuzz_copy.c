@@ -1,5 +1,5 @@
 /* Events as rows for PostgreSQL: COPY BINARY streams, array parameters, statements, the outbox's JSON
- * (storage/postgres/persister_event.h, persister_rows.h, persister_json.h, persister_escape.h).
+ * (storage/postgres/writer/persister_event.h, persister_rows.h, persister_json.h, persister_escape.h).
  *
  * Input: a script that makes a window of events of all kinds: users, orders, amounts, texts with any
  * bytes that UTF-8 allows. Events of one order follow each other as the engine makes them: placed
@@ -15,9 +15,9 @@
 
 #include "base/clock.h"
 #include "proto/record/order_id.h"
-#include "storage/postgres/persister_escape.h"
-#include "storage/postgres/persister_json.h"
-#include "storage/postgres/persister_rows.h"
+#include "storage/postgres/writer/persister_escape.h"
+#include "storage/postgres/writer/persister_json.h"
+#include "storage/postgres/writer/persister_rows.h"
 #include "tests/fuzz/events.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -19,8 +19,8 @@
 #include "proto/record/order_id.h"
 #include "server/group/audit_copy.h"
 #include "server/group/order_reads.h"
-#include "storage/postgres/archive.h"
-#include "storage/postgres/migrate.h"
+#include "storage/postgres/reader/archive.h"
+#include "storage/postgres/schema/migrate.h"
 #include "tests/unit/engine/apply.h"
 
 #define DEADLINE_MS 120000 /* of one wait: only so that a hang ends */

@@ -4,9 +4,9 @@
  * PERSISTER_SEED=N persister_archive [TEST] */
 #include "persister_node.h"
 #include "proto/record/shard.h"
-#include "storage/postgres/archive.h"
-#include "storage/postgres/archive_sql.h"
-#include "storage/postgres/connect.h"
+#include "storage/postgres/connection/connect.h"
+#include "storage/postgres/reader/archive.h"
+#include "storage/postgres/reader/archive_sql.h"
 
 #define EVENTS 6000
 #define QUESTIONS_OPEN                                                                             \

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "pg_proxy.h"
-#include "storage/postgres/persister_worker.h"
+#include "storage/postgres/writer/persister_worker.h"
 
 /* ---- without faults ---- */
 

@@ -16,8 +16,8 @@
 #include "proto/limits.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
-#include "storage/postgres/migrate.h"
-#include "storage/postgres/servers.h"
+#include "storage/postgres/connection/servers.h"
+#include "storage/postgres/schema/migrate.h"
 
 static struct pg_fixture server;
 

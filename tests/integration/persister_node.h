@@ -17,8 +17,8 @@
 #include "base/prng.h"
 #include "persister_oracle.h"
 #include "pg_fixture.h"
-#include "storage/postgres/migrate.h"
-#include "storage/postgres/persister.h"
+#include "storage/postgres/schema/migrate.h"
+#include "storage/postgres/writer/persister.h"
 
 #define SHARDS      16
 #define DEADLINE_MS 600000 /* of one wait: only so that a hang ends */

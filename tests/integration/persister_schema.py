@@ -21,7 +21,7 @@ def setUpModule():
     if SERVER.url is None:
         raise unittest.SkipTest("PostgreSQL is not installed")
     url = SERVER.database("migrated")
-    SERVER.load(url, f"CREATE SCHEMA holdfast;\n\\i {SOURCE}/storage/postgres/schema.sql\n".encode())
+    SERVER.load(url, f"CREATE SCHEMA holdfast;\n\\i {SOURCE}/storage/postgres/schema/schema.sql\n".encode())
     SERVER.sql(f"INSERT INTO holdfast.cluster (cluster_id, shards) VALUES (gen_random_uuid(), {SHARDS});"
                f"SELECT holdfast.create_shards(0, {SHARDS - 1})", url)
 
@@ -243,7 +243,7 @@ class PaymentParts(Case):
                      ALTER TABLE holdfast.payments ENABLE TRIGGER refund_returned""")
         self.assertEqual(self.payment(), ["rejected|100|0|t|anna"])
         self.rows("CREATE TABLE holdfast.schema_migrations (version integer)")
-        self.rows((SOURCE / "storage/postgres/older_rows.sql").read_text(encoding="utf-8"))
+        self.rows((SOURCE / "storage/postgres/schema/older_rows.sql").read_text(encoding="utf-8"))
         self.assertEqual(self.payment(), ["rejected|100|100|t|anna"])
 
 

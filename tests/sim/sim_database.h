@@ -1,7 +1,7 @@
 /* sim_database: a PostgreSQL for the simulated cluster: sessions, transactions, row locks,
  * timeouts, and what can become of them. It understands the statements that the persister sends,
  * and no others (sim_statements.c); what they do is written from
- * storage/postgres/functions/write.sql.
+ * storage/postgres/schema/functions/write.sql.
  *
  * What goes wrong (sim_database_faults.c): connections break before, during or after a commit, seen
  * by both sides, by one, or late; the server is slow, hangs, refuses, restarts; somebody else holds
@@ -15,7 +15,7 @@
 #define TESTS_SIM_SIM_DATABASE_H
 
 #include "base/text.h"
-#include "storage/postgres/persister_lane.h"
+#include "storage/postgres/connection/persister_lane.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/sim_rows.h"
 

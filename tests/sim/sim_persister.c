@@ -1,6 +1,6 @@
 /* sim_persister: the real persister (storage/postgres/persister*.c) and the real server/group/persist_driver.c on
- * a simulated node. Its thread becomes events (storage/postgres/persister_thread.h is implemented here), its
- * connections lead to sim_database.c (so is storage/postgres/persister_lane.h). What server/node.c does
+ * a simulated node. Its thread becomes events (storage/postgres/writer/persister_thread.h is implemented here), its
+ * connections lead to sim_database.c (so is storage/postgres/connection/persister_lane.h). What server/node.c does
  * with them is done here as there. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "server/group/persist_driver.h"
-#include "storage/postgres/persister_thread.h"
+#include "storage/postgres/writer/persister_thread.h"
 #include "tests/sim/sim_database.h"
 
 #define TICK_US 100000 /* a node looks around so often */

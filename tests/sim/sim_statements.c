@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "storage/postgres/migrate.h"
+#include "storage/postgres/schema/migrate.h"
 #include "tests/sim/sim_database.h"
 
 /* ---- reading: SQL, COPY BINARY, arrays ---- */

@@ -26,8 +26,8 @@ MAY_INCLUDE = {
 # The doors beside the rule, all for what the CLI does without a node: migrations; a snapshot's file; a data
 # directory from one (docs/adr/0013); looking at a data directory (docs/adr/0014); trying a webhook (docs/adr/0029);
 # and one way for all to connect to PostgreSQL (docs/adr/0037).
-EXCEPTIONS = {("relay", "storage/postgres/connect.h"), ("tools", "storage/postgres/connect.h"),
-              ("tools", "storage/postgres/migrate.h"), ("tools", "storage/postgres/servers.h"),
+EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "storage/postgres/connection/connect.h"),
+              ("tools", "storage/postgres/schema/migrate.h"), ("tools", "storage/postgres/connection/servers.h"),
               ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/restore.h"), ("tools", "server/data_dir.h"),
               ("tools", "raft/log/wal_inspect.h"), ("tools", "relay/probe.h")}
 # Within a folder: a subfolder named here may include of its own folder only these subfolders, and what is below them.

@@ -9,7 +9,7 @@ CHECK = pathlib.Path(__file__).with_name("architecture.py")
 CASES = [
     ("good", {"engine/a.c": '#include "base/check.h"\n'}, None),
     ("up", {"base/a.c": '#include "engine/engine.h"\n'}, "base/ may not include engine/engine.h"),
-    ("across", {"raft/a.c": '#include "storage/postgres/persister.h"\n'}, "raft/ may not include storage/postgres/persister.h"),
+    ("across", {"raft/a.c": '#include "storage/postgres/writer/persister.h"\n'}, "raft/ may not include storage/postgres/writer/persister.h"),
     ("gateway", {"gateway/a.c": '#include "engine/engine.h"\n'}, "gateway/ may not include"),
     ("inside", {"gateway/http/a.c": '#include "gateway/api/request/route.h"\n'}, "gateway/http/ may not include gateway/api/request/route.h"),
     ("inside, from below", {"gateway/api/handlers/a.c": '#include "gateway/main.h"\n'}, "may not include gateway/main.h"),
@@ -28,7 +28,7 @@ CASES = [
     ("unnamed", {"docs/order-path.md": "`order_place`\n", "engine/a.c": "    order_place();\n"}, "no function order_place"),
     ("no file", {"docs/order-path.md": "in engine/b.c\n", "engine/a.c": ""}, "no file engine/b.c"),
     ("prefetch", {"engine/a.c": "    __builtin_prefetch(p);\n"}, "use base/prefetch.h"),
-    ("exception", {"tools/a.c": '#include "storage/postgres/migrate.h"\n'}, None),
+    ("exception", {"tools/a.c": '#include "storage/postgres/schema/migrate.h"\n'}, None),
 ]
 
 

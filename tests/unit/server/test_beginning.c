@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "proto/format.h"
 #include "server/group/beginning.h"
-#include "storage/postgres/schema_look.h"
+#include "storage/postgres/schema/schema_look.h"
 
 #define BEGUN_MS 5000
 

@@ -14,9 +14,9 @@
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 #include "server/group/order_reads.h"
-#include "storage/postgres/archive.h"
-#include "storage/postgres/persister_json.h"
-#include "storage/postgres/sale_change_json.h"
+#include "storage/postgres/reader/archive.h"
+#include "storage/postgres/writer/persister_json.h"
+#include "storage/postgres/writer/sale_change_json.h"
 #include "tests/unit/engine/apply.h"
 
 #define SHARDS       2

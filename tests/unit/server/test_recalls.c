@@ -13,7 +13,7 @@
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
 #include "server/group/recalls.h"
-#include "storage/postgres/archive.h"
+#include "storage/postgres/reader/archive.h"
 
 /* ---- state, queue, archive ---- */
 

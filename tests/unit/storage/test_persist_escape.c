@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "proto/limits.h"
-#include "storage/postgres/persister_escape.h"
+#include "storage/postgres/writer/persister_escape.h"
 
 static struct persister_event *make(const char *reason, size_t len)
 {

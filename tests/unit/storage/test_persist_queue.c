@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "storage/postgres/persister_queue.h"
+#include "storage/postgres/writer/persister_queue.h"
 
 static const char letters[] =
     "abcdefghijklmnopqrstuvwxyz0123456789abcdefghijklmnopqrstuvwxyz0123456789"

@@ -9,9 +9,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "storage/postgres/persister.h"
-#include "storage/postgres/persister_json.h"
-#include "storage/postgres/persister_rows.h"
+#include "storage/postgres/writer/persister.h"
+#include "storage/postgres/writer/persister_json.h"
+#include "storage/postgres/writer/persister_rows.h"
 
 static const uint8_t cluster[16] = {0x9a, 1, 2,  3,  0xff, 5,  0x67, 0x89,
                                     8,    9, 10, 11, 12,   13, 14,   15};

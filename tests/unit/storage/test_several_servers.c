@@ -12,9 +12,9 @@
 
 #include "base/check.h"
 #include "proto/node.pb-c.h"
-#include "storage/postgres/archive_history.h"
-#include "storage/postgres/archive_merge.h"
-#include "storage/postgres/archive_sql.h"
+#include "storage/postgres/reader/archive_history.h"
+#include "storage/postgres/reader/archive_merge.h"
+#include "storage/postgres/reader/archive_sql.h"
 
 /* ---- the file ---- */
 

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "storage/postgres/migrate.h"
+#include "storage/postgres/schema/migrate.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/postgres/postgres.h"
 

@@ -1,6 +1,6 @@
 /* persist adopt: a restored cluster takes over the old one's database (docs/adr/0013-backups.md).
  *
- * The work is holdfast.adopt's (storage/postgres/functions/adopt.sql), in one transaction on each PostgreSQL
+ * The work is holdfast.adopt's (storage/postgres/schema/functions/adopt.sql), in one transaction on each PostgreSQL
  * server: either the databases are the restored cluster's and exactly at the snapshot, or nothing happened. Here the
  * snapshot is proved and asked where that is. Whoever takes the database from a cluster that still
  * runs is warned: that cluster cannot get it back. A database is refused that lacks orders which the

@@ -4,7 +4,7 @@
 #include <signal.h>
 
 #include "base/check.h"
-#include "storage/postgres/servers.h"
+#include "storage/postgres/connection/servers.h"
 
 static volatile sig_atomic_t came;
 static PGcancel *cancels[SERVERS_MAX]; /* until the program ends: the signal may come at any time */

@@ -2,7 +2,7 @@
  *
  * What it owns: the order of the steps, by which no order is deleted that the cluster may still change
  * (docs/adr/0052-orders-are-pruned.md). The rows are deleted by functions of the schema
- * (storage/postgres/functions/prune.sql), a batch in each transaction.
+ * (storage/postgres/schema/functions/prune.sql), a batch in each transaction.
  *
  * Happy path: which orders are old enough, and how many can go → the cluster no longer recalls orders of
  * that time → which of them it still has in memory → all others are deleted, shard by shard.

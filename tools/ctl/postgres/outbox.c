@@ -1,5 +1,5 @@
 /* outbox list|retry|skip|replay: how far each sink is, and what is done about events that it
- * refused. The changes are functions of the schema (storage/postgres/functions/sinks.sql), so that a
+ * refused. The changes are functions of the schema (storage/postgres/schema/functions/sinks.sql), so that a
  * relay may work meanwhile.
  *
  * Where the shards lie on several PostgreSQL servers, each has the events and cursors of its own: a list adds up what

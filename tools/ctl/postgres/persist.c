@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "storage/postgres/migrate.h"
+#include "storage/postgres/schema/migrate.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/postgres/servers.h"
 
-/* How a node of any release begins the error that tells it (storage/postgres/persister_start.c). */
+/* How a node of any release begins the error that tells it (storage/postgres/writer/persister_start.c). */
 #define OTHER_CLUSTER "the database belongs to another cluster"
 #define AHEAD         "the database is ahead of this cluster"
 #define LACKING       "the database lacks events that were acknowledged"

@@ -5,7 +5,7 @@
 #include <libpq-fe.h>
 
 #include "base/check.h"
-#include "storage/postgres/connect.h"
+#include "storage/postgres/connection/connect.h"
 #include "tools/ctl/core/ctl.h"
 
 /* The URL from --postgres-url or the environment. A password in the flag is refused: everybody on

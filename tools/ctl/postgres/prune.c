@@ -1,6 +1,6 @@
 /* outbox prune: deletes old events that every sink has received.
  *
- * The work is done by functions of the schema (storage/postgres/functions/prune.sql), a batch in each
+ * The work is done by functions of the schema (storage/postgres/schema/functions/prune.sql), a batch in each
  * transaction. Killed between two batches, or in one, the next run goes on from there. */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* sale prune: deletes old entries of the histories of sales.
  *
  * Nothing else needs them: the sales stand in the nodes' memory. The work is done by a function of the schema
- * (storage/postgres/functions/prune.sql), a batch in each transaction. If it was interrupted, the
+ * (storage/postgres/schema/functions/prune.sql), a batch in each transaction. If it was interrupted, the
  * next run goes on from there. */
 #include "base/check.h"
 #include "tools/ctl/postgres/prune.h"

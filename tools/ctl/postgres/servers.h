@@ -8,7 +8,7 @@
 
 #include <libpq-fe.h>
 
-#include "storage/postgres/servers.h"
+#include "storage/postgres/connection/servers.h"
 #include "tools/ctl/postgres/postgres.h"
 
 struct ctl_servers {

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "storage/postgres/migrate.h"
+#include "storage/postgres/schema/migrate.h"
 #include "tools/ctl/postgres/interrupt.h"
 
 /* Ours among all users of advisory locks: one move at a time. */

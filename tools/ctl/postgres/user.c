@@ -1,7 +1,7 @@
 /* user erase: a person's data in PostgreSQL and in the audit log, on request.
  *
  * What it owns: the proof that no node knows the user any more. Rows of what is in memory must not change: the next
- * event would not fit them. The rows are changed by holdfast.erase_user (storage/postgres/functions/erase.sql), in one
+ * event would not fit them. The rows are changed by holdfast.erase_user (storage/postgres/schema/functions/erase.sql), in one
  * transaction.
  *
  * Happy path: a log index and the sales at it, from the leader → in none of them the user has anything, and no denial

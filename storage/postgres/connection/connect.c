@@ -1,0 +1,330 @@
+/* See connect.h: from the URL to the hosts, and from host to host. libpq could do this, too, but
+ * not without blocking: PQconnectStart resolves names, and PQconnectPoll never leaves a silent
+ * host. */
+#include "storage/postgres/connection/connect.h"
+
+#include <netdb.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/check.h"
+#include "base/str.h"
+#include "storage/postgres/connection/connect_attempt.h"
+
+#define ADDRESS_SIZE 64
+#define PORT_SIZE    16
+#define TROUBLE_SIZE 320
+/* A busy server needs some time for a new process. libpq has the same minimum. */
+#define TIMEOUT_MIN_MS 2000
+
+/* ---- options ---- */
+
+/* Adds what went wrong with a host, as far as there is room. */
+static void add_trouble(struct attempt *a, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static void add_trouble(struct attempt *a, const char *format, ...)
+{
+    size_t len = strlen(a->error);
+    len += (size_t)snprintf(a->error + len, CONNECT_ERROR_SIZE - len, "%s",
+                            a->troubles++ == 0 ? ": " : "; ");
+    len = len < CONNECT_ERROR_SIZE ? len : CONNECT_ERROR_SIZE - 1;
+    va_list args;
+    va_start(args, format);
+    vsnprintf(a->error + len, CONNECT_ERROR_SIZE - len, format, args);
+    va_end(args);
+}
+
+static const char *value_of(const PQconninfoOption *options, const char *keyword)
+{
+    for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++) {
+        if (strcmp(o->keyword, keyword) == 0 && o->val != NULL) {
+            return o->val;
+        }
+    }
+    return "";
+}
+
+bool connect_url_is_good(const char *url, char error[static CONNECT_ERROR_SIZE])
+{
+    /* A text that is neither a URI nor has an = is the name of a database. */
+    bool is_name = strpbrk(url, "=:/@") == NULL;
+    PQconninfoOption *given = is_name ? NULL : PQconninfoParse(url, NULL);
+    if (given == NULL && !is_name) { /* libpq's message may quote the password */
+        snprintf(error, CONNECT_ERROR_SIZE,
+                 "the PostgreSQL URL is malformed: it is written "
+                 "postgresql://USER@HOST:PORT/DATABASE, special characters as %%XX");
+        return false;
+    }
+    PQconninfoFree(given);
+    return true;
+}
+
+bool connect_url_has_password(const char *url)
+{
+    PQconninfoOption *given = PQconninfoParse(url, NULL);
+    bool has = false;
+    for (const PQconninfoOption *o = given; o != NULL && o->keyword != NULL; o++) {
+        has = has ||
+              (o->val != NULL && o->val[0] != '\0' &&
+               (strcmp(o->keyword, "password") == 0 || strcmp(o->keyword, "sslpassword") == 0));
+    }
+    PQconninfoFree(given);
+    return has;
+}
+
+/* All options as libpq puts them together from URL, service file and environment. There is no call
+ * for it that opens no connection, so one is begun with a version of TLS that does not exist: libpq
+ * reads everything, refuses that, and has not yet looked at any host. */
+static PQconninfoOption *read_options(const struct attempt *a)
+{
+    static const char wrong[] = "ssl_min_protocol_version";
+    const char *const keys[] = {"dbname", wrong, NULL};
+    const char *const values[] = {a->config->url, "none", NULL};
+    if (!connect_url_is_good(a->config->url, a->error)) {
+        return NULL;
+    }
+    PGconn *conn = PQconnectStartParams(keys, values, 1);
+    CHECK(conn != NULL);
+    PQconninfoOption *options = PQconninfo(conn);
+    CHECK(options != NULL);
+    if (strstr(PQerrorMessage(conn), wrong) == NULL) {
+        snprintf(a->error, CONNECT_ERROR_SIZE, "the PostgreSQL URL: %.*s",
+                 (int)strcspn(PQerrorMessage(conn), "\n"), PQerrorMessage(conn));
+        PQconninfoFree(options);
+        options = NULL;
+    }
+    PQfinish(conn);
+    return options;
+}
+
+/* Item i of a list with commas; a single one stands for all. */
+static void copy_item(const char *list, int i, char *out, size_t size)
+{
+    bool single = strchr(list, ',') == NULL;
+    for (; i > 0 && !single; i--) {
+        list += strcspn(list, ",");
+        list += *list == ',';
+    }
+    str_copy(out, size, (struct str){list, (uint32_t)strcspn(list, ",")});
+}
+
+static int count_items(const char *list)
+{
+    int count = 1;
+    for (; *list != '\0'; list++) {
+        count += *list == ',';
+    }
+    return count;
+}
+
+/* ---- which server ---- */
+
+/* What a server must be, first and, when none is, then. */
+struct wish {
+    const char *first, *then; /* values of target_session_attrs; then: NULL when that was all */
+};
+
+/* libpq's own default is `any`: with several hosts that takes a standby, where no write succeeds.
+ * What the URL, the service file or the environment asks for counts. */
+static struct wish make_wish(const struct attempt *a, const PQconninfoOption *options, int hosts)
+{
+    PQconninfoOption *given = PQconninfoParse(a->config->url, NULL);
+    const char *attrs = value_of(options, "target_session_attrs");
+    bool wanted = strcmp(attrs, "any") != 0 || value_of(given, "target_session_attrs")[0] != '\0' ||
+                  getenv("PGTARGETSESSIONATTRS") != NULL;
+    PQconninfoFree(given);
+    if (strcmp(attrs, "prefer-standby") == 0) {
+        return (struct wish){"standby", "any"};
+    } else if (wanted) {
+        return (struct wish){attrs, NULL};
+    } else if (a->config->purpose == CONNECT_READ) {
+        return hosts > 1 ? (struct wish){"read-write", "any"} : (struct wish){"any", NULL};
+    }
+    return (struct wish){"read-write", NULL};
+}
+
+/* What keeps a server from being the one that is wished for; NULL: nothing. */
+static const char *find_mismatch(const char *attrs, const struct server_state *s)
+{
+    if (s->is_shared) {
+        return "a connection pooler gives this session to others between transactions: settings "
+               "and "
+               "locks are lost. Use its session mode (PgBouncer: pool_mode = session), or connect "
+               "to PostgreSQL directly";
+    } else if (strcmp(attrs, "any") == 0) {
+        return NULL;
+    } else if (strcmp(attrs, "read-write") == 0) {
+        return !s->is_read_only ? NULL
+               : s->is_standby
+                   ? "a standby, which takes only read-only transactions: name the "
+                     "primary's host in the URL, too"
+                   : "takes only read-only transactions (default_transaction_read_only)";
+    } else if (strcmp(attrs, "read-only") == 0) {
+        return s->is_read_only ? NULL
+                               : "takes writing transactions, but the URL asks for read-only";
+    } else if (strcmp(attrs, "primary") == 0) {
+        return s->is_standby ? "a standby, but the URL asks for the primary" : NULL;
+    } else if (strcmp(attrs, "standby") == 0) {
+        return s->is_standby ? NULL : "the primary, but the URL asks for a standby";
+    }
+    return "the URL's target_session_attrs is not known";
+}
+
+/* ---- hosts ---- */
+
+static const char *find_cure(const char *trouble)
+{
+    static const char *const cures[][2] = {
+        {"Connection refused", " (is PostgreSQL running there?)"},
+        {"No such file or directory", " (is PostgreSQL running there?)"},
+        {"no password supplied", " (put it into the file that PGPASSFILE names)"},
+        {"password authentication failed", " (check the user, and the password in PGPASSFILE)"},
+        {"no pg_hba.conf entry", " (allow this address in the server's pg_hba.conf)"},
+        {"does not exist", " (create it, or correct the URL)"},
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(cures); i++) {
+        if (strstr(trouble, cures[i][0]) != NULL) {
+            return cures[i][1];
+        }
+    }
+    return "";
+}
+
+struct host {
+    const char *name; /* as in the URL; "" for libpq's default */
+    const char *port;
+    const char *attrs;
+    uint64_t timeout_ms;
+    bool *unfit; /* set when a server was there that is not what was wished for */
+};
+
+/* address: NULL for a socket's directory. */
+static PGconn *try_address(struct attempt *a, const struct host *h, const char *address)
+{
+    /* Later keywords win, dbname is expanded where it stands, empty values do not count. */
+    const char *const keys[] = {"keepalives_idle",
+                                "keepalives_interval",
+                                "keepalives_count",
+                                "tcp_user_timeout",
+                                "dbname",
+                                "host",
+                                "port",
+                                "target_session_attrs",
+                                "application_name",
+                                "client_encoding",
+                                address != NULL ? "hostaddr" : NULL,
+                                NULL};
+    const char *const values[] = {"5",
+                                  "3",
+                                  "3",
+                                  "10000",
+                                  a->config->url,
+                                  h->name,
+                                  h->port,
+                                  "any",
+                                  a->config->application_name,
+                                  "UTF8",
+                                  address,
+                                  NULL};
+    char trouble[TROUBLE_SIZE] = "";
+    struct server_state state;
+    PGconn *conn = attempt_connect(a, keys, values, h->timeout_ms, trouble, sizeof trouble);
+    if (conn != NULL &&
+        attempt_look(a, conn, keys, values, h->timeout_ms, &state, trouble, sizeof trouble)) {
+        const char *mismatch = find_mismatch(h->attrs, &state);
+        if (mismatch == NULL) {
+            return conn;
+        }
+        *h->unfit = true;
+        str_copy(trouble, sizeof trouble, str_from(mismatch));
+    }
+    PQfinish(conn);
+    bool is_named = address != NULL && strcmp(address, h->name) != 0;
+    add_trouble(a, "%s%s%s%s port %s: %s%s", h->name[0] != '\0' ? h->name : "the local socket",
+                is_named ? " (" : "", is_named ? address : "", is_named ? ")" : "", h->port,
+                trouble, find_cure(trouble));
+    return NULL;
+}
+
+static PGconn *try_host(struct attempt *a, const struct host *h, const char *address)
+{
+    struct addrinfo *addresses;
+    PGconn *conn = NULL;
+    if (address[0] == '\0' && (h->name[0] == '\0' || h->name[0] == '/' || h->name[0] == '@')) {
+        return try_address(a, h, NULL);
+    }
+    int rv = job_resolve(a->job, address[0] != '\0' ? address : h->name, &addresses);
+    if (rv != 0) {
+        add_trouble(a, "%s: this name cannot be resolved (%s): check the URL and the name servers",
+                    h->name, gai_strerror(rv));
+        return NULL;
+    }
+    for (const struct addrinfo *i = addresses;
+         i != NULL && conn == NULL && !job_is_cancelled(a->job); i = i->ai_next) {
+        char text[ADDRESS_SIZE];
+        if (getnameinfo(i->ai_addr, i->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) ==
+            0) {
+            conn = try_address(a, h, text);
+        }
+    }
+    freeaddrinfo(addresses);
+    return conn;
+}
+
+static PGconn *try_hosts(struct attempt *a, const PQconninfoOption *options, const char *attrs,
+                         bool *unfit)
+{
+    const char *names = value_of(options, "host"), *addresses = value_of(options, "hostaddr");
+    int hosts = count_items(addresses[0] != '\0' ? addresses : names);
+    uint64_t timeout_s = strtoull(value_of(options, "connect_timeout"), NULL, 10);
+    uint64_t timeout_ms = a->config->timeout_ms != 0 ? a->config->timeout_ms : CONNECT_TIMEOUT_MS;
+    timeout_ms = timeout_s > 0 ? timeout_s * 1000 : timeout_ms;
+    PGconn *conn = NULL;
+    for (int i = 0; i < hosts && conn == NULL && !job_is_cancelled(a->job); i++) {
+        char name[256], address[ADDRESS_SIZE], port[PORT_SIZE];
+        copy_item(names, i, name, sizeof name);
+        copy_item(addresses, i, address, sizeof address);
+        copy_item(value_of(options, "port"), i, port, sizeof port);
+        struct host h = {.name = name[0] != '\0' ? name : address,
+                         .port = port[0] != '\0' ? port : "5432",
+                         .attrs = attrs,
+                         .timeout_ms = timeout_ms > TIMEOUT_MIN_MS ? timeout_ms : TIMEOUT_MIN_MS,
+                         .unfit = unfit};
+        conn = try_host(a, &h, address);
+    }
+    return conn;
+}
+
+PGconn *connect_run(struct attempt *a)
+{
+    a->error[0] = '\0';
+    PQconninfoOption *options = read_options(a);
+    if (options == NULL) {
+        return NULL;
+    }
+    const char *hosts =
+        value_of(options, value_of(options, "hostaddr")[0] != '\0' ? "hostaddr" : "host");
+    struct wish wish = make_wish(a, options, count_items(hosts));
+    bool unfit = false;
+    const char *database = value_of(options, "dbname");
+    snprintf(a->error, CONNECT_ERROR_SIZE, "cannot connect to database %s",
+             database[0] != '\0' ? database : value_of(options, "user")); /* as libpq does */
+    PGconn *conn = try_hosts(a, options, wish.first, &unfit);
+    if (conn == NULL && unfit && wish.then != NULL) {
+        conn = try_hosts(a, options, wish.then, &unfit);
+    }
+    if (conn != NULL) {
+        a->error[0] = '\0';
+    }
+    PQconninfoFree(options);
+    return conn;
+}
+
+PGconn *connect_database(const struct connect_config *config, char error[static CONNECT_ERROR_SIZE])
+{
+    struct attempt a = {.config = config, .error = error};
+    return connect_run(&a);
+}

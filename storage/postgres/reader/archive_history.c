@@ -1,0 +1,198 @@
+/* See archive_history.h. */
+#include "storage/postgres/reader/archive_history.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "proto/node.pb-c.h"
+#include "storage/postgres/connection/sql_literal.h"
+#include "storage/postgres/reader/archive_sql.h"
+
+/* The first row is there even if the list is empty: then the first column of an entry is NULL. */
+enum column { COLUMN_CLUSTER, COLUMN_PERSISTED, COLUMN_FOUND, COLUMN_ENTRY };
+
+/* $name stands for a value of the question: see archive_write_history_sql. */
+static const struct list {
+    const ProtobufCMessageDescriptor *entry; /* a column is its field of the same name */
+    const char *sql, *order;
+    const char *found;     /* not 0: what the list is about exists */
+    const char *persisted; /* how far it is there; NULL: the events of the shard */
+} lists[] = {
+    [HISTORY_STOCK] = {&holdfast__stock_change__descriptor,
+                       "SELECT sequence, kind, change, received, available, reserved, sold,"
+                       " missing, order_id AS order, log_index, changed_by AS by, reason,"
+                       " (extract(epoch FROM changed_at) * 1000)::bigint AS time_ms"
+                       " FROM holdfast.stock_changes WHERE sku = $of AND sequence < $before"
+                       " ORDER BY sequence DESC LIMIT $limit",
+                       "sequence DESC", "1"},
+    [HISTORY_SALE] = {&holdfast__sale_change__descriptor,
+                      "SELECT sequence, version, log_index, sku, changed_by AS by, fields,"
+                      " (extract(epoch FROM changed_at) * 1000)::bigint AS time_ms"
+                      " FROM holdfast.sale_changes WHERE sale_id = $of AND sequence < $before"
+                      " ORDER BY sequence DESC LIMIT $limit",
+                      "sequence DESC", "1"},
+    /* Not every schema has payments.refunded_amount. */
+    [HISTORY_MONEY] = {&holdfast__money__descriptor,
+                       "SELECT sequence, false AS is_refund, amount, currency, reason,"
+                       " (extract(epoch FROM received_at) * 1000)::bigint AS time_ms,"
+                       " (extract(epoch FROM paid_at) * 1000)::bigint AS paid_ms,"
+                       " (extract(epoch FROM returned_at) * 1000)::bigint AS returned_ms,"
+                       " to_jsonb(p) ->> 'refunded_amount' AS refunded_amount,"
+                       " payment_id AS payment, outcome, returned_by AS by,"
+                       " false AS restocked, '' AS units"
+                       " FROM holdfast.payments p WHERE order_id = $order AND shard = $shard"
+                       " UNION ALL SELECT sequence, true, amount, currency, reason,"
+                       " (extract(epoch FROM refunded_at) * 1000)::bigint, 0, 0, '', '', '',"
+                       " refunded_by, restocked, units::text"
+                       " FROM holdfast.refunds WHERE order_id = $order AND shard = $shard",
+                       "sequence DESC",
+                       "SELECT count(*) FROM holdfast.orders WHERE id = $order AND shard = $shard"},
+    [HISTORY_SINKS] = {&holdfast__sink__descriptor,
+                       "SELECT sink AS name, kind, trouble, enabled, trouble_ms AS away_ms,"
+                       " trouble_ms IS NOT NULL AS away, lag_ms, retry, waiting, dead,"
+                       " coalesce(events, numbers_behind / $shards) AS pending"
+                       " FROM holdfast.sink_status()",
+                       "name", "1"},
+    [HISTORY_AUDIT] =
+        {&holdfast__audit_entry__descriptor,
+         "SELECT id AS sequence, id, number, action, outcome, credential, person,"
+         " address, about, order_id AS order, user_id AS user, amount, currency, reason,"
+         " (extract(epoch FROM happened_at) * 1000)::bigint AS time_ms"
+         " FROM holdfast.audit_log WHERE id < $before"
+         " AND ($by = '' OR $by IN (person, credential,"
+         " split_part(credential, '/', 2)))"
+         " AND ($action = '' OR $action IN (action, split_part(action, '.', 1)))"
+         " AND ($about = '' OR $about IN (about, user_id) OR order_id = $order)"
+         " AND ($from = 0 OR happened_at >= to_timestamp($from / 1000.0))"
+         " AND ($to = 0 OR happened_at < to_timestamp($to / 1000.0))"
+         " AND ($refused = 0 OR outcome <> 'OK') ORDER BY id DESC LIMIT $limit",
+         "sequence DESC", "1", "SELECT coalesce(max(id), 0) FROM holdfast.audit_log"},
+};
+
+/* Numbers stand in the text, so that PostgreSQL plans for the one partition. */
+void archive_write_history_sql(const struct archive_history *h, struct text *sql)
+{
+    const struct sql_value values[] = {
+        {"of", .text = str_from(h->of)},
+        {"order", h->kind == HISTORY_AUDIT ? h->audit.order : h->order},
+        {"shard", h->shard},
+        {"shards", h->shards},
+        {"before", h->before != 0 ? h->before : (uint64_t)INT64_MAX},
+        {"limit", h->limit},
+        {"by", .text = str_from(h->audit.by)},
+        {"action", .text = str_from(h->audit.action)},
+        {"about", .text = str_from(h->audit.about)},
+        {"from", (uint64_t)h->audit.from_ms},
+        {"to", (uint64_t)h->audit.to_ms},
+        {"refused", h->audit.refused},
+        {NULL},
+    };
+    const struct list *l = &lists[h->kind];
+    const char *const parts[] = {
+        "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster), (",
+        l->persisted != NULL ? l->persisted
+                             : "SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = $shard",
+        ") AS persisted, (",
+        l->found,
+        "), e.* FROM (SELECT 1) AS always LEFT JOIN (",
+        l->sql,
+        ") e ON true ORDER BY e.",
+        l->order,
+    };
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
+        sql_put(sql, parts[i], values);
+    }
+}
+
+static uint64_t number(const PGresult *rows, int row, int column)
+{
+    return strtoull(PQgetvalue(rows, row, column), NULL, 10);
+}
+
+static uint32_t read_kind(const char *name)
+{
+    unsigned kind = STOCK_REFUND;
+    while (kind > STOCK_ADJUSTMENT && strcmp(name, stock_change_kind_name(kind)) != 0) {
+        kind--;
+    }
+    return kind;
+}
+
+/* What is NULL becomes 0, false or empty. */
+static void read_field(const ProtobufCFieldDescriptor *f, const char *text, char *message,
+                       struct arena *arena)
+{
+    void *at = message + f->offset;
+    if (f->type == PROTOBUF_C_TYPE_STRING) {
+        *(char **)at = arena_text(arena, str_from(text));
+    } else if (f->type == PROTOBUF_C_TYPE_BOOL) {
+        *(protobuf_c_boolean *)at = text[0] == 't';
+    } else if (f->type == PROTOBUF_C_TYPE_UINT32) { /* only the kind of a change of stock is one */
+        *(uint32_t *)at = read_kind(text);
+    } else {
+        *(int64_t *)at = strtoll(text, NULL, 10);
+    }
+}
+
+static void *read_entry(const ProtobufCMessageDescriptor *entry, const PGresult *rows, int row,
+                        struct arena *arena)
+{
+    char *message = arena_alloc(arena, entry->sizeof_message);
+    entry->message_init((ProtobufCMessage *)(void *)message);
+    for (int column = COLUMN_ENTRY; column < PQnfields(rows); column++) {
+        const ProtobufCFieldDescriptor *f =
+            protobuf_c_message_descriptor_get_field_by_name(entry, PQfname(rows, column));
+        if (f != NULL) {
+            read_field(f, PQgetvalue(rows, row, column), message, arena);
+        }
+    }
+    return message;
+}
+
+/* NULL: the rows can be relied on. */
+static struct archive_answer *refuse_rows(const struct archive_history *h,
+                                          const uint8_t cluster_id[16], const PGresult *rows)
+{
+    if (PQnfields(rows) <= COLUMN_ENTRY || PQntuples(rows) == 0) {
+        return archive_answer_away("PostgreSQL answered something else than was asked");
+    }
+    if (h->kind != HISTORY_SINKS && !PQgetisnull(rows, 0, COLUMN_CLUSTER) &&
+        PQgetisnull(rows, 0, COLUMN_PERSISTED)) {
+        return archive_answer_elsewhere(); /* the shard lies on another server */
+    }
+    const char *trouble = archive_find_trouble(cluster_id, PQgetvalue(rows, 0, COLUMN_CLUSTER),
+                                               number(rows, 0, COLUMN_PERSISTED), h->persisted);
+    return trouble != NULL ? archive_answer_away(trouble) : NULL;
+}
+
+struct archive_answer *archive_answer_entries(uint32_t entries_max)
+{
+    struct archive_answer *a = check_calloc(1, sizeof *a);
+    a->outcome = ARCHIVE_FOUND;
+    arena_init(&a->arena);
+    a->entries = arena_alloc(&a->arena, (entries_max + 1u) * sizeof a->entries[0]);
+    return a;
+}
+
+struct archive_answer *archive_read_history(const struct archive_history *h,
+                                            const uint8_t cluster_id[16], const PGresult *rows)
+{
+    struct archive_answer *a = refuse_rows(h, cluster_id, rows);
+    if (a != NULL) {
+        return a;
+    }
+    uint32_t count = PQgetisnull(rows, 0, COLUMN_ENTRY) ? 0 : (uint32_t)PQntuples(rows);
+    int sequence = PQfnumber(rows, "sequence");
+    a = archive_answer_entries(count);
+    if (number(rows, 0, COLUMN_FOUND) == 0) {
+        a->outcome = ARCHIVE_ABSENT;
+    }
+    a->persisted = number(rows, 0, COLUMN_PERSISTED);
+    for (; a->count < count; a->count++) {
+        int row = (int)a->count;
+        a->entries[row].message = read_entry(lists[h->kind].entry, rows, row, &a->arena);
+        a->entries[row].sequence = sequence >= 0 ? number(rows, row, sequence) : 0;
+    }
+    return a;
+}

@@ -1,0 +1,412 @@
+/* See archive_sql.h. */
+#include "storage/postgres/reader/archive_sql.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "proto/record/records.h"
+#include "storage/postgres/connection/sql_literal.h"
+#include "storage/postgres/reader/archive_history.h"
+
+/* One row for each line of an order; the first row is there even if there is no order. The columns behind these are
+ * fields of the order and of its line, by their names in proto/record/records.h. */
+enum column {
+    COLUMN_CLUSTER, /* of every row: see the head of archive_sql.h */
+    COLUMN_SEQUENCE,
+    COLUMN_SHARDS, /* of a list of all orders: how many the database has; else 1 */
+    COLUMN_SHARDS_SUM,
+    COLUMN_WINDOW_END, /* of a list that looked at all rows of its window: the lowest id; else 0 */
+    COLUMN_ID,
+    COLUMN_PAYMENT, /* id of the one that the order was paid with. Lists leave it out: it is for recalls */
+    COLUMN_REFUNDED, /* of the line */
+    COLUMN_FIELDS,
+};
+
+/* The fields come as JSON, in which what an older schema lacks is just not there. */
+static void put_fields(const char *payment, struct text *sql)
+{
+    text_appendf(sql, " o.id, %s, coalesce((to_jsonb(l) ->> 'refunded')::bigint, 0)", payment);
+    for (size_t i = 0; i < record_order.count; i++) {
+        const struct record_field *f = &record_order.fields[i];
+        if ((f->how & SHOW_KINDS) == SHOW_TIME) {
+            text_appendf(sql, ", (extract(epoch FROM o.%s) * 1000)::bigint AS %s", f->json,
+                         f->json);
+        } else if (i > 0 && f->of == NULL) {
+            text_appendf(sql, ", x.fields ->> '%s' AS %s", f->json, f->json);
+        }
+    }
+    text_appendf(sql, ", l.sku, l.quantity, l.unit_price FROM (SELECT 1) AS always");
+}
+/* Behind the join of the orders. OFFSET 0: once for each. */
+#define FIELDS_SQL " LEFT JOIN LATERAL (SELECT to_jsonb(o) AS fields OFFSET 0) x ON true"
+
+static void put_order_query(const struct archive_question *q, struct text *sql)
+{
+    text_appendf(sql,
+                 "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
+                 " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %u), 1, 0, 0,",
+                 q->shard);
+    put_fields("p.payment_id", sql);
+    text_appendf(sql,
+                 " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %" PRIu64
+                 " AND shard = %u) o ON true" FIELDS_SQL
+                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = "
+                 "%" PRIu64 " AND shard = %u) l ON l.order_id = o.id"
+                 " LEFT JOIN (SELECT payment_id FROM holdfast.payments WHERE order_id "
+                 "= %" PRIu64 " AND shard = %u AND outcome IN ('paid', 'refund_due')"
+                 " ORDER BY sequence DESC LIMIT 1) p ON true ORDER BY o.id DESC, "
+                 "l.line",
+                 q->id, q->shard, q->id, q->shard, q->id, q->shard);
+}
+
+static void put_time(struct text *sql, const char *value, const char *comparison, int64_t ms)
+{
+    text_appendf(sql, " AND %s %s 'epoch'::timestamptz + %" PRId64 " * interval '1 ms'", value,
+                 comparison, ms);
+}
+
+/* An id from which on no order was placed before a time: where a list of older ones begins, among millions
+ * of newer ones. Ids grow with time, and no index has times: a binary search by id, which reads some 30 rows.
+ * One partition does, if it is known to lie here (shard; NULL: none is). Without orders there it is the largest id. */
+static void put_first_id_since(struct text *sql, const uint32_t *shard, int64_t ms)
+{
+    char partition[32] = "true";
+    if (shard != NULL) {
+        snprintf(partition, sizeof partition, "shard = %u", *shard);
+    }
+    text_appendf(sql,
+                 "(WITH RECURSIVE s(low, high, found) AS ("
+                 "SELECT 0::bigint, max(id) + 1, %" PRId64 " FROM holdfast.orders WHERE %s"
+                 " UNION ALL SELECT CASE WHEN p.older THEN p.id + 1 ELSE s.low END,"
+                 " CASE WHEN p.older THEN s.high ELSE s.low + (s.high - s.low) / 2 END,"
+                 " CASE WHEN p.older THEN s.found ELSE p.id END"
+                 " FROM s CROSS JOIN LATERAL (SELECT id, true",
+                 INT64_MAX, partition);
+    put_time(sql, "created_at", "<", ms);
+    text_appendf(sql,
+                 " AS older FROM holdfast.orders WHERE %s AND id >= s.low + (s.high - s.low) / 2"
+                 " ORDER BY id LIMIT 1) p WHERE s.low < s.high) SELECT min(found) FROM s)",
+                 partition);
+}
+
+/* What an index finds: the orders in question, newest first. */
+static void put_window(const struct archive_question *q, uint32_t limit, struct text *sql)
+{
+    const struct order_filter *f = &q->filter;
+    text_appendf(sql, "SELECT * FROM holdfast.orders WHERE id < %" PRIu64,
+                 f->before != 0 ? f->before : (uint64_t)INT64_MAX);
+    if (f->user.len > 0) {
+        text_appendf(sql, " AND shard = %u AND user_id = ", q->shard);
+        sql_put_literal(sql, f->user);
+    }
+    if (f->sale.len > 0) {
+        text_appendf(sql, " AND sale_id = ");
+        sql_put_literal(sql, f->sale);
+    }
+    if (f->reference.len > 0) {
+        text_appendf(sql, " AND reference = ");
+        sql_put_literal(sql, f->reference);
+    }
+    if (f->to_ms != 0) {
+        static const uint32_t first = 0;
+        text_appendf(sql, " AND id < ");
+        put_first_id_since(sql,
+                           f->user.len > 0        ? &q->shard
+                           : q->is_one_of_several ? NULL
+                                                  : &first,
+                           f->to_ms);
+    }
+    text_appendf(sql, " ORDER BY id DESC LIMIT %u", limit);
+}
+
+/* Rows with a rare status could be anywhere among millions. One query looks at a bounded number, so it takes a
+ * bounded time, and the caller goes on from there. Orders of a time lie together, but for some at its end. */
+static uint32_t window_rows(const struct archive_question *q)
+{
+    const struct order_filter *f = &q->filter;
+    return f->statuses != 0                   ? ARCHIVE_WINDOW
+           : f->from_ms != 0 || f->to_ms != 0 ? q->limit + ARCHIVE_WINDOW / 20
+                                              : q->limit;
+}
+
+/* Orders are as old as their ids are low: the window is the last one when it ends before the time that is asked
+ * for. */
+static void put_list_query(const struct archive_question *q, struct text *sql)
+{
+    const struct order_filter *f = &q->filter;
+    bool windowed = f->statuses != 0 || f->from_ms != 0 || f->to_ms != 0;
+    text_appendf(sql, "WITH w AS %s(", windowed ? "MATERIALIZED " : "");
+    put_window(q, window_rows(q), sql);
+    text_appendf(sql,
+                 ") SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),");
+    if (f->user.len > 0) {
+        text_appendf(sql, " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %u), 1, 0",
+                     q->shard);
+    } else {
+        text_appendf(sql, " (SELECT min(sequence) FROM " ARCHIVE_WATERMARK "),"
+                          " (SELECT count(*) FROM " ARCHIVE_WATERMARK "),"
+                          " (SELECT coalesce(sum(" ARCHIVE_SHARD_SUM "), 0)"
+                          "  FROM " ARCHIVE_WATERMARK ")");
+    }
+    if (windowed) {
+        text_appendf(sql, ", (SELECT CASE WHEN count(*) = %u", window_rows(q));
+        if (f->from_ms != 0) {
+            put_time(sql, "min(created_at)", ">=", f->from_ms);
+        }
+        text_appendf(sql, " THEN min(id) ELSE 0 END FROM w");
+    } else {
+        text_appendf(sql, ", (SELECT 0");
+    }
+    text_appendf(sql, "),");
+    put_fields("NULL", sql);
+    text_appendf(sql, " LEFT JOIN (SELECT * FROM w WHERE true");
+    if (f->statuses != 0) {
+        const char *before = " AND status IN (";
+        for (unsigned s = ORDER_PENDING_PAYMENT; s <= ORDER_REFUNDED; s++) {
+            if ((f->statuses >> s & 1) != 0) {
+                text_appendf(sql, "%s'%s'", before, order_status_name((enum order_status)s));
+                before = ", ";
+            }
+        }
+        text_appendf(sql, ")");
+    }
+    if (f->from_ms != 0) {
+        put_time(sql, "created_at", ">=", f->from_ms);
+    }
+    if (f->to_ms != 0) {
+        put_time(sql, "created_at", "<", f->to_ms);
+    }
+    text_appendf(sql,
+                 " ORDER BY id DESC LIMIT %u) o ON true" FIELDS_SQL
+                 " LEFT JOIN holdfast.order_lines l"
+                 " ON l.order_id = o.id AND l.shard = o.shard",
+                 q->limit);
+    if (f->user.len > 0) {
+        text_appendf(sql, " AND l.shard = %u", q->shard);
+    }
+    text_appendf(sql, " ORDER BY o.id DESC, l.line");
+}
+
+/* The settings end with the query, so they do no harm behind a pooler that gives the session to others.
+ * jit: compiling a plan over many partitions takes longer than running it. Numbers stand in the text,
+ * so that PostgreSQL plans for the one partition. */
+void archive_write_sql(const struct archive_question *q, uint64_t timeout_ms, struct text *sql)
+{
+    text_appendf(sql,
+                 "SET LOCAL statement_timeout = %" PRIu64
+                 ";SET LOCAL search_path = pg_catalog;SET LOCAL jit = off;",
+                 timeout_ms);
+    /* The histories of sales and stock have no partitions. */
+    if (q->is_one_of_several &&
+        (q->history.kind == HISTORY_NONE || q->history.kind == HISTORY_MONEY)) {
+        text_appendf(sql,
+                     "SELECT set_config('holdfast.shards',"
+                     " (SELECT coalesce(array_agg(shard), '{}')::text FROM holdfast.watermark),"
+                     " true);");
+    }
+    if (q->history.kind != HISTORY_NONE) {
+        archive_write_history_sql(&q->history, sql);
+    } else if (q->id != 0) {
+        put_order_query(q, sql);
+    } else {
+        /* A page has few orders: each one's lines by index, also before PostgreSQL has statistics. */
+        text_appendf(sql, "SET LOCAL enable_hashjoin = off;SET LOCAL enable_mergejoin = off;"
+                          "SET LOCAL enable_seqscan = off;");
+        put_list_query(q, sql);
+    }
+}
+
+struct archive_answer *archive_answer_away(const char *reason)
+{
+    struct archive_answer *a = calloc(1, sizeof *a);
+    CHECK(a != NULL);
+    a->outcome = ARCHIVE_AWAY;
+    str_copy(a->reason, sizeof a->reason, str_from(reason));
+    return a;
+}
+
+struct archive_answer *archive_answer_elsewhere(void)
+{
+    struct archive_answer *a = archive_answer_away("the shard is on none of the PostgreSQL servers "
+                                                   "that this node knows: it is being moved, or "
+                                                   "postgres-servers-file lacks one");
+    a->is_elsewhere = true;
+    return a;
+}
+
+void archive_answer_free(struct archive_answer *answer)
+{
+    while (answer != NULL) {
+        struct archive_answer *parts = answer->parts;
+        if (answer->entries != NULL) {
+            arena_close(&answer->arena);
+        }
+        free(answer);
+        answer = parts;
+    }
+}
+
+static uint64_t number(const PGresult *rows, int row, int column)
+{
+    return strtoull(PQgetvalue(rows, row, column), NULL, 10);
+}
+
+const char *archive_find_trouble(const uint8_t cluster_id[16], const char *cluster, uint64_t has,
+                                 uint64_t needed)
+{
+    char mine[33];
+    for (size_t i = 0; i < 16; i++) {
+        snprintf(mine + 2 * i, sizeof mine - 2 * i, "%02x", cluster_id[i]);
+    }
+    if (cluster[0] == '\0') {
+        return "the database has no orders of this cluster yet";
+    } else if (strcmp(cluster, mine) != 0) {
+        return "the database belongs to another cluster";
+    } else if (has < needed) {
+        return "the database lacks orders that it had: it is a standby that lags, or was restored";
+    }
+    return NULL;
+}
+
+/* NULL: the rows can be relied on. */
+static const char *find_trouble(const struct archive_question *q, const uint8_t cluster_id[16],
+                                const PGresult *rows)
+{
+    if (PQnfields(rows) <= COLUMN_FIELDS || PQntuples(rows) == 0) {
+        return "PostgreSQL answered something else than was asked";
+    }
+    bool empty = number(rows, 0, COLUMN_SHARDS) == 0; /* the merged list needs it all the same */
+    return archive_find_trouble(cluster_id, PQgetvalue(rows, 0, COLUMN_CLUSTER),
+                                empty ? q->persisted : number(rows, 0, COLUMN_SEQUENCE),
+                                q->persisted);
+}
+
+/* A word of an enum, of which there are few. */
+static bool read_word(const char *word, const char *(*name)(unsigned value), uint32_t *value)
+{
+    for (*value = 0; *value < 16; (*value)++) {
+        if (strcmp(word, name(*value)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An order from the first of its rows. False: it is not as holdfast writes it. */
+static bool read_order(const PGresult *rows, int row, struct order_view *o, char **at)
+{
+    bool good = true;
+    o->id = number(rows, row, COLUMN_ID);
+    o->payment = archive_keep_text(rows, row, COLUMN_PAYMENT, at);
+    for (size_t i = 1; i < record_order.count; i++) {
+        const struct record_field *f = &record_order.fields[i];
+        void *to = (char *)o + f->view_at;
+        int column = PQfnumber(rows, f->json);
+        if (f->of != NULL) {
+            continue; /* the lines */
+        }
+        const char *value = PQgetvalue(rows, row, column);
+        if (f->view_type == RECORD_STR) {
+            *(struct str *)to = archive_keep_text(rows, row, column, at);
+        } else if (f->view_type == RECORD_CHARS) {
+            good = good && str_copy(to, sizeof o->currency, str_from(value));
+        } else if (f->view_type == RECORD_BOOL) {
+            *(bool *)to = value[0] == 't';
+        } else if (f->name != NULL) {
+            good = good && read_word(value, f->name, to);
+        } else {
+            *(int64_t *)to = strtoll(value, NULL, 10);
+        }
+    }
+    return good && o->status != ORDER_NONE;
+}
+
+/* Of an order that an older release refunded, the row may not say how much: it was all. */
+static void complete_refund(struct order_view *o)
+{
+    bool all = o->status == ORDER_REFUNDED;
+    o->refunded_amount = all ? o->amount : o->refunded_amount;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        o->lines[i].refunded = all ? o->lines[i].quantity : o->lines[i].refunded;
+    }
+}
+
+/* At least what the texts need. */
+static size_t texts_size(const PGresult *rows)
+{
+    size_t size = 0;
+    for (int row = 0; row < PQntuples(rows); row++) {
+        for (int column = COLUMN_PAYMENT; column < PQnfields(rows); column++) {
+            size += (size_t)PQgetlength(rows, row, column);
+        }
+    }
+    return size;
+}
+
+static uint32_t count_orders(const PGresult *rows)
+{
+    uint32_t count = 0;
+    for (int row = 0; row < PQntuples(rows) && !PQgetisnull(rows, row, COLUMN_ID); row++) {
+        count += row == 0 || number(rows, row, COLUMN_ID) != number(rows, row - 1, COLUMN_ID);
+    }
+    return count;
+}
+
+struct archive_answer *archive_read_rows(const struct archive_question *q,
+                                         const uint8_t cluster_id[16], const PGresult *rows)
+{
+    if (q->history.kind != HISTORY_NONE) {
+        return archive_read_history(&q->history, cluster_id, rows);
+    }
+    if (PQnfields(rows) > COLUMN_FIELDS && PQntuples(rows) > 0 &&
+        !PQgetisnull(rows, 0, COLUMN_CLUSTER) && PQgetisnull(rows, 0, COLUMN_SEQUENCE) &&
+        number(rows, 0, COLUMN_SHARDS) > 0) {
+        return archive_answer_elsewhere();
+    }
+    const char *trouble = find_trouble(q, cluster_id, rows);
+    if (trouble != NULL) {
+        return archive_answer_away(trouble);
+    }
+    uint32_t count = count_orders(rows);
+    struct archive_answer *a =
+        calloc(1, sizeof *a + count * sizeof a->orders[0] + texts_size(rows));
+    CHECK(a != NULL);
+    a->outcome = count > 0 ? ARCHIVE_FOUND : ARCHIVE_ABSENT;
+    a->shards = (uint32_t)number(rows, 0, COLUMN_SHARDS);
+    a->shards_sum = number(rows, 0, COLUMN_SHARDS_SUM);
+    a->persisted = a->shards == 0 ? UINT64_MAX : number(rows, 0, COLUMN_SEQUENCE);
+    char *at = (char *)&a->orders[count];
+    bool sound = true;
+    for (int row = 0; row < PQntuples(rows) && count > 0 && sound; row++) {
+        struct order_view *o = a->count > 0 ? &a->orders[a->count - 1] : NULL;
+        if (o == NULL || number(rows, row, COLUMN_ID) != o->id) {
+            o = &a->orders[a->count++];
+            sound = read_order(rows, row, o, &at);
+        }
+        int sku = PQfnumber(rows, "sku");
+        sound = sound && !PQgetisnull(rows, row, sku) && o->lines_count < ORDER_LINES_MAX;
+        if (sound) {
+            o->lines[o->lines_count++] =
+                (struct line_view){.sku = archive_keep_text(rows, row, sku, &at),
+                                   .quantity = (uint32_t)number(rows, row, sku + 1),
+                                   .unit_price = (int64_t)number(rows, row, sku + 2),
+                                   .refunded = (uint32_t)number(rows, row, COLUMN_REFUNDED)};
+        }
+    }
+    for (uint32_t i = 0; i < a->count; i++) {
+        complete_refund(&a->orders[i]);
+    }
+    if (q->id == 0) {
+        a->outcome = ARCHIVE_FOUND;
+        a->complete_from =
+            count == q->limit ? a->orders[count - 1].id : number(rows, 0, COLUMN_WINDOW_END);
+    }
+    if (!sound) {
+        archive_answer_free(a);
+        return archive_answer_away("the database has an order that holdfast did not write so");
+    }
+    return a;
+}

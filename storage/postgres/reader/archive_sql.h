@@ -1,0 +1,50 @@
+/* archive_sql: a question of the archive as SQL, and the rows as an answer. Text in, text out: knows
+ * no connection.
+ *
+ * Each query is one statement, so that it sees one state of the database: whose it is, how far it has
+ * the events, and the orders. But PostgreSQL plans it before that, and a shard whose tables are attached
+ * in between is in the state and not in the plan. So with several servers, a statement before it notes
+ * which shards are there, and only those count. */
+#ifndef STORAGE_ARCHIVE_SQL_H
+#define STORAGE_ARCHIVE_SQL_H
+
+#include <libpq-fe.h>
+
+#include "base/text.h"
+#include "storage/postgres/reader/archive.h"
+
+/* Tells which shards a database has, summed up; archive_merge.c has the same. */
+#define ARCHIVE_SHARD_SUM "(shard + 1)::bigint * (shard + 1) * (shard + 1)"
+
+/* holdfast.watermark without shards that arrived since the statement before; all, where there was none. */
+#define ARCHIVE_WATERMARK                                                                          \
+    "(SELECT * FROM holdfast.watermark WHERE shard = ANY (coalesce("                               \
+    "nullif(current_setting('holdfast.shards', true), '')::int[], ARRAY[shard]))) AS here"
+
+struct archive_question {
+    uint64_t id; /* 0: a list */
+    struct order_filter filter;
+    uint32_t limit;
+    uint32_t shard;         /* of the order, or of filter.user */
+    uint64_t persisted;     /* the database must have the events up to here */
+    bool is_one_of_several; /* servers: shards may come and go */
+    char texts[2 * ID_SIZE_MAX + REFERENCE_SIZE_MAX]; /* of the filter */
+    struct archive_history history;                   /* not HISTORY_NONE: this is the question */
+};
+
+/* Appends the query to sql. timeout_ms: when the server gives it up. */
+void archive_write_sql(const struct archive_question *q, uint64_t timeout_ms, struct text *sql);
+/* The answer that the rows are: also ARCHIVE_AWAY, when they cannot be relied on. */
+struct archive_answer *archive_read_rows(const struct archive_question *q,
+                                         const uint8_t cluster_id[16], const PGresult *rows);
+struct archive_answer *archive_answer_away(const char *reason);
+struct archive_answer *archive_answer_elsewhere(void);
+/* Why rows cannot be relied on; NULL: they can. cluster: whose they are, as hex digits, "" if nobody's;
+ * has: the events that are there, needed: those that must be. */
+const char *archive_find_trouble(const uint8_t cluster_id[16], const char *cluster, uint64_t has,
+                                 uint64_t needed);
+
+/* Copies a text to *at, which moves on. */
+struct str archive_keep_text(const PGresult *rows, int row, int column, char **at);
+
+#endif

@@ -1,0 +1,213 @@
+/* See audit_writer.h.
+ *
+ *     ASK --newest id--> READY <--entries--> BUSY       each of them --trouble--> ASK, on a new connection */
+#include "storage/postgres/writer/audit_writer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/log.h"
+#include "proto/record/audit.h"
+#include "storage/postgres/connection/persister_lane.h"
+#include "storage/postgres/writer/persister_json.h"
+
+#define BACKOFF_MIN_MS 500
+#define BACKOFF_MAX_MS 15000
+#define LOOK_AGAIN_MS  5000 /* at a database that is not ready for entries */
+#define JSON_OID       114
+
+struct audit_writer {
+    const char *url;
+    char cluster[33]; /* hex digits */
+    struct lane lane;
+    enum { STEP_ASK, STEP_ASKED, STEP_READY, STEP_BUSY } step;
+    uint64_t newest;                     /* id that is there */
+    uint64_t sent;                       /* the same, once the statement under way is done */
+    uint64_t not_before_ms;              /* of STEP_ASK */
+    uint64_t backoff_ms;                 /* 0: the last statement was done */
+    struct persister_parameters entries; /* of the statement under way */
+    struct log_repeat trouble;
+};
+
+struct audit_writer *audit_writer_create(const char *url, const uint8_t cluster_id[16])
+{
+    struct audit_writer *w = check_calloc(1, sizeof *w);
+    w->url = url;
+    for (int i = 0; i < 16; i++) {
+        snprintf(w->cluster + 2 * i, 3, "%02x", cluster_id[i]);
+    }
+    w->entries = (struct persister_parameters){.count = 1, .parameters = 1, .types = {JSON_OID}};
+    return w;
+}
+
+void audit_writer_rest(struct audit_writer *w)
+{
+    lane_close(&w->lane);
+    w->step = STEP_ASK;
+}
+
+void audit_writer_destroy(struct audit_writer *w)
+{
+    if (w != NULL) {
+        audit_writer_rest(w);
+        text_close(&w->entries.values[0]);
+        free(w);
+    }
+}
+
+/* ---- trouble ---- */
+
+/* A connection may end while nobody uses it: the first time nobody needs to know. */
+static void try_again(struct audit_writer *w, uint64_t now_ms)
+{
+    const struct lane *lane = &w->lane;
+    if (lane->sqlstate[0] != '\0') {
+        log_repeated(&w->trouble, LOG_LEVEL_WARN,
+                     "PostgreSQL refuses the audit log: %s. If a right is missing, holdfastctl "
+                     "migrate up gives it. Until then the nodes keep the newest entries",
+                     lane->error);
+    } else if (w->backoff_ms > 0) {
+        log_repeated(&w->trouble, LOG_LEVEL_WARN,
+                     "cannot copy the audit log to PostgreSQL: %s. Until then the nodes keep the "
+                     "newest entries",
+                     lane->error);
+    }
+    w->backoff_ms = w->backoff_ms == 0 ? BACKOFF_MIN_MS : 2 * w->backoff_ms;
+    w->backoff_ms = w->backoff_ms < BACKOFF_MAX_MS ? w->backoff_ms : BACKOFF_MAX_MS;
+    w->not_before_ms = now_ms + w->backoff_ms;
+    audit_writer_rest(w);
+}
+
+/* The database lacks the table, or belongs to nobody yet, or to another cluster. */
+static void look_again(struct audit_writer *w, uint64_t now_ms)
+{
+    w->step = STEP_ASK;
+    w->not_before_ms = now_ms + LOOK_AGAIN_MS;
+}
+
+static bool lacks_table(const struct lane *lane)
+{
+    return strcmp(lane->sqlstate, "42P01") == 0; /* undefined_table, also without the schema */
+}
+
+/* ---- questions and answers ---- */
+
+static void ask(struct audit_writer *w, uint64_t now_ms)
+{
+    char sql[200];
+    snprintf(sql, sizeof sql,
+             "SELECT (SELECT coalesce(max(id), 0) FROM holdfast.audit_log) FROM holdfast.cluster"
+             " WHERE cluster_id = '%s'",
+             w->cluster);
+    w->step = STEP_ASKED;
+    lane_query(&w->lane, sql, NULL, 0, now_ms);
+}
+
+/* The lane is idle: what came of the statement? */
+static void take_answer(struct audit_writer *w, uint64_t now_ms)
+{
+    if (lacks_table(&w->lane)) {
+        look_again(w, now_ms);
+    } else if (w->lane.sqlstate[0] != '\0') {
+        try_again(w, now_ms);
+    } else if (lane_rows(&w->lane) == 0) {
+        look_again(w, now_ms);
+    } else {
+        w->newest =
+            w->step == STEP_ASKED ? strtoull(lane_value(&w->lane, 0, 0), NULL, 10) : w->sent;
+        w->backoff_ms = w->step == STEP_ASKED ? w->backoff_ms : 0;
+        w->step = STEP_READY;
+    }
+}
+
+bool audit_writer_tick(struct audit_writer *w, uint64_t now_ms, uint64_t *newest)
+{
+    bool waits = w->step == STEP_ASK && now_ms < w->not_before_ms;
+    if (w->lane.state == LANE_CLOSED && !waits) {
+        lane_open(&w->lane, w->url, now_ms);
+    }
+    if (w->lane.state == LANE_CLOSED) {
+        return false;
+    }
+    enum lane_state state = lane_tick(&w->lane, false, now_ms);
+    if (state == LANE_FAILED) {
+        try_again(w, now_ms);
+    } else if (state == LANE_IDLE && (w->step == STEP_ASKED || w->step == STEP_BUSY)) {
+        take_answer(w, now_ms);
+    } else if (state == LANE_IDLE && w->step == STEP_ASK && !waits) {
+        ask(w, now_ms);
+    }
+    *newest = w->newest;
+    return w->step == STEP_READY;
+}
+
+/* ---- entries ---- */
+
+static void put_text(struct text *t, const char *name, struct str s)
+{
+    if (s.len > 0) {
+        text_appendf(t, ",\"%s\":", name);
+        persister_append_text(t, s);
+    }
+}
+
+static void put_entry(struct text *t, const struct audit_view *v)
+{
+    text_appendf(t,
+                 "{\"id\":%" PRIu64 ",\"number\":%" PRIu64 ",\"time_ms\":%" PRId64
+                 ",\"action\":\"%s\",\"outcome\":\"%s\"",
+                 v->id, v->number, v->time_ms, audit_action_name(v->action),
+                 audit_outcome_name(v->outcome));
+    put_text(t, "credential", v->texts.credential);
+    put_text(t, "person", v->texts.person);
+    put_text(t, "address", v->texts.from);
+    put_text(t, "about", v->texts.about);
+    put_text(t, "user_id", v->texts.user);
+    put_text(t, "reason", v->texts.reason);
+    if (v->order != 0) {
+        text_appendf(t, ",\"order_id\":%" PRIu64, v->order);
+    }
+    if (v->amount != 0) {
+        text_appendf(t, ",\"amount\":%" PRId64, v->amount);
+    }
+    put_text(t, "currency", str_from(v->currency));
+    text_appendf(t, "}");
+}
+
+/* One row comes back if the database is this cluster's, else none, and nothing is written. */
+#define PUT_SQL                                                                                    \
+    "WITH home AS (SELECT 1 FROM holdfast.cluster WHERE cluster_id = '%s'), put AS ("              \
+    "INSERT INTO holdfast.audit_log (id, number, happened_at, action, outcome, credential,"        \
+    " person, address, about, order_id, user_id, amount, currency, reason)"                        \
+    " SELECT x.id, x.number, to_timestamp(x.time_ms / 1000.0), x.action, x.outcome, x.credential," \
+    " x.person, coalesce(x.address, ''), x.about, x.order_id, x.user_id, x.amount, x.currency, "   \
+    "x.reason"                                                                                     \
+    " FROM home, json_to_recordset($1) AS x (id bigint, number bigint, time_ms bigint,"            \
+    " action text, outcome text, credential text, person text, address text, about text,"          \
+    " order_id bigint, user_id text, amount bigint, currency text, reason text)"                   \
+    " ON CONFLICT DO NOTHING) SELECT * FROM home"
+
+void audit_writer_put(struct audit_writer *w, const struct audit_view *entries, size_t count,
+                      uint64_t now_ms)
+{
+    char sql[1200];
+    struct text *json = &w->entries.values[0];
+    CHECK(w->step == STEP_READY && count <= AUDIT_WRITER_ENTRIES_MAX);
+    if (count == 0) {
+        log_repeated_over(&w->trouble, "PostgreSQL has the audit log again");
+        return;
+    }
+    text_clear(json);
+    for (size_t i = 0; i < count; i++) {
+        text_appendf(json, i == 0 ? "[" : ",");
+        put_entry(json, &entries[i]);
+    }
+    text_appendf(json, "]");
+    CHECK(snprintf(sql, sizeof sql, PUT_SQL, w->cluster) < (int)sizeof sql);
+    w->sent = entries[count - 1].id;
+    w->step = STEP_BUSY;
+    lane_query_parameters(&w->lane, sql, &w->entries, now_ms);
+}
