@@ -9,13 +9,13 @@
  * off. */
 #include "base/failpoint.h"
 #include "engine/event_queue.h"
-#include "engine/idempotency.h"
-#include "engine/line.h"
-#include "engine/order.h"
+#include "engine/orders/idempotency.h"
+#include "engine/orders/order.h"
 #include "engine/parts.h"
-#include "engine/sale.h"
-#include "engine/stock.h"
-#include "engine/user.h"
+#include "engine/sales/line.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
 
 /* Thousands of rights may end at once, each with an event: they leave half of the backlog to orders, and wait
  * until PostgreSQL has caught up. Nobody can use them meanwhile. */

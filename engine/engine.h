@@ -432,7 +432,7 @@ size_t engine_list_revoked(const struct engine *e, uint64_t *cursor, struct revo
 
 /* ---- figures for metrics and audit ---- */
 
-struct engine_stats; /* engine/stats.h */
+struct engine_stats; /* engine/state/stats.h */
 void engine_get_stats(const struct engine *e, struct engine_stats *out);
 
 /* ---- checkpoint: the state as blocks ---- */

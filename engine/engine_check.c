@@ -9,13 +9,13 @@
 #include <stdio.h>
 
 #include "engine/event_queue.h"
-#include "engine/line.h"
-#include "engine/order.h"
+#include "engine/orders/order.h"
 #include "engine/parts.h"
-#include "engine/payment.h"
-#include "engine/sale.h"
-#include "engine/stock.h"
-#include "engine/user.h"
+#include "engine/payments/payment.h"
+#include "engine/sales/line.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
 #include "proto/record/order_id.h"
 
 struct audit {

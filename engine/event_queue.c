@@ -19,11 +19,11 @@
  * touch that margin, payments when it is used up. So events_max bounds unpaid orders, too: choose
  * it above their largest number. */
 #include "engine/event_queue.h"
-#include "engine/order.h"
-#include "engine/payment.h"
-#include "engine/sale.h"
-#include "engine/stock.h"
-#include "engine/user.h"
+#include "engine/orders/order.h"
+#include "engine/payments/payment.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
 
 #include "proto/record/order_id.h"
 

@@ -2,7 +2,7 @@
 #ifndef ENGINE_EVENT_QUEUE_H
 #define ENGINE_EVENT_QUEUE_H
 
-#include "engine/state.h"
+#include "engine/state/state.h"
 
 enum result persist_ack(struct engine *e, const struct command *c, struct reply *r);
 

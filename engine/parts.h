@@ -2,7 +2,7 @@
 #ifndef ENGINE_PARTS_H
 #define ENGINE_PARTS_H
 
-#include "engine/state.h"
+#include "engine/state/state.h"
 
 enum result lease_acquire(struct engine *e, const struct command *c, struct reply *r);
 enum result lease_renew(struct engine *e, const struct command *c, struct reply *r);

@@ -1,11 +1,11 @@
 /* Reading: views of the state as it is between two applies. Nothing here changes anything. */
 #include "engine/event_queue.h"
-#include "engine/order.h"
+#include "engine/orders/order.h"
 #include "engine/parts.h"
-#include "engine/payment.h"
-#include "engine/sale.h"
-#include "engine/stock.h"
-#include "engine/user.h"
+#include "engine/payments/payment.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
 #include "proto/record/order_id.h"
 
 static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out)

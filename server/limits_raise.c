@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "engine/limits.h"
+#include "engine/state/limits.h"
 #include "proto/command/command.h"
 #include "server/group/group.h"
 #include "server/peer_survey.h"

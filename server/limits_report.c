@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/metrics.h"
-#include "engine/limits.h"
+#include "engine/state/limits.h"
 
 #define ADVICE_SIZE 256
 #define NAME_SIZE   32

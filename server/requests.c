@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "server/founding.h"
 #include "server/group/chunk_source.h"
 #include "server/group/members.h"

@@ -24,7 +24,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "engine/limits.h"
+#include "engine/state/limits.h"
 #include "server/founding.h"
 #include "server/group/install.h"
 #include "server/node_internal.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 #include "server/group/views.h"

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "storage/checkpoint/snapshot_internal.h"
 

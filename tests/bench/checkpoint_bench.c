@@ -42,7 +42,7 @@
 #include "base/log.h"
 #include "base/prng.h"
 #include "engine/engine.h"
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "server/group/checkpoint_driver.h"

@@ -22,7 +22,7 @@
 #include "base/clock.h"
 #include "base/prng.h"
 #include "engine/engine.h"
-#include "engine/state.h"
+#include "engine/state/state.h"
 #include "proto/command/batch.h"
 
 #define CHUNK_BATCHES 64

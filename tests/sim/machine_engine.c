@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "engine/engine.h"
-#include "engine/limits.h"
+#include "engine/state/limits.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"

@@ -1,5 +1,5 @@
 /* Owns: the names that a table has for what can be seen of the state, and the comparison. */
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "tests/table/scenario.h"
 
 #include <inttypes.h>

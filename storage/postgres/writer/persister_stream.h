@@ -23,7 +23,8 @@ enum schema_version {
     SCHEMA_PAYMENTS = 12, /* payments without an order, and those that were returned */
     SCHEMA_MOVED_SHARDS = 13,
     SCHEMA_SALE_CHANGES = 16,
-    SCHEMA_DETAILS = 18, /* what few orders have: engine/order_details.c, lines and rehearsals */
+    SCHEMA_DETAILS =
+        18, /* what few orders have: engine/orders/order_details.c, lines and rehearsals */
     SCHEMA_UNREADABLE = 19,
     SCHEMA_PAYMENT_PARTS = 30,
     SCHEMA_TEXTS = 30, /* what people write in an order besides its reference */

@@ -97,8 +97,8 @@ class Lives(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             part = Part(types.SimpleNamespace(logs=folder), "n1")
             self.assertEqual(part.complaints(), [])
-            pathlib.Path(part.log()).write_text("engine/table.c:7: check failed: a < b\nstarting id=1\nstopped\n")
-            self.assertEqual(part.complaints(), ["engine/table.c:7: check failed: a < b"])
+            pathlib.Path(part.log()).write_text("engine/store/table.c:7: check failed: a < b\nstarting id=1\nstopped\n")
+            self.assertEqual(part.complaints(), ["engine/store/table.c:7: check failed: a < b"])
 
 
 class Reviving(unittest.TestCase):

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "engine/engine.h"
-#include "engine/limits.h"
+#include "engine/state/limits.h"
 #include "proto/format.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"

@@ -12,7 +12,7 @@
 
 static unsigned long long visited; /* nodes */
 #define RANK_TREE_VISIT() (visited++)
-#include "engine/rank_tree.c"
+#include "engine/store/rank_tree.c"
 
 #include "base/prng.h"
 #include "engine/engine.h"

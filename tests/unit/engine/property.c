@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "proto/command/batch.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"

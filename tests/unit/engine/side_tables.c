@@ -10,10 +10,10 @@
 
 #include "base/check.h"
 #include "engine/event_queue.h"
-#include "engine/order.h"
+#include "engine/orders/order.h"
 #include "engine/parts.h"
-#include "engine/sale.h"
-#include "engine/stock.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"
 

@@ -7,10 +7,10 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
-#include "engine/due_heap.h"
-#include "engine/hash.h"
-#include "engine/map.h"
-#include "engine/state.h"
+#include "engine/state/state.h"
+#include "engine/store/due_heap.h"
+#include "engine/store/hash.h"
+#include "engine/store/map.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"
 

@@ -1,4 +1,4 @@
-/* Tables that only the engine of side_tables.c has: one of each use (engine/schema.h). */
+/* Tables that only the engine of side_tables.c has: one of each use (engine/state/schema.h). */
 #ifndef TESTS_UNIT_ENGINE_TEST_TABLES_H
 #define TESTS_UNIT_ENGINE_TEST_TABLES_H
 

@@ -18,7 +18,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "engine/engine.h"
-#include "engine/stats.h"
+#include "engine/state/stats.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "storage/checkpoint/checkpoint.h"

@@ -1,0 +1,173 @@
+/* Owns: what must be the same when a key comes again: the fingerprint of a command.
+ *
+ * It covers the kind and the bytes of the body, but not who says it: one person may finish what another
+ * has begun. Of one payment there may be several reports: only order, amount and currency count.
+ *
+ * Since format 2 it does not matter either how the lines are written. A shop that reads its cart again to
+ * repeat an order may get the lines in another sequence, or the units of a SKU in two lines. So the
+ * fingerprint covers the lines summed and sorted by SKU. What format 1 has kept covers them as they were
+ * written, and is still found by that.
+ *
+ * A refusal may name a line, which may be another one in the repetition. So an answer keeps the place
+ * that the line's SKU has among the sorted ones. */
+#include "engine/orders/idempotency.h"
+#include "engine/orders/order.h"
+
+#include "base/bytes.h"
+
+void lines_sum(const struct command_line *lines, uint32_t count, struct line_sums *out)
+{
+    out->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t at = 0;
+        while (at < out->count && !str_equal(out->line[at].sku, lines[i].sku)) {
+            at++;
+        }
+        if (at == out->count) {
+            out->count++;
+            out->line[at] = (struct command_line){lines[i].sku, 0};
+            out->mention[at] = i + 1;
+        }
+        out->line[at].quantity += lines[i].quantity; /* 16 × QUANTITY_MAX fits */
+    }
+}
+
+static bool is_before(struct str a, struct str b)
+{
+    int order = memcmp(a.ptr, b.ptr, a.len < b.len ? a.len : b.len);
+    return order != 0 ? order < 0 : a.len < b.len;
+}
+
+static void sort(struct line_sums *s)
+{
+    for (uint32_t i = 1; i < s->count; i++) {
+        struct command_line line = s->line[i];
+        uint32_t mention = s->mention[i], at = i;
+        for (; at > 0 && is_before(line.sku, s->line[at - 1].sku); at--) {
+            s->line[at] = s->line[at - 1];
+            s->mention[at] = s->mention[at - 1];
+        }
+        s->line[at] = line;
+        s->mention[at] = mention;
+    }
+}
+
+/* The lines of an order that the command has; returns how many. */
+static uint32_t lines_of(const struct command *c, const struct command_line **lines)
+{
+    switch ((int)c->kind) { /* an int: all others have none */
+    case COMMAND_ORDER_PLACE:
+        *lines = c->order_place.lines;
+        return c->order_place.lines_count;
+    case COMMAND_ORDER_REPLACE:
+        *lines = c->order_replace.lines;
+        return c->order_replace.lines_count;
+    case COMMAND_ORDER_CANCEL:
+        *lines = c->order_cancel.lines;
+        return c->order_cancel.lines_count;
+    case COMMAND_ORDER_REFUND:
+        *lines = c->order_refund.lines;
+        return c->order_refund.lines_count;
+    default:
+        return 0;
+    }
+}
+
+/* The body without its author. (No command of format 1 says it.) */
+static uint64_t hash_body(const struct engine *e, const struct command *c, uint32_t size)
+{
+    struct str by = command_by(c);
+    uintptr_t begin = (uintptr_t)c->body, at = (uintptr_t)by.ptr;
+    if (at <= begin || at > begin + size) { /* it does not say it */
+        return hash_bytes(&e->secret, c->body, size);
+    }
+    size_t before = at - 1 - begin, rest = before + 1 + by.len; /* its length stands before it */
+    uint64_t hash = hash_bytes(&e->secret, c->body, before);
+    return rest == size
+               ? hash
+               : hash_pair(&e->secret, hash,
+                           hash_bytes(&e->secret, (const uint8_t *)c->body + rest, size - rest));
+}
+
+void fingerprint_take(const struct engine *e, struct intent *in)
+{
+    const struct command *c = &in->command;
+    bool report = c->kind == COMMAND_PAYMENT_REPORT;
+    enum command_kind kind = report ? COMMAND_PAYMENT_APPLY : c->kind;
+    uint32_t size = report ? PAYMENT_IDENTITY_SIZE : c->body_size;
+    in->fingerprint = hash_pair(&e->secret, hash_body(e, c, size), (uint64_t)kind);
+    in->fingerprint_as_written = in->fingerprint;
+}
+
+static void sorted_lines(const struct command *c, struct line_sums *out)
+{
+    const struct command_line *lines = NULL;
+    uint32_t count = lines_of(c, &lines);
+    lines_sum(lines, count, out);
+    sort(out);
+}
+
+/* The same as hash_body for the body that has the sorted lines instead of its own. An author, if there is
+ * one, ends the body. */
+static uint64_t hash_sorted(const struct engine *e, const struct command *c,
+                            const struct command_line *lines, uint32_t count)
+{
+    struct line_sums sorted;
+    sorted_lines(c, &sorted);
+    struct str last = lines[count - 1].sku, by = command_by(c);
+    const uint8_t *begin = (const uint8_t *)lines[0].sku.ptr - 2; /* their count, and a length */
+    const uint8_t *behind = (const uint8_t *)last.ptr + last.len + sizeof lines->quantity;
+    const uint8_t *end = c->body + c->body_size - (by.len > 0 ? 1 + by.len : 0);
+
+    uint8_t body[COMMAND_SIZE_MAX];
+    struct writer w = writer_init(body, sizeof body);
+    writer_bytes(&w, c->body, (size_t)(begin - c->body));
+    writer_u8(&w, (uint8_t)sorted.count);
+    for (uint32_t i = 0; i < sorted.count; i++) {
+        writer_str8(&w, sorted.line[i].sku);
+        writer_u32(&w, sorted.line[i].quantity);
+    }
+    writer_bytes(&w, behind, (size_t)(end - behind));
+    CHECK(!w.failed);
+    return hash_bytes(&e->secret, body, writer_size(&w));
+}
+
+void fingerprint_unite_lines(const struct engine *e, struct intent *in)
+{
+    const struct command_line *lines = NULL;
+    uint32_t count = lines_of(&in->command, &lines);
+    if (count > 1) {
+        in->fingerprint = hash_pair(&e->secret, hash_sorted(e, &in->command, lines, count),
+                                    (uint64_t)in->command.kind);
+    }
+}
+
+/* Whether the reply names a line that may have another place among the sorted ones. */
+static bool names_moved_line(const struct intent *in, const struct reply *r)
+{
+    return r->line != 0 && r->result != RESULT_ORDER_LIMIT_REACHED && /* whose `line` is none */
+           in->fingerprint != in->fingerprint_as_written;
+}
+
+void fingerprint_keep_line(const struct intent *in, struct reply *r)
+{
+    if (names_moved_line(in, r)) {
+        struct line_sums sorted;
+        sorted_lines(&in->command, &sorted);
+        uint32_t place = 0;
+        while (place < sorted.count && sorted.mention[place] != r->line) {
+            place++;
+        }
+        r->line = place + 1;
+    }
+}
+
+void fingerprint_tell_line(const struct intent *in, uint64_t kept, struct reply *r)
+{
+    if (names_moved_line(in, r) &&
+        kept == in->fingerprint) { /* else format 1 kept it, as written */
+        struct line_sums sorted;
+        sorted_lines(&in->command, &sorted);
+        r->line = r->line <= sorted.count ? sorted.mention[r->line - 1] : 0;
+    }
+}

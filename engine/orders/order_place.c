@@ -1,0 +1,391 @@
+/* Placing an order: all lines or nothing.
+ *
+ * Happy path: resolve the sale and the lines (the same SKU twice is summed) → the ladder of checks,
+ * in the order of enum result → must succeed: units reserved, order written, event queued, deadline
+ * set.
+ *
+ * The key of a placed order is kept in the order itself; that of a refusal by idempotency.c. */
+#include "engine/event_queue.h"
+#include "engine/orders/order.h"
+#include "engine/sales/line.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
+
+#include "proto/record/order_id.h"
+
+#define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
+
+/* Who may have a few orders, but gave up one after the other: each stays in memory until a day after the
+ * sale, and a program could fill it. */
+#define ORDERS_TRIED_MAX 128
+#define FEW_ORDERS       (ORDERS_TRIED_MAX / 4)
+
+enum result order_request_line(struct engine *e, const struct command_line *l, uint32_t i,
+                               uint32_t sku, struct order_request *q, struct reply *r)
+{
+    const struct offer *offer = sku != 0 ? sale_offer(e, q->sale, sku) : NULL;
+    if (offer == NULL) {
+        r->line = i + 1;
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    if (i == 0) {
+        e->about.sku = sku;
+    }
+    uint32_t at = 0;
+    while (at < q->count && q->line[at].sku != sku) {
+        at++;
+    }
+    if (at == q->count) {
+        q->count++;
+        q->line[at] = (struct order_line){sku, 0, offer->unit_price};
+        q->units_max[at] = offer->units_per_order_max;
+        q->allowance[at] = offer->oversell_allowance;
+        q->mention[at] = i + 1;
+    }
+    q->line[at].quantity += l->quantity; /* 16 × QUANTITY_MAX fits */
+    q->units += l->quantity;
+    q->amount += offer->unit_price * (int64_t)l->quantity;
+    return RESULT_OK;
+}
+
+void order_request_begin(struct order_request *q)
+{
+    q->sale = q->user = q->member = 0;
+    q->count = q->units = 0;
+    q->amount = 0;
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        q->texts[i] = (struct str){"", 0};
+    }
+    q->price = (struct command_price){false, 0};
+    q->replaced = q->rest_of = q->held_count = q->held_units = 0;
+    q->from_line = q->keeps_deadline = false;
+    q->key = (struct hash128){0};
+    q->fingerprint = 0;
+}
+
+static enum result resolve(struct engine *e, const struct intent *in, struct order_request *q,
+                           struct reply *r)
+{
+    const struct command *c = &in->command;
+    q->sale = in->sale != 0 ? in->sale : sale_find(e, c->order_place.sale);
+    if (q->sale == 0) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+    e->about.sale = q->sale;
+    if (sale_is_draft(e, q->sale)) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+    for (uint32_t i = 0; i < c->order_place.lines_count; i++) {
+        const struct command_line *l = &c->order_place.lines[i];
+        uint32_t sku = i == 0 ? in->sku : 0;
+        if (sku == 0) {
+            sku = sku_find(e, l->sku, i == 0 ? in->sku_hash : hash_str(&e->secret, l->sku));
+        }
+        enum result found = order_request_line(e, l, i, sku, q, r);
+        if (found != RESULT_OK) {
+            return found;
+        }
+    }
+    q->user = user_find(e, c->order_place.user, in->user_hash);
+    q->member = q->user != 0 ? member_find(e, q->sale, q->user) : 0;
+    return RESULT_OK;
+}
+
+/* Whether this sale sells to this user now. */
+static enum result check_sale(const struct engine *e, const struct order_request *q,
+                              struct reply *r)
+{
+    const struct sale *s = sale_at(e, q->sale);
+    enum result running = sale_check_running(e, s, r);
+    if (running != RESULT_OK) {
+        return running;
+    }
+    if (e->root->time_ms < s->opens_ms) {
+        r->sale_phase = (uint8_t)sale_phase_at(s, e->root->time_ms);
+        r->opens_ms = s->opens_ms;
+        return RESULT_SALE_NOT_OPEN;
+    }
+    if (s->allocation == ALLOCATION_DRAW && !draw_is_done(e, q->sale)) {
+        r->opens_ms = sale_line_at(e, q->sale)->draws_ms;
+        return RESULT_NOT_DRAWN;
+    }
+    return RESULT_OK;
+}
+
+/* Names the order that this user has still to pay in this sale, if there is one: whoever lost the
+ * answer to it, and asks again under another key, needs nothing else. It is among the newest. */
+static void name_unpaid(const struct engine *e, const struct order_request *q, struct reply *r)
+{
+    uint32_t slot =
+        format_in_force(e, 2) && q->member != 0 ? member_at(e, q->member)->newest_order : 0;
+    for (int i = 0; i < UNPAID_LOOKED_AT_MAX && slot != 0; i++, slot = order_at(e, slot)->older) {
+        const struct order *o = order_at(e, slot);
+        if (o->status == ORDER_PENDING_PAYMENT && o->due_ms > e->root->time_ms &&
+            slot != q->replaced) {
+            r->order = o->id;
+            r->pay_by_ms = o->due_ms;
+            return;
+        }
+    }
+}
+
+/* Since format 2 the refusal says which limit it is, and how much of it is left. */
+static enum result refuse_limit(const struct engine *e, const struct order_request *q,
+                                enum user_limit kind, uint32_t limit, uint32_t left,
+                                struct reply *r)
+{
+    r->detail = limit;
+    if (format_in_force(e, 2)) {
+        r->line = kind;
+        r->amount = left;
+    }
+    name_unpaid(e, q, r);
+    return RESULT_ORDER_LIMIT_REACHED;
+}
+
+static bool has_tried_too_often(const struct engine *e, const struct sale *s,
+                                const struct member *m)
+{
+    uint32_t count = 0;
+    if (format_in_force(e, 2) && s->orders_per_user_max <= FEW_ORDERS) {
+        for (uint32_t o = m->newest_order; o != 0 && count < ORDERS_TRIED_MAX;
+             o = order_at(e, o)->older) {
+            count++;
+        }
+    }
+    return count == ORDERS_TRIED_MAX;
+}
+
+enum result order_request_check_user(const struct engine *e, const struct order_request *q,
+                                     struct reply *r)
+{
+    const struct sale *s = sale_at(e, q->sale);
+    if (q->user != 0 && user_denied(e, user_at(e, q->user))) {
+        r->expires_ms = user_at(e, q->user)->denied_until_ms;
+        return RESULT_DENYLISTED;
+    }
+    for (uint32_t i = 0; i < q->count; i++) {
+        if (q->line[i].quantity > q->units_max[i]) {
+            r->detail = q->units_max[i];
+            r->line = q->mention[i];
+            return RESULT_QUANTITY_LIMIT;
+        }
+    }
+    static const struct member nobody;
+    const struct member *m = q->member != 0 ? member_at(e, q->member) : &nobody;
+    bool in_time = q->replaced != 0 || eligibility_in_time(e, q->member); /* else it was used */
+    if (sale_needs_right(e, q->sale) && ((m->flags & MEMBER_GRANTED) == 0 || !in_time)) {
+        r->detail = sale_granted_by(e, q->sale);
+        return RESULT_NOT_ELIGIBLE;
+    }
+    uint32_t orders = m->orders - (q->replaced != 0 ? 1 : 0), units = m->units - q->held_units;
+    if (orders >= s->orders_per_user_max) {
+        return refuse_limit(e, q, USER_LIMIT_ORDERS, s->orders_per_user_max, 0, r);
+    }
+    if (has_tried_too_often(e, s, m)) {
+        return refuse_limit(e, q, USER_LIMIT_TRIES, ORDERS_TRIED_MAX, 0, r);
+    }
+    uint32_t units_max = s->units_per_user_max != 0 ? s->units_per_user_max : UINT32_MAX;
+    if (q->units > units_max || units > units_max - q->units) {
+        return refuse_limit(e, q, USER_LIMIT_UNITS, units_max,
+                            units < units_max ? units_max - units : 0, r);
+    }
+    return RESULT_OK;
+}
+
+/* Units of a SKU that the order holds which this one replaces: they are free for it, also if they are
+ * missing, for then it is no worse than before. */
+static int64_t held_units(const struct order_request *q, uint32_t sku)
+{
+    int64_t units = 0;
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        units += q->held[i].sku == sku ? q->held[i].quantity : 0;
+    }
+    return units;
+}
+
+static enum result check_stock(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    for (uint32_t i = 0; i < q->count; i++) {
+        int64_t held = held_units(q, q->line[i].sku), quantity = q->line[i].quantity;
+        int64_t available = sku_at(e, q->line[i].sku)->available + held;
+        bool short_of = available - quantity < -(int64_t)q->allowance[i];
+        bool others_first = sku_at(e, q->line[i].sku)->waited != 0 && !q->from_line &&
+                            turns_come_first(e, q->line[i].sku);
+        if ((short_of || others_first) && quantity > held) {
+            e->about.sku = q->line[i].sku;
+            r->line = q->mention[i];
+            r->flags |= sale_more_at(e, q->sale)->figures_hidden != 0 ? REPLY_AVAILABLE_HIDDEN : 0;
+            r->available = others_first ? -(int64_t)q->allowance[i] : available;
+            if (format_in_force(e, 2)) { /* what can still be ordered */
+                r->available += q->allowance[i];
+                r->available = r->available > held ? r->available : held;
+                name_unpaid(e, q, r);
+            }
+            return RESULT_SOLD_OUT;
+        }
+    }
+    return RESULT_OK;
+}
+
+static enum result check_price(const struct engine *e, const struct order_request *q,
+                               struct reply *r)
+{
+    if (!q->price.agreed || q->amount <= q->price.amount_max) {
+        return RESULT_OK;
+    }
+    r->amount = q->amount;
+    memcpy(r->currency, sale_at(e, q->sale)->currency, sizeof r->currency);
+    return RESULT_PRICE_CHANGED;
+}
+
+enum result order_request_check_room(const struct engine *e, const struct order_request *q,
+                                     struct reply *r)
+{
+    if (!event_room_for(e, 2)) { /* its placing now, its end later */
+        return RESULT_BACKLOG_FULL;
+    }
+    enum result refusal = member_check_room(e, q->user, q->member, r);
+    return refusal == RESULT_OK && slab_full(e, TABLE_ORDER) ? refuse_capacity(r, LIMIT_ORDERS)
+                                                             : refusal;
+}
+
+enum result order_request_check(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    enum result refusal;
+    if ((refusal = check_sale(e, q, r)) != RESULT_OK ||
+        (refusal = order_request_check_user(e, q, r)) != RESULT_OK ||
+        (refusal = check_stock(e, q, r)) != RESULT_OK ||
+        (refusal = check_price(e, q, r)) != RESULT_OK) {
+        return refusal;
+    }
+    return order_request_check_room(e, q, r);
+}
+
+uint64_t order_request_id(const struct engine *e, uint32_t user)
+{
+    return order_id_make(e->root->index, e->position, user_at(e, user)->shard);
+}
+
+static void write_order(struct engine *e, const struct order_request *q, uint32_t slot)
+{
+    const struct sale *s = sale_at(e, q->sale);
+    struct root *root = e->root;
+    struct order *o = order_edit(e, slot);
+    o->id = order_request_id(e, q->user);
+    o->key = q->key;
+    o->fingerprint = q->fingerprint;
+    o->created_ms = root->time_ms;
+    o->changed_ms = root->time_ms;
+    o->changed_index = root->index;
+    o->pay_by_ms = root->time_ms + (int64_t)s->payment_timeout_ms;
+    uint8_t marks = sale_more_at(e, q->sale)->rehearsal != 0 ? ORDER_REHEARSED : 0;
+    bool was_from_line =
+        q->replaced != 0 && (order_at(e, q->replaced)->marks & ORDER_FROM_LINE) != 0;
+    if (q->from_line || was_from_line) {
+        uint64_t timeout_ms = sale_line_at(e, q->sale)->payment_timeout_ms;
+        o->pay_by_ms = timeout_ms != 0 ? root->time_ms + (int64_t)timeout_ms : o->pay_by_ms;
+        marks |= ORDER_FROM_LINE;
+    }
+    o->marks = marks;
+    o->amount = q->amount;
+    o->status = ORDER_PENDING_PAYMENT;
+    o->version = 1;
+    memcpy(o->currency, s->currency, sizeof o->currency);
+    if (q->keeps_deadline) {
+        o->pay_by_ms = order_at(e, q->replaced)->pay_by_ms;
+    }
+    if (q->rest_of != 0) {
+        memcpy(o->currency, order_at(e, q->rest_of)->currency, sizeof o->currency);
+    }
+    o->due_ms = o->pay_by_ms;
+    order_store_lines(e, o, q->line, q->count);
+
+    struct member *m = order_link_to_member(e, slot, q->member);
+    m->orders++;
+    m->units += q->units;
+}
+
+void order_request_place(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    for (uint32_t i = 0; i < q->count; i++) {
+        if (q->replaced != 0) {
+            stock_reserve_again(e, q->line[i].sku, q->line[i].quantity, q->missing[i]);
+        } else {
+            stock_reserve(e, q->line[i].sku, q->line[i].quantity);
+        }
+    }
+    uint32_t slot = slab_take(e, TABLE_ORDER);
+    write_order(e, q, slot);
+    const struct order *o = order_at(e, slot);
+    map_insert(&e->orders, order_hash(e, o->id), slot);
+    if (order_has_key(o)) {
+        map_insert(&e->keys, o->key.low, slot);
+    }
+    due_heap_put(&e->pending, slot, o->due_ms);
+    if (q->texts[ORDER_TEXT_REFERENCE].len > 0 || order_texts_more(q->texts)) {
+        order_texts_set(e, slot, q->texts);
+    }
+    if (q->replaced != 0) {
+        order_set_links(e, slot, order_at(e, q->replaced)->id, 0);
+    }
+    struct sale *s = sale_edit(e, q->sale);
+    s->orders_in_memory++;
+    s->orders_placed++;
+    e->root->orders_pending++;
+    event_add_order(e, EVENT_ORDER_PLACED, slot);
+    if (o->amount == 0 && format_in_force(e, 2)) {
+        order_pay_free(e, slot);
+    }
+    order_placed_reply(e, slot, r);
+}
+
+/* It is sold out: the user waits for it, unless it costs too much, or nobody can enter the line any more. */
+static enum result wait_instead(struct engine *e, const struct intent *in, struct order_request *q,
+                                struct reply *r)
+{
+    struct reply sold_out = *r;
+    *r = e->blank;
+    if (check_price(e, q, r) != RESULT_OK) {
+        return RESULT_PRICE_CHANGED;
+    }
+    enum result result = entry_make(e, q, in->command.order_place.user, in->user_hash, r);
+    if (result == RESULT_LINE_CLOSED) {
+        *r = sold_out;
+        return RESULT_SOLD_OUT;
+    }
+    r->flags |= result == RESULT_OK ? REPLY_ENTERED : 0;
+    return result;
+}
+
+enum result order_place(struct engine *e, const struct intent *in, struct reply *r)
+{
+    bool newer = command_place_is_newer(&in->command);
+    if (in->command.key.len == 0 ||
+        (newer && (!format_in_force(e, 2) ||
+                   !format_in_force(e, order_texts_format(in->command.order_place.texts))))) {
+        return RESULT_INVALID; /* ordering twice is not ordering once */
+    }
+    struct order_request q;
+    order_request_begin(&q);
+    q.key = in->key;
+    q.fingerprint = in->fingerprint;
+    memcpy(q.texts, in->command.order_place.texts, sizeof q.texts);
+    q.price = in->command.order_place.price;
+    enum result refusal;
+    if ((refusal = resolve(e, in, &q, r)) != RESULT_OK ||
+        (refusal = sale_check_claims(e, q.sale, &in->command, r)) != RESULT_OK ||
+        (refusal = order_request_check(e, &q, r)) != RESULT_OK) {
+        return refusal == RESULT_SOLD_OUT && in->command.order_place.or_line
+                   ? wait_instead(e, in, &q, r)
+                   : refusal;
+    }
+
+    /* Must succeed from here. */
+    if (q.member == 0) {
+        q.member = member_add(e, q.sale, &q.user, in->command.order_place.user, in->user_hash);
+    }
+    order_request_place(e, &q, r);
+    return RESULT_OK;
+}

@@ -1,0 +1,222 @@
+/* Orders that left memory and come back: something happens to them weeks after their sale.
+ *
+ * The state machine cannot read PostgreSQL, and every replica has to decide from the same bytes. So a
+ * command about an order that is not in memory, but may have been, is answered ARCHIVED. The leader
+ * reads the order and proposes COMMAND_ORDER_RECALL with what it found; the command is sent again
+ * and finds the order in memory, or the note that there is none.
+ *
+ *     command ──▶ ARCHIVED ──▶ leader reads at index i ──▶ RECALL(i) ──▶ command ──▶ its answer
+ *
+ * What returns is the record as it was when it left: lines, user, counts. Its units stop counting as
+ * sold_retired, for they are those of an order in memory again. No event tells of it, and the key that
+ * it was placed under stays forgotten. Then it leaves like any finished order; its retention counts
+ * from the recall.
+ *
+ * A recall may be late: another one was faster, the order changed, and has left again. What this one
+ * carries is older then, and would undo the change. So each order that leaves a second time notes the
+ * log index, and a recall that was read before that index is answered ARCHIVED: read again. Orders
+ * share notes by a part of their id; that a stranger's note is in the way costs one more read.
+ *
+ * That there is no such order is true for ever, for ids follow from log indexes. So that note is kept
+ * until another one needs its place.
+ *
+ * Rows of old orders are deleted one day (holdfastctl order prune). An order that came back in the
+ * middle of that would be in memory without a row, and its next event could not be written. So orders
+ * that were placed before a log index stop coming back first: from then on, those that memory does not
+ * have are PostgreSQL's alone. Only orders whose late payment must be returned still come back: their rows
+ * are not deleted before that. */
+#include "engine/orders/order.h"
+#include "engine/payments/payment.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
+#include "proto/record/order_id.h"
+
+static uint32_t note_slot(uint64_t id)
+{
+    return (uint32_t)((id >> 22) + (id >> 10)) % RECALL_NOTES; /* index and position */
+}
+
+void recall_note_left(struct engine *e, uint64_t id)
+{
+    recall_note_edit(e, note_slot(id))->left_index = e->root->index;
+}
+
+/* Whether an earlier batch can have given this id to an order. */
+static bool can_exist(const struct engine *e, uint64_t id)
+{
+    return order_id_index(id) < e->root->index && order_id_shard(id) < e->root->shards;
+}
+
+/* An order leaves memory only after its events have left the queue: as long as it has all events
+ * there ever were, every order is in memory. */
+static bool may_be_archived(const struct engine *e, uint64_t id)
+{
+    return format_in_force(e, 2) && has_database(e) && e->root->event_first > 1 &&
+           can_exist(e, id) && recall_note_at(e, note_slot(id))->absent != id;
+}
+
+enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r)
+{
+    if (!engine_may_have_forgotten(e, id) && engine_may_have_pruned(e, id)) {
+        return refuse_not_found(r, SUBJECT_PRUNED_ORDER);
+    }
+    return refuse_late_order(e, id, r);
+}
+
+enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r)
+{
+    if (engine_may_have_forgotten(e, id)) {
+        return refuse_not_found(r, SUBJECT_FORGOTTEN_ORDER);
+    }
+    if (!may_be_archived(e, id)) {
+        return refuse_not_found(r, SUBJECT_ORDER);
+    }
+    r->order = id;
+    return RESULT_ARCHIVED;
+}
+
+/* Finds the SKUs. Their paid units must be among those of orders that left, or the row was changed
+ * by hand. */
+static bool resolve_lines(const struct engine *e, const struct order_view *q,
+                          struct order_line lines[static ORDER_LINES_MAX])
+{
+    for (uint32_t i = 0; i < q->lines_count; i++) {
+        uint32_t sku = sku_find(e, q->lines[i].sku, hash_str(&e->secret, q->lines[i].sku));
+        lines[i] = (struct order_line){sku, q->lines[i].quantity, q->lines[i].unit_price};
+        if (sku == 0 ||
+            (q->status == ORDER_PAID &&
+             sku_at(e, sku)->sold_retired < q->lines[i].quantity - q->lines[i].refunded)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void write_order(struct engine *e, const struct order_view *q, uint32_t slot,
+                        uint32_t member, const struct order_line *lines)
+{
+    struct order *o = order_edit(e, slot);
+    o->id = q->id;
+    o->created_ms = q->created_ms;
+    o->pay_by_ms = q->pay_by_ms;
+    o->changed_ms = q->changed_ms;
+    o->changed_index = q->changed_index;
+    o->due_ms = sale_retention_end(e, member_at(e, member)->sale, e->root->time_ms);
+    o->amount = q->amount;
+    o->status = (uint8_t)q->status;
+    o->version = (uint8_t)q->version;
+    if (q->version > UINT8_MAX) {
+        order_more_edit(e, slot)->version_high = (uint32_t)(q->version >> 8);
+    }
+    memcpy(o->currency, q->currency, sizeof o->currency);
+    o->marks |= q->rehearsal ? ORDER_REHEARSED : 0;
+    o->marks |= q->from_line ? ORDER_FROM_LINE : 0;
+    order_store_lines(e, o, lines, q->lines_count);
+    uint32_t refunded[ORDER_LINES_MAX];
+    for (uint32_t i = 0; i < q->lines_count; i++) {
+        refunded[i] = q->lines[i].refunded;
+    }
+    order_add_refunded(e, slot, q->refunded_amount, refunded);
+    order_texts_set(e, slot, q->texts);
+    order_set_links(e, slot, q->replaces, q->replaced_by);
+    order_link_to_member(e, slot, member);
+}
+
+/* The reverse of a paid order's retirement. */
+static void count_paid(struct engine *e, uint32_t slot)
+{
+    struct member *m = member_edit(e, order_at(e, slot)->member);
+    struct order_line lines[ORDER_LINES_MAX];
+    m->orders++;
+    for (uint32_t i = 0, count = order_lines_left(e, slot, lines); i < count; i++) {
+        m->units += lines[i].quantity;
+        sku_edit(e, lines[i].sku)->sold_retired -= lines[i].quantity;
+    }
+}
+
+static enum result check_room(const struct engine *e, const struct order_view *q, uint32_t user,
+                              uint32_t member, struct reply *r)
+{
+    uint32_t units = 0;
+    for (uint32_t i = 0; i < q->lines_count; i++) {
+        units += q->lines[i].quantity;
+    }
+    enum result refusal = member_check_room(e, user, member, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    bool countable = member == 0 || units <= UINT32_MAX - member_at(e, member)->units;
+    return slab_full(e, TABLE_ORDER) || !countable ? refuse_capacity(r, LIMIT_ORDERS) : RESULT_OK;
+}
+
+enum result order_recall(struct engine *e, const struct command *c, struct reply *r)
+{
+    const struct order_view *q = &c->order_recall.order;
+    struct order_line lines[ORDER_LINES_MAX];
+    r->order = q->id;
+    if (!format_in_force(e, 2) || !format_in_force(e, order_texts_format(q->texts)) ||
+        !can_exist(e, q->id)) {
+        return RESULT_INVALID;
+    }
+    if (order_find(e, q->id) != 0) {
+        return RESULT_OK; /* another recall was faster */
+    }
+    if (recall_note_at(e, note_slot(q->id))->left_index > c->order_recall.read_index) {
+        return RESULT_ARCHIVED;
+    }
+    /* Pruned since it was read: the command that comes again is told so. */
+    bool pruned = engine_may_have_pruned(e, q->id) && q->status != ORDER_REFUND_DUE;
+    if (q->status == ORDER_NONE || pruned) {
+        recall_note_edit(e, note_slot(q->id))->absent = q->id;
+        return RESULT_OK;
+    }
+    uint32_t sale = sale_find(e, q->sale);
+    if (sale == 0 || !resolve_lines(e, q, lines)) {
+        return RESULT_INVALID;
+    }
+    uint64_t user_hash = hash_str(&e->secret, q->user);
+    uint32_t user = user_find(e, q->user, user_hash);
+    uint32_t member = user != 0 ? member_find(e, sale, user) : 0;
+    enum result room = check_room(e, q, user, member, r);
+    if (room != RESULT_OK) {
+        return room;
+    }
+
+    /* Must succeed from here. */
+    if (member == 0) {
+        member = member_add(e, sale, &user, q->user, user_hash);
+    }
+    uint32_t slot = slab_take(e, TABLE_ORDER);
+    write_order(e, q, slot, member, lines);
+    const struct order *o = order_at(e, slot);
+    if (o->status == ORDER_PAID) {
+        count_paid(e, slot);
+    }
+    if (q->payment.len > 0) {
+        payment_recalled(e, slot, q->payment);
+    }
+    sale_count_recalled(e, sale);
+    map_insert(&e->orders, order_hash(e, o->id), slot);
+    due_heap_put(&e->retiring, slot, o->due_ms);
+    return RESULT_OK;
+}
+
+bool engine_may_have_pruned(const struct engine *e, uint64_t order)
+{
+    return engine_initialized(e) && order_id_index(order) < scalars_at(e, 0)->pruned_before &&
+           order_id_shard(order) < e->root->shards;
+}
+
+enum result orders_prune(struct engine *e, const struct command *c, struct reply *r)
+{
+    (void)r;
+    uint64_t before = c->orders_prune.before_index;
+    if (!format_in_force(e, 2) || !has_database(e) || before > e->root->index) {
+        return RESULT_INVALID;
+    }
+    if (before > scalars_at(e, 0)->pruned_before) {
+        scalars_edit(e, 0)->pruned_before = before;
+    }
+    return RESULT_OK;
+}

@@ -1,0 +1,192 @@
+/* An order that is not paid yet: cancelling it, in whole or in part, and replacing it.
+ *
+ * Another order takes its place in one step. What the old one holds counts as free for the new one,
+ * in stock and limits; if the new one is refused, the old one stands as it was. So nobody can take
+ * the units in between, and nobody loses an order by asking for another.
+ *
+ *     replace      new lines; prices and checks are those of any new order. So is the deadline if the
+ *                  shop asks; a buyer keeps the old one, and cannot hold units for ever
+ *     cancel part  the rest of the old order, at its prices and until its deadline: never refused
+ *                  because of sale, stock or limits, for it only gives back
+ *
+ * The old order is cancelled. The new one has an id of its own, which the answer names, and unless the
+ * command brings others the texts of the old one. Each keeps the id of the other. */
+#include "engine/event_queue.h"
+#include "engine/orders/idempotency.h"
+#include "engine/orders/order.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/user.h"
+
+/* Finds an order that this user may still give up. */
+static enum result find_unpaid(struct engine *e, uint64_t id, struct str user, uint32_t *slot,
+                               struct reply *r)
+{
+    *slot = order_settle(e, id);
+    if (*slot == 0) {
+        return refuse_order(e, id, r);
+    }
+    const struct order *o = order_at(e, *slot);
+    struct str owner = user_id(e, user_at(e, member_at(e, o->member)->user));
+    if (user.len > 0 && !str_equal(user, owner)) {
+        return RESULT_FORBIDDEN;
+    }
+    if (o->status != ORDER_PENDING_PAYMENT) {
+        order_reply(o, r);
+        r->token = order_replaced_by(e, *slot);
+        return RESULT_ORDER_NOT_CANCELLABLE;
+    }
+    return RESULT_OK;
+}
+
+/* A request that takes the place of the order in this slot. */
+static void begin_instead(const struct engine *e, uint32_t slot, struct order_request *q)
+{
+    const struct order *o = order_at(e, slot);
+    order_request_begin(q);
+    q->member = o->member;
+    q->sale = member_at(e, o->member)->sale;
+    q->user = member_at(e, o->member)->user;
+    q->replaced = slot;
+    q->held_count = order_lines(e, o, q->held);
+    q->held_units = order_units(e, o);
+    order_texts_get(e, slot, q->texts);
+}
+
+static void place_instead(struct engine *e, const struct command *c, struct order_request *q,
+                          struct reply *r)
+{
+    for (uint32_t i = 0; i < q->count; i++) {
+        q->missing[i] = sku_more_at(e, q->line[i].sku)->missing;
+    }
+    order_set_links(e, q->replaced, 0, order_request_id(e, q->user)); /* its last event tells it */
+    order_give_up(e, q->replaced, c);
+    order_request_place(e, q, r);
+    if (!format_in_force(e, 3)) {
+        r->created_ms = 0; /* no answer had room for it */
+    }
+}
+
+enum result order_replace(struct engine *e, const struct command *c, struct reply *r)
+{
+    uint32_t slot;
+    if (!format_in_force(e, order_texts_format(c->order_replace.texts))) {
+        return RESULT_INVALID;
+    }
+    enum result refusal = find_unpaid(e, c->order_replace.order, c->order_replace.user, &slot, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    struct order_request q;
+    begin_instead(e, slot, &q);
+    q.keeps_deadline = c->order_replace.user.len > 0;
+    q.price = c->order_replace.price;
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        q.texts[i] = c->order_replace.texts[i].len > 0 ? c->order_replace.texts[i] : q.texts[i];
+    }
+    if (sale_is_draft(e, q.sale)) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+    for (uint32_t i = 0; i < c->order_replace.lines_count; i++) {
+        const struct command_line *l = &c->order_replace.lines[i];
+        uint32_t sku = sku_find(e, l->sku, hash_str(&e->secret, l->sku));
+        refusal = order_request_line(e, l, i, sku, &q, r);
+        if (refusal != RESULT_OK) {
+            return refusal;
+        }
+    }
+    refusal = order_request_check(e, &q, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+
+    /* Must succeed from here. */
+    place_instead(e, c, &q, r);
+    return RESULT_OK;
+}
+
+/* What is left of the held lines without those of the command. */
+static enum result take_back(struct engine *e, const struct command *c, struct order_request *q,
+                             struct reply *r)
+{
+    struct order_line left[ORDER_LINES_MAX];
+    struct line_sums back;
+    memcpy(left, q->held, q->held_count * sizeof left[0]);
+    lines_sum(c->order_cancel.lines, c->order_cancel.lines_count, &back);
+    for (uint32_t i = 0; i < back.count; i++) {
+        const struct command_line *l = &back.line[i];
+        uint32_t sku = sku_find(e, l->sku, hash_str(&e->secret, l->sku)), at = 0;
+        while (at < q->held_count && left[at].sku != sku) {
+            at++;
+        }
+        if (sku == 0 || at == q->held_count) {
+            r->line = back.mention[i];
+            return refuse_not_found(r, SUBJECT_ORDER_SKU);
+        }
+        if (l->quantity > left[at].quantity) {
+            r->line = back.mention[i];
+            r->detail = left[at].quantity;
+            return RESULT_CANCEL_TOO_LARGE;
+        }
+        left[at].quantity -= l->quantity;
+    }
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        if (left[i].quantity > 0) {
+            q->line[q->count++] = left[i];
+            q->units += left[i].quantity;
+            q->amount += left[i].unit_price * (int64_t)left[i].quantity;
+        }
+    }
+    return RESULT_OK;
+}
+
+/* A gift can be cancelled for as long as an order that waits for its payment. */
+static enum result cancel_gift(struct engine *e, uint32_t slot, const struct command *c,
+                               struct reply *r)
+{
+    if (!event_room_for(e, 1)) {
+        *r = e->blank; /* it tells already why the order cannot be cancelled as others can */
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    order_give_back(e, slot, c);
+    order_reply(order_at(e, slot), r);
+    return RESULT_OK;
+}
+
+enum result order_cancel(struct engine *e, const struct command *c, struct reply *r)
+{
+    uint32_t slot;
+    enum result refusal = find_unpaid(e, c->order_cancel.order, c->order_cancel.user, &slot, r);
+    if (refusal == RESULT_ORDER_NOT_CANCELLABLE && c->order_cancel.lines_count == 0 &&
+        order_is_gift(e, slot) && e->root->time_ms < order_at(e, slot)->pay_by_ms) {
+        return cancel_gift(e, slot, c, r);
+    }
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    struct order_request q;
+    q.count = 0;
+    if (c->order_cancel.lines_count > 0) {
+        begin_instead(e, slot, &q);
+        q.rest_of = slot;
+        q.keeps_deadline = true;
+        refusal = take_back(e, c, &q, r);
+        if (refusal == RESULT_OK && q.count > 0) {
+            refusal = order_request_check_room(e, &q, r);
+        }
+        if (refusal != RESULT_OK) {
+            return refusal;
+        }
+    }
+
+    /* Must succeed from here. */
+    if (q.count > 0) {
+        place_instead(e, c, &q, r);
+        return RESULT_OK;
+    }
+    order_give_up(e, slot, c);
+    order_reply(order_at(e, slot), r);
+    return RESULT_OK;
+}

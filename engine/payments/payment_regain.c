@@ -1,0 +1,202 @@
+/* Money that comes again after it went back: a refund failed at the payment platform, or a dispute was won.
+ *
+ * The platform says how much of a payment went back until now, in all, and since format 3 when that was so.
+ * Of such reports the newest counts, in whichever order they arrive, and its total may be lower than the
+ * one before it. What it is lower by is here again:
+ *
+ *     the payment must go back ──> as much more of it
+ *     it went back as a whole ───> it is in the list again, as it was, and as much of it must go back
+ *     it paid an order ──────────> the order has given back as much less
+ *
+ * What somebody returned another way stays returned: then the payment has given back more than the platform says.
+ *
+ * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
+ * payment that is not among them changes nothing, like one without a time: the shop may have recorded
+ * refunds that the platform does not know. */
+#include "engine/event_queue.h"
+#include "engine/orders/order.h"
+#include "engine/payments/payment.h"
+
+uint32_t refund_total_find(const struct engine *e, struct hash128 key)
+{
+    uint32_t slot;
+    MAP_FIND(slot, &e->refund_totals, key.low, hash128_equal(refund_total_at(e, slot)->key, key));
+    return slot;
+}
+
+/* Puts it in the place of the payment's last one, a free one, or that of the oldest. */
+static void total_put(struct engine *e, const struct refund_total *t)
+{
+    uint32_t slot = refund_total_find(e, t->key);
+    if (slot == 0) {
+        uint64_t *made = &scalars_edit(e, 0)->refund_totals;
+        slot = refund_ring_take(&e->refund_totals, made, REFUND_TOTALS(e->root));
+        map_insert(&e->refund_totals, t->key.low, slot);
+    }
+    *refund_total_edit(e, slot) = *t;
+}
+
+/* What a total comes to for money of which `before` does not count. */
+static int64_t part_of(int64_t total, int64_t before, int64_t amount)
+{
+    int64_t part = total - before;
+    return part < 0 ? 0 : part < amount ? part : amount;
+}
+
+/* What went back of the payment when the platform says this total. */
+static int64_t known_total(const struct refund_total *t, int64_t total)
+{
+    return total < INT64_MAX - t->beside ? total + t->beside : INT64_MAX;
+}
+
+static int64_t refunded_of(const struct engine *e, uint32_t order)
+{
+    const struct order *o = order_at(e, order);
+    return o->status == ORDER_REFUNDED ? o->amount : order_more_at(e, order)->refunded_amount;
+}
+
+/* was: the total before this one, which is lower. */
+static enum result regain_of_order(struct engine *e, const struct command *c, uint32_t slot,
+                                   int64_t was, int64_t before, struct reply *r)
+{
+    const struct order *o = order_at(e, slot);
+    int64_t refunded = refunded_of(e, slot);
+    int64_t again =
+        part_of(was, before, o->amount) - part_of(c->payment_refunded.amount, before, o->amount);
+    again = again < refunded ? again : refunded;
+    if (memcmp(o->currency, c->payment_refunded.currency, CURRENCY_SIZE) != 0) {
+        order_reply(o, r);
+        return RESULT_AMOUNT_MISMATCH;
+    }
+    if (again > 0 && !event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    if (again > 0) {
+        order_regain(e, slot, again, c->payment_refunded.reason, false);
+    }
+    order_reply(o, r);
+    r->amount = -again;
+    r->refunded_amount = refunded - again;
+    return RESULT_OK;
+}
+
+/* Of a payment that must go back, or did. part: of the totals, so much is of it. events: that the caller will add,
+ * besides. */
+static enum result regain_of_listed(struct engine *e, const struct command *c, uint32_t slot,
+                                    struct refund_total *t, int64_t part, int64_t events,
+                                    struct reply *r)
+{
+    const struct returnable *p = returnable_at(e, slot);
+    bool gone = p->returned != 0;
+    int64_t back = gone ? p->amount : p->refunded;
+    int64_t known = part_of(known_total(t, t->amount), 0, part);
+    int64_t again = known - part_of(c->payment_refunded.amount, 0, part);
+    again = again < back ? again : back;
+    uint32_t order;
+    if (again == 0) {
+        return RESULT_OK;
+    }
+    if (payment_find_late(e, p, &order, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    uint8_t status = order_at(e, order)->status;
+    order = status == ORDER_REFUND_DUE || status == ORDER_REFUNDED ? order : 0;
+    if (!event_room_for(e, (order != 0 ? 2 : 1) + events)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    if (gone && payment_list_is_full(e)) {
+        return refuse_capacity(r, LIMIT_RETURNS);
+    }
+
+    /* Must succeed from here. */
+    int64_t of_order = order != 0 ? refunded_of(e, order) : 0;
+    of_order = again < of_order ? again : of_order;
+    if (of_order > 0) {
+        order_regain(e, order, of_order, c->payment_refunded.reason, true);
+    }
+    if (gone) {
+        t->beside += p->amount - (known > p->refunded ? known : p->refunded);
+    }
+    payment_part_returned(e, slot, back - again);
+    return RESULT_OK;
+}
+
+/* The money was reported anew, and pays another order. What the platform gave back before that is of the payment as it was
+ * reported first. */
+static enum result regain_of_anew(struct engine *e, const struct command *c,
+                                  const struct refunded_money *money, struct refund_total *t,
+                                  struct reply *r)
+{
+    int64_t was = known_total(t, t->amount);
+    const char *currency = order_at(e, money->anew)->currency;
+    bool both = money->listed != 0 && c->payment_refunded.amount < money->before &&
+                memcmp(currency, c->payment_refunded.currency, CURRENCY_SIZE) == 0 &&
+                memcmp(currency, returnable_at(e, money->listed)->currency, CURRENCY_SIZE) == 0;
+    enum result result =
+        both ? regain_of_listed(e, c, money->listed, t, money->before, 1, r) : RESULT_OK;
+    if (result != RESULT_OK) {
+        return result;
+    }
+    result = regain_of_order(e, c, money->anew, was, money->before, r);
+    if (both && r->amount == 0) {
+        payment_listed_reply(returnable_at(e, money->listed), r);
+    }
+    return result;
+}
+
+/* Its total is lower than the one before it, *t. */
+static enum result regain(struct engine *e, const struct command *c, struct refund_total *t,
+                          struct reply *r)
+{
+    struct refunded_money money;
+    if (payment_find_refunded(e, c, ORDER_REFUNDED, &money, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    if (money.anew != 0) {
+        return regain_of_anew(e, c, &money, t, r);
+    }
+    if (money.listed == 0 && money.order != 0) {
+        return regain_of_order(e, c, money.order, known_total(t, t->amount), 0, r);
+    }
+    if (money.listed == 0) {
+        return refuse_not_found(r, SUBJECT_PAYMENT);
+    }
+    const struct returnable *p = returnable_at(e, money.listed);
+    bool comparable = memcmp(p->currency, c->payment_refunded.currency, CURRENCY_SIZE) == 0;
+    enum result result = comparable ? regain_of_listed(e, c, money.listed, t, p->amount, 0, r)
+                                    : RESULT_AMOUNT_MISMATCH;
+    if (result == RESULT_OK || result == RESULT_AMOUNT_MISMATCH) {
+        payment_listed_reply(p, r);
+    }
+    return result;
+}
+
+/* A refund that was told before its payment counts for that, should it be reported again. */
+static void lower_note(struct engine *e, struct hash128 key, int64_t total)
+{
+    uint32_t note = refund_note_find(e, key);
+    if (note != 0 && refund_note_at(e, note)->amount > total) {
+        refund_note_edit(e, note)->amount = total;
+    }
+}
+
+enum result payment_refund_dated(struct engine *e, const struct command *c, struct reply *r)
+{
+    struct hash128 key = payment_key(e, c->payment_refunded.payment);
+    struct refund_total t = *refund_total_at(e, refund_total_find(e, key));
+    struct command now = *c;
+    int64_t total = c->payment_refunded.amount, as_of_ms = c->payment_refunded.as_of_ms;
+    bool counts = as_of_ms > t.as_of_ms || (as_of_ms == t.as_of_ms && total > t.amount);
+    if (as_of_ms != 0 && !counts) {
+        total = t.amount;
+    }
+    now.payment_refunded.amount = known_total(&t, total);
+    bool lower = as_of_ms != 0 && total < t.amount;
+    enum result result = lower ? regain(e, &now, &t, r) : payment_refund_total(e, &now, r);
+    if (as_of_ms != 0 && counts && (result == RESULT_OK || result == RESULT_NOT_FOUND)) {
+        t = (struct refund_total){key, total, as_of_ms, t.beside};
+        total_put(e, &t);
+        lower_note(e, key, total);
+    }
+    return result;
+}

@@ -1,0 +1,83 @@
+/* What must be true of lines and draws, by a full scan: a part of engine_check. */
+#include "engine/sales/line.h"
+
+/* A node sums up its subtrees, and is where its key belongs. */
+static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t quantity)
+{
+    const struct rank_node *n = &t->nodes[slot];
+    const struct rank_node *l = &t->nodes[n->left], *r = &t->nodes[n->right];
+    uint32_t least = n->quantity;
+    least = n->left != 0 && l->least < least ? l->least : least;
+    least = n->right != 0 && r->least < least ? r->least : least;
+    return n->key.slot == slot && n->quantity == quantity && n->count == 1 + l->count + r->count &&
+           n->units == n->quantity + l->units + r->units && n->least == least &&
+           rank_tree_at(t, rank_tree_before(t, n->key).count) == slot;
+}
+
+static const char *check_entry(const struct engine *e, uint32_t member)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    const struct member *m = member_at(e, member);
+    bool ranked = (x->trees & ENTRY_HAS_RANK) != 0, draws = (x->trees & ENTRY_IN_DRAW) != 0;
+    if (x->id == 0 || m->sale == 0) {
+        return x->id == 0 && x->state == 0 && x->trees == 0 ? NULL : "nobody has an entry";
+    }
+    if (x->state < ENTRY_WAITING || x->state > ENTRY_OVER || x->quantity == 0 ||
+        (x->state == ENTRY_ORDERED) != (x->order != 0)) {
+        return "the state of an entry";
+    }
+    if ((ranked && x->state != ENTRY_WAITING) || (x->state == ENTRY_WAITING && !ranked && !draws)) {
+        return "an entry waits in no tree, or is in one and does not wait";
+    }
+    if (ranked &&
+        (!node_is_right(&e->turns, member, x->quantity) ||
+         e->turns.nodes[member].key.sku != x->sku || e->turns.nodes[member].key.sale != m->sale ||
+         e->turns.nodes[member].key.rank != x->rank)) {
+        return "the place of an entry in its line";
+    }
+    if (draws &&
+        (!node_is_right(&e->draws, member, x->quantity) ||
+         e->draws.nodes[member].key.sale != m->sale || e->draws.nodes[member].key.rank != x->id)) {
+        return "the place of an entry in its draw";
+    }
+    return NULL;
+}
+
+/* Nobody waits beside free units, unless the SKU is about to be looked at. */
+static const char *check_sku(const struct engine *e, uint32_t sku)
+{
+    const struct sku_more *more = sku_more_at(e, sku);
+    uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku}, UINT32_MAX);
+    bool waited = slot != 0 && e->turns.nodes[slot].key.sku == sku;
+    if ((sku_at(e, sku)->waited != 0) != (more->has_turns != 0) ||
+        (more->has_turns != 0 && !waited) ||
+        (more->has_turns != 0) != (e->turns_due.place[sku] != 0)) {
+        return "whether somebody waits for a SKU";
+    }
+    bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
+    return !due && turns_come_first(e, sku)
+               ? "units are free, and an entry waits that wants no more"
+               : NULL;
+}
+
+const char *line_check(const struct engine *e)
+{
+    uint64_t waiting = 0, ranked = 0, drawing = 0, counted = 0;
+    const char *found = NULL;
+    for (uint32_t i = 1; found == NULL && i <= member_used(e); i++) {
+        const struct line_entry *x = line_entry_at(e, i);
+        found = check_entry(e, i);
+        waiting += x->state == ENTRY_WAITING ? 1 : 0;
+        ranked += (x->trees & ENTRY_HAS_RANK) != 0 ? 1 : 0;
+        drawing += (x->trees & ENTRY_IN_DRAW) != 0 ? 1 : 0;
+    }
+    for (uint32_t i = 1; found == NULL && i <= sku_used(e); i++) {
+        found = check_sku(e, i);
+    }
+    for (uint32_t i = 1; i <= sale_used(e); i++) {
+        counted += sale_line_at(e, i)->waiting;
+    }
+    bool adds_up = waiting == counted && ranked == e->turns.nodes[e->turns.root].count &&
+                   drawing == e->draws.nodes[e->draws.root].count;
+    return found == NULL && !adds_up ? "the number of entries" : found;
+}

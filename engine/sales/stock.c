@@ -1,0 +1,177 @@
+/* SKUs and their stock: available + reserved + sold = received, always.
+ *
+ * Owns the three quantities: what orders do to them is one of the moves below. How many units there are
+ * changes in stock_change.c, and by stock_consume.
+ *
+ * Units can be written off that orders hold: they are missing. Then `available` is below zero by as many,
+ * beyond what offers may oversell, and so whatever comes in or comes back serves those orders before it
+ * goes on sale. `missing` only tells this from overselling: no decision depends on it but what a refund
+ * without restocking means. Everybody else is shown stock_available, which leaves it out. */
+#include "engine/sales/stock.h"
+#include "engine/sales/line.h"
+
+struct str sku_id(const struct sku *s)
+{
+    return (struct str){s->id, s->id_size};
+}
+
+uint32_t sku_find(const struct engine *e, struct str id, uint64_t hash)
+{
+    uint32_t slot;
+    MAP_FIND(slot, &e->skus, hash, str_equal(sku_id(sku_at(e, slot)), id));
+    return slot;
+}
+
+int64_t stock_available(const struct engine *e, uint32_t slot)
+{
+    int64_t available = sku_at(e, slot)->available;
+    return available >= 0 ? available : available + sku_more_at(e, slot)->missing;
+}
+
+/* Units come in, or are free again: as many are missing less. */
+static void fill_missing(struct engine *e, uint32_t slot, int64_t units)
+{
+    int64_t missing = sku_more_at(e, slot)->missing;
+    if (missing > 0) {
+        sku_more_edit(e, slot)->missing -= units < missing ? units : missing;
+    }
+}
+
+static void move(struct engine *e, uint32_t slot, int64_t available, int64_t reserved, int64_t sold)
+{
+    struct sku *s = sku_edit(e, slot);
+    if (available > 0 && s->available < 0) {
+        fill_missing(e, slot, available);
+    }
+    s->available += available;
+    s->reserved += reserved;
+    s->sold += sold;
+    CHECK(s->reserved >= 0);
+    CHECK(s->sold >= 0);
+    CHECK(stock_available(e, slot) >= -(int64_t)s->oversell_allowance);
+    if (available != 0) {
+        stock_watch(e, slot);
+    }
+    if (available > 0) {
+        turns_look(e, slot);
+    }
+}
+
+void stock_reserve(struct engine *e, uint32_t sku, int64_t units)
+{
+    move(e, sku, -units, units, 0);
+}
+
+void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t missing)
+{
+    const struct sku *s = sku_at(e, sku);
+    int64_t below = units - s->available, oversold_too_far = below - (int64_t)s->oversell_allowance;
+    missing = missing < below ? missing : below;
+    missing = missing > oversold_too_far ? missing : oversold_too_far;
+    if (missing > sku_more_at(e, sku)->missing) {
+        sku_more_edit(e, sku)->missing = missing;
+    }
+    move(e, sku, -units, units, 0);
+}
+
+void stock_release(struct engine *e, uint32_t sku, int64_t units)
+{
+    move(e, sku, units, -units, 0);
+}
+
+void stock_commit(struct engine *e, uint32_t sku, int64_t units)
+{
+    move(e, sku, 0, -units, units);
+}
+
+void stock_sell(struct engine *e, uint32_t sku, int64_t units)
+{
+    move(e, sku, -units, 0, units);
+}
+
+void stock_restock(struct engine *e, uint32_t sku, int64_t units)
+{
+    move(e, sku, units, 0, -units);
+}
+
+int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units)
+{
+    int64_t missing = sku_more_at(e, sku)->missing;
+    int64_t gone_before = units < missing ? units : missing;
+    move(e, sku, gone_before, 0, -units);
+    sku_edit(e, sku)->received -= units - gone_before;
+    return units - gone_before;
+}
+
+void stock_receive(struct engine *e, uint32_t sku, int64_t units)
+{
+    struct sku *s = sku_edit(e, sku);
+    s->received += units;
+    int64_t promised = -units - (s->available > 0 ? s->available : 0);
+    if (promised > 0) {
+        sku_more_edit(e, sku)->missing += promised;
+    }
+    move(e, sku, units, 0, 0);
+}
+
+/* Sets what the command names; returns whether that changes something. */
+static bool define(struct engine *e, uint32_t slot, const struct command *c)
+{
+    const struct sku *old = sku_at(e, slot);
+    struct str title = c->sku_put.title;
+    int64_t low_units =
+        c->sku_put.sets_low_units ? c->sku_put.low_units : sku_more_at(e, slot)->low_units;
+    bool changed = false;
+    if (old->version == 0 || !str_equal((struct str){old->title, old->title_size}, title)) {
+        struct sku *s = sku_edit(e, slot);
+        memset(s->title, 0, sizeof s->title);
+        memcpy(s->title, title.ptr, title.len);
+        s->title_size = (uint8_t)title.len;
+        changed = true;
+    }
+    if (low_units != sku_more_at(e, slot)->low_units) {
+        sku_more_edit(e, slot)->low_units = low_units;
+        if (old->available > 0) { /* else it is sold out, whatever is low */
+            stock_watch(e, slot);
+        }
+        changed = true;
+    }
+    return changed;
+}
+
+enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
+{
+    struct str id = c->sku_put.sku;
+    uint64_t expected = c->sku_put.expected_version;
+    uint64_t hash = hash_str(&e->secret, id);
+    uint32_t slot = sku_find(e, id, hash);
+    e->about.sku = slot;
+    if (slot == 0 && expected != 0 && expected != COMMAND_VERSION_ANY) {
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    if (slot != 0 && expected != COMMAND_VERSION_ANY && expected != sku_at(e, slot)->version) {
+        r->version = sku_at(e, slot)->version;
+        return RESULT_STALE_VERSION;
+    }
+    if (slot == 0 && slab_full(e, TABLE_SKU)) {
+        return refuse_capacity(r, LIMIT_SKUS);
+    }
+
+    /* Must succeed from here. */
+    if (slot == 0) {
+        slot = slab_take(e, TABLE_SKU);
+        struct sku *s = sku_edit(e, slot);
+        s->id_size = (uint8_t)id.len;
+        memcpy(s->id, id.ptr, id.len);
+        map_insert(&e->skus, hash, slot);
+        e->about.sku = slot;
+        if (format_in_force(e, 2)) {
+            sku_more_edit(e, slot)->level = STOCK_SOLD_OUT; /* nobody needs to be told */
+        }
+    }
+    if (define(e, slot, c)) {
+        sku_edit(e, slot)->version++;
+    }
+    r->version = sku_at(e, slot)->version;
+    return RESULT_OK;
+}

@@ -1,0 +1,152 @@
+/* Changes of how many units of a SKU there are: adjustments, counts, write-offs; refunds that bring no
+ * units back add their entry by order_refund.c.
+ *
+ * Since format 2 each of them leaves an event, from which PostgreSQL keeps the ledger: who, when, how
+ * many, why. The event carries all of it, inline: nothing else in the state remembers a change.
+ *
+ * An adjustment and a count are refused when they would take units that orders hold: it may be a slip,
+ * or units that somebody wants for something else. A write-off says that they are gone. */
+#include "engine/event_queue.h"
+#include "engine/sales/stock.h"
+
+#include "proto/record/shard.h"
+
+/* Scopes of API keys are "k:" and the key's name. */
+struct str stock_changed_by(const struct command *c, struct str by)
+{
+    if (by.len > 0) {
+        return by;
+    }
+    bool key = c->scope.len > 2 && c->scope.ptr[1] == ':';
+    return key ? (struct str){c->scope.ptr + 2, c->scope.len - 2} : c->scope;
+}
+
+void stock_add_entry(struct engine *e, uint32_t slot, const struct stock_entry *entry)
+{
+    (void)event_add(e, EVENT_STOCK_CHANGED,
+                    shard_of_user(sku_id(sku_at(e, slot)), e->root->shards));
+    struct event_stock *v = event_stock_describe(e, slot);
+    v->kind = (uint8_t)entry->kind;
+    v->change = entry->change;
+    v->order = entry->order;
+    CHECK(entry->by.len <= sizeof v->by && entry->reason.len <= sizeof v->reason);
+    v->by_size = (uint8_t)entry->by.len;
+    memcpy(v->by, entry->by.ptr, entry->by.len);
+    v->reason_size = (uint8_t)entry->reason.len;
+    memcpy(v->reason, entry->reason.ptr, entry->reason.len);
+}
+
+/* With the number that tells the way out. It is stored, so that a repeated key gets the same one. */
+static enum result refuse_units(struct engine *e, enum stock_change_kind kind, int64_t units,
+                                struct reply *r)
+{
+    if (format_in_force(e, 2)) {
+        r->detail = kind;
+        r->amount = units > 0 ? units : 0;
+    }
+    return RESULT_INSUFFICIENT_STOCK;
+}
+
+/* Changes the units of a SKU, if those that are available allow it. */
+static enum result change(struct engine *e, uint32_t slot, const struct stock_entry *entry,
+                          struct reply *r)
+{
+    const struct sku *s = sku_at(e, slot);
+    if (entry->change < 0 && s->available + entry->change < 0) {
+        bool count = entry->kind == STOCK_COUNT;
+        return refuse_units(e, entry->kind, count ? -entry->change : s->available, r);
+    }
+    if (s->received + entry->change > STOCK_MAX) {
+        return RESULT_INSUFFICIENT_STOCK;
+    }
+    if (format_in_force(e, 2) && !event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    if (entry->change != 0) {
+        stock_receive(e, slot, entry->change);
+    }
+    if (format_in_force(e, 2)) {
+        stock_add_entry(e, slot, entry);
+    }
+    return RESULT_OK;
+}
+
+static uint32_t find(struct engine *e, struct str sku, struct reply *r)
+{
+    uint32_t slot = sku_find(e, sku, hash_str(&e->secret, sku));
+    e->about.sku = slot;
+    r->version = slot != 0 ? sku_at(e, slot)->version : 0;
+    return slot;
+}
+
+enum result stock_adjust(struct engine *e, const struct command *c, struct reply *r)
+{
+    if (c->key.len == 0) {
+        return RESULT_INVALID; /* adding twice is not adding once */
+    }
+    uint32_t slot = find(e, c->stock_adjust.sku, r);
+    if (slot == 0) {
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    return change(e, slot,
+                  &(struct stock_entry){.kind = STOCK_ADJUSTMENT,
+                                        .change = c->stock_adjust.delta,
+                                        .by = stock_changed_by(c, c->stock_adjust.by),
+                                        .reason = c->stock_adjust.reason},
+                  r);
+}
+
+/* On the shelf lies what is available, what is reserved, and what is sold and not shipped yet. The
+ * state machine does not know what was shipped: the command says how many sold units were counted. A
+ * count that finds nothing wrong is an entry of the ledger, too. */
+enum result stock_count(struct engine *e, const struct command *c, struct reply *r)
+{
+    uint32_t slot = find(e, c->stock_count.sku, r);
+    if (slot == 0) {
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    const struct sku *s = sku_at(e, slot);
+    int64_t unshipped = c->stock_count.unshipped < 0 ? s->sold : c->stock_count.unshipped;
+    if (unshipped > s->sold) {
+        return RESULT_INVALID;
+    }
+    int64_t difference = c->stock_count.counted - s->available - s->reserved - unshipped;
+    enum result result = change(e, slot,
+                                &(struct stock_entry){.kind = STOCK_COUNT,
+                                                      .change = difference,
+                                                      .by = stock_changed_by(c, c->stock_count.by),
+                                                      .reason = c->stock_count.reason},
+                                r);
+    r->amount = result == RESULT_OK ? difference : r->amount;
+    return result;
+}
+
+enum result stock_write_off(struct engine *e, const struct command *c, struct reply *r)
+{
+    if (!format_in_force(e, 2) || c->key.len == 0) {
+        return RESULT_INVALID; /* losing twice is not losing once */
+    }
+    uint32_t slot = find(e, c->stock_write_off.sku, r);
+    if (slot == 0) {
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    int64_t units = c->stock_write_off.units;
+    if (units > sku_at(e, slot)->received) { /* there were never so many */
+        return refuse_units(e, STOCK_WRITE_OFF, sku_at(e, slot)->received, r);
+    }
+    if (!event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    stock_receive(e, slot, -units);
+    stock_add_entry(e, slot,
+                    &(struct stock_entry){.kind = STOCK_WRITE_OFF,
+                                          .change = -units,
+                                          .by = stock_changed_by(c, c->stock_write_off.by),
+                                          .reason = c->stock_write_off.reason});
+    r->amount = sku_more_at(e, slot)->missing;
+    return RESULT_OK;
+}

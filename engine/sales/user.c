@@ -1,0 +1,110 @@
+/* Users, and their membership in sales: one record per (sale, user) holds the eligibility and
+ * counts what the user has ordered there. */
+#include "engine/sales/user.h"
+#include "engine/sales/line.h"
+#include "engine/sales/sale.h"
+
+#include "proto/record/shard.h"
+
+struct str user_id(const struct engine *e, const struct user *u)
+{
+    return u->id_size <= USER_ID_INLINE ? (struct str){u->id, u->id_size} : text_get(e, u->id_text);
+}
+
+uint32_t user_find(const struct engine *e, struct str id, uint64_t hash)
+{
+    uint32_t slot;
+    MAP_FIND(slot, &e->users, hash, str_equal(user_id(e, user_at(e, slot)), id));
+    return slot;
+}
+
+uint32_t user_add(struct engine *e, struct str id, uint64_t hash)
+{
+    uint32_t slot = slab_take(e, TABLE_USER);
+    struct user *u = user_edit(e, slot);
+    u->id_size = (uint8_t)id.len;
+    u->shard = (uint16_t)shard_of_user(id, e->root->shards);
+    if (id.len <= USER_ID_INLINE) {
+        memcpy(u->id, id.ptr, id.len);
+    } else {
+        u->id_text = text_put(e, id);
+    }
+    map_insert(&e->users, hash, slot);
+    return slot;
+}
+
+void user_release(struct engine *e, uint32_t slot)
+{
+    const struct user *u = user_at(e, slot);
+    if (u->members != 0 || u->strikes != 0 || u->denied != 0) {
+        return;
+    }
+    map_remove(&e->users, slot);
+    if (u->id_size > USER_ID_INLINE) {
+        text_drop(e, u->id_text);
+    }
+    slab_give(e, TABLE_USER, slot);
+}
+
+uint32_t member_find(const struct engine *e, uint32_t sale, uint32_t user)
+{
+    uint32_t slot;
+    MAP_FIND(slot, &e->members, hash_pair(&e->secret, sale, user),
+             member_at(e, slot)->sale == sale && member_at(e, slot)->user == user);
+    return slot;
+}
+
+uint32_t member_look_up(const struct engine *e, struct str sale, struct str user)
+{
+    uint32_t user_slot = engine_initialized(e) ? user_find(e, user, hash_str(&e->secret, user)) : 0;
+    uint32_t sale_slot = user_slot != 0 ? sale_find(e, sale) : 0;
+    return sale_slot != 0 ? member_find(e, sale_slot, user_slot) : 0;
+}
+
+enum result member_check_room(const struct engine *e, uint32_t user, uint32_t member,
+                              struct reply *r)
+{
+    if (user == 0 && slab_full(e, TABLE_USER)) {
+        return refuse_capacity(r, LIMIT_USERS);
+    }
+    return member == 0 && slab_full(e, TABLE_MEMBER) ? refuse_capacity(r, LIMIT_ELIGIBILITIES)
+                                                     : RESULT_OK;
+}
+
+uint32_t member_add(struct engine *e, uint32_t sale, uint32_t *known, struct str id, uint64_t hash)
+{
+    uint32_t user = *known = *known != 0 ? *known : user_add(e, id, hash);
+    uint32_t slot = slab_take(e, TABLE_MEMBER);
+    struct member *m = member_edit(e, slot);
+    m->sale = sale;
+    m->user = user;
+    struct user *u = user_edit(e, user);
+    m->user_next = u->members;
+    u->members = slot;
+    struct sale *s = sale_edit(e, sale);
+    m->sale_next = s->members;
+    s->members = slot;
+    map_insert(&e->members, hash_pair(&e->secret, sale, user), slot);
+    return slot;
+}
+
+void member_remove(struct engine *e, uint32_t slot)
+{
+    const struct member *m = member_at(e, slot);
+    CHECK(m->newest_order == 0);
+    eligibility_forget(e, slot);
+    entry_forget(e, slot);
+    uint32_t user = m->user;
+    if (user_at(e, user)->members == slot) {
+        user_edit(e, user)->members = m->user_next;
+    } else {
+        uint32_t before = user_at(e, user)->members; /* as many as the user has sales */
+        while (member_at(e, before)->user_next != slot) {
+            before = member_at(e, before)->user_next;
+        }
+        member_edit(e, before)->user_next = m->user_next;
+    }
+    map_remove(&e->members, slot);
+    slab_give(e, TABLE_MEMBER, slot);
+    user_release(e, user);
+}

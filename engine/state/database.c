@@ -1,0 +1,71 @@
+/* Clusters without PostgreSQL, by a setting of their own: nothing tells a state machine whether one
+ * day a database will come for its events, and so it keeps them and, when their queue is full, stops
+ * selling.
+ *
+ * With the setting, events are dropped when the next one comes, and never are too many. What memory
+ * forgets is gone for good, so finished orders stay longer than their retention: until orders_max,
+ * users_max or eligibilities_max need their room.
+ *
+ * It is set before a database has taken anything, and taken back before anything was dropped. Else a
+ * database would begin in the middle, with changes of orders that it does not have. */
+#include "engine/event_queue.h"
+#include "engine/orders/order.h"
+#include "engine/parts.h"
+#include "proto/record/order_id.h"
+
+#define ROOM_SHARE 16 /* of each table is kept free */
+
+bool engine_has_database(const struct engine *e)
+{
+    return !engine_initialized(e) || has_database(e);
+}
+
+bool engine_can_set_database(const struct engine *e, bool none)
+{
+    if (none != has_database(e)) {
+        return true; /* it is so */
+    }
+    if (!none) {
+        return e->root->event_first == 1;
+    }
+    for (uint32_t i = 0; i < e->root->shards; i++) {
+        if (watermark_at(e, i)->acked > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum result database_set(struct engine *e, const struct command *c, struct reply *r)
+{
+    (void)r;
+    bool none = c->database_set.none;
+    if (!format_in_force(e, 2) || !engine_can_set_database(e, none)) {
+        return RESULT_INVALID;
+    }
+
+    /* Must succeed from here. */
+    if (none == has_database(e)) {
+        scalars_edit(e, 0)->no_database = none ? 1 : 0;
+    }
+    event_trim(e, EVENTS_TRIM_MAX);
+    return RESULT_OK;
+}
+
+static bool nearly_full(const struct engine *e, enum table_id id)
+{
+    uint32_t max = e->tables.table[id].records_allowed - 1;
+    return slab_live(e, id) + max / ROOM_SHARE >= max;
+}
+
+bool orders_may_retire(const struct engine *e)
+{
+    return has_database(e) || nearly_full(e, TABLE_ORDER) || nearly_full(e, TABLE_USER) ||
+           nearly_full(e, TABLE_MEMBER);
+}
+
+bool engine_may_have_forgotten(const struct engine *e, uint64_t order)
+{
+    return engine_initialized(e) && !has_database(e) && scalars_at(e, 0)->orders_forgotten > 0 &&
+           order_id_index(order) < e->root->index && order_id_shard(order) < e->root->shards;
+}

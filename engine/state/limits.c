@@ -1,0 +1,200 @@
+/* Limits in force, and the layout of memory.
+ *
+ * Tables and indexes never move while somebody waits, so there must be room for larger limits before they
+ * are in force. A node lays its memory out for the limits of its configuration (engine_make_room), if these are
+ * larger than those of the state; when every member has done so, the leader proposes COMMAND_LIMITS_RAISE, which
+ * raises the limits in force at one place of the log. Nothing in a record depends on the layout, so nodes with
+ * different ones have equal states.
+ *
+ * A node without the room, for its configuration was changed back before its next checkpoint, makes it when it meets
+ * the command: it alone waits. */
+#include "engine/state/limits.h"
+
+#include "engine/event_queue.h"
+#include "engine/orders/idempotency.h"
+#include "engine/parts.h"
+#include "engine/payments/payment.h"
+
+/* The root has them as struct command_limits has. */
+#define CAPACITIES_SIZE (offsetof(struct command_limits, expiries_per_batch_max) + sizeof(uint32_t))
+_Static_assert(offsetof(struct root, expiries_per_batch_max) - offsetof(struct root, skus_max) ==
+                   offsetof(struct command_limits, expiries_per_batch_max),
+               "no other field between them");
+
+void limits_read(const struct root *r, struct command_limits *l)
+{
+    memcpy(l, (const char *)r + offsetof(struct root, skus_max), CAPACITIES_SIZE);
+    l->idempotency_retention_ms = r->idempotency_retention_ms;
+}
+
+void limits_write(struct root *r, const struct command_limits *l)
+{
+    memcpy((char *)r + offsetof(struct root, skus_max), l, CAPACITIES_SIZE);
+    r->idempotency_retention_ms = l->idempotency_retention_ms;
+}
+
+void engine_get_limits(const struct engine *e, struct command_limits *limits)
+{
+    limits_read(e->root, limits);
+}
+
+void engine_get_room(const struct engine *e, struct command_limits *limits)
+{
+    limits_read(&e->layout, limits);
+}
+
+void engine_make_room(struct engine *e, const struct command_limits *room)
+{
+    CHECK(e->memory.base == NULL);
+    e->room = *room;
+}
+
+void limits_choose_layout(struct engine *e)
+{
+    struct command_limits limits;
+    limits_read(e->root, &limits);
+    (void)command_limits_raise(&limits, &e->room);
+    e->layout = *e->root;
+    limits_write(&e->layout, &limits);
+}
+
+void limits_put_in_force(struct engine *e)
+{
+    const struct root *r = e->root;
+    struct table *tables = e->tables.table;
+#define KEPT_ALLOW(id, NAME, record, per_block, records, format)                                   \
+    tables[id].records_allowed = (records);
+#define SLAB_ALLOW(id, NAME, record, per_block, records, link, format)                             \
+    tables[id].records_allowed = (records);
+#define SIDE_ALLOW(id, NAME, record, per_block, BASE, format)                                      \
+    tables[id].records_allowed = tables[TABLE_##BASE].records_allowed;
+    STATE_TABLES(KEPT_ALLOW, SLAB_ALLOW, SIDE_ALLOW)
+}
+
+/* ---- raising them ---- */
+
+static void records_reverse(struct table *t, uint32_t first, uint32_t last)
+{
+    uint8_t other[ENGINE_BLOCK_SIZE_MAX];
+    for (; first < last; first++, last--) {
+        uint8_t *a = table_edit(t, first), *b = table_edit(t, last);
+        memcpy(other, a, t->record_size);
+        memcpy(a, b, t->record_size);
+        memcpy(b, other, t->record_size);
+    }
+}
+
+/* A table that keeps the newest of its records, number n at 1 + n modulo its places, gets more of these: the oldest
+ * record goes to the first one, and they count as the first that were made, so that the next go behind them. Returns how
+ * many were made. */
+static uint64_t ring_lengthen(struct engine *e, enum table_id id, uint64_t made, uint32_t before,
+                              uint32_t after)
+{
+    struct table *t = &e->tables.table[id];
+    if (made <= before || after == before) {
+        return made;
+    }
+    uint32_t newer = (uint32_t)(made % before); /* those in front of the oldest */
+    records_reverse(t, 1, newer);
+    records_reverse(t, newer + 1, before);
+    records_reverse(t, 1, before);
+    return before;
+}
+
+static void lengthen_rings(struct engine *e, const struct root *before)
+{
+    const struct root *now = e->root;
+    struct scalars *s = scalars_edit(e, 0);
+    s->refund_notes = ring_lengthen(e, TABLE_REFUND_NOTE, s->refund_notes, REFUND_NOTES(before),
+                                    REFUND_NOTES(now));
+    s->refund_totals = ring_lengthen(e, TABLE_REFUND_TOTAL, s->refund_totals, REFUND_TOTALS(before),
+                                     REFUND_TOTALS(now));
+    map_clear(&e->refund_notes);
+    map_clear(&e->refund_totals);
+    map_fill(&e->refund_notes, 1, refund_note_used(e));
+    map_fill(&e->refund_totals, 1, refund_total_used(e));
+}
+
+enum result limits_raise(struct engine *e, const struct command *c, struct reply *r)
+{
+    struct command_limits limits, room;
+    (void)r;
+    if (!format_in_force(e, 3) || c->limits_raise.sales_max > SALES_MAX) {
+        return RESULT_INVALID;
+    }
+    limits_read(e->root, &limits);
+    if (!command_limits_raise(&limits, &c->limits_raise)) {
+        return RESULT_OK; /* asked again */
+    }
+
+    /* Must succeed from here. */
+    const struct root before = *e->root;
+    limits_write(e->root, &limits);
+    lengthen_rings(e, &before);
+    engine_get_room(e, &room);
+    if (command_limits_raise(&room, &limits)) {
+        state_place_again(e);
+    }
+    limits_put_in_force(e);
+    return RESULT_OK;
+}
+
+/* ---- how full they are ---- */
+
+/* From so many percent on a limit is nearly reached. Records that go away by themselves may fill most of
+ * their table for a day after every sale, and nobody needs to do anything. */
+#define NEAR_PERCENT           80
+#define NEAR_PERCENT_TRANSIENT 90
+
+static bool goes_away_by_itself(enum engine_limit limit)
+{
+    return limit == LIMIT_ORDERS || limit == LIMIT_IDEMPOTENCY || limit == LIMIT_LEASES;
+}
+
+/* Of a cluster without PostgreSQL: finished orders stay until their room is needed, and there is one
+ * that can go. Its user and right to order go with it. */
+static bool can_be_forgotten(const struct engine *e, enum engine_limit limit)
+{
+    bool by_orders = limit == LIMIT_ORDERS || limit == LIMIT_USERS || limit == LIMIT_ELIGIBILITIES;
+    return by_orders && !has_database(e) && due_heap_first_due(&e->retiring) <= e->root->time_ms;
+}
+
+/* Whether the state machine refuses something because of this limit now. */
+static bool is_reached(const struct engine *e, const struct limit_use *u)
+{
+    return u->limit == LIMIT_EVENTS        ? !event_room_for(e, 2) /* those of an order */
+           : u->limit == LIMIT_IDEMPOTENCY ? !idempotency_has_room(e, true)
+                                           : u->used >= u->max;
+}
+
+static enum limit_level level_of(const struct engine *e, const struct limit_use *u)
+{
+    uint64_t near = goes_away_by_itself(u->limit) ? NEAR_PERCENT_TRANSIENT : NEAR_PERCENT;
+    return can_be_forgotten(e, u->limit)    ? LIMIT_LEVEL_ROOM
+           : is_reached(e, u)               ? LIMIT_LEVEL_REACHED
+           : u->used * 100 >= u->max * near ? LIMIT_LEVEL_NEAR
+                                            : LIMIT_LEVEL_ROOM;
+}
+
+void engine_read_limits(const struct engine *e, struct limit_use out[static LIMITS_COUNT])
+{
+    const struct root *r = e->root;
+    uint64_t events = has_database(e) ? r->event_next - r->event_first + r->orders_pending : 0;
+    const struct limit_use all[] = {
+        {LIMIT_SKUS, slab_live(e, TABLE_SKU), r->skus_max, 0},
+        {LIMIT_SALES, slab_live(e, TABLE_SALE), r->sales_max, 0},
+        {LIMIT_USERS, slab_live(e, TABLE_USER), r->users_max, 0},
+        {LIMIT_ELIGIBILITIES, slab_live(e, TABLE_MEMBER), r->eligibilities_max, 0},
+        {LIMIT_ORDERS, slab_live(e, TABLE_ORDER), r->orders_max, 0},
+        {LIMIT_IDEMPOTENCY, slab_live(e, TABLE_ANSWER), r->idempotency_max, 0},
+        {LIMIT_LEASES, slab_live(e, TABLE_LEASE), r->leases_max, 0},
+        {LIMIT_EVENTS, events, r->events_max, 0},
+        {LIMIT_RETURNS, slab_live(e, TABLE_RETURNABLE) - e->returned.count, RETURNS_LIMIT(r), 0},
+        {LIMIT_SALE_CHANGES, slab_live(e, TABLE_SALE_CHANGE), SALE_CHANGES - 1, 0},
+    };
+    _Static_assert(ARRAY_COUNT(all) == LIMITS_COUNT, "all of them");
+    for (size_t i = 0; i < LIMITS_COUNT; i++) {
+        out[i] = all[i];
+        out[i].level = level_of(e, &out[i]);
+    }
+}
