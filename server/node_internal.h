@@ -6,8 +6,8 @@
 
 #include "base/histogram.h"
 #include "server/group/group.h"
-#include "server/identity.h"
 #include "server/node.h"
+#include "server/start/identity.h"
 
 #define NODE_TICK_MS        10
 #define NODE_LEAVE_AGAIN_MS 30000 /* a drained leader that nobody replaced in time tries again */

@@ -48,7 +48,7 @@ struct group_config {
     const struct postgres_servers *postgres; /* lent; none: no persister, no archive */
 };
 
-/* The cluster's time, which the process keeps (server/clock.h). */
+/* The cluster's time, which the process keeps (server/clock/clock.h). */
 struct group_clock {
     /* A batch with this time was applied. fresh: of a leader that leads now, and is another node. */
     void (*heard)(void *ctx, int64_t batch_ms, bool fresh, uint64_t monotonic_ns);
@@ -129,7 +129,7 @@ struct group {
     struct histogram apply_ns;
 };
 
-/* What a start reads from the disk (server/start.c): checkpoint and log. */
+/* What a start reads from the disk (server/start/start.c): checkpoint and log. */
 struct group_state {
     struct engine *engine;
     struct checkpoint *store;

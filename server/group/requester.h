@@ -2,7 +2,7 @@
  *
  * They may answer later: requester_retain keeps the memory until requester_release, also when the
  * connection is gone by then (`gone`); an answer is dropped then. The process embeds it in its
- * sessions (server/session.h). One thread. */
+ * sessions (server/session/session.h). One thread. */
 #ifndef SERVER_GROUP_REQUESTER_H
 #define SERVER_GROUP_REQUESTER_H
 

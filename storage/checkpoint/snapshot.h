@@ -3,7 +3,7 @@
  * What it owns: the bytes of the file (storage/README.md), writing it so that it is whole or not
  * there, finding every kind of damage when it is read. What it refuses: to fetch blocks (who saves
  * pulls them from a node, as a peer does), to look inside a block or a position in the log, to make
- * a data directory of it (server/restore.h).
+ * a data directory of it (server/start/restore.h).
  *
  * Happy path, writing: snapshot_writer_open(header) → snapshot_writer_put for each chunk as a node
  * gives it → snapshot_writer_commit: trailer, synced, renamed from FILE.part to FILE, directory

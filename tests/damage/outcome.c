@@ -21,9 +21,9 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "raft/log/wal_inspect.h"
-#include "server/data_dir.h"
 #include "server/node_internal.h"
-#include "server/start.h"
+#include "server/start/data_dir.h"
+#include "server/start/start.h"
 #include "tests/damage/damage.h"
 
 #define TIME_LIMIT_MS 60000

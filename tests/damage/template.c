@@ -18,8 +18,8 @@
 #include "raft/log/wal_inspect.h"
 #include "raft/membership.h"
 #include "server/group/checkpoint_driver.h"
-#include "server/identity.h"
 #include "server/options.h"
+#include "server/start/identity.h"
 #include "storage/checkpoint/checkpoint.h"
 #include "tests/damage/damage.h"
 

@@ -17,7 +17,7 @@
 #include "gateway/pages/server/pages.h"
 #include "proto/node/arena.h"
 #include "proto/record/order_id.h"
-#include "server/group/views.h"
+#include "server/group/reads/views.h"
 #include "tests/fuzz/commands.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/memory_uv.h"

@@ -18,7 +18,7 @@
 #include "proto/record/audit.h"
 #include "proto/record/order_id.h"
 #include "server/group/audit_copy.h"
-#include "server/group/order_reads.h"
+#include "server/group/reads/order_reads.h"
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/schema/migrate.h"
 #include "tests/unit/engine/apply.h"

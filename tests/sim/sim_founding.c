@@ -1,12 +1,12 @@
 /* sim_founding: nodes begin as in production (docs/adr/0039), with --founding. Every node has the flag
  * --new-cluster for all of its life: it starts blank, asks the others, and founds when the rule of
- * server/founding_rule.h says so; one whose disk was lost is told to begin, too.
+ * server/start/founding_rule.h says so; one whose disk was lost is told to begin, too.
  *
  * Worse than real: an answer counts for as long as the asker lives, and one member is asked at a
  * time, so that what they say is of different moments. With --disable-guard founding nobody is
  * asked. */
-#include "server/founding_rule.h"
 #include "server/options.h"
+#include "server/start/founding_rule.h"
 #include "tests/sim/sim.h"
 
 #define ASK_US 50000

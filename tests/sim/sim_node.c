@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "raft/driver_internal.h"
-#include "server/disk_guard.h"
+#include "server/health/disk_guard.h"
 #include "tests/sim/sim_database.h"
 #include "tests/sim/sim_replies.h"
 
@@ -538,7 +538,7 @@ static void event_disk(struct sim_node *n, const struct sim_event *e)
     }
 }
 
-/* What raft/log/wal.c and server/disk_guard.c do about a log's disk that is silent. */
+/* What raft/log/wal.c and server/health/disk_guard.c do about a log's disk that is silent. */
 static void event_watch(struct sim_node *n)
 {
     struct sim *s = n->sim;

@@ -28,7 +28,7 @@ MAY_INCLUDE = {
 # and one way for all to connect to PostgreSQL (docs/adr/0037).
 EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "storage/postgres/connection/connect.h"),
               ("tools", "storage/postgres/schema/migrate.h"), ("tools", "storage/postgres/connection/servers.h"),
-              ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/restore.h"), ("tools", "server/data_dir.h"),
+              ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/start/restore.h"), ("tools", "server/start/data_dir.h"),
               ("tools", "raft/log/wal_inspect.h"), ("tools", "relay/probe.h")}
 # Within a folder: a subfolder named here may include of its own folder only these subfolders, and what is below them.
 MAY_INCLUDE_INSIDE = {

@@ -11,7 +11,7 @@ GOOD = HEAD + "| killed | 503 `NO_LEADER` | `tests/a.py:test_kill` `tests/a.py:N
 FILES = {"docs/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
          "proto/problem/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER', status=503, "
                               "slug='no-leader', fields=[P(name='retry_after_ms')])]\n",
-         "server/status.c": '"holdfast_has_leader"\n',
+         "server/health/status.c": '"holdfast_has_leader"\n',
          "tests/a.py": "def test_kill():\nclass Nodes:\n    def test_x(self):\n", "tests/a.c": "static void test_c(void **s)\n"}
 PROBLEM = "# Types\n\n## no-leader\n\n503 `NO_LEADER`. Members: `retry_after_ms`.\n"
 RULE = """groups:
@@ -48,7 +48,7 @@ CASES = [
     ("problem without a field", {"docs/problems.md": PROBLEM.replace("retry", "try")}, "no-leader lacks `retry_after_ms`"),
     ("problem that is none", {"docs/problems.md": PROBLEM + "\n## sad\n\n400 `SAD`."}, "there is no problem sad"),
     ("sentence", {"docs/failure-matrix.md": GOOD.replace("503", "`raft: node 3 sings` 503"),
-                  "server/status.c": 'log("raft: "\n    "node %llu is lost");\n"holdfast_has_leader"\n'}, "nothing says 'sings'"),
+                  "server/health/status.c": 'log("raft: "\n    "node %llu is lost");\n"holdfast_has_leader"\n'}, "nothing says 'sings'"),
     ("metric", {"docs/operations/a.md": "`holdfast_mood`\n"}, "no metric holdfast_mood"),
     ("command", {"docs/operations/a.md": "`holdfastctl member eat`\n"}, "no command holdfastctl member eat"),
     ("encrypted", {"docs/operations/a.md": "`postgresql://a@db1/b` [so](postgresql.md#encrypted-connections)\n"}, None),

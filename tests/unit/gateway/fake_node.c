@@ -23,7 +23,7 @@
 #include "proto/node/arena.h"
 #include "proto/node/submit_frame.h"
 #include "proto/record/audit.h"
-#include "server/group/views.h"
+#include "server/group/reads/views.h"
 
 struct member {
     struct engine *engine;

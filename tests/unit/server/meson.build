@@ -5,7 +5,7 @@ foreach name : ['checkpoint_schedule', 'clock', 'clock_agreement', 'disk_guard',
 endforeach
 # The part alone: replica, identity and the other members are played.
 test('founding',
-  executable('test_founding', 'test_founding.c', files('../../../server/founding.c'),
+  executable('test_founding', 'test_founding.c', files('../../../server/start/founding.c'),
     dependencies: [proto, base, libuv, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)
 # The driver alone: the persister is played.
@@ -21,7 +21,7 @@ test('beginning',
   suite: 'unit', timeout: 60)
 # The part alone: group, state and replica are played.
 test('read-requests',
-  executable('test_read_requests', 'test_read_requests.c', files('../../../server/group/read_requests.c'),
+  executable('test_read_requests', 'test_read_requests.c', files('../../../server/group/reads/read_requests.c'),
     dependencies: [proto, base, libuv, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)
 # The part alone: state, queue and archive are played.
@@ -32,8 +32,8 @@ test('recalls',
 # Reads of orders with the real state: PostgreSQL is played.
 test('order-reads',
   executable('test_order_reads', 'test_order_reads.c',
-    files('../../../server/group/order_reads.c', '../../../server/group/history_reads.c',
-      '../../../server/group/audit_reads.c', '../../../server/group/order_list.c',
-      '../../../server/group/missing_reads.c', '../../../server/group/views.c'),
+    files('../../../server/group/reads/order_reads.c', '../../../server/group/reads/history_reads.c',
+      '../../../server/group/reads/audit_reads.c', '../../../server/group/reads/order_list.c',
+      '../../../server/group/reads/missing_reads.c', '../../../server/group/reads/views.c'),
     dependencies: [engine_dep, engine_test_dep, proto, base, libuv, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)

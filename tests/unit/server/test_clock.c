@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "server/clock.h"
+#include "server/clock/clock.h"
 
 #define MS    1000000
 #define WALL  1795359845000 /* a true wall clock at time 0 */

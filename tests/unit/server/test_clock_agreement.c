@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
-#include "server/clock_agreement.h"
+#include "server/clock/clock_agreement.h"
 
 struct row {
     const char *what;

@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "server/disk_guard.h"
 #include "server/group/group.h"
+#include "server/health/disk_guard.h"
 #include "tests/unit/engine/apply.h"
 
 #define MIB (1ull << 20)

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "server/founding.h"
-#include "server/founding_peers.h"
+#include "server/start/founding.h"
+#include "server/start/founding_peers.h"
 
 /* ---- replica and identity ---- */
 

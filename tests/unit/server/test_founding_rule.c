@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "server/founding_rule.h"
 #include "server/options.h"
+#include "server/start/founding_rule.h"
 
 static struct node_options options = {.id = 1,
                                       .members = {{1, "10.0.0.1:7001", "10.0.0.1:7101"},

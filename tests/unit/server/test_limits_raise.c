@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "proto/command/capacity.h"
-#include "server/limits_raise.h"
+#include "server/health/limits_raise.h"
 
 static const struct command_limits in_force = {10, 10, 1000, 2000, 3000, 4000, 10, 500, 8, 7};
 

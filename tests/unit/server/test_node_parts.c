@@ -18,10 +18,10 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "proto/command/command.h"
-#include "server/data_dir.h"
 #include "server/group/checkpoint_driver.h"
-#include "server/identity.h"
 #include "server/options.h"
+#include "server/start/data_dir.h"
+#include "server/start/identity.h"
 
 static char dir[64], key_file[96];
 

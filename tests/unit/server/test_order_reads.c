@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
-#include "server/group/order_reads.h"
+#include "server/group/reads/order_reads.h"
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/sale_change_json.h"

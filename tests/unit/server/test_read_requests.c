@@ -12,9 +12,9 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "server/group/order_reads.h"
-#include "server/group/read_requests.h"
-#include "server/group/views.h"
+#include "server/group/reads/order_reads.h"
+#include "server/group/reads/read_requests.h"
+#include "server/group/reads/views.h"
 
 #define PATIENCE_MS 1000
 

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "server/rights.h"
+#include "server/session/rights.h"
 
 static const char *const names[] = {"node/1",     "admin/a",   "gateway/a",
                                     "operator/a", "manager/a", "warehouse/a",

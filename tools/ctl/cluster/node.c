@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "raft/log/wal_inspect.h"
-#include "server/data_dir.h"
+#include "server/start/data_dir.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "server/restore.h"
+#include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
 

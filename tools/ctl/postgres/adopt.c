@@ -15,7 +15,7 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "server/restore.h"
+#include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/postgres/servers.h"

@@ -1,0 +1,386 @@
+/* The reads of order_reads.h that are not of orders: histories, and how far the sinks of events are.
+ *
+ * A history is made of the events that the state machine has not handed over to PostgreSQL yet, and of what PostgreSQL
+ * has. Memory is looked at first and copied: what is handed over meanwhile is in both, and counts once. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
+#include "server/group/reads/order_read.h"
+#include "server/group/reads/views.h"
+#include "storage/postgres/writer/persister_json.h"
+#include "storage/postgres/writer/sale_change_json.h"
+
+#define LIMIT_DEFAULT 100
+#define LIMIT_MAX     500
+
+#define BACKLOG_MAX 10000 /* events that are looked through for one page */
+
+struct history;
+struct kind {
+    Holdfast__Request__BodyCase request;
+    Holdfast__Response__BodyCase response;
+    enum archive_history_kind archive;
+    /* The entry that an event is; NULL: it belongs to another list. *changes: see struct recent. */
+    void *(*read_event)(struct history *h, const struct event_view *v, uint64_t *changes);
+    const char *needs_format, *needs_database; /* what a cluster without them is told */
+};
+
+struct recent {
+    uint64_t sequence;
+    uint64_t changes; /* not 0: no entry, but what came later of the payment with this sequence */
+    void *message;
+};
+
+struct history {
+    const struct kind *kind;
+    struct archive_history question;
+    struct arena arena;
+    struct recent *recent; /* in memory, oldest first */
+    size_t count;
+    bool is_known; /* the order is in memory: it exists, whatever PostgreSQL has */
+};
+
+void history_free(struct history *h)
+{
+    if (h != NULL) {
+        arena_close(&h->arena);
+        free(h);
+    }
+}
+
+/* ---- events ---- */
+
+static void *read_stock(struct history *h, const struct event_view *v, uint64_t *changes)
+{
+    (void)changes;
+    if (v->kind != EVENT_STOCK_CHANGED || !str_equal(v->stock.sku, str_from(h->question.of))) {
+        return NULL;
+    }
+    Holdfast__StockChange *m = arena_alloc(&h->arena, sizeof *m);
+    holdfast__stock_change__init(m);
+    m->sequence = v->sequence;
+    m->log_index = v->index;
+    m->time_ms = v->time_ms;
+    m->kind = (uint32_t)v->stock.kind;
+    m->change = v->stock.change;
+    m->received = v->stock.received;
+    m->available = v->stock.available;
+    m->reserved = v->stock.reserved;
+    m->sold = v->stock.sold;
+    m->missing = v->stock.missing;
+    m->order = v->stock.order;
+    m->by = arena_text(&h->arena, v->stock.by);
+    m->reason = arena_text(&h->arena, v->stock.reason);
+    return m;
+}
+
+static void *read_sale(struct history *h, const struct event_view *v, uint64_t *changes)
+{
+    (void)changes;
+    if (v->kind != EVENT_SALE_CHANGED || !str_equal(v->sale, str_from(h->question.of))) {
+        return NULL;
+    }
+    struct text fields = TEXT_INIT;
+    Holdfast__SaleChange *m = arena_alloc(&h->arena, sizeof *m);
+    holdfast__sale_change__init(m);
+    sale_change_write_fields(&fields, &v->sale_change);
+    m->sequence = v->sequence;
+    m->log_index = v->index;
+    m->version = v->version;
+    m->time_ms = v->time_ms;
+    m->sku = arena_text(&h->arena, v->sale_change.sku);
+    m->by = arena_text(&h->arena, v->by);
+    m->fields = arena_text(&h->arena, str_from(text_cstring(&fields)));
+    text_close(&fields);
+    return m;
+}
+
+static void put_payment(Holdfast__Money *m, const struct event_view *v, struct arena *arena)
+{
+    m->amount = v->amount;
+    m->paid_ms = v->paid_ms;
+    m->currency = arena_text(arena, str_from(v->currency));
+    m->payment = arena_text(arena, v->payment);
+    m->outcome = v->kind == EVENT_ORDER_PAID         ? "paid"
+                 : v->kind == EVENT_ORDER_REFUND_DUE ? "refund_due"
+                                                     : "rejected";
+}
+
+static void put_refund(Holdfast__Money *m, const struct event_view *v, struct arena *arena)
+{
+    struct text units = TEXT_INIT;
+    m->is_refund = true;
+    m->amount = v->refund.amount;
+    m->restocked = v->restocked;
+    m->currency = arena_text(arena, str_from(v->order.currency));
+    m->by = arena_text(arena, v->by);
+    text_append_str(&units, STR_LITERAL("["));
+    for (uint32_t i = 0; i < v->order.lines_count; i++) {
+        if (v->refund.quantity[i] > 0) {
+            text_appendf(&units, "%s{\"sku\": ", units.len > 1 ? ", " : "");
+            persister_append_text(&units, v->order.lines[i].sku);
+            text_appendf(&units, ", \"quantity\": %u}", v->refund.quantity[i]);
+        }
+    }
+    text_append_str(&units, STR_LITERAL("]"));
+    m->units = arena_text(arena, str_from(text_cstring(&units)));
+    text_close(&units);
+}
+
+/* Of a payment of the order that must go back, something did, or came again. */
+static void put_return(Holdfast__Money *m, const struct event_view *v, struct arena *arena)
+{
+    bool returned = v->kind == EVENT_PAYMENT_RETURNED;
+    bool corrected = returned && str_equal(v->note, STR_LITERAL("corrected"));
+    m->returned_ms = returned ? v->time_ms : 0;
+    m->refunded_amount = corrected ? 0 : returned ? v->amount : v->refund.total_amount;
+    m->by = arena_text(arena, v->note);
+}
+
+static void *read_money(struct history *h, const struct event_view *v, uint64_t *changes)
+{
+    bool returns = v->kind == EVENT_PAYMENT_RETURNED || v->kind == EVENT_PAYMENT_PARTIALLY_RETURNED;
+    bool refunds = v->kind == EVENT_ORDER_REFUNDED || v->kind == EVENT_ORDER_PARTIALLY_REFUNDED;
+    if ((returns ? v->payment_order : v->order.id) != h->question.order ||
+        (!returns && !refunds && v->payment.len == 0)) {
+        return NULL;
+    }
+    Holdfast__Money *m = arena_alloc(&h->arena, sizeof *m);
+    holdfast__money__init(m);
+    m->time_ms = v->time_ms;
+    m->reason = arena_text(&h->arena, v->reason);
+    if (returns) {
+        *changes = v->reported;
+        put_return(m, v, &h->arena);
+    } else if (refunds) {
+        put_refund(m, v, &h->arena);
+    } else {
+        put_payment(m, v, &h->arena);
+    }
+    return m;
+}
+
+/* Takes the events that PostgreSQL may not have yet. False: it is too far behind. */
+static bool gather(struct history *h, const struct engine *e)
+{
+    static struct event_view views[32];
+    uint64_t next = engine_events_next(e), at = h->question.persisted + 1;
+    at = at > engine_events_first(e) ? at : engine_events_first(e);
+    if (h->question.before != 0 && h->question.before < next) {
+        next = h->question.before;
+    }
+    if (next > at + BACKLOG_MAX) {
+        return false;
+    }
+    h->recent = arena_alloc(&h->arena, (next > at ? next - at : 1) * sizeof h->recent[0]);
+    for (size_t got = 1; at < next && got > 0; at += got) {
+        got = engine_read_events(e, at, views, ARRAY_COUNT(views));
+        for (size_t i = 0; i < got && views[i].sequence < next; i++) {
+            struct recent *r = &h->recent[h->count];
+            *r = (struct recent){.sequence = views[i].sequence};
+            r->message = h->kind->read_event(h, &views[i], &r->changes);
+            h->count += r->message != NULL;
+        }
+    }
+    return true;
+}
+
+/* ---- the answer ---- */
+
+/* Says in the entry of a payment what came later of it. */
+static void apply_change(const struct history *h, const struct archive_answer *rows,
+                         const struct recent *change)
+{
+    const Holdfast__Money *from = change->message;
+    Holdfast__Money *to = NULL;
+    for (uint32_t i = 0; i < rows->count; i++) {
+        to = rows->entries[i].sequence == change->changes ? rows->entries[i].message : to;
+    }
+    for (size_t i = 0; i < h->count; i++) {
+        to = h->recent[i].sequence == change->changes ? h->recent[i].message : to;
+    }
+    if (to != NULL) {
+        to->returned_ms = from->returned_ms;
+        to->refunded_amount = from->refunded_amount;
+        to->by = from->by;
+    }
+}
+
+/* What PostgreSQL took over since memory was looked at counts as it stands there. */
+static void drop_persisted(struct history *h, uint64_t persisted)
+{
+    while (h->count > 0 && h->recent[0].sequence <= persisted) {
+        h->recent++;
+        h->count--;
+    }
+}
+
+/* Both merged, newest first. */
+static void respond(struct order_read *r, const struct archive_answer *rows)
+{
+    struct history *h = r->history;
+    struct arena *arena = &r->owner->arena;
+    Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
+    drop_persisted(h, rows->persisted);
+    size_t count = 0, limit = h->question.limit != 0 ? h->question.limit : h->count + rows->count;
+    void **items = arena_alloc(arena, (limit + 1) * sizeof items[0]);
+    uint64_t last = 0;
+    for (size_t i = 0; i < h->count; i++) {
+        if (h->recent[i].changes != 0) {
+            apply_change(h, rows, &h->recent[i]);
+        }
+    }
+    for (size_t i = h->count; i > 0 && count < limit; i--) {
+        const struct recent *x = &h->recent[i - 1];
+        if (x->changes == 0) {
+            last = x->sequence;
+            items[count++] = x->message;
+        }
+    }
+    for (uint32_t i = 0; i < rows->count && count < limit; i++) {
+        last = rows->entries[i].sequence;
+        items[count++] = rows->entries[i].message;
+    }
+    if (h->question.limit != 0 && count == limit) {
+        response.next_cursor = arena_alloc(arena, 24);
+        snprintf(response.next_cursor, 24, "%" PRIu64, last);
+    }
+    for (size_t i = 0; h->question.kind == HISTORY_MONEY && i < count / 2; i++) { /* oldest first */
+        void *newer = items[i];
+        items[i] = items[count - 1 - i];
+        items[count - 1 - i] = newer;
+    }
+    views_put_list(&response, h->kind->response, items, count, arena);
+    order_read_respond(r, &response);
+    arena_reset(arena);
+}
+
+static void history_cb(void *ctx, struct archive_answer *answer)
+{
+    struct order_read *r = ctx;
+    if (answer->outcome == ARCHIVE_AWAY) {
+        order_read_respond_away(r, answer->reason);
+    } else if (answer->outcome == ARCHIVE_ABSENT && !r->history->is_known) {
+        order_read_refuse(r, HOLDFAST__STATUS__STATUS_NOT_FOUND, "not found");
+    } else {
+        respond(r, answer);
+    }
+    archive_answer_free(answer);
+    order_read_free(r);
+}
+
+/* ---- the request ---- */
+
+static const struct kind kinds[] = {
+    {HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, HOLDFAST__RESPONSE__BODY_STOCK_CHANGES,
+     HISTORY_STOCK, read_stock,
+     "changes of stock are recorded since data format 2, and this cluster has an older one",
+     "changes of stock are kept in PostgreSQL, and this cluster has none"},
+    {HOLDFAST__REQUEST__BODY_LIST_SALE_CHANGES, HOLDFAST__RESPONSE__BODY_SALE_CHANGES, HISTORY_SALE,
+     read_sale,
+     "changes of sales are recorded since data format 2, and this cluster has an older one",
+     "changes of sales are kept in PostgreSQL, and this cluster has none"},
+    {HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY, HOLDFAST__RESPONSE__BODY_ORDER_MONEY, HISTORY_MONEY,
+     read_money, NULL,
+     "payments and refunds of orders are kept in PostgreSQL, and this cluster has none"},
+    {HOLDFAST__REQUEST__BODY_LIST_SINKS, HOLDFAST__RESPONSE__BODY_SINKS, HISTORY_SINKS, NULL, NULL,
+     NULL},
+};
+
+/* Of a list of changes; ListSaleChanges has the same fields. Returns NULL, or what is wrong. */
+static const char *read_page(struct archive_history *q, const Holdfast__ListStockChanges *list)
+{
+    q->limit = list->limit != 0 ? list->limit : LIMIT_DEFAULT;
+    return q->limit > LIMIT_MAX                                  ? "limit is above 500"
+           : !str_copy(q->of, sizeof q->of, str_from(list->sku)) ? "no id is that long"
+           : list->cursor[0] != '\0' && !str_to_u64(str_from(list->cursor), &q->before)
+               ? "not a cursor of this list"
+               : NULL;
+}
+
+static bool exists(const struct archive_history *q, const struct engine *e)
+{
+    struct sku_view sku;
+    return q->kind == HISTORY_STOCK   ? engine_get_sku(e, str_from(q->of), &sku)
+           : q->kind == HISTORY_SALE  ? engine_has_sale(e, str_from(q->of))
+           : q->kind == HISTORY_MONEY ? q->order != 0 && order_id_shard(q->order) < engine_shards(e)
+                                      : true;
+}
+
+/* An empty list would say that nobody has changed anything. */
+static void refuse_format(struct order_read *r, const char *why)
+{
+    Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
+    response.status = HOLDFAST__STATUS__STATUS_UNSUPPORTED;
+    response.message = (char *)(uintptr_t)why;
+    response.needs_format = 2;
+    order_read_respond(r, &response);
+}
+
+/* What memory has, and which events PostgreSQL must have. False: it is too far behind. */
+static bool look_into_memory(struct history *h, const struct engine *e)
+{
+    static struct order_view order;
+    struct archive_history *q = &h->question;
+    q->shards = engine_shards(e);
+    if (q->kind == HISTORY_SINKS) {
+        return true;
+    }
+    h->is_known = engine_get_order(e, q->order, &order);
+    q->shard = q->kind == HISTORY_MONEY ? order_id_shard(q->order)
+                                        : shard_of_user(str_from(q->of), q->shards);
+    q->persisted = engine_events_acked(e, q->shard);
+    return gather(h, e);
+}
+
+static void take(struct order_read *r, const struct kind *kind, const Holdfast__Request *request)
+{
+    const struct group *g = r->owner->group;
+    const struct engine *e = g->engine;
+    struct history *h = r->history = check_calloc(1, sizeof *h);
+    h->kind = kind;
+    h->question.kind = kind->archive;
+    arena_init(&h->arena);
+    const char *wrong = NULL;
+    if (kind->archive == HISTORY_MONEY) {
+        h->question.order = request->get_order_money->order;
+    } else if (kind->archive != HISTORY_SINKS) {
+        wrong = read_page(&h->question, request->list_stock_changes);
+    }
+    if (wrong != NULL) {
+        order_read_refuse(r, HOLDFAST__STATUS__STATUS_MALFORMED, wrong);
+    } else if (kind->needs_format != NULL && engine_format(e) < 2) {
+        refuse_format(r, kind->needs_format);
+    } else if (!exists(&h->question, e)) {
+        order_read_refuse(r, HOLDFAST__STATUS__STATUS_NOT_FOUND, "not found");
+    } else if (!engine_has_database(e) && kind->needs_database != NULL) {
+        order_read_refuse(r, HOLDFAST__STATUS__STATUS_UNSUPPORTED, kind->needs_database);
+    } else if (!engine_has_database(e) && kind->archive == HISTORY_SINKS) {
+        respond(r, &(struct archive_answer){.count = 0}); /* no events, so nobody gets any */
+    } else if (g->archive == NULL) {
+        order_read_respond_away(r, "this node has no postgres-url");
+    } else if (!look_into_memory(h, e)) {
+        order_read_respond_away(r, "it is too far behind");
+    } else {
+        archive_list_history(g->archive, &h->question, history_cb, r);
+        return;
+    }
+    order_read_free(r);
+}
+
+bool history_reads_take(struct order_reads *reads, struct requester *from,
+                        const Holdfast__Request *request)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
+        if (request->body_case == kinds[i].request) {
+            take(order_read_create(reads, from, request), &kinds[i], request);
+            return true;
+        }
+    }
+    return false;
+}

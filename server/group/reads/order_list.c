@@ -1,0 +1,294 @@
+/* See order_list.h. */
+#include "server/group/reads/order_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "engine/state/stats.h"
+#include "proto/record/order_id.h"
+#include "proto/record/shard.h"
+#include "server/group/reads/views.h"
+
+#define IDS_MAX 4096 /* of a user's orders in memory, or of orders that changed a moment ago */
+#define ID_TOP  ((uint64_t)INT64_MAX)
+#define ID_TEXT ((size_t)ORDER_ID_TEXT_SIZE - 1)
+
+/* ---- the request ---- */
+
+/* "o", the id below which the page begins, and given_from where there is one. No cursor of other lists begins
+ * so: those are hexadecimal numbers. */
+static bool read_cursor(struct order_list *l, struct str cursor)
+{
+    if (cursor.len == 0) {
+        return true;
+    }
+    bool pair = cursor.len == 1 + 2 * ID_TEXT;
+    if (cursor.ptr[0] != 'o' || (!pair && cursor.len != 1 + ID_TEXT)) {
+        return false;
+    }
+    struct str before = {cursor.ptr + 1, ID_TEXT}, given = {cursor.ptr + 1 + ID_TEXT, ID_TEXT};
+    return order_id_parse(before, &l->before) == 0 &&
+           (!pair || order_id_parse(given, &l->given_from) == 0);
+}
+
+const char *order_list_open(struct order_list *l, const Holdfast__List *request)
+{
+    *l = (struct order_list){
+        .filter = views_order_filter(request),
+        .limit = request->limit == 0 ? VIEWS_LIST_LIMIT_DEFAULT : request->limit,
+        .given_from = ID_TOP,
+    };
+    struct order_filter *f = &l->filter;
+    if (l->limit > VIEWS_LIST_LIMIT_MAX) {
+        return "limit: 1 to 500";
+    } else if (f->sale.len > ID_SIZE_MAX || f->user.len > ID_SIZE_MAX) {
+        return "sale, user: at most 64 bytes";
+    } else if (f->reference.len > REFERENCE_SIZE_MAX) {
+        return "reference: at most 64 bytes";
+    } else if (!read_cursor(l, str_from(request->cursor))) {
+        return "the cursor is not valid: begin without one";
+    }
+    memcpy(l->texts, f->sale.ptr, f->sale.len);
+    memcpy(l->texts + f->sale.len, f->user.ptr, f->user.len);
+    memcpy(l->texts + f->sale.len + f->user.len, f->reference.ptr, f->reference.len);
+    f->sale.ptr = l->texts;
+    f->user.ptr = l->texts + f->sale.len;
+    f->reference.ptr = l->texts + f->sale.len + f->user.len;
+    l->ids = check_malloc(IDS_MAX * sizeof l->ids[0]);
+    return NULL;
+}
+
+void order_list_close(struct order_list *l)
+{
+    free(l->ids);
+}
+
+/* ---- what memory has ---- */
+
+/* Nothing that the list could have has left memory. That one shard has no acknowledged event does not tell: with
+ * several PostgreSQL servers, orders of the others may have left. */
+static bool is_all_in_memory(const struct order_list *l, const struct engine *e)
+{
+    uint32_t shards = engine_shards(e);
+    return shards == 0 || engine_events_first(e) == 1 ||
+           (l->filter.user.len > 0 &&
+            engine_events_acked(e, shard_of_user(l->filter.user, shards)) == 0);
+}
+
+/* By the counts of the sale, or of all sales. Without a database, what has left memory is forgotten: there is nothing
+ * else to list. */
+static bool has_left_nothing(const struct order_list *l, const struct engine *e)
+{
+    return engine_has_every_order(e) || !engine_has_database(e) ||
+           (l->filter.sale.len > 0 && engine_has_all_orders(e, l->filter.sale));
+}
+
+/* Up to which event PostgreSQL has all: of the user's shard, or of every shard. */
+static uint64_t find_persisted(const struct order_list *l, const struct engine *e)
+{
+    uint32_t shards = engine_shards(e);
+    if (is_all_in_memory(l, e)) {
+        return 0;
+    } else if (l->filter.user.len > 0) {
+        return engine_events_acked(e, shard_of_user(l->filter.user, shards));
+    }
+    uint64_t persisted = UINT64_MAX;
+    for (uint32_t shard = 0; shard < shards; shard++) {
+        uint64_t acked = engine_events_acked(e, shard);
+        persisted = acked < persisted ? acked : persisted;
+    }
+    return persisted;
+}
+
+/* Up to which event a database must have all to know every order that has left memory. */
+static uint64_t find_needed(const struct order_list *l, const struct engine *e)
+{
+    uint64_t left = engine_left_event(e);
+    if (l->filter.user.len > 0 && engine_shards(e) > 0) {
+        uint64_t acked = engine_events_acked(e, shard_of_user(l->filter.user, engine_shards(e)));
+        return acked < left ? acked : left;
+    }
+    return left;
+}
+
+/* A page is of one moment: later orders are not in it. Else it could have one and lack another that came before. */
+static void set_top(struct order_list *l, const struct engine *e)
+{
+    uint64_t next = order_id_make(engine_index(e) + 1, 0, 0);
+    l->filter.before = l->before != 0 && l->before < next ? l->before : next;
+}
+
+/* All of the user, or with the reference: these are chained. False: neither is asked for, or there are too many. */
+static bool find_chained(struct order_list *l, const struct engine *e)
+{
+    const struct order_filter *f = &l->filter;
+    if (f->user.len == 0 && f->reference.len == 0) {
+        return false;
+    }
+    l->count = f->reference.len > 0 ? engine_find_referring_orders(e, f, l->ids, IDS_MAX)
+                                    : engine_find_user_orders(e, f, l->ids, IDS_MAX);
+    l->has_all = l->count != SIZE_MAX;
+    return l->has_all;
+}
+
+enum order_list_source order_list_gather(struct order_list *l, const struct engine *e)
+{
+    const struct order_filter *f = &l->filter;
+    set_top(l, e);
+    l->persisted = find_persisted(l, e);
+    bool in_memory = is_all_in_memory(l, e);
+    bool all = in_memory || has_left_nothing(l, e);
+    if (find_chained(l, e)) {
+        return all ? ORDER_LIST_MEMORY : ORDER_LIST_ARCHIVE;
+    }
+    size_t max = order_filter_changes(f) ? IDS_MAX : l->limit;
+    enum fresh_orders fresh =
+        engine_find_fresh_orders(e, f, l->persisted, l->ids, max, &l->count, &l->complete_from);
+    if (fresh == FRESH_TOO_MANY) {
+        return ORDER_LIST_BEHIND;
+    }
+    if (fresh == FRESH_ALL && in_memory) {
+        l->complete_from = 0;
+        return ORDER_LIST_MEMORY;
+    }
+    bool is_full = l->count >= l->limit && l->ids[l->limit - 1] >= l->complete_from;
+    return fresh == FRESH_SOME || is_full ? ORDER_LIST_MEMORY : ORDER_LIST_ARCHIVE;
+}
+
+struct archive_list order_list_question(const struct order_list *l, const struct engine *e)
+{
+    uint64_t needed = find_needed(l, e);
+    return (struct archive_list){
+        .filter = &l->filter,
+        .limit = l->limit,
+        .shards = engine_shards(e),
+        .user_shard = l->filter.user.len > 0 ? shard_of_user(l->filter.user, engine_shards(e)) : 0,
+        .persisted = l->persisted > needed ? l->persisted : needed,
+    };
+}
+
+bool order_list_is_current(const struct order_list *l, const struct engine *e,
+                           const struct archive_answer *rows)
+{
+    return rows->persisted >= find_needed(l, e);
+}
+
+/* ---- without PostgreSQL ---- */
+
+static uint64_t count_recalls(const struct engine *e)
+{
+    struct engine_stats stats;
+    engine_get_stats(e, &stats);
+    return stats.commands[COMMAND_ORDER_RECALL];
+}
+
+bool order_list_scan_begin(struct order_list *l, const struct engine *e,
+                           enum order_list_source *source)
+{
+    set_top(l, e);
+    if (find_chained(l, e)) {
+        *source = has_left_nothing(l, e) ? ORDER_LIST_MEMORY : ORDER_LIST_ARCHIVE;
+        return true;
+    }
+    l->count = 0;
+    l->cursor = 0;
+    l->recalls = count_recalls(e);
+    l->is_whole = has_left_nothing(l, e);
+    return order_list_scan(l, e, source);
+}
+
+bool order_list_scan(struct order_list *l, const struct engine *e, enum order_list_source *source)
+{
+    struct order_filter f = l->filter;
+    f.before = l->given_from < f.before ? l->given_from : f.before;
+    engine_scan_orders(e, &f, &l->cursor, l->ids, &l->count, l->limit + 1);
+    if (l->cursor != 0) {
+        return false;
+    }
+    l->has_all = true;
+    /* Meanwhile one may have left and come back to where it was not seen. */
+    bool is_whole = l->is_whole && has_left_nothing(l, e) && count_recalls(e) == l->recalls;
+    *source = is_whole ? ORDER_LIST_MEMORY : ORDER_LIST_ARCHIVE;
+    return true;
+}
+
+/* ---- the page ---- */
+
+/* Merges both, the largest id first, as far down as both are complete. Returns the id at which it ends, if there may be
+ * more below it; else 0. */
+static uint64_t fill_page(const struct order_list *l, const struct engine *e,
+                          const struct archive_answer *rows, uint64_t complete_from,
+                          struct order_page *p, struct arena *arena)
+{
+    size_t i = 0;
+    uint32_t k = 0, rows_count = rows != NULL ? rows->count : 0;
+    uint64_t last = 0;
+    struct order_view view;
+    p->orders = arena_alloc(arena, l->limit * sizeof p->orders[0]);
+    while (i < l->count || k < rows_count) {
+        uint64_t known = i < l->count ? l->ids[i] : 0;
+        const struct order_view *row = k < rows_count ? &rows->orders[k] : NULL;
+        uint64_t id = row != NULL && row->id > known ? row->id : known;
+        if (id < complete_from) {
+            return 0;
+        } else if (p->count == l->limit) {
+            return last;
+        }
+        i += id == known;
+        k += row != NULL && row->id == id;
+        if (engine_get_order(e, id, &view)) {
+            if (id >= l->given_from || !order_filter_matches(&l->filter, &view)) {
+                continue;
+            }
+            struct order_view *copy = arena_alloc(arena, sizeof *copy);
+            *copy = view;
+            p->orders[p->count++] = copy;
+        } else if (row != NULL && row->id == id) {
+            p->orders[p->count++] = row;
+        } else {
+            continue; /* it has left memory since */
+        }
+        last = id;
+    }
+    return 0;
+}
+
+bool order_list_page(const struct order_list *l, const struct engine *e,
+                     enum order_list_source source, const struct archive_answer *rows,
+                     struct order_page *page, struct arena *arena)
+{
+    uint64_t top = l->filter.before;
+    bool partial = source == ORDER_LIST_ARCHIVE && rows == NULL;
+    uint64_t complete_from = rows != NULL ? rows->complete_from : l->has_all ? 0 : l->complete_from;
+    *page = (struct order_page){.given = l->given_from};
+    page->next = fill_page(l, e, rows, complete_from, page, arena);
+    if (partial && l->has_all) {
+        /* Orders that only PostgreSQL has may stand between these: the next pages begin above them. */
+        page->given = page->next != 0 ? page->next : 1;
+        page->next = top;
+    } else if (page->next == 0 && complete_from != 0) {
+        page->next = complete_from < top ? complete_from : top;
+    }
+    return !partial || page->count > 0;
+}
+
+bool order_list_answer(const struct order_list *l, const struct engine *e,
+                       enum order_list_source source, const struct archive_answer *rows,
+                       Holdfast__Response *response, struct arena *arena)
+{
+    struct order_page p;
+    if (!order_list_page(l, e, source, rows, &p, arena)) {
+        return false;
+    }
+    views_put_orders(p.orders, p.count, response, arena);
+    if (p.next != 0) {
+        char *cursor = response->next_cursor = arena_alloc(arena, 1 + 2 * ID_TEXT + 1);
+        cursor[0] = 'o';
+        order_id_format(p.next, cursor + 1);
+        if (p.given != ID_TOP) {
+            order_id_format(p.given, cursor + 1 + ID_TEXT);
+        }
+    }
+    return true;
+}

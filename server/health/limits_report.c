@@ -1,0 +1,131 @@
+#include "server/health/limits_report.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/metrics.h"
+#include "engine/state/limits.h"
+
+#define ADVICE_SIZE 256
+#define NAME_SIZE   32
+
+#define POSTGRES "see why PostgreSQL is behind: holdfastctl persist status"
+
+/* "`name` is reached: 10 of 10 `records`; `refused`: `remedy`" */
+static const struct words {
+    const char *name; /* as an administrator calls it */
+    const char *records;
+    const char *refused;
+    const char *remedy; /* NULL: it can be raised */
+    bool refuses_orders;
+} words[] = {
+    [LIMIT_SKUS] = {"skus-max", "SKUs", "new SKUs are refused", NULL, false},
+    [LIMIT_SALES] = {"sales-max", "sales", "new sales are refused", NULL, false},
+    [LIMIT_USERS] = {"users-max", "users", "orders of new users are refused", NULL, true},
+    [LIMIT_ELIGIBILITIES] = {"eligibilities-max", "rights and buyers of all sales",
+                             "orders of new buyers are refused", NULL, true},
+    [LIMIT_ORDERS] = {"orders-max", "orders", "new orders are refused", NULL, true},
+    [LIMIT_IDEMPOTENCY] = {"idempotency-max", "remembered keys",
+                           "who would get no order is told to come again", NULL, false},
+    [LIMIT_LEASES] = {"leases-max", "leases", "new leases are refused", NULL, false},
+    [LIMIT_EVENTS] = {"events-max", "events that PostgreSQL lacks", "new orders are refused",
+                      POSTGRES, true},
+    [LIMIT_RETURNS] = {"the list of payments to return", "payments",
+                       "further ones are refused until the platform reports them again",
+                       "return some, then holdfastctl payment returned", false},
+    [LIMIT_SALE_CHANGES] = {"the list of changes of sales", "changes that PostgreSQL lacks",
+                            "changes of sales are refused", POSTGRES, false},
+};
+_Static_assert(ARRAY_COUNT(words) == LIMITS_COUNT + 1, "words for each limit");
+
+static const char *remedy_of(const struct engine *e, const struct words *w)
+{
+    return w->remedy != NULL      ? w->remedy
+           : engine_format(e) < 3 ? "to raise it, put data format 3 in force: holdfastctl cluster "
+                                    "format"
+                                  : "to raise it, configure more and restart the nodes one after "
+                                    "the other";
+}
+
+/* What is so, and what to do; empty: there is room. */
+static void advise(const struct engine *e, const struct limit_use *u, char out[static ADVICE_SIZE])
+{
+    const struct words *w = &words[u->limit];
+    bool reached = u->level == LIMIT_LEVEL_REACHED;
+    out[0] = '\0';
+    if (u->level != LIMIT_LEVEL_ROOM) {
+        snprintf(out, ADVICE_SIZE, "%s is %s: %" PRIu64 " of %" PRIu64 " %s. %s%s; %s", w->name,
+                 reached ? "reached" : "nearly reached", u->used, u->max, w->records,
+                 reached ? "Now " : "When it is reached, ", w->refused, remedy_of(e, w));
+    }
+}
+
+void limits_report_fill(const struct engine *e, Holdfast__NodeStatusResult *m, struct arena *arena)
+{
+    struct limit_use uses[LIMITS_COUNT];
+    struct command_limits room;
+    if (!engine_initialized(e)) {
+        return;
+    }
+    engine_read_limits(e, uses);
+    engine_get_room(e, &room);
+    m->limits = arena_alloc(arena, LIMITS_COUNT * sizeof(void *));
+    for (size_t i = 0; i < LIMITS_COUNT; i++) {
+        Holdfast__LimitUse *to = arena_alloc(arena, sizeof *to);
+        holdfast__limit_use__init(to);
+        to->name = arena_alloc(arena, NAME_SIZE);
+        snprintf(to->name, NAME_SIZE, "%s", engine_limit_name(uses[i].limit));
+        to->used = uses[i].used;
+        to->max = uses[i].max;
+        to->level = (uint32_t)uses[i].level;
+        to->room =
+            uses[i].limit <= LIMIT_RAISABLE_MAX ? command_limits_get(&room, uses[i].limit) : 0;
+        to->refuses_orders = words[uses[i].limit].refuses_orders;
+        to->advice = arena_alloc(arena, ADVICE_SIZE);
+        advise(e, &uses[i], to->advice);
+        m->limits[m->n_limits++] = to;
+    }
+}
+
+void limits_report_write_lines(const struct engine *e, struct text *lines)
+{
+    struct limit_use uses[LIMITS_COUNT];
+    char advice[ADVICE_SIZE];
+    if (!engine_initialized(e)) {
+        return;
+    }
+    engine_read_limits(e, uses);
+    for (size_t i = 0; i < LIMITS_COUNT; i++) {
+        advise(e, &uses[i], advice);
+        if (advice[0] != '\0') {
+            text_appendf(lines, "[!]%s\n", advice);
+        }
+    }
+}
+
+void limits_report_write_metrics(const struct engine *e, struct text *t)
+{
+    static const struct {
+        const char *name, *help;
+    } families[] = {
+        {"holdfast_limit_used", "How much of each limit of the cluster is used."},
+        {"holdfast_limit_max", "Each limit of the cluster."},
+        {"holdfast_limit_level", "0 there is room, 1 nearly reached, 2 reached."},
+    };
+    struct limit_use uses[LIMITS_COUNT];
+    if (!engine_initialized(e)) {
+        return;
+    }
+    engine_read_limits(e, uses);
+    for (size_t f = 0; f < ARRAY_COUNT(families); f++) {
+        metrics_family(t, families[f].name, "gauge", families[f].help);
+        for (size_t i = 0; i < LIMITS_COUNT; i++) {
+            const uint64_t values[] = {uses[i].used, uses[i].max, uses[i].level};
+            char labels[64];
+            snprintf(labels, sizeof labels, "limit=\"%s\"", engine_limit_name(uses[i].limit));
+            metrics_sample_u64(t, families[f].name, labels, values[f]);
+        }
+    }
+}

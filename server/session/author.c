@@ -1,0 +1,102 @@
+#include "server/session/author.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "server/session/rights.h"
+
+#define MACHINES (CREDENTIAL_GATEWAY | CREDENTIAL_NODE) /* the others belong to people */
+
+static const struct str nobody = {"", 0};
+
+/* Of who may name somebody: what can stand in a command. */
+static struct str name_or(struct str text, uint32_t size_max, struct str otherwise)
+{
+    return text.len > 0 && str_is_name(text, size_max) ? text : otherwise;
+}
+
+/* "tom" of "warehouse/tom"; empty: it belongs to nobody. */
+static struct str owner_of(struct str credential)
+{
+    const char *slash = credential.len > 0 ? memchr(credential.ptr, '/', credential.len) : NULL;
+    if (slash == NULL || (credential_kind_of(credential.ptr) & MACHINES) != 0) {
+        return nobody;
+    }
+    return (struct str){slash + 1, credential.len - (uint32_t)(slash + 1 - credential.ptr)};
+}
+
+bool author_of(const struct session *s, const struct command_author *given, bool asked,
+               struct command_author *author)
+{
+    if (!asked && given == NULL &&
+        (s->rights == RIGHTS_ALL || (s->rights & (CREDENTIAL_ADMIN | MACHINES)) != 0)) {
+        return false; /* a crowd's orders come here */
+    }
+    struct str credential = str_from(link_peer_name(s->link));
+    struct str from =
+        name_or(str_from(link_remote(s->link)), AUTHOR_FROM_SIZE_MAX, STR_LITERAL("-"));
+    bool shared = s->rights == RIGHTS_ALL;
+    uint32_t kind = shared ? 0 : credential_kind_of(credential.ptr);
+    *author = (struct command_author){credential, owner_of(credential), from};
+    if (kind == CREDENTIAL_NODE) {
+        if (given == NULL) {
+            return false;
+        }
+        bool proved = credential_name_is_valid(given->credential);
+        author->credential = proved ? given->credential : nobody;
+    } else if (!shared && kind != CREDENTIAL_ADMIN) {
+        return asked || given != NULL || (kind & MACHINES) == 0;
+    }
+    if (given != NULL) {
+        author->person = name_or(given->person, BY_SIZE_MAX, author->person);
+        author->from = name_or(given->from, AUTHOR_FROM_SIZE_MAX, from);
+    }
+    return asked || given != NULL;
+}
+
+void author_sign(struct command *c, const struct command_author *author)
+{
+    struct str owner = owner_of(author->credential);
+    if (owner.len > 0 && str_equal(owner, author->person)) {
+        command_set_by(c, owner);
+    }
+    c->author = *author;
+}
+
+bool author_read(const Holdfast__Author *message, struct command_author *author)
+{
+    if (message != NULL) {
+        *author = (struct command_author){str_from(message->credential), str_from(message->person),
+                                          str_from(message->from)};
+    }
+    return message != NULL;
+}
+
+Holdfast__Author *author_message(Holdfast__Author *message, struct author_names *names,
+                                 const struct command_author *author)
+{
+    (void)str_copy(names->credential, sizeof names->credential, author->credential);
+    (void)str_copy(names->person, sizeof names->person, author->person);
+    (void)str_copy(names->from, sizeof names->from, author->from);
+    message->credential = names->credential;
+    message->person = names->person;
+    message->from = names->from;
+    return message;
+}
+
+static struct str keep(char **at, struct str text)
+{
+    memcpy(*at, text.len > 0 ? text.ptr : "", text.len);
+    *at += text.len;
+    return (struct str){*at - text.len, text.len};
+}
+
+void author_copy(struct author_copy *to, const struct command_author *from)
+{
+    char *at = to->texts;
+    CHECK(from->credential.len < CREDENTIAL_NAME_SIZE && from->person.len <= BY_SIZE_MAX &&
+          from->from.len <= AUTHOR_FROM_SIZE_MAX);
+    to->author.credential = keep(&at, from->credential);
+    to->author.person = keep(&at, from->person);
+    to->author.from = keep(&at, from->from);
+}

@@ -1,0 +1,36 @@
+/* author: whom the audit log names for what comes over a link (docs/adr/0065).
+ *
+ * What the sender has proved counts: its credential, and the address. What it says of the person whom it acts for counts
+ * only if it has an admin's credential, the cluster's key or that of a node, which passes on what it was told. */
+#ifndef SERVER_AUTHOR_H
+#define SERVER_AUTHOR_H
+
+#include "proto/command/command.h"
+#include "proto/credential.h"
+#include "server/session/session.h"
+
+/* given: what the request says of its author; NULL: nothing. False: nobody is recorded, for it may be a buyer's order.
+ * asked: it is none, so there is always somebody. *author borrows. */
+bool author_of(const struct session *s, const struct command_author *given, bool asked,
+               struct command_author *author);
+
+/* Puts the author before the command, and into its own field where it has one, if the credential is that person's. */
+void author_sign(struct command *c, const struct command_author *author);
+
+/* As requests have it. False: it has none. */
+bool author_read(const Holdfast__Author *message, struct command_author *author);
+struct author_names {
+    char credential[CREDENTIAL_NAME_SIZE], person[BY_SIZE_MAX + 1], from[AUTHOR_FROM_SIZE_MAX + 1];
+};
+/* Fills the message, which borrows the names. Returns it. */
+Holdfast__Author *author_message(Holdfast__Author *message, struct author_names *names,
+                                 const struct command_author *author);
+
+/* Texts of one's own. */
+struct author_copy {
+    struct command_author author;
+    char texts[CREDENTIAL_NAME_SIZE + BY_SIZE_MAX + AUTHOR_FROM_SIZE_MAX];
+};
+void author_copy(struct author_copy *to, const struct command_author *from);
+
+#endif
