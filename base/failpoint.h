@@ -50,7 +50,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "base/text.h"
 
 /* The moment passes; all but sleep and abort have no effect here, and are refused. */

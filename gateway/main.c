@@ -19,10 +19,10 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/config/options.h"
 #include "base/failpoint.h"
 #include "base/heap.h"
 #include "base/log.h"
-#include "base/options.h"
 #include "base/pages.h"
 #include "gateway/api/gateway.h"
 #include "gateway/api/monitor/access_log.h"

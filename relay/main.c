@@ -14,11 +14,11 @@
 #include <sodium.h>
 
 #include "base/check.h"
+#include "base/config/options.h"
+#include "base/config/secret_file.h"
 #include "base/failpoint.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/options.h"
-#include "base/secret_file.h"
 #include "relay/relay.h"
 #include "relay/status.h"
 #include "storage/postgres/connection/connect.h"

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/config/secret_file.h"
 #include "base/failpoint.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/secret_file.h"
 #include "base/str.h"
 #include "proto/limits.h"
 #include "storage/postgres/connection/connect.h"

@@ -1,13 +1,13 @@
 /* options: how holdfastd is configured: flags over environment over file over default
- * (base/options.h). */
+ * (base/config/options.h). */
 #ifndef SERVER_OPTIONS_H
 #define SERVER_OPTIONS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/config/options.h"
 #include "base/log.h"
-#include "base/options.h"
 #include "net/link/address.h"
 #include "proto/command/capacity.h"
 #include "proto/node/cluster_id.h"

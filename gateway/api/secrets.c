@@ -2,8 +2,8 @@
 
 #include <sodium.h>
 
+#include "base/config/secret_file.h"
 #include "base/log.h"
-#include "base/secret_file.h"
 
 /* Providers sign for many with the same keys: the issuer tells ours from those. */
 static int read_jwks(struct secrets *s, const struct secret_files *files)

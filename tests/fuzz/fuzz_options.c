@@ -1,4 +1,4 @@
-/* Options of a program from file, environment and flags (base/options.h).
+/* Options of a program from file, environment and flags (base/config/options.h).
  *
  * Input: parts that are separated by a zero byte: the file, then flags; a part that begins with '='
  * is the value of HOLDFAST_SIZE in the environment. A first part that begins with "L:" is one value
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tests/fuzz/fuzz.h"
 
 #define FLAGS_MAX 12

@@ -8,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "net/webhook.h"
 #include "tools/bench/http/request.h"
 

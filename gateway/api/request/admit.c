@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
+#include "base/config/options.h"
 #include "base/log.h"
-#include "base/options.h"
 #include "gateway/admission/forwarded.h"
 #include "gateway/api/handlers/handlers.h"
 #include "gateway/api/request/route_parts.h"

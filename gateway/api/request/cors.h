@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "base/str.h"
 
 struct exchange;

@@ -3,7 +3,7 @@
 #ifndef GATEWAY_PAGES_H
 #define GATEWAY_PAGES_H
 
-#include "base/options.h"
+#include "base/config/options.h"
 
 struct pages;
 

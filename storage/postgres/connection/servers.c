@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/config/secret_file.h"
 #include "base/file.h"
-#include "base/secret_file.h"
 #include "base/str.h"
 #include "storage/postgres/connection/connect.h"
 

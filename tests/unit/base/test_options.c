@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/options.h"
+#include "base/config/options.h"
 
 static const char *listen_value;
 static bool verbose;

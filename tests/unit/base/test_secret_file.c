@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/secret_file.h"
 #include "base/log.h"
-#include "base/secret_file.h"
 
 static char said[1024];
 

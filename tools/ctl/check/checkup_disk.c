@@ -13,7 +13,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/shell.h"
 

@@ -63,7 +63,7 @@ static bool is_overridden(bool tell)
 
 /* ---- add ---- */
 
-/* Appends "name = value" as base/options_file.c reads it. False: it cannot be written there. */
+/* Appends "name = value" as base/config/options_file.c reads it. False: it cannot be written there. */
 static bool put_value(struct text *t, const char *name, const char *value)
 {
     char quote = strchr(value, '"') == NULL ? '"' : '\'';

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/options.h"
 #include "base/file.h"
-#include "base/options.h"
 #include "base/str.h"
 
 #define URL_SIZE 4096 /* as the nodes take it */

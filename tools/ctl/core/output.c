@@ -7,7 +7,7 @@
 #include <wchar.h>
 
 #include "base/check.h"
-#include "base/options.h"
+#include "base/config/options.h"
 #include "proto/record/currency.h"
 
 #define GREEN "\033[32m"

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/options.h"
+#include "base/config/options.h"
 #include "proto/limits.h"
 #include "proto/record/order_id.h"
 #include "proto/record/user_id.h"

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/options.h"
+#include "base/config/options.h"
 #include "proto/limits.h"
 #include "tools/ctl/core/parse.h"
 

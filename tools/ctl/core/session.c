@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/options.h"
+#include "base/config/options.h"
 #include "net/link/address.h"
 #include "proto/command/command.h"
 #include "proto/record/new_id.h"

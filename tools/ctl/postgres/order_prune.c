@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/options.h"
+#include "base/config/options.h"
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
 #include "tools/ctl/postgres/prune.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/config/secret_file.h"
 #include "base/file.h"
-#include "base/secret_file.h"
 #include "net/link/address.h"
 #include "net/webhook.h"
 #include "relay/probe.h"

@@ -22,10 +22,10 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/config/options_internal.h"
+#include "base/config/secret_file.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "base/options_internal.h"
-#include "base/secret_file.h"
 #include "base/str.h"
 
 #define FILE_SIZE_MAX (1 << 20)

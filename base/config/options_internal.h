@@ -2,7 +2,7 @@
 #ifndef BASE_OPTIONS_INTERNAL_H
 #define BASE_OPTIONS_INTERNAL_H
 
-#include "base/options.h"
+#include "base/config/options.h"
 
 #define OPTION_ENVIRONMENT_SIZE 96 /* of a variable's name */
 #define OPTION_BLANKS           " \t\v\f"

@@ -1,4 +1,4 @@
-#include "base/secret_file.h"
+#include "base/config/secret_file.h"
 
 #include <stddef.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-#include "base/options_internal.h"
+#include "base/config/options_internal.h"
 
 #include <ctype.h>
 #include <errno.h>

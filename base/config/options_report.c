@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/config/options_internal.h"
 #include "base/log.h"
-#include "base/options_internal.h"
 
 void option_environment_name(const struct option *option, char name[static OPTION_ENVIRONMENT_SIZE])
 {
