@@ -27,8 +27,7 @@ ssize_t file_read(const char *path, char *to, size_t size);
 /* Looks for a file that comes with this program. places: paths from the program's folder; the last is NULL. Returns false
  * when it is in none of them; *to is the last one looked at. */
 bool file_find(const char *const *places, char *to, size_t size);
-/* Where tools/chaos is: in a build directory, and installed. For file_find. */
-#define FILE_TOOL(name)                                                                            \
-    ((const char *const[]){"../chaos/" name, "../share/holdfast/chaos/" name, NULL})
+/* Where a script of tools/ is, such as "local/demo.py": in a build directory, and installed. For file_find. */
+#define FILE_TOOL(name) ((const char *const[]){"../" name, "../share/holdfast/" name, NULL})
 
 #endif

@@ -3,9 +3,13 @@ subdir('bench')
 subdir('sheet')
 subdir('ctl')
 
-# The fault tool, and `holdfastctl demo`: Python, whole; chaos/programs.py finds the programs that it starts. In the build
-# directory a link stands where holdfastctl looks for them.
-run_command('ln', '-sfn', meson.current_source_dir() / 'chaos', meson.current_build_dir() / 'chaos', check: true)
+# The fault tool and the local cluster of `holdfastctl demo` are Python. In the build directory, a link is where
+# holdfastctl and holdfast-bench look for each.
+foreach folder : ['chaos', 'local']
+  run_command('ln', '-sfn', meson.current_source_dir() / folder, meson.current_build_dir() / folder, check: true)
+endforeach
+install_subdir('local', install_dir: get_option('datadir') / 'holdfast',
+  exclude_files: ['README.md'], exclude_directories: ['__pycache__'])
 install_subdir('chaos', install_dir: get_option('datadir') / 'holdfast',
   exclude_files: ['README.md', 'faults/README.md', 'check/README.md'],
   exclude_directories: ['porcupine', '__pycache__', 'faults/__pycache__', 'check/__pycache__'])

@@ -20,7 +20,7 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/chaos"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "tools" / name) for name in ("chaos", "local")]
 from cluster import Cluster  # noqa: E402
 
 

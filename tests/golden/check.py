@@ -12,7 +12,7 @@ import tarfile
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parent / "faults")]
+sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "tools/local"), str(HERE.parent / "faults")]
 
 from cluster import Cluster  # noqa: E402
 from faultclock import FaultClock  # noqa: E402

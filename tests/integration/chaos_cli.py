@@ -18,7 +18,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tools/chaos"))
+sys.path[:0] = [str(ROOT / "tools" / name) for name in ("chaos", "local")]
 
 import check  # noqa: E402
 import cli  # noqa: E402

@@ -446,7 +446,7 @@ def nothing_left(directory, token):
 
 
 def maker(build, directory):
-    child = subprocess.Popen([sys.executable, "-c", MAKER, str(harness.ROOT / "tools/chaos"), build, directory],
+    child = subprocess.Popen([sys.executable, "-c", MAKER, str(harness.ROOT / "tools/chaos"), str(harness.ROOT / "tools/local"), build, directory],
                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
     assert child.stdout.readline() == "hurt\n"
     return child

@@ -25,7 +25,7 @@ sys.path.append(str(harness.ROOT / "gateway/api/definition"))
 import routes  # noqa: E402
 
 PAGES = harness.ROOT / "gateway/pages"
-POLICY = "".join(re.findall(r'"(.*?)"', (PAGES / "pages.c").read_text().partition("#define POLICY")[2].partition("\n\n")[0]))
+POLICY = "".join(re.findall(r'"(.*?)"', (PAGES / "server/pages.c").read_text().partition("#define POLICY")[2].partition("\n\n")[0]))
 PAGE_SALES = 500
 STEPS = 120
 ERROR = "cannot connect to database shop: 10.0.0.7 port 5432: Connection refused (is PostgreSQL running there?)"
@@ -171,7 +171,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         name = path.partition("/pages/")[2] or "dashboard.html"
         kind = {"js": "text/javascript", "css": "text/css", "html": "text/html"}[name.rpartition(".")[2]]
-        self.send(200, re.sub(r"@\{([\w.]+)\}", r"\1", (PAGES / name).read_text()), kind)
+        self.send(200, re.sub(r"@\{([\w.]+)\}", r"\1", (PAGES / "dashboard" / name).read_text()), kind)
 
     def send(self, status, text, kind):
         self.send_response(status)

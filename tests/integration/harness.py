@@ -6,7 +6,7 @@ import time
 import typing
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tools/chaos"), str(ROOT / "tests/faults")]
+sys.path[:0] = [str(ROOT / "tools/chaos"), str(ROOT / "tools/local"), str(ROOT / "tests/faults")]
 
 
 def run_tests(script: dict[str, typing.Any]) -> None:

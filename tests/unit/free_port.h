@@ -2,7 +2,7 @@
  *
  * It lies below those that the kernel gives to outgoing connections: they would take it meanwhile, and keep it for a minute
  * after their end. And it stays bound here until this process ends, which keeps out whoever does not ask for SO_REUSEADDR:
- * every server does, this function does not. tools/chaos/processes.py does the same. */
+ * every server does, this function does not. tools/local/processes.py does the same. */
 #ifndef TESTS_UNIT_FREE_PORT_H
 #define TESTS_UNIT_FREE_PORT_H
 

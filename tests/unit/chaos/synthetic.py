@@ -13,7 +13,7 @@ import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools/chaos"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[3] / "tools" / name) for name in ("chaos", "local")]
 
 from check.effects import order_number  # noqa: E402
 from check.model import PENDING, Model, content  # noqa: E402

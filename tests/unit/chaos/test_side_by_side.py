@@ -16,7 +16,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tools/chaos"))
+sys.path[:0] = [str(ROOT / "tools" / name) for name in ("chaos", "local")]
 
 import side_by_side  # noqa: E402
 import waits  # noqa: E402

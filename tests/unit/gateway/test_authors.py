@@ -6,7 +6,7 @@ import pathlib
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tools/chaos"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[3] / "tools" / name) for name in ("chaos", "local")]
 from gateway_harness import Stage  # noqa: E402
 from processes import Process, free_port  # noqa: E402
 

@@ -12,7 +12,7 @@ from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "tools/chaos"))
+sys.path[:0] = [str(ROOT / "tools" / name) for name in ("chaos", "local")]
 
 import arguments  # noqa: E402
 import commands  # noqa: E402

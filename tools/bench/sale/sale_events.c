@@ -23,7 +23,7 @@ int sale_events_open(struct sale *s)
           posix_spawn_file_actions_init(&actions) == 0 &&
           posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO) == 0 &&
           posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) == 0);
-    bool good = file_find(FILE_TOOL("deliveries.py"), program, sizeof program) &&
+    bool good = file_find(FILE_TOOL("chaos/deliveries.py"), program, sizeof program) &&
                 cluster_command(&s->cluster, "", ctl, sizeof ctl) == 0 &&
                 posix_spawn(&pid, python, &actions, NULL, arguments, environ) == 0;
     posix_spawn_file_actions_destroy(&actions);

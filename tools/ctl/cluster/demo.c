@@ -1,4 +1,4 @@
-/* demo up|down|status: a whole cluster on one machine. tools/chaos/demo.py does it, with what starts clusters for the fault
+/* demo up|down|status: a whole cluster on one machine. tools/local/demo.py does it, with what starts clusters for the fault
  * tool and the tests; here the data's owner is asked before they go, and answers are printed. */
 #include <limits.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@ static enum ctl_exit ask(json_t *request, json_t **answer)
 {
     *answer = NULL;
     char path[PATH_MAX];
-    bool found = file_find(FILE_TOOL("demo.py"), path, sizeof path);
+    bool found = file_find(FILE_TOOL("local/demo.py"), path, sizeof path);
     char *text = json_dumps(request, JSON_COMPACT);
     CHECK(text != NULL && setenv("HOLDFAST_DEMO", text, 1) == 0 &&
           setenv("HOLDFAST_DEMO_PROGRAM", path, 1) == 0);
