@@ -1,5 +1,5 @@
-# What earlier versions wrote: README.md. All read every v* directory there is.
-golden_directories = ['v2', 'v3-format1', 'v3-format2', 'v4', 'v5']
+# What earlier versions wrote: README.md. All read every format* directory there is.
+golden_directories = ['format1-4bd068a', 'format1-6223a82', 'format2-6223a82', 'format3-911ef5e6', 'format4-a582f06b']
 golden_paths = []
 decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
@@ -22,10 +22,10 @@ test('golden-data', find_program('python3'), args: [files('check.py'), meson.pro
   suite: 'integration', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl])
 test('golden-database', find_program('python3'), args: [files('database.py'), meson.project_build_root(), golden_paths],
   suite: 'integration', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl])
-# One script of requests and commands, and what the release answered that v2 is of.
+# One script of requests and commands, and what the release answered that format1-4bd068a is of.
 foreach data_format : ['1', '2', '3', '4']
   test('golden-programs-format' + data_format, find_program('python3'),
-    args: [files('programs.py'), meson.project_build_root(), files('v2/programs.json'), data_format],
+    args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
     suite: 'integration', timeout: 180, depends: [first_format, holdfast_gateway, holdfastctl])
 endforeach
 test('golden-columns', find_program('python3'), args: files('columns.py'), suite: 'tidy')

@@ -170,7 +170,7 @@ if find_program('chromium', required: false).found() and find_program('chromedri
   test('shop', find_program('/usr/bin/python3'), args: [files('shop.py'), meson.project_build_root()],
     suite: 'integration', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
   test('shop-6223a82', find_program('/usr/bin/python3'),
-    args: [files('shop.py'), meson.project_build_root(), files('../golden/v3-format2/shop.py')],
+    args: [files('shop.py'), meson.project_build_root(), files('../golden/format2-6223a82/shop.py')],
     suite: 'integration', timeout: 300, depends: [holdfast_gateway, first_format, holdfast_relay, holdfastctl])
 endif
 # Debian's Python has python3-jsonschema.
