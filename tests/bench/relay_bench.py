@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import harness  # noqa: E402,F401  pylint: disable=wrong-import-position
 from nats_server import NatsServer  # noqa: E402  pylint: disable=wrong-import-position
 from processes import Process, free_port  # noqa: E402  pylint: disable=wrong-import-position

@@ -13,7 +13,7 @@ import time
 
 from check import HERE, Old, check_new_work
 
-sys.path.append(str(HERE.parent / "integration"))
+sys.path.append(str(HERE.parent / "support"))
 from private_pg import PrivatePostgres  # noqa: E402
 
 SKIPPED = 77

@@ -19,7 +19,7 @@ import time
 from collections.abc import Iterator, Sequence
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "tools/local"), str(HERE.parent / "integration")]
+sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "tools/local"), str(HERE.parent / "support")]
 
 import first_format  # noqa: E402
 from cluster import Cluster  # noqa: E402

@@ -24,7 +24,7 @@ def python_files(top: pathlib.Path) -> list[str]:
         folders[:] = sorted(f for f in folders if not f.startswith((".", "__pycache__")) and
                             not (pathlib.Path(folder) / f / "meson-private").exists())
         for path in (pathlib.Path(folder) / name for name in sorted(names)):
-            if path.is_file() and (path.suffix == ".py" or is_script(path)):
+            if path.is_file() and not path.is_symlink() and (path.suffix == ".py" or is_script(path)):
                 found.append(str(path.relative_to(top)))
     return found
 

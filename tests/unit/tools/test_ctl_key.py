@@ -7,7 +7,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.append(os.path.join(os.path.dirname(__file__), "../../integration"))
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
 from own_mounts import unshare_mounts  # noqa: E402
 
 with tempfile.TemporaryDirectory() as directory:

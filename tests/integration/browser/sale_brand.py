@@ -1,0 +1,306 @@
+"""What a shop brings to the sale page: its name, pictures, colour and links, and its own sentences. And what the page has of a
+sale before any script runs.
+
+    sale_brand.py BUILD [NAME …]        only the tests with these names
+"""
+import html.parser
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+
+import harness  # noqa: F401
+import axe
+from buyers import DESKTOP, PATIENCE_S, STRANGE_TITLE, Buyer, at, browser, check_log, put_sale, run
+from gateway_harness import Wire
+
+PAID = {"states": {"paid": ["Danke! Es gehört Ihnen."], "open": [None, "Grüß Gott: {price}"]}}
+
+
+class Page(html.parser.HTMLParser):
+    """What a program without scripts finds."""
+
+    def __init__(self, answer):
+        super().__init__()
+        self.headers, self.tags, self.meta, self.texts = answer.headers, [], {}, []
+        self.feed(answer.body.decode())
+
+    def handle_starttag(self, tag, attrs):
+        attributes = dict(attrs)
+        self.tags.append((tag, attributes))
+        if tag == "meta" and "content" in attributes:
+            self.meta[attributes.get("property") or attributes["name"]] = attributes["content"]
+
+    def handle_data(self, data):
+        self.texts += [data] if data.strip() else []
+
+    def all(self, wanted):
+        return [attributes for tag, attributes in self.tags if tag == wanted]
+
+
+def page_of(cluster, sale, language=None):
+    return Page(cluster.stage.expect(200, "GET", f"/s/{sale}", headers={"Accept-Language": language}))
+
+
+def set_page(cluster, sale, status=204, who="manager", **fields):
+    path = f"/v1/sales/{sale}/page" if sale else "/v1/page"
+    return cluster.stage.expect(status, "PATCH", path, fields, who=who, listener="admin")
+
+
+def test_for_all_and_for_one(cluster, driver, shop):
+    """What is said for a sale wins; null and '' take it back."""
+    stage = cluster.stage
+    put_sale(cluster, "one")
+    put_sale(cluster, "other")
+    set_page(cluster, None, shop=" Halden\n", accent="#7a1f5c", picture_url=f"{shop.url}/all.svg", picture_text="Our shop")
+    cluster.ctl("page", "set", "one", "--accent", "#fd0", "--picture-url", f"{shop.url}/one.svg")
+    common = {"shop": "Halden", "accent": "#7a1f5c", "picture_url": f"{shop.url}/all.svg", "picture_text": "Our shop"}
+    own = {"shop": "Halden", "accent": "#fd0", "picture_url": f"{shop.url}/one.svg"}
+    assert stage.expect(200, "GET", "/v1/page", who="manager", listener="admin").json == common
+    assert stage.expect(200, "GET", "/v1/sales/other/page").json == common
+    assert stage.expect(200, "GET", "/v1/sales/one/page?consistency=strong").json == own
+    assert stage.expect(200, "GET", "/v1/sales/one/page", who="backend").json == {**own, "own": ["picture_url", "accent"]}
+    printed = json.loads(cluster.ctl("page", "get", "one", "-o", "json").stdout)
+    assert {name: value for name, value in printed.items() if value} == own
+    set_page(cluster, "one", accent=None)
+    cluster.ctl("page", "set", "one", "--picture-url", "")
+    assert stage.expect(200, "GET", "/v1/sales/one/page?consistency=strong").json == common
+    set_page(cluster, None, **dict.fromkeys(common))
+    assert stage.expect(200, "GET", "/v1/sales/one/page").json == {}
+
+
+def test_what_is_refused(cluster, driver, shop):
+    put_sale(cluster, "strict")
+    for name, value, said in (
+            ("home_url", "javascript:alert(1)", "a whole address"), ("help_url", "shop.example/help", "a whole address"),
+            ("logo_url", "https://ann:secret@shop.example/", "without a password"), ("terms_url", "https://", "a whole address"),
+            ("picture_url", "https://shop.example/a b.jpg", "%20"), ("accent", "red", "#7a1f5c"),
+            ("accent", "#fff;}", "#7a1f5c"), ("shop", "two\nlines", "one line"), ("shop", "ü" * 61, "120 bytes"),
+            ("description", "x" * 1001, "1000 bytes"), ("language", "German", "de or pt-BR"), ("robots", "yes", "index or")):
+        problem = set_page(cluster, "strict", 400, **{name: value}).json
+        assert problem["field"] == f"/{name}" and said in problem["detail"], (name, problem)
+        done = cluster.ctl("page", "set", "strict", f"--{name.replace('_', '-')}", value, check=False)
+        assert done.returncode == 2 and said in done.stderr, (name, done.stderr)
+    assert set_page(cluster, "strict", 400, shop="Halden", acent="#fff").json["field"] == "/acent"
+    set_page(cluster, "strict", 400)
+    set_page(cluster, "nowhere", 404, shop="Halden")
+    set_page(cluster, "strict", 403, who="warehouse", shop="Halden")
+    assert cluster.ctl("page", "set", "nowhere", "--shop", "Halden", check=False).returncode == 4
+    assert cluster.stage.expect(200, "GET", "/v1/sales/strict/page").json == {}
+
+
+def test_first_bytes(cluster, driver, shop):
+    """Title, price, opening time with its day, and picture, in the reader's language and the shop's zone."""
+    cluster.stage.put_sku("large", 4711)
+    offers = [{"sku": "A", "unit_price": 12900}, {"sku": "large", "unit_price": 14950}]
+    put_sale(cluster, "first", opens_at="2100-07-03T08:00:00Z", offers=offers)
+    set_page(cluster, "first", shop="Halden", picture_url=f"{shop.url}/t7.svg", picture_text="A radio", description="Of 1962.",
+             language="de")
+    page = page_of(cluster, "first", "en-GB")
+    assert page.texts[:6] == ["T7 pocket radio · Halden", "Halden", "T7 pocket radio", "129.00 EUR – 149.50 EUR",
+                              "Opens Saturday, 3 July 2100, 10:00 CEST", "Of 1962."], page.texts
+    assert page.all("img") == [{"slot": "picture", "src": f"{shop.url}/t7.svg", "alt": "A radio"}]
+    assert page.meta["og:title"] == "T7 pocket radio" and page.meta["og:image"] == f"{shop.url}/t7.svg"
+    assert page.meta["robots"] == "noindex" and "4711" not in repr(vars(page))
+    assert page.headers["content-security-policy"].endswith(f"img-src 'self' data: {shop.url}")
+    assert "unsafe" not in page.headers["content-security-policy"] and "max-age=60" in page.headers["cache-control"]
+    for language in (None, "*", "pt-BR,pt;q=0.9", "pt, de-CH;q=0.9, en;q=0.5"):  # previews of links name none
+        assert page_of(cluster, "first", language).meta["og:description"] == (
+            "129,00 EUR – 149,50 EUR · Verkaufsstart: Samstag, 3. Juli 2100, 10:00 CEST · Of 1962."), language
+    assert page_of(cluster, "first?utm=x&lang=zh", "en").headers["content-language"] == "zh"
+    set_page(cluster, "first", robots="index")
+    assert "robots" not in page_of(cluster, "first").meta
+    with browser("de-DE", scripts=False) as plain:
+        plain.get(f"http://127.0.0.1:{cluster.stage.ports['public']}/s/first")
+        seen = plain.find_element("tag name", "main").text
+        assert "Samstag, 3. Juli 2100" in seen and "JavaScript" in seen, seen
+        assert plain.find_element("tag name", "img").get_property("naturalWidth") > 0
+
+
+def test_texts_stay_texts(cluster, driver, shop):
+    strange = STRANGE_TITLE + ' " onload="alert(1) {head}'
+    put_sale(cluster, "odd", title=strange)
+    picture = f'{shop.url}/t7.svg?"><script>'
+    set_page(cluster, "odd", shop=strange, description=strange, picture_text=strange, picture_url=picture)
+    page = page_of(cluster, "odd")
+    assert page.texts.count(strange) == 3 and page.meta["og:title"] == strange, page.texts
+    assert page.all("img") == [{"slot": "picture", "src": picture, "alt": strange}] and len(page.all("script")) == 1
+    assert json.loads(page.all("holdfast-sale")[0]["page"])["shop"] == strange
+    buyer = Buyer(driver, cluster.stage)
+    buyer.open("odd", "ann")
+    buyer.wait("open")
+    assert buyer.text("h1") == buyer.text(".home") == buyer.text(".about") == strange and strange in driver.title
+    assert buyer.run("return e.shadowRoot.querySelectorAll('script, h1 *').length") == 0
+    check_log(driver)
+
+
+def test_what_stays_hidden(cluster, driver, shop):
+    """A draft, alone and before a crowd, which gets the gateway's copy; and pictures of hosts that the gateway does not allow."""
+    stage = cluster.stage
+    put_sale(cluster, "secret", draft=True, title="The secret")
+    set_page(cluster, "secret", description="The secret", picture_url="https://elsewhere.example/t7.jpg")
+    stage.expect(200, "GET", "/v1/sales/secret/page", who="manager", listener="admin")
+
+    def crowd(path):
+        wire = Wire(stage.ports["public"])
+        wire.send(stage.request_bytes("GET", path) * 60)
+        answers = [wire.read() for _ in range(60)]
+        wire.close()
+        return answers
+    nothing = stage.expect(200, "GET", "/s/nothing")
+    assert nothing.headers["cache-control"] == "public, max-age=1"
+    assert {answer.body for answer in crowd("/s/secret")} == {nothing.body}
+    assert {answer.status for answer in crowd("/v1/sales/secret/page")} == {404}
+    stage.expect(200, "PATCH", "/v1/sales/secret", {"draft": False}, who="admin", listener="admin")
+    cluster.wait("the crowd sees the sale", lambda: all(b"The secret" in answer.body for answer in crowd("/s/secret")))
+    assert not page_of(cluster, "secret").all("img")
+    stage.gateway.wait_for("add https://elsewhere.example to picture-hosts")
+
+
+def test_without_nodes(cluster, driver, shop):
+    """The page comes all the same, and its script finds the sale when they are back."""
+    put_sale(cluster, "asleep")
+    set_page(cluster, "asleep", shop="Halden")
+    buyer = Buyer(driver, cluster.stage)
+    for node in cluster.nodes:
+        node.signal(signal.SIGSTOP)
+    try:
+        assert page_of(cluster, "asleep").headers["cache-control"] == "public, max-age=1"
+        buyer.open("asleep", "ann")
+        buyer.wait("asking")
+    finally:
+        for node in cluster.nodes:
+            node.signal(signal.SIGCONT)
+    buyer.wait("open")
+    cluster.wait("the page has the shop's name", lambda: buyer.text(".home") == "Halden")
+    cluster.wait_ready()
+
+
+def test_in_a_browser(cluster, driver, shop):
+    """Two columns, the colour in light and dark, the links; and the same in a page of the shop, where its slots win."""
+    links = {f"{name}_url": f"{shop.url}/{name}" for name in ("home", "help", "returns", "terms", "privacy", "imprint")}
+    put_sale(cluster, "element", opens_at=at(-1))
+    set_page(cluster, "element", shop="Halden", accent="#7a1f5c", picture_url=f"{shop.url}/t7.svg", picture_text="A radio",
+             logo_url=f"{shop.url}/logo.svg", description="Of 1962.", price_note="VAT included", **links)
+    buyer = Buyer(driver, cluster.stage)
+    buyer.open("element", "ann", DESKTOP)
+    buyer.wait("open")
+    cluster.wait("the pictures are there",
+                 lambda: buyer.run("return $('.logo').naturalWidth && e.querySelector('img').naturalWidth"))
+    assert buyer.run("return $('.picture').getBoundingClientRect().right < $('.panel').getBoundingClientRect().left")
+    assert buyer.run("return [...e.shadowRoot.querySelectorAll('a')].map(a => a.href)") == list(links.values())
+    assert buyer.text(".note") == "VAT included"
+    assert [a["href"] for a in page_of(cluster, "element").all("a")] == list(links.values())[1:], "without scripts"
+    colours = []
+    for theme in ("light", "dark"):
+        driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": theme}]})
+        colours.append(buyer.run("return getComputedStyle($('.act .main')).backgroundColor"))
+        assert not axe.is_there() or not axe.findings(driver), axe.findings(driver)
+    driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": []})
+    assert colours[0] == "rgb(122, 31, 92)" and colours[1].startswith("oklch(0.72 0.14"), colours
+    check_log(driver)
+    driver.get(f"{shop.url}/product")
+    buyer.run("e.removeAttribute('bare'); e.removeAttribute('sku')")
+    cluster.wait("the element has the picture", lambda: buyer.run("return $('.picture img').naturalWidth"))
+    assert buyer.run("return $('.picture img').checkVisibility() && $('.logo').alt") == "Halden"
+    buyer.run("e.insertAdjacentHTML('beforeend', '<img slot=picture alt=Ours src=/own.svg>')")
+    assert buyer.run("return !$('.picture img').checkVisibility() && e.querySelector('img').checkVisibility()")
+
+
+def test_from_a_shared_link(cluster, driver, shop):
+    """Nobody knows who has come: the button leads to the shop."""
+    put_sale(cluster, "shared")
+    set_page(cluster, "shared", home_url=f"{shop.url}/product")
+    with browser() as other:
+        buyer = Buyer(other, cluster.stage)
+        buyer.open("shared")
+        buyer.wait("signin")
+        assert buyer.text(".act .main") == "Go to the shop"
+        cluster.wait("the visitor is in the shop", lambda: other.current_url == f"{shop.url}/product" or buyer.press())
+
+
+def reload_words(cluster, shop, files, said="reloaded api_keys"):
+    for old in shop.words.iterdir():
+        old.unlink()
+    for name, words in files.items():
+        (shop.words / name).write_bytes(words if isinstance(words, bytes) else json.dumps(words).encode())
+    gateway = cluster.stage.gateway
+    before = len(gateway.lines)
+    gateway.child.send_signal(signal.SIGHUP)
+    cluster.wait("the gateway has read them", lambda: any(said in line for line in gateway.lines[before:]))
+
+
+def words_of(cluster, language):
+    return cluster.stage.expect(200, "GET", f"/pages/words-{language}.json").json
+
+
+def test_own_words(cluster, driver, shop):
+    """One sentence, a country's way to say it, and a language of the shop's own: all else stays."""
+    put_sale(cluster, "worded")
+    german, english = words_of(cluster, "de"), words_of(cluster, "en")
+    polish = {"name": "Polski", "states": {"open": ["Sprzedaż trwa"]}, "ahead": {"few": "osoby przed Tobą"}}
+    reload_words(cluster, shop, {"de.json": PAID, "de_ch.json": {"help": "Hülfe"}, "pl.json": polish})
+    now = words_of(cluster, "de")
+    assert now["states"]["paid"] == ["Danke! Es gehört Ihnen.", *german["states"]["paid"][1:]]
+    assert now["states"]["pending"] == german["states"]["pending"] and now["help"] == german["help"]
+    assert words_of(cluster, "de-AT") == now and words_of(cluster, "de-CH")["states"] == now["states"]
+    assert words_of(cluster, "de-CH")["help"] == "Hülfe" and words_of(cluster, "pl")["ahead"]["few"] == "osoby przed Tobą"
+    with browser("pl-PL,pl") as other:
+        buyer = Buyer(other, cluster.stage)
+        buyer.open("worded", "ann")
+        buyer.wait("open")
+        assert buyer.text("h2") == "Sprzedaż trwa" and buyer.text(".act .main").startswith("Buy for 2,50"), buyer.text(".sale")
+        buyer.node(".lang option[value=de]").click()
+        cluster.wait("the page has the shop's German", lambda: buyer.text(".lead") == "Grüß Gott: 2,50\xa0€")
+        check_log(other)
+    reload_words(cluster, shop, {"de.json": b"{"}, "not reloaded")
+    assert words_of(cluster, "de") == now
+    reload_words(cluster, shop, {f"words-{words['lang']}.json": words for words in (german, english)})  # as they are served
+    assert words_of(cluster, "de") == german and words_of(cluster, "pl") == english
+
+
+def test_files_of_words(cluster, driver, shop):
+    """As people save them; what cannot work is refused with its place before anybody sees the page."""
+    text = json.dumps(PAID, ensure_ascii=False, indent=2)
+    for name, content, status, said in (
+            ("DE.JSON", ("\ufeff" + text.replace("\n", "\r\n")).encode(), 0, ""),
+            ("de.json", text.encode("cp1252"), 1, "save it as UTF-8"),
+            ("de.json", text.encode("utf-16"), 1, "save it as UTF-8"),
+            ("de.json", b'{"help": "Hilfe",\n}', 1, "de.json:2:1: it is not JSON"),
+            ("de.json", b'{"help": "a", "help": "b"}', 1, "duplicate"),
+            ("de.json", b"[]", 1, "the file must be an object"),
+            ("de.json", b" " * 300000, 1, "at most 256 KiB"),
+            ("de.json", b'{"states": {"paid": "Danke"}}', 1, "states.paid must be a list"),
+            ("de.json", b'{"states": {"pending": [null, null, " "]}}', 1, "states.pending[2] must not be empty"),
+            ("de.json", b'{"states": {"pending": [null, null, "{preis} zahlen"]}}', 1, "{price}"),
+            ("de.json", b'{"states": {"line": [null, null, "Los"]}}', 1, "this state has no button"),
+            ("de.json", b'{"states": {"closed": ["a", "b", "c"]}}', 1, "too many texts"),
+            ("de.json", b'{"states": {"payed": ["Danke"]}}', 0, "did you mean paid"),
+            ("de.json.txt", b"{}", 0, "is ignored"),
+            ("deutsch.json", b"{}", 0, "such as de.json")):
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, name).write_bytes(content)
+            done = check_config(cluster, "--words-dir", folder)
+        assert done.returncode == status and said in done.stderr, (name, content[:80], done.stderr)
+        assert (folder in done.stderr) == bool(said), done.stderr
+
+
+def check_config(cluster, *options):
+    return subprocess.run([cluster.stage.gateway_path, "--check-config", "--cluster-key-file", cluster.path("cluster.key"),
+                           *options], capture_output=True, text=True, timeout=PATIENCE_S)
+
+
+def test_settings(cluster, driver, shop):
+    for options, said in ((["--picture-hosts", "cdn.shop.example"], "begin with a scheme"),
+                          (["--picture-hosts", "https://shop.example/pictures"], "must end with the host"),
+                          (["--picture-hosts", "https://shop.example;script-src"], "must end with the host"),
+                          (["--words-dir", cluster.path("missing")], "cannot read words-dir"),
+                          (["--time-zone", "Berlin"], "Europe/Berlin")):
+        done = check_config(cluster, *options)
+        assert done.returncode == 1 and said in done.stderr, (options, done.stderr)
+
+
+if __name__ == "__main__":
+    sys.exit(run(globals()))

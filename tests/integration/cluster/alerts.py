@@ -1,0 +1,235 @@
+#!/usr/bin/env python3
+"""Monitoring tells the truth: the alert rules that are installed, evaluated by a real Prometheus against real nodes
+while what they are for happens; and what /readyz, holdfastctl status and endpoint health say meanwhile.
+
+Usage: alerts.py BUILD [TEST]
+"""
+import json
+import pathlib
+import subprocess
+import sys
+import time
+import unittest
+import urllib.error
+import urllib.parse
+import urllib.request
+
+import harness  # noqa: F401
+from cluster import Cluster
+from private_pg import PrivatePostgres
+from processes import Process, free_port
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+RULES = ROOT / "packaging/examples/prometheus/holdfast.rules.yml"
+BUILD = pathlib.Path(".")
+SOON_S = 5        # within which health agrees with what is so
+PATIENCE_S = 60   # of a test on a busy machine
+
+
+def fetch(address, path, method="GET"):
+    """(status, headers, body)"""
+    request = urllib.request.Request(f"http://{address}{path}", method=method)
+    try:
+        with urllib.request.urlopen(request, timeout=10) as answer:
+            return answer.status, answer.headers, answer.read().decode()
+    except urllib.error.HTTPError as e:
+        return e.code, e.headers, e.read().decode()
+
+
+class Prometheus:
+    """On loopback, one scrape a second. The expressions of the rules by name."""
+
+    def __init__(self, cluster, nodes):
+        self.address = f"127.0.0.1:{free_port()}"
+        folder = pathlib.Path(cluster.path("prometheus"))
+        folder.mkdir()
+        jobs = [{"job_name": "holdfast-node", "static_configs": [{"targets": nodes}]},
+                {"job_name": "holdfast-gateway",
+                 "static_configs": [{"targets": [f"127.0.0.1:{cluster.stage.ports['admin']}"]}]}]
+        config = {"global": {"scrape_interval": "1s", "scrape_timeout": "1s"}, "scrape_configs": jobs,
+                  "rule_files": [str(RULES)]}
+        (folder / "prometheus.yml").write_text(json.dumps(config))  # JSON is YAML
+        self.process = Process("prometheus", [
+            "prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data",
+            f"--web.listen-address={self.address}", "--log.level=warn"])
+        cluster.wait("Prometheus answers", self.answers, PATIENCE_S)
+        groups = self.get("/api/v1/rules")["groups"]
+        self.expressions = {r["name"]: r["query"] for g in groups for r in g["rules"]}
+
+    def answers(self):
+        try:
+            return fetch(self.address, "/-/ready")[0] == 200
+        except OSError:
+            return False
+
+    def get(self, path):
+        return json.loads(fetch(self.address, path)[2])["data"]
+
+    def query(self, expression):
+        return self.get("/api/v1/query?" + urllib.parse.urlencode({"query": expression}))["result"]
+
+    def fires(self, alert):
+        return self.query(self.expressions[alert])
+
+    def firing(self):
+        return {name for name in self.expressions if self.fires(name)}
+
+    def stop(self):
+        self.process.stop()
+
+
+class Monitored(unittest.TestCase):
+    def start(self, *options):
+        self.http = [f"127.0.0.1:{free_port()}" for _ in range(3)]
+        self.cluster = Cluster(BUILD, nodes=3, node_options=options)
+        for node, address in zip(self.cluster.nodes, self.http):
+            node.options += ["--listen-http", address]
+        self.enterContext(self.cluster)
+        self.prometheus = Prometheus(self.cluster, self.http)
+        self.addCleanup(self.prometheus.stop)
+        self.cluster.wait("figures of all", lambda: len(self.prometheus.query(
+            'holdfast_has_leader{job="holdfast-node"} == 1')) == 3, PATIENCE_S)
+
+    def status(self):
+        """holdfastctl status: (exit status, record)."""
+        done = self.cluster.ctl("status", "-o", "json", "--timeout", "5s", check=False)
+        return done.returncode, json.loads(done.stdout or "{}")
+
+    def soon(self, what, condition):
+        begun = time.monotonic()
+        self.cluster.wait(what, condition, PATIENCE_S)
+        took = time.monotonic() - begun
+        if took > SOON_S:
+            print(f"{what}: took {took:.1f} s", flush=True)
+
+    def test_the_leader_is_gone(self):
+        self.start()
+        self.assertEqual(self.status()[0], 0)
+        # Young, and on a busy machine: there may be no checkpoint yet, and everything is slow.
+        expected = {"HoldfastNoCheckpoint", "HoldfastLoopStalls", "HoldfastDiskSlow"}
+        self.assertEqual(self.prometheus.firing() - expected, set())
+        for address in self.http:
+            self.assertEqual(fetch(address, "/readyz")[0], 200)
+        gateway = f"127.0.0.1:{self.cluster.stage.ports['admin']}"
+        self.assertEqual(fetch(gateway, "/readyz")[0], 200)
+        leader = self.cluster.leader()
+        for node in self.cluster.nodes:
+            if node is not leader:
+                node.kill()
+        left = self.http[leader.id - 1]
+        self.soon("the node knows", lambda: fetch(left, "/readyz")[0] == 503)
+        self.assertIn("[-]leader failed", fetch(left, "/readyz?verbose")[2])
+        self.assertRegex(fetch(left, "/metrics")[2], r"(?m)^holdfast_has_leader 0$")
+        self.soon("the gateway knows", lambda: fetch(gateway, "/readyz")[0] == 503)
+        self.soon("the alert", lambda: self.prometheus.fires("HoldfastNoLeader"))
+        self.soon("both are missed", lambda: len(self.prometheus.fires("HoldfastDown")) == 2)
+        self.soon("the gateway's alert", lambda: self.prometheus.fires("HoldfastGatewayWithoutLeader"))
+        code, record = self.status()
+        self.assertEqual((code, record["leader_id"]), (1, 0))
+        self.assertEqual(self.cluster.ctl("endpoint", "health", check=False).returncode, 1)
+
+    def test_postgres_is_away(self):
+        with PrivatePostgres() as server:
+            if server.url is None:
+                self.skipTest("PostgreSQL is not installed")
+            url = server.database("shop")
+            subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", url], check=True,
+                           stdout=subprocess.DEVNULL)
+            self.start("--postgres-url", url)
+            self.cluster.wait("all is well", lambda: self.status()[0] == 0, PATIENCE_S)
+            server.run("crash")
+            self.cluster.shop("S", "A", 10)
+            self.cluster.ctl("order", "place", "S", "--user", "u", "--line", "A=1")
+            self.soon("status knows", lambda: self.status()[0] == 1)
+            self.cluster.wait("the order's event grows old", lambda: self.status()[1]["persist_lag_ms"] > 2000)
+            record = self.status()[1]
+            self.assertEqual(record["postgres_state"], "not connected")
+            self.assertGreater(record["events_pending"], 0)
+            self.soon("the alert", lambda: self.prometheus.fires("HoldfastPostgresAway"))
+            self.cluster.wait("the metric, too", lambda: self.prometheus.query("holdfast_persist_lag_seconds > 2"))
+            # Orders go on, so the node stays in service, and says what is wrong.
+            status, _, body = fetch(self.http[self.cluster.leader().id - 1], "/readyz?verbose")
+            self.assertEqual(status, 200)
+            self.assertIn("[!]PostgreSQL is away", body)
+            server.run("start")
+            self.cluster.wait("all is well again", lambda: self.status()[0] == 0, PATIENCE_S)
+
+    def test_a_disk_is_nearly_full(self):
+        self.start()
+        node = next(n for n in self.cluster.nodes if n is not self.cluster.leader())
+        node.stop()
+        node.start("--low-space", str(1 << 50))  # more than any disk has: this one is nearly full
+        self.cluster.wait_ready()
+        self.soon("status knows", lambda: self.status()[0] == 1)
+        self.assertIn(f"the disk of node {node.id} is nearly full", self.status()[1]["problems"])
+        self.soon("the alert", lambda: self.prometheus.fires("HoldfastDiskLow"))
+        self.assertIn("[!]disk is nearly full", fetch(self.http[node.id - 1], "/readyz?verbose")[2])
+
+    def test_a_limit_fills(self):
+        """A warning while there is room, a problem when there is none."""
+        self.start("--users-max", "10")
+        self.cluster.ctl("cluster", "database", "none", "--yes")  # or there is another warning
+        self.cluster.shop("S", "A", 100)
+        for n in range(8):
+            self.cluster.ctl("order", "place", "S", "--user", f"u{n}", "--line", "A=1")
+        self.soon("status warns", lambda: self.status()[1]["warnings"])
+        code, record = self.status()
+        self.assertEqual((code, record["status"], record["problems"]), (0, "healthy", []))
+        self.assertIn("users-max is nearly reached: 8 of 10 users", record["warnings"][0])
+        self.assertIn({"name": "users_max", "used": 8, "max": 10}, record["limits"])
+        status, _, body = fetch(self.http[self.cluster.leader().id - 1], "/readyz?verbose")
+        self.assertEqual(status, 200)
+        self.assertIn("[!]users-max is nearly reached: 8 of 10 users", body)
+        self.soon("the alert", lambda: self.prometheus.fires("HoldfastLimitNear"))
+        for n in range(8, 10):
+            self.cluster.ctl("order", "place", "S", "--user", f"u{n}", "--line", "A=1")
+        self.soon("status knows", lambda: self.status()[0] == 1)
+        record = self.status()[1]
+        self.assertEqual(record["status"], "degraded: a limit is reached, new orders are refused")
+        self.assertIn("users-max is reached: 10 of 10 users", record["problems"][0])
+        self.assertEqual(record["warnings"], [])
+        self.soon("the page", lambda: self.prometheus.fires("HoldfastLimitReached"))
+
+
+class Http(unittest.TestCase):
+    def test_answers(self):
+        address = f"127.0.0.1:{free_port()}"
+        with Cluster(BUILD, nodes=1, gateway=False, node_options=["--listen-http", address]):
+            status, headers, body = fetch(address, "/metrics")
+            self.assertEqual((status, headers["Content-Type"]), (200, "text/plain; version=0.0.4; charset=utf-8"))
+            check = subprocess.run(["promtool", "check", "metrics"], input=body, capture_output=True, text=True)
+            self.assertNotIn("error", check.stderr + check.stdout)
+            self.assertEqual(fetch(address, "/livez")[::2], (200, "ok\n"))
+            self.assertEqual(fetch(address, "/readyz")[::2], (200, "ok\n"))
+            self.assertIn("[+]leader ok\n", fetch(address, "/readyz?verbose")[2])
+            self.assertEqual(json.loads(fetch(address, "/version")[2])["program"], "holdfastd")
+            status, headers, body = fetch(address, "/metrics", "HEAD")
+            self.assertEqual((status, body), (200, ""))
+            self.assertGreater(int(headers["Content-Length"]), 1000)
+            self.assertEqual(fetch(address, "/")[0], 404)
+            status, headers, _ = fetch(address, "/metrics", "POST")
+            self.assertEqual((status, headers["Allow"]), (405, "GET, HEAD"))
+
+    def test_a_port_that_is_taken(self):
+        """Ends a node that was told to use it."""
+        address = f"127.0.0.1:{free_port()}"
+        with Cluster(BUILD, nodes=1, gateway=False, node_options=["--listen-http", address]) as cluster:
+            other = cluster.add_node()
+            argv = other.argv("--listen-http", address)
+            done = subprocess.run(argv, capture_output=True, text=True, timeout=PATIENCE_S)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("(--listen-http)", done.stderr)
+
+    def test_the_default_port_is_taken(self):
+        """Several nodes on one host start all the same: one of them has it, or none."""
+        cluster = Cluster(BUILD, nodes=2, gateway=False)
+        for node in cluster.nodes:
+            del node.environment["HOLDFAST_LISTEN_HTTP"]
+        with cluster:
+            said = [line for node in cluster.nodes for line in node.process.lines if "no /metrics over HTTP" in line]
+            self.assertGreaterEqual(len(said), 1)
+
+
+if __name__ == "__main__":
+    BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+    unittest.main(verbosity=2)

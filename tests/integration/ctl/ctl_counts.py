@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""Exports of a shop and an ERP system, imported day after day while a sale goes on: units are neither lost nor counted
+twice. One test: ctl_case.py tells how."""
+import os
+import time
+
+import harness  # noqa: F401
+from ctl_case import BASE, CLUSTER, OK, REFUSED, USAGE, Case, main, remove_all, start
+
+SHOPIFY = ("Handle,Title,Option1 Name,Option1 Value,SKU,Location,Unavailable (not editable),"
+           "Committed (not editable),Available (not editable),On hand (current),On hand (new)\r\n")
+
+
+def setUpModule():
+    start(1)
+
+
+def tearDownModule():
+    remove_all()
+
+
+def write(name, text, encoding="utf-8"):
+    path = os.path.join(BASE, name)
+    with open(path, "w", encoding=encoding, newline="") as f:
+        f.write(text)
+    return path
+
+
+class Counts(Case):
+    def sell(self, sale, sku, users):
+        for user in users:
+            order = CLUSTER.json("order", "place", sale, "--user", user, "--line", sku)
+            self.order = order["order_id"]
+            self.expect(OK, "order", "pay", order["order_id"], "--amount", 100, "--currency", "EUR")
+
+    def open_sale(self, sale, sku):
+        self.expect(OK, "sale", "put", sale, "--currency", "EUR", "--offer", f"{sku}=100", "--opens", "now",
+                    "--closes", "+1h")
+
+    def figures(self, sku):
+        s = CLUSTER.json("sku", "get", sku)
+        return s["received"], s["available"], s["sold"]
+
+    def add(self, path, *options):
+        """How many units came in, and how many were taken."""
+        done = CLUSTER.json("sku", "import", path, *options)
+        return done["units_added"], done["units_taken"]
+
+    def test_shopify(self):
+        def shop(on_hand, committed):  # of lamp-0 in Vienna; 5 are in Graz
+            there = [(on_hand, committed)] + 4999 * [(20, 0)]
+            rows = [f"lamp-{i},Lamp {i},Colour,Red,lamp-{i},Vienna,0,{there[i][1]},{there[i][0] - there[i][1]},"
+                    f"{there[i][0]},\r\nlamp-{i},Lamp {i},Colour,Red,lamp-{i},Graz,0,0,5,5,\r\n"
+                    f"lamp-{i},Lamp {i},Colour,Red,lamp-{i},Linz,0,0,not stocked,not stocked,\r\n" for i in range(5000)]
+            return write("inventory.csv", SHOPIFY + "".join(rows))
+
+        first = shop(20, 4)  # the shop has 4 orders of its own
+        begin = time.monotonic()
+        self.assertEqual(self.add(first), (25 * 5000 - 4, 0))
+        self.assertLess(time.monotonic() - begin, 20)  # it takes about one
+        self.assertEqual(self.add(first), (0, 0))
+        self.assertEqual(CLUSTER.json("sku", "get", "lamp-1")["title"], "Lamp 1 - Red")
+        self.open_sale("lamps", "lamp-0")
+        self.sell("lamps", "lamp-0", ["u1", "u2", "u3"])
+        self.assertEqual(self.add(first), (0, 0))
+        time.sleep(0.1)  # the orders are in the shop now
+        self.assertEqual(self.add(shop(20, 7), "--shipped-until", "now"), (0, 0))
+        time.sleep(0.1)
+        later = shop(16, 3)  # 4 were shipped
+        self.sell("lamps", "lamp-0", ["u4", "u5"])  # after the file
+        for _ in range(2):
+            self.assertEqual(self.add(later, "--shipped-until", "now"), (0, 0))
+        self.assertEqual(self.figures("lamp-0"), (21, 16, 5))
+
+    def test_erp_system(self):
+        e = self.expect
+
+        def erp(berlin, graz):
+            return write("bestand.csv", "Lagerbestand zum 30.11.2026;;;\r\n;;;\r\nArtikelnummer;Bezeichnung;Lagerort;"
+                         f"Bestand\r\n00900;T\u00fcrgriff;Berlin;{berlin}\r\n00900;T\u00fcrgriff;Graz;{graz}\r\n"
+                         f"00901;Scharnier;Graz;1.200\r\n;;Summe;{berlin + graz + 1200}\r\n", "cp1252")
+
+        e(OK, "sku", "import", erp(7, 5), "--dry-run", says="2 of 2 rows would change something")
+        for units in (1212, 0):
+            self.assertEqual(self.add(erp(7, 5)), (units, 0))
+        e(OK, "sku", "put", "00900", "--title", "Handle")  # what buyers read stays
+        self.open_sale("doors", "00900")
+        self.sell("doors", "00900", ["u1", "u2", "u3"])
+        time.sleep(0.1)
+        shipped = erp(4, 5)  # 12 received, 3 shipped
+        e(REFUSED, "sku", "import", shipped, says="received 12 units and sold 3 of them, and the file counts 9")
+        e(OK, "order", "set", self.order, "--reference", "parcel-1")  # paid before the file all the same
+        self.sell("doors", "00900", ["u4"])  # after the file, so it is part of the 9
+        for _ in range(2):
+            self.assertEqual(self.add(shipped, "--shipped-until", "now"), (0, 0))
+            self.assertEqual(self.figures("00900"), (12, 8, 4))
+        self.assertEqual(CLUSTER.json("sku", "get", "00900")["title"], "Handle")
+        # Ten more came in, and nothing else was shipped; then two are gone.
+        until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 60))
+        until_first = os.stat(shipped).st_mtime_ns // 1000000
+        until_first = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(until_first / 1000)) + f".{until_first % 1000:03}Z"
+        for units in (10, 0):
+            self.assertEqual(self.add(erp(14, 5), "--shipped-until", until_first), (units, 0))
+        gone = erp(12, 5)
+        e(REFUSED, "sku", "import", gone, "--shipped-until", until_first,
+          says="'00900' has received 22 units. The file counts 17, and 3 were shipped: 2 are missing")
+        self.assertEqual(self.add(gone, "--shipped-until", until_first, "--lower"), (0, 2))
+        self.assertEqual(self.figures("00900"), (20, 16, 4))
+        # A pallet falls: the file of before does not bring its units back.
+        e(OK, "sku", "write-off", "00900", 5)
+        e(OK, "sku", "import", gone, "--shipped-until", until_first, says="'00900' was left alone")
+        self.assertEqual(self.figures("00900"), (15, 11, 4))
+        e(OK, "sku", "adjust", "00900", 5)
+        # Later all are shipped. A time that is still to come means that of the file.
+        time.sleep(0.1)
+        self.assertEqual(self.add(erp(11, 5), "--shipped-until", until), (0, 0))
+
+    def test_what_is_told(self):
+        e = self.expect
+        e(OK, "sku", "import", "-", stdin="sku,stock\nc-1,5\n")
+        e(USAGE, "sku", "import", "-", "--shipped-until", "now", stdin="sku,received\nc-1,5\n", says="this file has none")
+        e(USAGE, "sku", "import", "-", "--column", "colour=Farbe", stdin="sku,received\nc-1,5\n", says="must be NAME=HEADING")
+        e(OK, "sku", "import", "-", "--column", "sku=Code", "--column", "stock=Menge", stdin="Code;Menge\nc-1;7\n")
+        self.assertEqual(self.figures("c-1"), (7, 7, 0))
+        for sku, status in (("c-new", OK), ("C-1", REFUSED)):  # another product; a slip
+            e(status, "sku", "import", "-", "--known-only", stdin=f"sku,stock\nc-1,7\n{sku},1\n",
+              says="left out 1 row whose SKU is not known here" if status == OK else "'c-1' is: write it in the same letters")
+            e(REFUSED, "sku", "get", sku)
+        for status, file in ((OK, "sku,title,received\nc-2,M\u00c3\u00bcller,5\n"),
+                             (REFUSED, "sku,received\nM\u00c3\u00bcller,5\n")):
+            e(status, "sku", "import", "-", stdin=file, says="should probably be 'M\u00fcller'")
+        # On hand, in a column for totals: the hint tells the way.
+        self.open_sale("c", "c-1")
+        self.sell("c", "c-1", ["u1", "u2"])
+        e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="call the column stock")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,189 @@
+"""Nobody takes so much of a gateway that others get nothing: connections, requests, memory; and the limits that an
+operator sets.
+
+    gateway_shares.py GATEWAY NODE [NAME …]        only the tests with these names
+"""
+import pathlib
+import re
+import signal
+import sys
+import time
+
+import harness  # noqa: F401
+import gateway_harness
+from gateway_harness import Wire
+
+
+def memory_bytes(process):
+    with open(f"/proc/{process.child.pid}/status") as f:
+        return next(int(line.split()[1]) * 1024 for line in f if line.startswith("VmRSS"))
+
+
+def get(stage, path, source="127.0.0.1", who=None, **headers):
+    wire = Wire(stage.ports["public"], source)
+    wire.send(stage.request_bytes("GET", path, None, {**stage.authorization(who), **headers}))
+    answer = wire.read()
+    wire.close()
+    return answer
+
+
+def test_idle_connections_keep_nobody_out(stage):
+    """One address holds all places: another gets in at once, and so does the administration."""
+    stage.restart("--connections-max", "50")
+    crowd = [Wire(stage.ports["public"], "127.0.0.2") for _ in range(70)]
+    for i in range(20):
+        assert get(stage, "/v1/sales/open", f"127.0.0.{10 + i}").status == 200
+    assert stage.call("GET", "/readyz", listener="admin").status == 200
+    assert stage.place("open", "newcomer", "newcomer-1").status == 201
+    stage.gateway.wait_for("connections-max is reached: idle connections are closed")
+    for wire in crowd:
+        wire.close()
+
+
+def test_streams_keep_nobody_out(stage):
+    """One address holds more places than others, with streams, which are never idle. A page that needs a second
+    connection gets it."""
+    stage.restart("--connections-max", "50")
+    crowd = [Wire(stage.ports["public"], "127.0.0.2") for _ in range(13)]  # as many as one client can have
+    for wire in crowd:
+        wire.send(stage.request_bytes("GET", "/v1/sales/open/events", None, {"Accept": "text/event-stream"}))
+        assert wire.socket.recv(12) == b"HTTP/1.1 200"
+    pages = [Wire(stage.ports["public"], f"127.0.1.{1 + i}") for i in range(37)]
+    assert get(stage, "/v1/sales/open", "127.0.1.20").status == 200
+    for wire in crowd + pages:
+        wire.close()
+
+
+def test_a_crowd_that_waits_leaves_room(stage):
+    """Long polls without a token, many on each connection: orders, reads and probes have places of their own, at the
+    same addresses, too."""
+    stage.restart("--requests-max", "200", "--wait-max", "20s")
+    wait = stage.request_bytes("GET", "/v1/sales/open?min_index=99999999999", None, {"Prefer": "wait=20"})
+    crowd = []
+    for i in range(100):
+        crowd.append(Wire(stage.ports["public"], f"127.0.0.{2 + i % 50}"))
+        crowd[-1].send(wait * 20)
+    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
+    assert 'holdfast_http_requests_admitted{class="waits"} 100' in page, page
+    for i in range(20):
+        assert stage.place("open", f"calm{i}", f"calm-{i}").status == 201
+        assert get(stage, "/v1/sales/open", f"127.0.0.{2 + i}").status == 200
+        assert get(stage, "/readyz", f"127.0.0.{2 + i}").status == 200
+    refused = get(stage, "/v1/sales/open?min_index=99999999999", "127.0.0.60")
+    assert refused.status == 503 and refused.code == "QUEUE_FULL" and refused.headers["retry-after"] == "1", refused.body
+    for wire in crowd:
+        wire.close()
+
+
+def test_answers_that_nobody_reads(stage):
+    """They cost a bounded amount of memory for each connection, and others do not wait for them."""
+    before = memory_bytes(stage.gateway)
+    crowd = []
+    for path in ("/openapi.json", "/v1/sales/open", "/v1/sales"):
+        request = stage.request_bytes("GET", path)
+        for _ in range(60):
+            crowd.append(Wire(stage.ports["public"]))
+            crowd[-1].socket.settimeout(0.01)
+            try:
+                for _ in range(20):
+                    crowd[-1].send(request * 60)
+            except TimeoutError:
+                pass
+    for i in range(20):
+        assert stage.place("open", f"reader{i}", f"reader-{i}").status == 201
+    grown = memory_bytes(stage.gateway) - before
+    # Each may have run as many requests as --pipeline-max allows when its socket was full.
+    assert grown < 130e6, f"{grown / 1e6:.0f} MB for {len(crowd)} connections"
+    for wire in crowd:
+        wire.close()
+
+
+def limits_of_the_page():
+    """Those that client-limits.md has as an example, as options."""
+    page = pathlib.Path(__file__).resolve().parents[3] / "docs/operations/client-limits.md"
+    limits = re.findall(r"^limit = (.+)$", page.read_text(encoding="utf-8"), re.M)
+    assert len(limits) > 2, limits
+    return [word for limit in limits for word in ("--limit", limit)]
+
+
+def test_a_mobile_network_opens_the_page(stage):
+    """300 people behind one address within seconds: each gets the whole page, and those who sign in can order."""
+    stage.restart(*limits_of_the_page())
+    page = stage.expect(200, "GET", "/s/open").body.decode()
+    files = ["/" + path for path in re.findall(r'(?:src|href)="(?:\.\./|/)([^"]+\.(?:js|css))"', page)]
+    assert files, page
+    wire = Wire(stage.ports["public"], "127.0.0.2")
+    asked = ["/s/open", *files, "/v1/sales/open", "/v1/time"]
+    for person in range(300):
+        wire.send(b"".join(stage.request_bytes("GET", path) for path in asked)
+                  + stage.request_bytes("GET", "/v1/sales/open/me", None, stage.authorization(f"user:mobile{person}")))
+        answers = [wire.read() for _ in range(len(asked) + 1)]
+        assert [a.status for a in answers] == [200] * len(answers), (person, [a.code for a in answers])
+    wire.close()
+
+
+def order(stage, who, key, sale="open"):
+    return stage.call("POST", "/v1/orders", {"sale_id": sale, "lines": [{"sku": "A", "quantity": 1}]}, who=who, key=key)
+
+
+def test_limits_of_the_operator(stage):
+    stage.restart("--limit", "user POST /v1/orders 1/m burst 2", "--limit", "all POST /v1/orders sale small 1/h")
+    first = order(stage, "user:often", "often-1")
+    assert first.status == 201
+    assert first.headers["ratelimit-policy"] == '"user POST /v1/orders 1/m burst 2";q=2;w=120'
+    assert first.headers["ratelimit"] == '"user POST /v1/orders 1/m burst 2";r=1;t=60'
+    assert order(stage, "user:often", "often-2").status == 201
+    refused = order(stage, "user:often", "often-3")
+    assert refused.status == 429 and refused.code == "RATE_LIMITED", refused.body
+    assert "user POST /v1/orders 1/m burst 2" in refused.json["detail"]
+    assert 0 < refused.json["retry_after_ms"] <= 60000
+    assert int(refused.headers["retry-after"]) == -(-refused.json["retry_after_ms"] // 1000)
+    assert "ratelimit" in refused.headers
+    seldom = order(stage, "user:seldom", "seldom-1")
+    assert seldom.status == 201, seldom.body
+    assert order(stage, "user:seldom", "seldom-2", "small").status == 201  # the sale is in the body
+    assert order(stage, "user:third", "third-1", "small").code == "RATE_LIMITED"
+    assert "ratelimit" not in get(stage, "/v1/sales/open").headers
+
+
+def test_limits_change_without_a_restart(stage):
+    config = stage.path("gateway.ini")
+
+    def set_limits(lines, says):
+        with open(config, "w") as f:
+            f.write("[holdfast-gateway]\n" + lines)
+        before = sum(says in line for line in stage.gateway.lines)
+        stage.gateway.child.send_signal(signal.SIGHUP)
+        end = time.monotonic() + gateway_harness.PATIENCE_S
+        while sum(says in line for line in stage.gateway.lines) == before:
+            assert time.monotonic() < end, stage.gateway.lines[-5:]
+            time.sleep(0.01)
+
+    with open(config, "w"):
+        pass
+    stage.restart("--config", config)
+    assert all(get(stage, "/v1/sales/open").status == 200 for _ in range(5))
+    set_limits("limit = address GET /v1/sales/{sale} 1/h burst 2\n"
+               "trusted-proxies = 127.0.0.1\n", "reloaded")
+    assert [get(stage, "/v1/sales/open").status for _ in range(3)] == [200, 200, 429]
+    # Behind a proxy each client has its own; what the client itself claims does not count.
+    assert [get(stage, "/v1/sales/open", **{"X-Forwarded-For": f"1.1.1.{i}, 192.0.2.7"}).status
+            for i in range(3)] == [200, 200, 429]
+    assert get(stage, "/v1/sales/open", **{"X-Forwarded-For": "192.0.2.8"}).status == 200
+    assert [get(stage, "/v1/sales/open", "127.0.0.9", **{"X-Forwarded-For": f"192.0.2.{i}"}).status
+            for i in range(100, 103)] == [200, 200, 429]
+    set_limits("limit = address GET /v1/nothing 1/h\n", "the second word must be")
+    set_limits("limit = address GET /livez 1/h\n", "the second word must be")  # probes have none
+    assert get(stage, "/v1/sales/open").status == 429, "the limits before stay in force"
+    set_limits("", "reloaded")
+    assert get(stage, "/v1/sales/open").status == 200
+
+
+def prepare(stage):
+    stage.put_sku("A", 100000)
+    stage.put_sale("open", ["A"])
+    stage.put_sale("small", ["A"])
+
+
+if __name__ == "__main__":
+    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))

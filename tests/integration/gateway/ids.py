@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Ids as shops have them, from the command line and over HTTP to PostgreSQL: blanks, slashes, quotes, umlauts, Chinese.
+
+Usage: ids.py BUILD
+"""
+import json
+import shlex
+import time
+import urllib.parse
+import urllib.request
+
+import harness  # noqa: F401
+import first_format
+from demo_cluster import BUILD, ENVIRONMENT, ctl, demo, rows
+
+SKU, SALE = "GTIN 400/blue=red, 5%", "rush 50%/a"
+USERS = ["o'neil@müller.example", '李 "小" <b>龙</b>', "'; DROP TABLE x; --", "=1+1"]
+
+
+def get(path, **query):
+    """As a back end."""
+    with open(ENVIRONMENT["HOLDFAST_BACKEND_KEY_FILE"]) as file:
+        headers = {"Authorization": "Bearer " + file.read().strip()}
+    url = ENVIRONMENT["HOLDFAST_URL"] + path + "?" + urllib.parse.urlencode(query, quote_via=urllib.parse.quote)
+    with urllib.request.urlopen(urllib.request.Request(url, headers=headers), timeout=30) as answer:
+        return json.load(answer)
+
+
+def hint(said, behind):
+    """What a shell makes of the last words of a command that was printed to be copied."""
+    return shlex.split(said.split("\ntry: ")[-1].split(behind, 1)[1])
+
+
+def sell():
+    refused = ctl("sku", "put", SKU, status=4)
+    assert "format" in refused, refused
+    ctl("sku", "put", "plain")
+    refused = ctl("sku", "adjust", "plain", "-1", status=4)
+    assert "write-off" not in refused, refused  # this format has none
+    ctl("cluster", "format", "raise", "--to", "3", "--yes")
+    ctl("sku", "put", SKU)
+    ctl("sku", "adjust", SKU, "+10")
+    assert hint(ctl("sku", "adjust", SKU, "-11", status=4), "write-off") == [SKU, "11"]
+    ctl("sale", "put", SALE, "--offer", SKU + "=900,max=3", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+    for user in USERS:
+        assert hint(ctl("user", "erase", user, status=2), "--confirm") == [user]
+        ctl("eligibility", "grant", SALE, user)
+        ctl("order", "place", SALE, "--user", user, "--line", SKU + "=2")
+    ctl("eligibility", "revoke", SALE, USERS[0])
+
+
+def check():
+    assert get("/v1/skus/" + urllib.parse.quote(SKU, safe=""))["reserved"] == 2 * len(USERS)
+    assert get("/v1/sales/" + urllib.parse.quote(SALE, safe=""))["offers"][0]["units_per_order_max"] == 3
+    for user in USERS:
+        orders = get("/v1/orders", user_id=user, sale_id=SALE)["items"]
+        assert [(o["user_id"], o["lines"][0]["sku"]) for o in orders] == [(user, SKU)], orders
+    page = get("/v1/orders", sale_id=SALE, limit=1)
+    assert page["next_cursor"], page
+    wrong = [v for v in ctl("audit") if not v["ok"]]
+    assert not wrong, wrong
+    assert sorted(rows("SELECT user_id FROM holdfast.orders")) == sorted(USERS)
+    payloads = [json.loads(row) for row in rows("SELECT payload FROM holdfast.outbox WHERE type = 'order.placed'")]
+    assert sorted(p["user"] for p in payloads) == sorted(USERS), payloads
+    # SALE/USER has one slash, whatever is in the ids.
+    names = rows("SELECT DISTINCT aggregateid FROM holdfast.outbox WHERE aggregatetype = 'eligibility'")
+    assert sorted(tuple(map(urllib.parse.unquote, name.split("/"))) for name in names) == sorted((SALE, u) for u in USERS), names
+
+
+def adopt():
+    """A restored backup takes the database over: the right that was revoked after the backup is there again."""
+    granted = f"FROM holdfast.eligibilities WHERE sale_id = '{SALE}' AND NOT granted"
+    revoked = int(rows(f"SELECT sequence {granted}")[0])
+    said = rows(f"""BEGIN;
+        SELECT eligibilities FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster), gen_random_uuid(), {revoked} - 1,
+            (SELECT log_index FROM holdfast.outbox WHERE sequence = {revoked} - 1),
+            array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
+        SELECT count(*) {granted}; SELECT count(*) FROM holdfast.eligibilities;
+        ROLLBACK""")
+    assert said == ["1", "0", str(len(USERS))], said
+
+
+def main():
+    with demo("--bin", first_format.folder(BUILD)):
+        start = time.monotonic()
+        sell()
+        check()
+        adopt()
+        print(f"ok, {time.monotonic() - start:.1f} s")
+
+
+if __name__ == "__main__":
+    main()

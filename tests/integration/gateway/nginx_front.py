@@ -1,0 +1,220 @@
+"""The example configuration of nginx, with a real nginx, two gateways, TLS and HTTP/2.
+
+    nginx_front.py GATEWAY NODE [NAME …]        only the tests with these names
+"""
+import concurrent.futures
+import gzip
+import http.client
+import json
+import os
+import pathlib
+import re
+import signal
+import ssl
+import subprocess
+import sys
+import threading
+import time
+
+import harness  # noqa: F401
+import gateway_harness
+from gateway_harness import PATIENCE_S
+from processes import Process, free_port
+
+EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/nginx/holdfast.conf"
+
+
+class Front:
+    """nginx with the example, of which only names and addresses are changed, as its first lines ask for."""
+
+    def __init__(self, stage):
+        self.port, self.folder = free_port(), stage.path("nginx")
+        os.makedirs(self.folder, 0o755)
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=localhost",
+                        "-keyout", f"{self.folder}/key", "-out", f"{self.folder}/crt"], check=True, capture_output=True)
+        text = EXAMPLE.read_text()
+        for old, new in (("10.0.0.1:8080", f"127.0.0.1:{stage.behind[0].port}"),
+                         ("10.0.0.2:8080", f"127.0.0.1:{stage.behind[1].port}"),
+                         ("listen 443", f"listen 127.0.0.1:{self.port}"), ("/etc/nginx/tls/shop.example.crt", "crt"),
+                         ("/etc/nginx/tls/shop.example.key", "key"), ("shop.example", "localhost")):
+            assert old in text, f"the example has no {old}"
+            text = text.replace(old, new)
+        temporary = "".join(f"{kind}_temp_path {self.folder}/{kind};\n"
+                            for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        pathlib.Path(self.folder, "nginx.conf").write_text(
+            f"daemon off; master_process off; pid {self.folder}/pid; error_log stderr warn;\n"
+            f"events {{ worker_connections 1024; }}\nhttp {{ access_log off;\n{temporary}{text}}}\n")
+        self.process = Process("nginx", ["nginx", "-p", self.folder, "-c", "nginx.conf"])
+        stage.processes.append(self.process)
+        eventually(lambda: self.get("/livez")[0] == 200)
+
+    def connect(self):
+        context = ssl.create_default_context(cafile=f"{self.folder}/crt")
+        return http.client.HTTPSConnection("localhost", self.port, context=context, timeout=PATIENCE_S)
+
+    def get(self, path, **headers):
+        connection = self.connect()
+        connection.request("GET", path, headers=headers)
+        response = connection.getresponse()
+        body = response.read()
+        connection.close()
+        return response.status, {k.lower(): v for k, v in response.getheaders()}, body
+
+
+def eventually(check):
+    """nginx and gateways begin in their own time."""
+    end = time.monotonic() + PATIENCE_S
+    while True:
+        try:
+            if check():
+                return
+        except OSError:
+            pass
+        assert time.monotonic() < end, "nginx does not answer"
+        time.sleep(0.05)
+
+
+def front_of(stage):
+    """Once for all tests: two gateways, and nginx before them."""
+    if not hasattr(stage, "front"):
+        stage.behind = [Gateway(stage), Gateway(stage)]
+        stage.front = Front(stage)
+    return stage.front
+
+
+class Gateway:
+    """One that can be restarted at the same address."""
+
+    def __init__(self, stage):
+        self.stage, self.port = stage, free_port()
+        self.start()
+
+    def start(self):
+        s = self.stage
+        self.process = Process("gateway", [
+            s.gateway_path, "--listen", f"127.0.0.1:{self.port}", "--listen-admin", "127.0.0.1:0",
+            "--nodes", f"127.0.0.1:{s.node_port}", "--cluster-key-file", s.path("cluster.key"),
+            "--api-keys-file", s.path("api-keys"), "--user-token-secret-file", s.path("user.secret"),
+            "--payment-secret-file", s.path("payment.secret"), "--trusted-proxies", "127.0.0.1",
+            "--limit", "address GET /v1/sales 1/h burst 3"])
+        s.processes.append(self.process)
+        self.process.wait_for("listening kind=admin")
+
+    def restart(self):
+        self.process.child.send_signal(signal.SIGTERM)
+        assert self.process.child.wait(PATIENCE_S) == 0
+        self.start()
+
+
+def test_http2_and_compression(stage):
+    front = front_of(stage)
+    status, headers, body = front.get("/v1/sales/open", **{"Accept-Encoding": "gzip"})
+    assert status == 200 and headers["content-encoding"] == "gzip", headers
+    assert json.loads(gzip.decompress(body))["id"] == "open"
+    assert headers["etag"].startswith('W/"'), "what nginx compresses has another tag"
+    assert front.get("/v1/sales/open", **{"Accept-Encoding": "gzip", "If-None-Match": headers["etag"]})[0] == 304
+    curl = subprocess.run(["curl", "-sv", "--http2", "--cacert", f"{front.folder}/crt", f"https://localhost:{front.port}/readyz"],
+                          capture_output=True, text=True, timeout=PATIENCE_S)
+    assert re.search(r"^< HTTP/2 200", curl.stderr, re.M) and curl.stdout == "ok\n", curl.stderr
+
+
+def test_clients_are_told_apart(stage):
+    """Behind the proxy each address has a limit of its own, whatever a client writes into the header."""
+    front = front_of(stage)
+    statuses = [front.get("/v1/sales", **{"X-Forwarded-For": f"192.0.2.{i}"})[0] for i in range(12)]
+    assert 429 in statuses and statuses.count(200) <= 6, statuses
+
+
+def test_patient_readers_are_no_fault(stage):
+    """Long polls that end without news, and 503, take no gateway out of use."""
+    front = front_of(stage)
+    with concurrent.futures.ThreadPoolExecutor(12) as pool:
+        waits = [pool.submit(front.get, "/v1/sales/open?min_index=99999999999", Prefer="wait=2") for _ in range(12)]
+        while not all(w.done() for w in waits):
+            assert front.get("/v1/sales/open")[0] == 200
+    assert {w.result()[0] for w in waits} == {503}
+    assert all(front.get("/v1/sales/open")[0] == 200 for _ in range(20))
+
+
+def test_any_gateway_knows_an_order_request(stage):
+    """Taken by one gateway, asked for at the other: pending, placed, or refused and why."""
+    front_of(stage)
+    ports = [gateway.port for gateway in stage.behind]
+
+    def call(port, method, path, body=None, **headers):
+        wire = gateway_harness.Wire(port)
+        wire.send(stage.request_bytes(method, path, body and json.dumps(body).encode(),
+                                      {**stage.authorization("backend"), **headers}))
+        answer = wire.read()
+        wire.close()
+        return answer
+
+    def place(key, sku, port):
+        return call(port, "POST", "/v1/orders", {"sale_id": "open", "user_id": "async", "lines": [{"sku": sku, "quantity": 1}]},
+                    **{"Idempotency-Key": key, "Prefer": "respond-async"})
+
+    for number, (sku, state) in enumerate((("A", "placed"), ("none left", "refused"), ("A", "placed"))):
+        key = f"any-{number}"
+        taken = place(key, "C" if sku == "none left" else sku, ports[number % 2])
+        assert taken.status == 202 and taken.json["state"] == "pending", taken.body
+        other = ports[1 - number % 2]
+        done = call(other, "GET", f"/v1/order-requests/{key}?wait=30")
+        assert done.status == 200 and done.json["state"] == state, done.body
+        assert state == "placed" or done.json["problem"]["code"] == "SOLD_OUT"
+    stage.node.child.send_signal(signal.SIGSTOP)
+    try:
+        taken = place("any-late", "A", ports[0])
+    finally:
+        stage.node.child.send_signal(signal.SIGCONT)
+    assert call(ports[1], "GET", "/v1/order-requests/any-late?wait=30").json["state"] == "placed"
+    never = f"/v1/order-requests/any-never?until={taken.json['until']}"
+    assert call(ports[1], "GET", never).json["state"] == "pending"
+    assert call(ports[1], "GET", "/v1/order-requests/any-never?until=2020-01-01T00:00:00Z").status == 404
+    assert call(ports[1], "GET", "/v1/order-requests/any-never?until=soon").json["field"] == "query:until"
+
+
+def test_restarts_lose_nothing(stage):
+    """Orders all the time while one gateway after the other is restarted: each is placed, once."""
+    front = front_of(stage)
+    placed, wrong, over = [], [], threading.Event()
+
+    def buy(buyer):
+        connection, number = front.connect(), 0
+        while not over.is_set():
+            number += 1
+            connection.request("POST", "/v1/orders", json.dumps(
+                {"sale_id": "open", "user_id": f"b{buyer}", "lines": [{"sku": "A", "quantity": 1}]}),
+                {"Content-Type": "application/json", "Idempotency-Key": f"{buyer}-{number}", **stage.authorization("backend")})
+            response = connection.getresponse()
+            body = response.read()
+            if response.status == 201:
+                placed.append(json.loads(body)["order_id"])
+            else:
+                wrong.append((response.status, body[:200]))
+
+    before = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        buyers = [pool.submit(buy, i) for i in range(16)]
+        for _ in range(2):
+            for gateway in stage.behind:
+                time.sleep(0.3)
+                gateway.restart()
+        time.sleep(0.3)
+        over.set()
+        for buyer in buyers:
+            buyer.result()
+    assert not wrong, f"{len(wrong)} of {len(wrong) + len(placed)} failed: {wrong[:3]}"
+    assert len(set(placed)) == len(placed) > 200
+    eventually(lambda: stage.call("GET", "/readyz").status == 200)
+    after = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
+    assert after - before == len(placed), "an order was placed twice, or not at all"
+
+
+def prepare(stage):
+    stage.put_sku("A", 1000000)
+    stage.put_sku("C", 0)
+    stage.put_sale("open", ["A", "C"], orders_per_user_max=1000000)
+
+
+if __name__ == "__main__":
+    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))

@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Clusters without PostgreSQL: told so, they go on selling, and say honestly what they have forgotten.
+
+Usage: no_database.py BUILD [TEST]
+"""
+import datetime
+import json
+import pathlib
+import subprocess
+import sys
+import time
+import unittest
+
+import harness  # noqa: F401
+import first_format
+from cluster import Cluster
+from private_pg import PrivatePostgres
+
+BUILD = pathlib.Path(".")
+
+
+class NoDatabase(unittest.TestCase):
+    def start(self, *options, program=None):
+        cluster = Cluster(BUILD, nodes=1, node_options=[
+            "--events-max", "64", "--orders-max", "32", "--idempotency-retention", "1s", *options])
+        cluster.holdfastd = program or cluster.holdfastd
+        self.cluster = self.enterContext(cluster)
+
+    def database(self, *which, status=0):
+        done = self.cluster.ctl("cluster", "database", *which, "-o", "json", check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return json.loads(done.stdout)["database"] if status == 0 else done.stderr
+
+    def sinks(self, status):
+        return self.cluster.stage.expect(status, "GET", "/v1/sinks", who="viewer", listener="admin").json
+
+    def place(self, sale, number):
+        return self.cluster.stage.place(sale, "u", f"{sale}-{number}")
+
+    def orders(self, query: str = "") -> list[str]:
+        """Ids on all pages."""
+        ids, cursor = [], ""
+        while cursor is not None:
+            page = self.cluster.stage.expect(200, "GET", f"/v1/orders?limit=7{query}{cursor}", who="backend").json
+            ids += [order["order_id"] for order in page["items"]]
+            cursor = f"&cursor={page['next_cursor']}" if page.get("next_cursor") else None
+        return ids
+
+    def test_sells_on_and_forgets_the_oldest(self):
+        self.start(program=first_format.program(BUILD))
+        self.assertIn("data format 2", self.database("none", "--yes", status=4))
+        self.cluster.ctl("cluster", "format", "raise", "--to", "3", "--yes")
+        self.assertEqual(self.database(), "postgresql")
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=12)
+        self.cluster.shop("old", "A", 1000, closes_at=end.isoformat(timespec="milliseconds"), payment_timeout_ms=1000)
+        self.assertIn("this node has no postgres-url", self.sinks(503)["detail"])
+        self.assertEqual(self.database("none", "--yes"), "none")
+        self.assertEqual(self.sinks(200)["items"], [])
+        first = self.place("old", "first").json["order_id"]
+        for i in range(100):  # 200 events: a queue of 64 would have been full long ago
+            answer = self.place("old", i)
+            if answer.status != 201:
+                self.assertEqual((answer.status, answer.code), (503, "CAPACITY"), answer.body)  # of orders
+                break
+        else:
+            self.fail("32 orders fit, not 100")
+        self.cluster.wait("the sale and its retention are over", lambda: datetime.datetime.now(
+            datetime.timezone.utc) > end + datetime.timedelta(seconds=2))
+        self.cluster.stage.put_sale("new", ["A"], orders_per_user_max=100)
+        for i in range(20):
+            answer = self.place("new", i)
+            while answer.code == "CAPACITY":  # room is made a batch later
+                time.sleep(0.05)
+                answer = self.place("new", i)
+            self.assertEqual(answer.status, 201, answer.body)
+        listed = self.orders()
+        self.assertEqual(listed, sorted(listed, reverse=True))
+        self.assertNotIn(first, listed)
+        self.assertEqual((listed[0], len(self.orders("&sale_id=new"))), (answer.json["order_id"], 20))
+        for answer in (self.cluster.stage.call("GET", f"/v1/orders/{first}", who="backend"),
+                       self.cluster.stage.call("POST", f"/v1/orders/{first}/cancel", who="backend", key="c")):
+            self.assertEqual((answer.status, answer.code), (404, "NOT_FOUND"), answer.body)
+            self.assertIn("this cluster has no database, and forgets finished orders", answer.json["detail"])
+        for path in ("/v1/skus/A/changes", "/v1/sales/new/changes"):
+            changes = self.cluster.stage.call("GET", path, who="backend")
+            self.assertEqual((changes.status, changes.code), (501, "UNSUPPORTED"), changes.body)
+            self.assertIn("kept in PostgreSQL, and this cluster has none.", changes.json["detail"])
+        self.assertIn("cannot begin in the middle", self.database("postgresql", "--yes", status=4))
+        self.cluster.ctl("audit", "--no-postgres")
+
+    def test_refused_where_one_is_configured(self):
+        server = self.enterContext(PrivatePostgres())
+        if server.url is None:
+            self.skipTest("PostgreSQL is not installed")
+        url = server.database("shop")
+        subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", url], check=True,
+                       stdout=subprocess.DEVNULL)
+        self.start("--postgres-url", url, "--shards", "4")
+        self.assertIn("has a postgres-url", self.database("none", "--yes", status=4))
+        self.assertEqual(self.database(), "postgresql")
+
+
+if __name__ == "__main__":
+    BUILD = pathlib.Path(sys.argv[1]).resolve()
+    unittest.main(argv=sys.argv[:1] + [f"NoDatabase.{name}" if "." not in name else name for name in sys.argv[2:]])

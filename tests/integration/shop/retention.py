@@ -1,0 +1,412 @@
+#!/usr/bin/env python3
+"""Old events are pruned from PostgreSQL, and a person's data is erased; the audit stays green, and a backup can still take
+the database over.
+
+Usage: retention.py BUILD [Retention.test_3_erase]
+"""
+import glob
+import json
+import os
+import pwd
+import subprocess
+import sys
+import time
+import unittest
+
+import harness  # noqa: F401
+from demo_cluster import BUILD, ENVIRONMENT, demo
+from payments import report
+
+CTL = BUILD + "/tools/ctl/holdfastctl"
+OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
+
+
+def run(*arguments, status=OK):
+    """Returns standard output, and standard error."""
+    done = subprocess.run([CTL, *map(str, arguments), "-o", "json"], capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
+    assert done.returncode == status, (arguments, done.returncode, done.stdout, done.stderr)
+    return done.stdout, done.stderr
+
+
+def ctl(*arguments, status=OK):
+    return json.loads(run(*arguments, status=status)[0])
+
+
+def sql(statement):
+    psql = sorted(glob.glob("/usr/lib/postgresql/*/bin/psql"))[-1]
+    done = subprocess.run([psql, "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", ENVIRONMENT["HOLDFAST_POSTGRES_URL"], "-c", statement],
+                          capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
+    assert done.returncode == 0, (statement, done.stderr)
+    return done.stdout.strip()
+
+
+def number(statement):
+    return int(sql(statement))
+
+
+def audit():
+    """All verdicts; or it says which are not green."""
+    done = subprocess.run([CTL, "audit", "-o", "json"], capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
+    assert done.returncode == OK, [v for v in json.loads(done.stdout) if v["ok"] is False]
+    return json.loads(done.stdout)
+
+
+def grow_old(days=100):
+    """Everything that is in PostgreSQL becomes older."""
+    audit()  # waits until it is there
+    sql(f"UPDATE holdfast.outbox SET created_at = created_at - interval '{days} days'")
+
+
+def place(user, units=1, sale="spring"):
+    return ctl("order", "place", sale, "--user", user, "--line", f"red={units}")["id"]
+
+
+def adopt(sequence):
+    """What a restored cluster would find, as the numbers of holdfast.adopt and the orders' statuses; rolled back."""
+    return sql(f"""BEGIN;
+        SELECT changed_orders, eligibilities FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster), gen_random_uuid(),
+            {sequence}, (SELECT max(log_index) FROM holdfast.events WHERE sequence <= {sequence}),
+            array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
+        SELECT user_id, status, version FROM holdfast.orders ORDER BY user_id;
+        SELECT user_id, granted FROM holdfast.eligibilities ORDER BY user_id; ROLLBACK""").splitlines()
+
+
+class Retention(unittest.TestCase):
+    """One cluster; each test can run alone, too."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.base = cls.enterClassContext(demo("--nodes", "1", node_options=["idempotency-retention = 2s"]))
+        ctl("sku", "put", "red")
+        ctl("sku", "adjust", "red", "+1000")
+        ctl("sale", "put", "spring", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        for user in ("ann", "bob"):
+            ctl("eligibility", "grant", "spring", user)
+        cls.orders = {user: place(user) for user in ("ann", "bob", "cho", "dee")}
+        ctl("order", "pay", cls.orders["ann"])
+        ctl("order", "pay", cls.orders["bob"])
+        ctl("order", "cancel", cls.orders["cho"])
+        while number("SELECT count(*) FROM holdfast.outbox WHERE type = 'stock.available'") == 0:
+            time.sleep(0.1)  # it comes by itself, after ten seconds
+
+    def test_1_a_sink_has_not_delivered(self):
+        grow_old()
+        events = number("SELECT count(*) FROM holdfast.outbox")
+        # Nobody listens there: the sink is away. What it did not want does not hold anything back.
+        ctl("webhook", "add", "points", "http://127.0.0.1:9/none", "--from-start", "--type", "order.cancelled")
+        cancelled = number("SELECT sequence FROM holdfast.outbox WHERE type = 'order.cancelled'")
+        for enabled in (True, False):
+            out, err = run("outbox", "prune", "--older-than", "90d", "--dry-run", status=FAILURE)
+            self.assertEqual([json.loads(out)[key] for key in ("events", "held_by", "held_event", "pruned")],
+                             [cancelled - 1, "points", cancelled, False])
+            self.assertIn("outbox list points", err)
+            if enabled:
+                ctl("webhook", "disable", "points")
+        self.assertEqual(number("SELECT count(*) FROM holdfast.outbox"), events)
+        # An event that was refused holds back, too, wherever the cursor is.
+        sql(f"""UPDATE holdfast.delivered SET sequence = {events};
+            INSERT INTO holdfast.undelivered SELECT 'points', shard, sequence, aggregateid, 'dead' FROM holdfast.outbox
+                WHERE sequence = {cancelled}""")
+        self.assertEqual(ctl("outbox", "prune", "--older-than", "90d", "--yes", status=FAILURE)["events"], cancelled - 1)
+        self.assertEqual(number("SELECT min(sequence) FROM holdfast.outbox"), cancelled)
+        audit()
+        ctl("outbox", "skip", "points", cancelled)
+        ctl("webhook", "remove", "points", "--yes")
+
+    def test_2_prune(self):
+        grow_old()
+        young = place("eve")
+        audit()
+        last = number("SELECT max(sequence) FROM holdfast.outbox")
+        out, err = run("outbox", "prune", "--older-than", "90d", status=USAGE)
+        self.assertIn("--confirm outbox", err)
+        run("outbox", "prune", "--older-than", "5m", "--yes", status=USAGE)
+        self.assertEqual(ctl("outbox", "prune", "--older-than", "90d", "--yes")["up_to"], last - 1)
+        self.assertEqual(sql("SELECT sequence, aggregateid FROM holdfast.outbox"), f"{last}|{young}")
+        audit()
+        # Old orders change: a backup from before that can take over.
+        before = adopt(last)
+        ctl("order", "refund", self.orders["ann"])
+        ctl("eligibility", "revoke", "spring", "bob")
+        audit()
+        new = sql(f"SELECT type FROM holdfast.outbox WHERE sequence > {last} ORDER BY sequence").split()
+        self.assertEqual(new, ["stock.changed", "order.refunded", "eligibility.revoked"])
+        after = adopt(last)
+        self.assertEqual((before[0], after[0]), ("0|0", "1|1"))
+        self.assertEqual(after[1:], before[1:])
+        self.assertIn("ann|paid|2", after)
+        # One from before the last pruned event cannot.
+        with self.assertRaisesRegex(AssertionError, f"ends at event {last - 2}, but the outbox is pruned up to event {last - 1}"):
+            adopt(last - 2)
+
+    def test_3_erase(self):
+        def tables(word):
+            """Where in the schema the word stands."""
+            names = sql("SELECT table_name FROM information_schema.tables WHERE table_schema = 'holdfast' "
+                        "AND table_type = 'BASE TABLE' AND table_name !~ '_[0-9]{4}$'").split()
+            return set(sql(" UNION ALL ".join(
+                f"SELECT '{name}' WHERE EXISTS (SELECT FROM holdfast.{name} t WHERE t::text LIKE '%{word}%')"
+                for name in names)).split())
+
+        def sums():
+            return sql("SELECT o.status, o.currency, count(*), sum(o.amount), sum(l.quantity) FROM holdfast.orders o "
+                       "JOIN holdfast.order_lines l ON l.order_id = o.id GROUP BY 1, 2 ORDER BY 1, 2")
+
+        ctl("sale", "put", "summer", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        ctl("eligibility", "grant", "summer", "kim.miller")
+        order, other = place("kim.miller", 2, "summer"), place("lee", 1, "summer")
+        ctl("order", "pay", order)
+        grow_old()
+        ctl("outbox", "prune", "--older-than", "90d", "--yes")
+        err = run("user", "erase", "kim.miller", "--yes", status=REFUSED)[1]
+        self.assertIn("the sale summer, which closes at", err)
+        self.assertIn("holdfastctl order list --sale summer", err)
+        ctl("denylist", "add", "kim.miller", "--yes")
+        ctl("sale", "put", "summer", "--closes", "+1s")  # what ends from now on leaves memory soon
+        ctl("order", "refund", order, "--reason", "kim.miller says it is too small")
+        ctl("order", "cancel", other)
+        deadline = time.monotonic() + 120
+        while "the sale summer" in err:
+            self.assertLess(time.monotonic(), deadline, err)
+            time.sleep(0.1)
+            err = run("user", "erase", "kim.miller", "--yes", status=REFUSED)[1]
+        self.assertIn("denylist remove kim.miller,", err)
+        ctl("denylist", "remove", "kim.miller", "--yes")
+
+        ctl("webhook", "add", "points", "http://127.0.0.1:9/none")
+        ctl("webhook", "disable", "points")
+        audit()
+        sql("""INSERT INTO holdfast.undelivered
+                SELECT 'points', shard, sequence, aggregateid, 'dead', 1, NULL, now(), 'no kim.miller here'
+                FROM holdfast.outbox WHERE type = 'order.refunded' AND payload ->> 'user' = 'kim.miller';
+            INSERT INTO holdfast.set_aside SELECT now(), cluster_id, 'event', shard, to_jsonb(e)
+                FROM holdfast.events e, holdfast.cluster WHERE payload ->> 'user' = 'kim.miller';
+            INSERT INTO holdfast.set_aside SELECT now(), cluster_id, 'eligibility', shard, to_jsonb(e)
+                FROM holdfast.eligibilities e, holdfast.cluster WHERE user_id = 'kim.miller';
+            INSERT INTO holdfast.set_aside SELECT now(), cluster_id, 'order', shard, to_jsonb(o)
+                FROM holdfast.orders o, holdfast.cluster WHERE user_id = 'kim.miller'""")
+        there = {"orders", "refunds", "eligibilities", "outbox", "last_events", "stock_changes", "undelivered", "set_aside",
+                 "audit_log"}
+        self.assertEqual(tables("kim.miller"), there)
+        before = sums()
+        for options in (["--dry-run"], ["--confirm", "Kim.Miller"]):
+            out, err = run("user", "erase", "Kim.Miller", *options, status=REFUSED)
+            self.assertEqual(out, "")
+            self.assertIn("no data of a user 'Kim.Miller'", err)
+            self.assertIn("there is a user 'kim.miller'", err)
+        dry = ctl("user", "erase", "kim.miller", "--dry-run")
+        self.assertEqual(tables("kim.miller"), there)
+        self.assertIn("--confirm kim.miller", run("user", "erase", "kim.miller", status=USAGE)[1])
+        done = ctl("user", "erase", "kim.miller", "--confirm", "kim.miller")
+        self.assertEqual(done, {**dry, "pseudonym": done["pseudonym"], "erased": True})
+        self.assertNotIn("pseudonym", dry)  # each run makes another
+        self.assertEqual([done[key] for key in ("orders", "eligibilities", "events", "set_aside", "changes")], [1, 1, 3, 5, 0])
+        self.assertEqual(tables("kim.miller"), set())
+        self.assertEqual(tables(done["pseudonym"]),
+                         {"orders", "eligibilities", "outbox", "last_events", "set_aside", "audit_log"})
+        self.assertEqual(sums(), before)
+        ctl("webhook", "remove", "points", "--yes")
+        audit()
+        self.assertEqual(ctl("order", "get", order)["user_id"], done["pseudonym"])
+        out, err = run("user", "erase", "kim.miller", "--yes", status=REFUSED)  # again: nothing is left
+        self.assertIn("PostgreSQL has no data of a user 'kim.miller'", err)
+        self.assertNotIn("there is a user", err)
+
+    def sell(self, sale, users):
+        """Each user has an order of two units in a sale that is soon over: then paid orders leave memory."""
+        ctl("sale", "put", sale, "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        orders = [place(user, 2, sale) for user in users]
+        ctl("snapshot", "save", f"{self.base}/{sale}")  # all are in memory
+        ctl("sale", "put", sale, "--closes", "+10s")
+        return orders
+
+    def wait_for(self, what, condition):
+        deadline = time.monotonic() + 240
+        while not condition():
+            self.assertLess(time.monotonic(), deadline, what)
+            time.sleep(0.1)
+
+    def grow_very_old(self):
+        """All orders, and their events, which are pruned."""
+        audit()
+        sql("""UPDATE holdfast.orders
+            SET created_at = created_at - interval '11 years', changed_at = changed_at - interval '11 years'
+            WHERE created_at > now() - interval '11 years'""")
+        grow_old()
+        ctl("outbox", "prune", "--older-than", "90d", "--yes")
+
+    def prunable(self):
+        return ctl("order", "prune", "--older-than", "10y", "--dry-run")["orders"]
+
+    def sums(self):
+        return {(v["check"], v["subject"]): v["detail"] for v in audit() if v["check"] in ("money", "stock by SKU")}
+
+    def pay_too_late(self, user):
+        """The order waits until its money is returned."""
+        ctl("sale", "put", "late", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
+            "--payment-timeout", "1s", "--late-payment", "refund")
+        order = place(user, 1, "late")
+        self.wait_for("the order has expired", lambda: ctl("order", "get", order)["status"] == "expired")
+        self.assertEqual(ctl("order", "pay", order, "--idempotency-key", "too-late")["status"], "refund_due")
+        ctl("sale", "put", "late", "--closes", "+1s")
+        return order
+
+    def test_4_orders_are_pruned(self):
+        late = self.pay_too_late("zoe")
+        orders = self.sell("autumn", ["p1", "p2", "p3", "p4", "p5", "p6"])
+        paid, part, refunded, _, twice, unpaid = orders
+        for order in orders[:5]:
+            ctl("order", "pay", order)
+        ctl("order", "refund", part, "--line", "red=1", "--idempotency-key", "part")
+        ctl("order", "refund", refunded, "--restock")
+        ctl("order", "cancel", unpaid)
+        run("order", "pay", twice, "--idempotency-key", "again", status=REFUSED)  # its money must go back
+        audit()
+        self.assertEqual(self.prunable(), 0)
+        # Ten years by the calendar, not 3650 days.
+        day = "SELECT to_char(now() AT TIME ZONE 'UTC' - interval '10 years', 'YYYY-MM-DD')"
+        before, pruned = sql(day), ctl("order", "prune", "--older-than", "10y", "--dry-run")
+        self.assertIn(pruned["older_than"][:10], (before, sql(day)))
+        sql("UPDATE holdfast.orders SET created_at = created_at - interval '11 years', "
+            "changed_at = changed_at - interval '11 years'")
+        out, err = run("order", "prune", "--older-than", "10y", "--yes", status=FAILURE)
+        self.assertIn("outbox prune --older-than 3649d", err)  # a shorter time: the second command runs later
+        grow_old()
+        ctl("outbox", "prune", "--older-than", "90d", "--yes")
+        # Those of the sale, and what the tests before left in memory or out of it.
+        over = number("SELECT count(*) FROM holdfast.orders WHERE sale_id NOT IN ('spring', 'late')") - 1
+        self.wait_for("the orders have left memory", lambda: self.prunable() == over)
+        in_memory = number("SELECT count(*) FROM holdfast.orders WHERE sale_id = 'spring'")
+        self.assertIn("--confirm orders", run("order", "prune", "--older-than", "10y", status=USAGE)[1])
+        # What comes back into memory stays, and goes on.
+        ctl("order", "refund", paid, "--line", "red=1", "--idempotency-key", "late")
+        before = self.sums()
+        done = ctl("order", "prune", "--older-than", "10y", "--yes")
+        self.assertEqual([done[key] for key in ("orders", "stay", "to_return", "pruned")], [over - 1, in_memory + 3, 1, True])
+        self.assertEqual(sorted(sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders WHERE sale_id = 'autumn'").split()),
+                         sorted([paid, twice]))
+        for table, column in (("order_lines", "order_id"), ("payments", "order_id"),
+                              ("last_events", "holdfast.order_id(aggregateid)")):
+            self.assertEqual(number(f"""SELECT count(*) FROM holdfast.{table} WHERE {column} IS NOT NULL
+                AND {column} NOT IN (SELECT id FROM holdfast.orders)"""), 0, table)
+        self.assertEqual(self.sums(), before)
+        told = [v["detail"] for v in audit() if v["check"] == "pruned orders"]
+        self.assertRegex(told[0], f"^{over - 1}, placed until 20")
+
+        # A backup that still has them in memory cannot take the database over; one of now can.
+        adopt_it = ("--cluster-id", "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", "--dry-run")
+        self.assertIn("4 orders that the backup has in memory were pruned",
+                      run("persist", "adopt", self.base + "/autumn", *adopt_it, status=REFUSED)[1])
+        ctl("snapshot", "save", self.base + "/after")
+        self.assertEqual(ctl("persist", "adopt", self.base + "/after", *adopt_it)["adopted"], False)
+
+        again = ctl("order", "prune", "--older-than", "10y", "--yes")
+        self.assertEqual((again["orders"], again["to_return"]), (0, 1))
+        # What is gone is not found, and what is left of that time can be read.
+        self.assertIn("NOT_FOUND", run("order", "refund", part, status=REFUSED)[1])
+        self.assertNotEqual(subprocess.run([CTL, "order", "get", part], capture_output=True, env=ENVIRONMENT).returncode, OK)
+        self.assertEqual(ctl("order", "get", twice)["status"], "paid")
+        self.assertIn("can be read, but no longer changed", run("order", "refund", twice, status=REFUSED)[1])
+        listed = {o["id"] for o in json.loads(run("order", "list", "--all")[0])}
+        self.assertEqual(listed, set(sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders").split()))
+        self.assertEqual(ctl("sale", "get", "autumn")["orders_placed"], 6)
+        ctl("order", "refund", self.orders["bob"])  # in memory, and as old
+        ctl("payment", "returned", "too-late")  # this order was kept for it
+        self.assertEqual(ctl("order", "get", late)["status"], "refunded")
+        audit()
+
+    def test_5_interrupted(self):
+        """Killed at any point, while orders come back into memory because they are refunded."""
+        orders = self.sell("winter", [f"w{i}" for i in range(16)])
+        for order in orders:
+            ctl("order", "pay", order)
+        self.grow_very_old()
+        self.wait_for("the orders have left memory", lambda: self.prunable() >= len(orders))
+        begun = time.monotonic()
+        self.prunable()
+        took = time.monotonic() - begun  # about half of what the command needs
+        refunds = []
+        for i, order in enumerate(orders[:8]):
+            prune = subprocess.Popen([CTL, "order", "prune", "--older-than", "10y", "--yes"], stdout=subprocess.DEVNULL,
+                                     stderr=subprocess.DEVNULL, env=ENVIRONMENT)
+            if order != orders[7]:
+                time.sleep(took * i / 3)
+            else:
+                prune.wait()  # on a busy machine no other refund may come too late
+            refund = subprocess.run([CTL, "order", "refund", order, "--line", "red=1", "--idempotency-key", f"w{i}"],
+                                    capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
+            self.assertIn(refund.returncode, (OK, REFUSED), refund.stderr)
+            refunds.append(refund.returncode)
+            prune.kill()
+            prune.wait()
+        self.assertEqual(set(refunds), {OK, REFUSED})
+        ctl("order", "prune", "--older-than", "10y", "--yes")
+        left = number("SELECT count(*) FROM holdfast.orders WHERE sale_id = 'winter'")
+        self.assertEqual(left, refunds.count(OK))
+        audit()
+        self.assertEqual(number("SELECT sum(orders) FROM holdfast.pruned_orders WHERE sale_id = 'winter'"), len(orders) - left)
+
+    def test_6_histories(self):
+        """Who changed sales and stock: the name is erased, and old entries are pruned."""
+        name = pwd.getpwuid(os.geteuid()).pw_name
+        ctl("sku", "adjust", "red", "+1")
+        ctl("sale", "pause", "spring")
+        audit()
+        entries = {table: number(f"SELECT count(*) FROM holdfast.{table} WHERE changed_by = 'holdfastctl ({name})'")
+                   for table in ("sale_changes", "stock_changes")}
+        self.assertTrue(all(entries.values()), entries)
+        self.assertEqual(ctl("user", "erase", name, "--dry-run")["changes"], sum(entries.values()))
+        done = ctl("user", "erase", name, "--yes")
+        self.assertEqual((done["changes"], done["orders"]), (sum(entries.values()), 0))
+        new_name = f"holdfastctl ({done['pseudonym']})"
+        for table, count in entries.items():
+            self.assertEqual(number(f"SELECT count(*) FROM holdfast.{table} WHERE changed_by = '{new_name}'"), count)
+        self.assertEqual(number(f"SELECT count(*) FROM holdfast.outbox WHERE type IN ('sale.changed', 'stock.changed') "
+                                f"AND payload ->> 'by' = 'holdfastctl ({name})'"), 0)
+        audit()
+        self.assertEqual(number(f"SELECT count(*) FROM holdfast.audit_log WHERE person = '{name}' AND id <= "
+                                "(SELECT max(id) FROM holdfast.audit_log WHERE action = 'person.erase')"), 0)
+        self.assertEqual(ctl("user", "erase", name, "--dry-run")["changes"], 0)  # only what the name did since is left
+
+        changes = number("SELECT count(*) FROM holdfast.sale_changes")
+        self.assertEqual(ctl("sale", "prune", "--older-than", "2y", "--dry-run")["changes"], 0)
+        sql("UPDATE holdfast.sale_changes SET changed_at = changed_at - interval '3 years'")
+        self.assertIn("--confirm changes", run("sale", "prune", "--older-than", "2y", status=USAGE)[1])
+        self.assertEqual(ctl("sale", "prune", "--older-than", "2y", "--dry-run")["changes"], changes)
+        self.assertEqual(ctl("sale", "prune", "--older-than", "2y", "--yes")["changes"], changes)
+        self.assertEqual(ctl("sale", "changes", "spring"), [])
+        self.assertEqual(ctl("sale", "get", "spring")["id"], "spring")
+        ctl("sale", "resume", "spring")
+        audit()
+        self.assertEqual(len(ctl("sale", "changes", "spring")), 1)
+
+    def test_7_texts_of_payments(self):
+        """The purpose of a bank transfer names its sender: it goes with the person whose order the money paid."""
+        ctl("sale", "put", "gifts", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        mia, order = place("mia", 1, "gifts"), place("noa", 1, "gifts")
+        ctl("sale", "put", "gifts", "--closes", "+1s")  # what ends from now on leaves memory soon
+        self.assertEqual(report("b1", "for Mia Moss", "bank1", amount=900)["outcome"], "unmatched")
+        self.assertEqual(report("b2", "for Noa Noon", "bank2", amount=900)["outcome"], "unmatched")
+        self.assertEqual(report("b3", mia, "card3", amount="Mia Moss")["outcome"], "rejected")
+        ctl("order", "pay", mia, "--idempotency-key", "bank1")
+        ctl("order", "pay", order, "--idempotency-key", "bank2")
+        ctl("payment", "returned", "card3")
+        audit()
+
+        def named(word):
+            return [number(f"SELECT count(*) FROM holdfast.{table} t WHERE t::text LIKE '%{word}%'")
+                    for table in ("payments", "outbox")]
+
+        self.assertEqual((named("Mia Moss"), named("Noa Noon")), ([2, 4], [1, 2]))
+        deadline = time.monotonic() + 120
+        erase = [CTL, "user", "erase", "mia", "--yes"]
+        while (done := subprocess.run(erase, capture_output=True, env=ENVIRONMENT)).returncode != OK:
+            self.assertLess(time.monotonic(), deadline, done.stderr)
+            time.sleep(0.1)
+        self.assertEqual((named("Mia Moss"), named("Noa Noon")), ([0, 0], [1, 2]))
+        audit()
+
+
+if __name__ == "__main__":
+    del sys.argv[1]
+    unittest.main()
