@@ -4,7 +4,7 @@
  * Pure: no I/O, no clock, no randomness, no floats, no threads, and after COMMAND_INIT no
  * allocation but from memory reserved there. Two engines that applied the same batches at the same
  * indexes are equal, byte for byte in what a checkpoint holds, and so are their digests.
- * docs/adr/0002 tells why.
+ * docs/internals/adr/0002 tells why.
  *
  * What it owns: every business decision. What it refuses: to know who asks (the gateway
  * authenticates), how a batch got here (raft/), where it is stored (storage/).
@@ -131,7 +131,7 @@ enum engine_mark engine_get_mark(const struct engine *e, uint64_t index, uint64_
  * 0.2 µs each; to be called between applies, little and often. Returns how much is left. */
 size_t engine_settle(struct engine *e, size_t blocks_max);
 
-/* Verifies every invariant of docs/architecture.md by a full scan: for tests, the simulator and
+/* Verifies every invariant of docs/internals/architecture.md by a full scan: for tests, the simulator and
  * audit. Returns the number of violations and describes the first in `text`. */
 uint64_t engine_check(const struct engine *e, char *text, size_t size);
 
@@ -487,7 +487,7 @@ int engine_load_finish(struct engine *e, uint64_t index, uint64_t digest);
 int engine_load_check(struct engine *e, uint64_t index, uint64_t digest);
 void engine_load_index(struct engine *e, unsigned part);
 
-/* Makes a loaded state that of another cluster (a restored backup, docs/adr/0013): its cluster id
+/* Makes a loaded state that of another cluster (a restored backup, docs/internals/adr/0013): its cluster id
  * is this one from now on, and the next lease tokens are larger by tokens than they would be, so
  * that none is given twice. Of the state only one block changes: put gets it. Deterministic: equal
  * states stay equal. Before the first apply and outside of a checkpoint. */

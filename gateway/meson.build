@@ -21,7 +21,7 @@ pages_c = custom_target('pages', output: 'page_files.c',
     'pages/sale/intent.js', 'pages/sale/page.css', 'pages/sale/page.js', 'pages/sale/paint.js', 'pages/sale/sale.css', 'pages/sale/sale.html',
     'pages/problem.css', 'pages/problems.py', 'pages/sale/view.js', 'pages/sale/choice.js', 'pages/sale/face.js', 'pages/sale/node.js',
     'pages/sale/words/de.json', 'pages/sale/words/en.json', 'pages/sale/words/es.json', 'pages/sale/words/fr.json', 'pages/sale/words/zh.json',
-    '../docs/problems.md'),
+    '../docs/reference/problems.md'),
   command: [import('python').find_installation('python3'), files('pages/pack.py'),
     find_program('esbuild'), find_program('zopfli'), meson.current_source_dir() / 'pages', '@OUTPUT@'])
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes man pages from pages about command lines: command_pages.py DIRECTORY docs/cli.md...
+"""Writes man pages from pages about command lines: command_pages.py DIRECTORY docs/reference/cli.md...
 
 One is about each program. Where the section "Commands" begins with a table of groups, each group has one, too.
 """

@@ -32,7 +32,7 @@ foreach shell, file : {
 endforeach
 
 # The pages of these two in docs/ say all that their man pages say.
-custom_target('man-pages', output: 'man1', input: ['../docs/cli.md', '../docs/cli-chaos.md'], depend_files: 'man.py',
+custom_target('man-pages', output: 'man1', input: ['../docs/reference/cli.md', '../docs/reference/cli-chaos.md'], depend_files: 'man.py',
   command: [find_program('python3'), files('command_pages.py'), '@OUTPUT@', '@INPUT@'],
   install: true, install_tag: 'man', install_dir: get_option('mandir'))
 

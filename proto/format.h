@@ -1,7 +1,7 @@
 /* format: the one number that says what the nodes of a cluster may send each other and write down.
  *
  * Every container has a version of its own (link, log segment, batch, checkpoint, snapshot,
- * identity: docs/adr/0019 lists them). The format bundles what all members must understand alike:
+ * identity: docs/internals/adr/0019 lists them). The format bundles what all members must understand alike:
  * kinds of commands and their meaning, record types, kinds of Raft messages, layout of the state. A
  * program reads FORMAT_OLDEST to FORMAT_NEWEST; it may propose, and send to other nodes, only what
  * belongs to the format in force, which stands in the replicated state (engine_format) and is

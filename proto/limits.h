@@ -1,5 +1,5 @@
 /* Every limit that crosses a process boundary, by name. What is longer or larger is refused with a
- * documented answer (docs/limits.md), never cut. Sizes in bytes. */
+ * documented answer (docs/reference/limits.md), never cut. Sizes in bytes. */
 #ifndef PROTO_LIMITS_H
 #define PROTO_LIMITS_H
 

@@ -1,4 +1,4 @@
-/* driver_change: the configuration is changed, one member at a time. See docs/adr/0012, driver.h.
+/* driver_change: the configuration is changed, one member at a time. See docs/internals/adr/0012, driver.h.
  *
  * What it owns: the conditions under which a change is proposed. What it refuses: to wait for them
  * (the caller asks again), to bring a member in as a voter, to change the leader's own place.

@@ -1,4 +1,4 @@
-/* driver_refill: a member whose disk was lost, on its way back. See docs/adr/0010, driver.h.
+/* driver_refill: a member whose disk was lost, on its way back. See docs/internals/adr/0010, driver.h.
  *
  * It has forgotten what it stored, in which term it was and for whom it voted, and the others still
  * count on all three. So until it has caught up with everything it can have promised it gives no

@@ -1,4 +1,4 @@
-/* Draws: entries close, their list is sealed, a public value ranks them. docs/adr/0053.
+/* Draws: entries close, their list is sealed, a public value ranks them. docs/internals/adr/0053.
  *
  *     open ──draws_ms──> sealing ──> sealed ──COMMAND_SALE_DRAW──> ranking ──> done
  *

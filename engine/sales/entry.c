@@ -1,4 +1,4 @@
-/* Entries of the line: users enter it with a wish, wait, and leave it. docs/adr/0053.
+/* Entries of the line: users enter it with a wish, wait, and leave it. docs/internals/adr/0053.
  *
  *     enter ──> waiting ──its turn (turns.c)──> ordered
  *                  ├──leave──> left

@@ -1,4 +1,4 @@
-/* Turns: free units go to whoever waits for them, before they are on sale. docs/adr/0053.
+/* Turns: free units go to whoever waits for them, before they are on sale. docs/internals/adr/0053.
  *
  * After the commands of a batch, each SKU that is due is looked at: the first entry that wants no more
  * than what is free becomes an order, until nobody's wish fits or the batch has done its part. A SKU is

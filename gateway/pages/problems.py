@@ -1,4 +1,4 @@
-"""Makes a page of each section of docs/problems.md: what a problem's type is a link to."""
+"""Makes a page of each section of docs/reference/problems.md: what a problem's type is a link to."""
 import html
 import pathlib
 import re

@@ -5,7 +5,7 @@
  * queue. What it refuses: to interpret a frame, to reconnect by itself, to encrypt.
  *
  * Handshake (mutual challenge and response; both sides prove that they hold the cluster key before
- * either looks at a frame; see docs/adr/0005):
+ * either looks at a frame; see docs/internals/adr/0005):
  *     client: magic "HFLK", version range, service, cluster id, own id, 32-byte nonce
  *     server: the same of its own, chosen version, MAC over both hellos
  *     client: MAC over both hellos with the other direction's label

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures what docs/benchmarks.md shows: holdfast and its peers, alternating, in one run.
+"""Measures what docs/reference/benchmarks.md shows: holdfast and its peers, alternating, in one run.
 
 Usage: tests/bench/measure.py [--build DIR] [--seconds N] [--rounds N] [--out FILE] [PART …]
        PART: p1, cost, encryption, rush, p4, p6, p7 or peers

@@ -14,7 +14,7 @@ benches += executable('log_bench', 'log_bench.c', dependencies: [raft_dep, libso
 # What checking a user token costs.
 benches += executable('token_bench', 'token_bench.c', dependencies: [gateway_dep])
 
-# Each command of docs/benchmarks.md. One part: tests/bench/short_runs.py BUILD peers
+# Each command of docs/reference/benchmarks.md. One part: tests/bench/short_runs.py BUILD peers
 benchmarked = [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, benches]
 foreach part : ['page', 'peers', 'orders', 'everything', 'crowd', 'database', 'programs']
   test('bench-' + part, find_program('python3'), args: [files('short_runs.py'), meson.project_build_root(), part],

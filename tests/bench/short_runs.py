@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A moment of each command that docs/benchmarks.md names: the figures mean nothing, but the commands work.
+"""A moment of each command that docs/reference/benchmarks.md names: the figures mean nothing, but the commands work.
 
 Usage: short_runs.py BUILD PART     PART: peers, orders, everything, crowd, database, programs or page
 
@@ -15,7 +15,7 @@ import tempfile
 import time
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-PAGE = TOP / "docs/benchmarks.md"
+PAGE = TOP / "docs/reference/benchmarks.md"
 MEASURE, CROWD = "tests/bench/measure.py --build BUILD --short ", "tests/bench/crowd.py --build BUILD --short "
 OF_OTHER_TESTS = {"tests/integration/cluster/membership.py build --long --only rolling": "membership-rolling",
                   "holdfast-bench rush --state .demo/demo.json --people 1000000 --units 10000 --within 10s --kill-leader": "rush",

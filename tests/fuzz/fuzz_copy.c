@@ -49,7 +49,7 @@ static uint16_t big16(struct reader *r)
 #define TYPE_TEXT  0
 #define TYPE_JSONB UINT32_MAX
 
-/* By the column's name: docs/sql-schema.md. */
+/* By the column's name: docs/reference/sql-schema.md. */
 static uint32_t column_type(enum persister_copy table, struct str column)
 {
     static const struct {

@@ -60,7 +60,7 @@ test('payments', find_program('python3'), args: [files('shop/payments.py'), meso
 test('payment-refunds', find_program('python3'), args: [files('shop/payment_refunds.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'integration', timeout: 300)
 
-# What Stripe, Adyen and PayPal tell of a payment's life, through the module of docs/payments.md.
+# What Stripe, Adyen and PayPal tell of a payment's life, through the module of docs/guides/payments.md.
 test('payment-platforms', find_program('python3'), args: [files('shop/payment_platforms.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'integration', timeout: 300)
 
@@ -226,7 +226,7 @@ foreach name, words : {
     depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: 'integration', timeout: 300)
 endforeach
 
-# Rows of docs/failure-matrix.md. One of them: tests/integration/cluster/failures.py build test_leader_cut_off
+# Rows of docs/reference/failure-matrix.md. One of them: tests/integration/cluster/failures.py build test_leader_cut_off
 foreach name, tests : {
   'processes': ['test_one_node_killed', 'test_majority_lost', 'test_own_changes_are_read',
     'test_gateway_killed'],

@@ -1,6 +1,6 @@
 """What tests of the sale page are made of: buyers with real clicks in headless Chromium, and a shop with a checkout.
 
-The shop verifies order tokens with the code of docs/sale-page.md, and reports payments as a payment platform does.
+The shop verifies order tokens with the code of docs/guides/sale-page.md, and reports payments as a payment platform does.
 """
 import contextlib
 import datetime
@@ -45,7 +45,7 @@ NOTE_STATES = """
 if (location.hash) sessionStorage.states = "" // a buyer has opened a link
 addEventListener("holdfast-state", event => sessionStorage.states += event.detail.state + " ")"""
 UNDER_WAY = {"placing", "unknown", "busy", "asking"}
-# As docs/sale-page.md says; the shop takes the buyer to its checkout itself.
+# As docs/guides/sale-page.md says; the shop takes the buyer to its checkout itself.
 PRODUCT_PAGE = """<!doctype html><html lang="en"><title>shop</title><script type="module" src="GATEWAY/holdfast-sale.js"></script>
 <h1>T7</h1><holdfast-sale sale="element" bare sku="B"></holdfast-sale>
 <script>
@@ -65,7 +65,7 @@ class Shop:
 
     def __init__(self, stage):
         self.paid = []
-        text = (harness.ROOT / "docs/sale-page.md").read_text()
+        text = (harness.ROOT / "docs/guides/sale-page.md").read_text()
         code = {}
         exec(re.search(r"```python\n# order_token.py\n(.*?)```", text, re.DOTALL)[1], code)
         shop = self

@@ -10,7 +10,7 @@ import re
 import subprocess
 import sys
 
-# Who may include whom: docs/architecture.md, "Layers". A folder may always include itself.
+# Who may include whom: docs/internals/architecture.md, "Layers". A folder may always include itself.
 MAY_INCLUDE = {
     "base": set(),
     "proto": {"base"},
@@ -24,8 +24,8 @@ MAY_INCLUDE = {
     "tools": {"base", "proto", "net"},
 }
 # The doors beside the rule, all for what the CLI does without a node: migrations; a snapshot's file; a data
-# directory from one (docs/adr/0013); looking at a data directory (docs/adr/0014); trying a webhook (docs/adr/0029);
-# and one way for all to connect to PostgreSQL (docs/adr/0037).
+# directory from one (docs/internals/adr/0013); looking at a data directory (docs/internals/adr/0014); trying a webhook (docs/internals/adr/0029);
+# and one way for all to connect to PostgreSQL (docs/internals/adr/0037).
 EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "storage/postgres/connection/connect.h"),
               ("tools", "storage/postgres/schema/migrate.h"), ("tools", "storage/postgres/connection/servers.h"),
               ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/start/restore.h"), ("tools", "server/start/data_dir.h"),
@@ -152,8 +152,8 @@ def half_merged(root, files):
 
 
 def named_functions(root, files):
-    """docs/order-path.md walks through the code by function names: each must be defined somewhere."""
-    path = pathlib.Path("docs/order-path.md")
+    """docs/internals/order-path.md walks through the code by function names: each must be defined somewhere."""
+    path = pathlib.Path("docs/internals/order-path.md")
     if path not in files:
         return
     code = "\n".join((root / p).read_text() for p in files

@@ -3,17 +3,17 @@
 
 Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 
-- docs/failure-matrix.md: each row of a table names a test as `FILE:CASE`, and each such case is defined in that
+- docs/reference/failure-matrix.md: each row of a table names a test as `FILE:CASE`, and each such case is defined in that
   file (a function, `Class.method`, or a name that the file quotes); problem codes are those of proto/problem/refusals.py.
-- docs/problems.md: each of those problems has a section with its status, its code and its fields, and there is no other.
+- docs/reference/problems.md: each of those problems has a section with its status, its code and its fields, and there is no other.
 - docs/operations/*.md and the matrix: every metric `holdfast_...` is written somewhere; every `holdfastctl A B` stands
-  in docs/cli.md.
+  in docs/reference/cli.md.
 - the matrix: each sentence in code style (with a space) is one that a program prints; … and numbers stand for what it
   fills in.
 - the same pages: every alert `Holdfast...` is one of the rules for Prometheus; the table in monitoring.md has all of
   them, and every number in a row (a limit, a time) stands in the rules of that row.
 - an operations page with the URL of a PostgreSQL or a NATS elsewhere says, or links to, how to have it encrypted.
-- docs/http-api.md and docs/cli.md: the roles of API keys are those of proto/json/api_keys.c, in the list of roles, in the
+- docs/reference/http-api.md and docs/reference/cli.md: the roles of API keys are those of proto/json/api_keys.c, in the list of roles, in the
   column `who` of each route, and in `holdfastctl key add`.
 """
 import pathlib
@@ -21,7 +21,7 @@ import re
 import runpy
 import sys
 
-MATRIX, PROBLEMS = pathlib.Path("docs/failure-matrix.md"), pathlib.Path("docs/problems.md")
+MATRIX, PROBLEMS = pathlib.Path("docs/reference/failure-matrix.md"), pathlib.Path("docs/reference/problems.md")
 CASE = re.compile(r"`(tests/[\w./-]+):([\w.]+)`")
 METRIC = re.compile(r"\bholdfast_[a-z0-9_]+\b")
 CODE = re.compile(r"\b(?:4\d\d|5\d\d) `([A-Z_]+)`")
@@ -101,7 +101,7 @@ def sentences(root):
 def names(root):
     pages = [p for p in [root / MATRIX, *sorted((root / "docs/operations").glob("*.md"))] if p.exists()]
     code = "\n".join(p.read_text() for top in SOURCES for p in sorted((root / top).rglob("*.[ch]")))
-    cli = (root / "docs/cli.md").read_text() if (root / "docs/cli.md").exists() else ""
+    cli = (root / "docs/reference/cli.md").read_text() if (root / "docs/reference/cli.md").exists() else ""
     for page in pages:
         for number, line in enumerate(page.read_text().splitlines(), 1):
             for metric in METRIC.findall(line):
@@ -163,7 +163,7 @@ def roles(root):
     if not source.exists():
         return
     real = set(re.findall(r'\{"([a-z]+)", +ROLE_', source.read_text()))
-    api, cli = pathlib.Path("docs/http-api.md"), pathlib.Path("docs/cli.md")
+    api, cli = pathlib.Path("docs/reference/http-api.md"), pathlib.Path("docs/reference/cli.md")
     listed, who = set(), None
     for number, line in enumerate((root / api).read_text().splitlines(), 1):
         cells = [cell.strip() for cell in line.split("|")]

@@ -24,9 +24,9 @@ CASES = [
     ("no anchor", {"docs/a.md": "[y](b.md#three)\n", "docs/b.md": "## Two\n"}, "b.md#three leads nowhere"),
     ("half a merge", {"docs/a.md": "<" * 7 + " HEAD\nx\n"}, "docs/a.md:1: a merge was left half done"),
     ("readme", {"server/a.c": "", "server/README.md": None}, "server: no README.md"),
-    ("named", {"docs/order-path.md": "`order_place` in engine/a.c\n", "engine/a.c": "int order_place(void)\n"}, None),
-    ("unnamed", {"docs/order-path.md": "`order_place`\n", "engine/a.c": "    order_place();\n"}, "no function order_place"),
-    ("no file", {"docs/order-path.md": "in engine/b.c\n", "engine/a.c": ""}, "no file engine/b.c"),
+    ("named", {"docs/internals/order-path.md": "`order_place` in engine/a.c\n", "engine/a.c": "int order_place(void)\n"}, None),
+    ("unnamed", {"docs/internals/order-path.md": "`order_place`\n", "engine/a.c": "    order_place();\n"}, "no function order_place"),
+    ("no file", {"docs/internals/order-path.md": "in engine/b.c\n", "engine/a.c": ""}, "no file engine/b.c"),
     ("prefetch", {"engine/a.c": "    __builtin_prefetch(p);\n"}, "use base/prefetch.h"),
     ("exception", {"tools/a.c": '#include "storage/postgres/schema/migrate.h"\n'}, None),
 ]

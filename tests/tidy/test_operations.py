@@ -8,7 +8,7 @@ import tempfile
 CHECK = pathlib.Path(__file__).with_name("operations.py")
 HEAD = "| fault | clients | tests |\n|---|---|---|\n"
 GOOD = HEAD + "| killed | 503 `NO_LEADER` | `tests/a.py:test_kill` `tests/a.py:Nodes.test_x` `tests/a.c:test_c` |\n"
-FILES = {"docs/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
+FILES = {"docs/reference/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
          "proto/problem/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER', status=503, "
                               "slug='no-leader', fields=[P(name='retry_after_ms')])]\n",
          "server/health/status.c": '"holdfast_has_leader"\n',
@@ -30,24 +30,24 @@ def alert(table, rule=RULE):
 
 def roles(who="user (own), viewer", listed="`admin` `viewer`", key="admin\\|viewer"):
     return {"proto/json/api_keys.c": 'roles[] = {{"admin", ROLE_ADMIN}, {"viewer",  ROLE_VIEWER}};\n',
-            "docs/http-api.md": f"| role of an API key | for |\n|---|---|\n| {listed} | all |\n\n"
+            "docs/reference/http-api.md": f"| role of an API key | for |\n|---|---|\n| {listed} | all |\n\n"
                                 f"| route | who |\n|---|---|\n| `GET /` | {who} |\n| `POST /` | the bank, by hand |\n",
-            "docs/cli.md": FILES["docs/cli.md"] + f"| `ROLE` | the caller's role: {key} |\n"}
+            "docs/reference/cli.md": FILES["docs/reference/cli.md"] + f"| `ROLE` | the caller's role: {key} |\n"}
 
 
 CASES = [
-    ("good", {"docs/failure-matrix.md": GOOD, "docs/operations/a.md": "`holdfastctl member list` `holdfast_has_leader`\n"}, None),
-    ("row", {"docs/failure-matrix.md": HEAD + "| killed | 503 `NO_LEADER` | none |\n"}, "names no test"),
-    ("file", {"docs/failure-matrix.md": HEAD + "| x | y | `tests/b.py:test_kill` |\n"}, "no file tests/b.py"),
-    ("case", {"docs/failure-matrix.md": HEAD + "| x | y | `tests/a.py:test_lost` |\n"}, "has no case test_lost"),
-    ("called, not defined", {"docs/failure-matrix.md": HEAD + "| x | y | `tests/a.py:test_y` |\n", "tests/a.py": "test_y()\n"},
+    ("good", {"docs/reference/failure-matrix.md": GOOD, "docs/operations/a.md": "`holdfastctl member list` `holdfast_has_leader`\n"}, None),
+    ("row", {"docs/reference/failure-matrix.md": HEAD + "| killed | 503 `NO_LEADER` | none |\n"}, "names no test"),
+    ("file", {"docs/reference/failure-matrix.md": HEAD + "| x | y | `tests/b.py:test_kill` |\n"}, "no file tests/b.py"),
+    ("case", {"docs/reference/failure-matrix.md": HEAD + "| x | y | `tests/a.py:test_lost` |\n"}, "has no case test_lost"),
+    ("called, not defined", {"docs/reference/failure-matrix.md": HEAD + "| x | y | `tests/a.py:test_y` |\n", "tests/a.py": "test_y()\n"},
      "has no case test_y"),
-    ("code", {"docs/failure-matrix.md": GOOD.replace("NO_LEADER", "NO_IDEA")}, "no problem has the code NO_IDEA"),
-    ("problem", {"docs/problems.md": PROBLEM}, None),
-    ("problem of another status", {"docs/problems.md": PROBLEM.replace("503", "409")}, "no section no-leader that begins with 503"),
-    ("problem without a field", {"docs/problems.md": PROBLEM.replace("retry", "try")}, "no-leader lacks `retry_after_ms`"),
-    ("problem that is none", {"docs/problems.md": PROBLEM + "\n## sad\n\n400 `SAD`."}, "there is no problem sad"),
-    ("sentence", {"docs/failure-matrix.md": GOOD.replace("503", "`raft: node 3 sings` 503"),
+    ("code", {"docs/reference/failure-matrix.md": GOOD.replace("NO_LEADER", "NO_IDEA")}, "no problem has the code NO_IDEA"),
+    ("problem", {"docs/reference/problems.md": PROBLEM}, None),
+    ("problem of another status", {"docs/reference/problems.md": PROBLEM.replace("503", "409")}, "no section no-leader that begins with 503"),
+    ("problem without a field", {"docs/reference/problems.md": PROBLEM.replace("retry", "try")}, "no-leader lacks `retry_after_ms`"),
+    ("problem that is none", {"docs/reference/problems.md": PROBLEM + "\n## sad\n\n400 `SAD`."}, "there is no problem sad"),
+    ("sentence", {"docs/reference/failure-matrix.md": GOOD.replace("503", "`raft: node 3 sings` 503"),
                   "server/health/status.c": 'log("raft: "\n    "node %llu is lost");\n"holdfast_has_leader"\n'}, "nothing says 'sings'"),
     ("metric", {"docs/operations/a.md": "`holdfast_mood`\n"}, "no metric holdfast_mood"),
     ("command", {"docs/operations/a.md": "`holdfastctl member eat`\n"}, "no command holdfastctl member eat"),

@@ -1,6 +1,6 @@
 """One client of a cluster: a call of the history as an HTTP request, its answer as a return of the history.
 
-Owns: connections, what an answer means (docs/problems.md): 2xx ok; 4xx refused; 503 and 500: nothing happened;
+Owns: connections, what an answer means (docs/reference/problems.md): 2xx ok; 4xx refused; 503 and 500: nothing happened;
 504, a reset, silence: in doubt. Refuses: to decide whether to ask again (workload.py does).
 Happy path: request(call) -> perform(request) -> Attempt. Not thread-safe: one Caller a client.
 """
@@ -107,7 +107,7 @@ def payment_body(body):
 
 def fields_of(call, headers, body, order_skus):
     """What the answer says, in the words of a history. Raises KeyError or ValueError when it is not what
-    docs/http-api.md promises."""
+    docs/reference/http-api.md promises."""
     out, op = {}, call["op"]
     if headers.get("idempotency-replayed") == "true":
         out["replayed"] = True

@@ -1,6 +1,6 @@
 """The one description of every command of holdfast-chaos: parsing, --help and docs come from here.
 
-`holdfast-chaos pages --check` (a test) compares docs/cli-chaos.md with this table.
+`holdfast-chaos pages --check` (a test) compares docs/reference/cli-chaos.md with this table.
 """
 import dataclasses
 
@@ -166,7 +166,7 @@ COMMANDS = (
             "For the cluster of up, whose programs must be built with -Dfailpoints=true. To set one:\n"
             "holdfast-chaos inject failpoint n1 name=NAME action=abort",
             "holdfast-chaos failpoints n1\n", (Parameter("NODE", "n1, g1, … or leader"), DIR)),
-    Command("pages", "Write docs/cli-chaos.md",
+    Command("pages", "Write docs/reference/cli-chaos.md",
             "It comes from the same table as --help. With --check: only compares; exit status 1 when it differs.",
             "holdfast-chaos pages\nholdfast-chaos pages --check\n",
             (Parameter("--check", "compare only", kind="flag"),)),

@@ -1,11 +1,11 @@
-"""Help and docs/cli-chaos.md, both from commands.COMMANDS."""
+"""Help and docs/reference/cli-chaos.md, both from commands.COMMANDS."""
 import pathlib
 import textwrap
 
 import commands
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-MARKDOWN = ROOT / "docs" / "cli-chaos.md"
+MARKDOWN = ROOT / "docs/reference/cli-chaos.md"
 SUMMARY = "break a holdfast cluster on purpose, and check what it did"
 
 

@@ -42,7 +42,7 @@ class Receiver:
             return json.load(f)
 
     def wrong(self, headers, body):
-        """What a receiver that follows docs/operations/events.md would refuse, or None."""
+        """What a receiver that follows docs/guides/events.md would refuse, or None."""
         name, sent = headers.get("webhook-id", ""), headers.get("webhook-timestamp", "")
         mac = hmac.new(self.key, f"{name}.{sent}.".encode() + body, hashlib.sha256).digest()
         if "v1," + base64.b64encode(mac).decode() not in headers.get("webhook-signature", "").split():

@@ -116,8 +116,8 @@ ctl_dep = declare_dependency(link_with: ctl_lib, include_directories: root_inc,
 
 holdfastctl = executable('holdfastctl', 'main.c', commit_of_build, dependencies: ctl_dep, install: true)
 
-# docs/cli.md is printed from the command table; a test compares them.
+# docs/reference/cli.md is printed from the command table; a test compares them.
 write_pages = executable('write_pages', 'help/write_pages.c', dependencies: ctl_dep)
-cli_page = files('../../docs/cli.md')
+cli_page = files('../../docs/reference/cli.md')
 run_target('ctl-docs', command: ['sh', '-c', '"$0" > "$1"', write_pages, cli_page])
 test('ctl-docs', find_program('sh'), args: ['-c', '"$0" | diff "$1" - || { echo "ninja ctl-docs writes it"; exit 1; }', write_pages, cli_page], suite: 'unit')

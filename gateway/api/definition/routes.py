@@ -122,7 +122,7 @@ ON_BOTH = [
     Route("DELETE /v1/leases/{name}", "releaseLease", "leases_release", "backend", "Give a lease up", {204: ""},
           key="optional", query="owner fencing_token", subject="LEASE"),
 
-    Route("GET /s/{sale}", "salePage", "pages_sale", "anyone", "The page on which buyers see and buy: docs/sale-page.md", "",
+    Route("GET /s/{sale}", "salePage", "pages_sale", "anyone", "The page on which buyers see and buy: docs/guides/sale-page.md", "",
           media="text/html", flags="FILE", etag=True),
     Route("GET /holdfast-sale.js", "saleElement", "pages_element", "anyone", "The element <holdfast-sale> for a shop's own page",
           "", media="text/javascript", flags="FILE", etag=True),

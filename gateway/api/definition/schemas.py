@@ -440,7 +440,7 @@ SCHEMAS: dict[str, Schema] = {
         "eligibility": "Eligibility",
         "order": "Order",
         "paid_order_id": field(TEXT, "another order than `order` that the buyer has paid in this sale; absent: none"),
-        "checkout_url": field(TEXT, "where the buyer pays the order: docs/sale-page.md; absent: the gateway knows no checkout, "
+        "checkout_url": field(TEXT, "where the buyer pays the order: docs/guides/sale-page.md; absent: the gateway knows no checkout, "
                               "or there is nothing to pay"),
         "denied": field(FLAG, "true: the buyer is on the denylist; absent otherwise"),
         "denied_until": field(TIME, "the buyer is on the denylist until then"),

@@ -152,7 +152,7 @@ def all_schemas() -> dict[str, Schema]:
     kinds = {problem.code: schema_of(problem_name(problem))["$ref"] for problem in PROBLEMS}
     problem = record({"type!": TEXT, "title!": TEXT, "status!": INT, "code!": TEXT,
                       "detail": TEXT, "field": TEXT, "retry_after_ms": INT},
-                     "RFC 9457. Each type has a schema of its own, by `code`; docs/problems.md has causes and cures. Later "
+                     "RFC 9457. Each type has a schema of its own, by `code`; docs/reference/problems.md has causes and cures. Later "
                      "releases may answer further types: take those for what `status` says.",
                      discriminator={"propertyName": "code", "mapping": kinds})
     return {
@@ -171,7 +171,7 @@ def openapi(version: str) -> Schema:
     return {
         "openapi": "3.1.0",
         "info": {"title": "holdfast", "version": version, "summary": "Inventory engine for flash sales",
-                 "description": "Reference: docs/http-api.md and docs/problems.md.",
+                 "description": "Reference: docs/reference/http-api.md and docs/reference/problems.md.",
                  "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"}},
         "servers": SERVERS,
         "security": [{"bearer": []}],
@@ -181,7 +181,7 @@ def openapi(version: str) -> Schema:
                                            "description": "an API key or a user token (JWT)"}},
             "parameters": parameters(),
             "headers": {name.rstrip("!"): described(name, kind) for name, kind in HEADERS.items()},
-            "responses": {"Problem": response("a problem: docs/problems.md", ["X-Request-Id", "Holdfast-Log-Index", *OF_PROBLEMS],
+            "responses": {"Problem": response("a problem: docs/reference/problems.md", ["X-Request-Id", "Holdfast-Log-Index", *OF_PROBLEMS],
                                               {"application/problem+json": schema_of("Problem")})},
             "schemas": all_schemas(),
         },

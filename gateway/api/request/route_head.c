@@ -1,7 +1,7 @@
 /* Owns: what the header fields of a request say: who asks, under which key, how long to wait. Media
  * types: route_media.c. Preconditions: route_condition.c.
  *
- * Failure modes: each becomes the refusal that docs/problems.md names. Preferences (RFC 7240) alone
+ * Failure modes: each becomes the refusal that docs/reference/problems.md names. Preferences (RFC 7240) alone
  * are never refused: what is not understood is passed over. */
 #include "gateway/api/request/route_parts.h"
 

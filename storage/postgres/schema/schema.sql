@@ -1,4 +1,4 @@
--- The schema of every database. docs/sql-schema.md describes each table; docs/adr/0006-persister.md tells why it looks like this.
+-- The schema of every database. docs/reference/sql-schema.md describes each table; docs/internals/adr/0006-persister.md tells why it looks like this.
 -- Runs in one transaction, in a new database and in one of an earlier release, so each statement leaves alone what is there; a
 -- table that is there gets its newer columns from older.sql.
 --
@@ -111,7 +111,7 @@ CREATE TABLE IF NOT EXISTS holdfast.payments (
     paid_at         timestamptz,       -- when the money was sent, if the platform said so
     returned_at     timestamptz,
     returned_by     text,              -- 'corrected': it was reported anew, as another row
-    unreadable      text,              -- what the platform wrote, if it could not be read (docs/payments.md)
+    unreadable      text,              -- what the platform wrote, if it could not be read (docs/guides/payments.md)
     refunded_amount bigint NOT NULL DEFAULT 0, -- of a payment that must be returned: how much went back
     PRIMARY KEY (sequence, shard)
 ) PARTITION BY LIST (shard);
@@ -169,7 +169,7 @@ CREATE TABLE IF NOT EXISTS holdfast.sale_changes (
 );
 CREATE INDEX IF NOT EXISTS sale_changes_time ON holdfast.sale_changes (changed_at);
 
--- Who did what to the cluster and its sales, and what was refused (docs/adr/0065-audit-log.md). On the first server.
+-- Who did what to the cluster and its sales, and what was refused (docs/internals/adr/0065-audit-log.md). On the first server.
 CREATE TABLE IF NOT EXISTS holdfast.audit_log (
     id          bigint PRIMARY KEY, -- rises with time
     number      bigint NOT NULL,    -- 1, 2, ...: what is missing was lost before it came here

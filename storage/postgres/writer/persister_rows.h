@@ -1,7 +1,7 @@
 /* persister_rows: from the events of one transaction to what PostgreSQL is sent for them: COPY
  * BINARY data of new rows, and binary arrays for the changes of old ones.
  *
- * What it owns: the mapping of events to rows (docs/sql-schema.md) and the merging: an order that
+ * What it owns: the mapping of events to rows (docs/reference/sql-schema.md) and the merging: an order that
  * is placed and paid within the transaction becomes one row with its last status; of several
  * changes of one order or eligibility the last is written. Every event becomes its own outbox row.
  * What it refuses: to look at anything but the events given.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Rows of docs/failure-matrix.md that no other test has: for each fault what clients and operators see.
+"""Rows of docs/reference/failure-matrix.md that no other test has: for each fault what clients and operators see.
 
 Usage: failures.py BUILD [NAME …]      NAME: of a test, e.g. test_leader_cut_off
 """

@@ -113,7 +113,7 @@ class Limits(unittest.TestCase):
         code, record = status(cluster)
         self.assertEqual((code, record["status"]), (1, "degraded: a limit is reached, new orders are refused"))
         self.assertIn("configure more and restart the nodes one after the other", record["problems"][0])
-        manual = (pathlib.Path(__file__).resolve().parents[3] / "docs" / "limits.md").read_text(encoding="utf-8")
+        manual = (pathlib.Path(__file__).resolve().parents[3] / "docs/reference/limits.md").read_text(encoding="utf-8")
         names = {i["name"] for i in record["limits"]}
         self.assertEqual({n for n in names if f"`{n}`" not in manual and f"--{n.replace('_', '-')}`" not in manual}, set())
         with Asking(cluster, USERS, orders[0]) as asking:

@@ -122,7 +122,7 @@ class Sinks(Case):
         self.assertEqual([s["name"] for s in self.json("webhook", "list")], ["bus"])
 
     def test_rights(self):
-        """Those of the relay (docs/sql-schema.md) are enough to look at sinks and to settle what they refused."""
+        """Those of the relay (docs/reference/sql-schema.md) are enough to look at sinks and to settle what they refused."""
         self.expect(OK, "webhook", "add", "points", "http://127.0.0.1:9/", "--from-start")
         self.refuse("points", (1, "dead"))
         self.sql("""CREATE ROLE relay LOGIN; GRANT USAGE ON SCHEMA holdfast TO relay;

@@ -244,7 +244,7 @@ def test_refused_orders_of_many(stage):
     assert batch(stage, [batch_order("late", "late-1")]).json["results"][0]["status"] == 201
 
 
-def page_example(name, page="http-api.md"):
+def page_example(name, page="reference/http-api.md"):
     """The Python program of this name in that page of docs/."""
     page = pathlib.Path(__file__).resolve().parents[3] / "docs" / page
     return re.search(rf"^```python\n(# {re.escape(name)} .*?)^```$", page.read_text(), re.M | re.S)[1]
@@ -283,7 +283,7 @@ def test_commands_of_the_page(stage):
         pathlib.Path(stage.path(who + ".key")).write_text(stage.keys[who] + "\n")
     stage.put_sku("phone-x", 1)
     stage.put_sale("launch", ["phone-x"])
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/http-api.md").read_text()
+    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/reference/http-api.md").read_text()
     commands = [c for block in re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)
                 for c in re.split(r"^(?=curl )", block, flags=re.M) if "/v1/" in c]
     assert len(commands) >= 8, commands
@@ -300,10 +300,10 @@ def free_port():
 
 
 def test_payment_adapter_of_the_page(stage):
-    """A platform of its own kind, its events through the adapter of docs/payments.md."""
+    """A platform of its own kind, its events through the adapter of docs/guides/payments.md."""
     port = free_port()
     adapter = subprocess.Popen(
-        [sys.executable, "-c", page_example("payment_adapter.py", "payments.md"), str(port)], stderr=subprocess.DEVNULL,
+        [sys.executable, "-c", page_example("payment_adapter.py", "guides/payments.md"), str(port)], stderr=subprocess.DEVNULL,
         env={**os.environ, "HOLDFAST_URL": f"http://127.0.0.1:{stage.ports['public']}", "PLATFORM_SECRET": "platform",
              "HOLDFAST_PAYMENT_SECRET_FILE": stage.path("payment.secret")})
 

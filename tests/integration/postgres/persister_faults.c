@@ -145,7 +145,7 @@ static void test_queue_full(void **unused)
     event_source_close(&source);
 }
 
-/* With the rights of docs/sql-schema.md and no others. */
+/* With the rights of docs/reference/sql-schema.md and no others. */
 static void test_least_rights(void **unused)
 {
     (void)unused;

@@ -47,8 +47,8 @@ class Case(unittest.TestCase):
 
 class Rights(Case):
     def test_who_only_reads(self):
-        """With the rights of docs/sql-schema.md: everything but the secrets of webhooks."""
-        page = (SOURCE / "docs/sql-schema.md").read_text(encoding="utf-8")
+        """With the rights of docs/reference/sql-schema.md: everything but the secrets of webhooks."""
+        page = (SOURCE / "docs/reference/sql-schema.md").read_text(encoding="utf-8")
         rights = re.findall(r"^(?:GRANT|REVOKE|ALTER) .*\banalyst\b.*;", page, re.M)
         self.rows("CREATE ROLE analyst LOGIN; " + " ".join(rights))
         tables = self.rows("""SELECT relname FROM pg_class

@@ -363,8 +363,8 @@ def test_a_restored_cluster(outbox):
 
 
 def test_rights_as_documented(outbox):
-    """A role that may do what docs/sql-schema.md grants it, and no more."""
-    grants = re.findall(r"^GRANT .* TO relay;$", (harness.ROOT / "docs/sql-schema.md").read_text(), re.M)
+    """A role that may do what docs/reference/sql-schema.md grants it, and no more."""
+    grants = re.findall(r"^GRANT .* TO relay;$", (harness.ROOT / "docs/reference/sql-schema.md").read_text(), re.M)
     outbox.sql("CREATE ROLE relay LOGIN; " + " ".join(grants))
     gone = Receiver(behave=lambda *_: 410)
     receiver = Receiver(behave=lambda _, e: 500 if e["order"] == "order-3" and not refused.wait(0) else 200)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The module platforms.py of docs/payments.md, with events as Stripe, Adyen and PayPal publish them: the life of a payment on
+"""The module platforms.py of docs/guides/payments.md, with events as Stripe, Adyen and PayPal publish them: the life of a payment on
 each platform, and what holdfast makes of it.
 
 Usage: payment_platforms.py BUILD
@@ -22,7 +22,7 @@ BEGUN = int(time.time())
 
 
 def read_module() -> dict[str, Any]:
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/payments.md").read_text()
+    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/guides/payments.md").read_text()
     found = re.search(r"^```python\n(# platforms.py\n.*?)^```$", page, re.M | re.S)
     assert found, "the page has no platforms.py"
     module: dict[str, Any] = {}

@@ -297,7 +297,7 @@ def test_parts_of_what_must_go_back():
 
 def test_queries_of_the_page():
     """Money that came, less what went back and what must go back, is what the paid orders are worth."""
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/sql-schema.md").read_text()
+    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/reference/sql-schema.md").read_text()
     section = page.split("### Payments and refunds\n")[1].split("\n### ")[0]
     came, back, refunds = (shop.rows(q) for q in re.findall(r"^```sql\n(.*?)^```$", section, re.M | re.S))
     came, back = (sum(int(row.split("|")[2]) for row in rows if row.split("|")[1] == "EUR") for rows in (came, back))

@@ -326,7 +326,7 @@ def draw():
     users = {enter("lots", f"u{i}", "lot")["entry_id"]: f"u{i}" for i in range(20)}
     assert me("lots", "u0")["state"] == "draw" and me("lots", "late")["state"] == "open"
     assert (published()[1]["state"], published("/entries")[1]["code"]) == ("open", "NOT_DRAWN")
-    page = pathlib.Path(__file__).resolve().parents[3].joinpath("docs/line.md").read_text(encoding="utf-8")
+    page = pathlib.Path(__file__).resolve().parents[3].joinpath("docs/guides/waiting-line.md").read_text(encoding="utf-8")
     program = re.search(r"```python\n(# verify_draw.py.*?)```", page, re.S)[1]
 
     def verify_too_early():

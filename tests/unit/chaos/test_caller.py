@@ -16,7 +16,7 @@ AGAIN = {caller.INDEX: "90", "idempotency-replayed": "true", "holdfast-origin-in
 
 
 class Payments(unittest.TestCase):
-    """Bodies as docs/payments.md has them."""
+    """Bodies as docs/guides/payments.md has them."""
 
     def judge(self, headers: dict[str, str], **body: object) -> caller.Attempt:
         return caller.Caller(None, {}).judge(PAY, 200, headers, json.dumps(body).encode())

@@ -259,7 +259,7 @@ static void test_routes_are_documented(void **state)
         snprintf(line, sizeof line, "| `%s %s` |",
                  llhttp_method_name((llhttp_method_t)routes[i].method), routes[i].pattern);
         if (strstr(text, line) == NULL) {
-            fail_msg("docs/http-api.md has no table row %s", line);
+            fail_msg("docs/reference/http-api.md has no table row %s", line);
         }
     }
     free(text);

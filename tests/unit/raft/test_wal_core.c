@@ -108,7 +108,7 @@ static void test_trim_recycles(void **state)
     must_equal_model(f);
 }
 
-/* The bound of docs/limits.md: what is kept is what was asked to be kept, plus the rest of the
+/* The bound of docs/reference/limits.md: what is kept is what was asked to be kept, plus the rest of the
  * segment that it begins in and of the one being written, plus spares; also when trimming lags and
  * comes in jumps. */
 static void test_space_is_bounded(void **state)

@@ -71,7 +71,7 @@ class Completion(unittest.TestCase):
 class ManPages(unittest.TestCase):
     def test_no_warnings(self):
         with tempfile.TemporaryDirectory() as man:
-            subprocess.run([sys.executable, f"{ROOT}/packaging/command_pages.py", man, f"{ROOT}/docs/cli.md", f"{ROOT}/docs/cli-chaos.md"],
+            subprocess.run([sys.executable, f"{ROOT}/packaging/command_pages.py", man, f"{ROOT}/docs/reference/cli.md", f"{ROOT}/docs/reference/cli-chaos.md"],
                            check=True, timeout=60)
             made = sorted(glob.glob(f"{man}/*.1"))
             self.assertLessEqual({f"{man}/holdfast{name}.1" for name in ("ctl", "ctl-sale", "ctl-audit", "-chaos")}, set(made))

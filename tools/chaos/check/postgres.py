@@ -13,7 +13,7 @@ TIMES = ("created_at", "changed_at", "pay_by")
 
 
 def shard_of(user, shards):
-    """FNV-1a (32 bit) of the id modulo the number of shards: docs/sql-schema.md."""
+    """FNV-1a (32 bit) of the id modulo the number of shards: docs/reference/sql-schema.md."""
     h = 2166136261
     for byte in user.encode():
         h = (h ^ byte) * 16777619 & 0xFFFFFFFF

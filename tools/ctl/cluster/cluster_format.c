@@ -1,5 +1,5 @@
 /* cluster format: which format is in force, what each member's program reads, and raising it
- * (docs/adr/0019). The leader decides whether it may be raised (server/group/settings.c); what
+ * (docs/internals/adr/0019). The leader decides whether it may be raised (server/group/settings.c); what
  * it refuses is printed in its words. */
 #include <inttypes.h>
 

@@ -1,4 +1,4 @@
-/* member list, add, promote, demote, move, remove, replace: who the members of the cluster are (docs/adr/0012).
+/* member list, add, promote, demote, move, remove, replace: who the members of the cluster are (docs/internals/adr/0012).
  * And which of them leads: member move-leader, node drain|undrain.
  *
  * Each command looks at the configuration first, does what is missing step by step, and waits where

@@ -250,7 +250,7 @@ static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcom
                               "room there"},
         [CLIENT_MALFORMED] = {PROBLEM_INVALID_REQUEST, CTL_USAGE,
                               "not a well-formed command: a value is outside of what "
-                              "docs/limits.md allows"},
+                              "docs/reference/limits.md allows"},
         [CLIENT_UNSUPPORTED] =
             {PROBLEM_UNSUPPORTED, CTL_REFUSED,
              "the cluster cannot do this yet: its nodes run an older release, or "

@@ -1,6 +1,6 @@
 /* table: the one description of every command of holdfastctl.
  *
- * Parsing, --help, docs/cli.md, the man pages and shell completion all come from these rows, so
+ * Parsing, --help, docs/reference/cli.md, the man pages and shell completion all come from these rows, so
  * that none of them can say something else than what the program does. commands*.c hold the rows; a
  * test (tests/unit/tools/ctl_test_table.c) walks them: each has a summary, help, an example that
  * parses, and a handler. */
@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What a program that called holdfastctl needs to know; documented in docs/cli.md. */
+/* What a program that called holdfastctl needs to know; documented in docs/reference/cli.md. */
 enum ctl_exit {
     CTL_OK = 0,
     CTL_FAILURE = 1,     /* it was done and is not well (audit red), or something local failed */

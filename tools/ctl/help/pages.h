@@ -8,7 +8,7 @@
 /* What --help prints. topic: "" for the overview, else a group or a command's path. */
 void pages_help(struct text *t, const char *topic);
 
-/* docs/cli.md, whole. */
+/* docs/reference/cli.md, whole. */
 void pages_markdown(struct text *t);
 
 /* A completion script. shell: bash, zsh or fish. It runs the program with this variable set, and the words of the

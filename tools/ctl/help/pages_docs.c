@@ -1,4 +1,4 @@
-/* docs/cli.md, from which packaging/command_pages.py makes the man pages. */
+/* docs/reference/cli.md, from which packaging/command_pages.py makes the man pages. */
 #include <stdio.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* Prints docs/cli.md, which is made from the command table. */
+/* Prints docs/reference/cli.md, which is made from the command table. */
 #include <stdio.h>
 
 #include "tools/ctl/help/pages.h"

@@ -62,10 +62,11 @@ static void stop(struct import *m, enum client_outcome outcome)
             : refused                     ? CTL_REFUSED
                                           : CTL_UNREACHABLE;
     ctl_say("the cluster does not take more: %s",
-            outcome == CLIENT_UNKNOWN       ? "no answer in time"
-            : outcome == CLIENT_LOW_SPACE   ? "the leader's disk is short of space"
-            : outcome == CLIENT_QUEUE_FULL  ? "the leader's queue is full"
-            : outcome == CLIENT_MALFORMED   ? "a value is outside of what docs/limits.md allows"
+            outcome == CLIENT_UNKNOWN      ? "no answer in time"
+            : outcome == CLIENT_LOW_SPACE  ? "the leader's disk is short of space"
+            : outcome == CLIENT_QUEUE_FULL ? "the leader's queue is full"
+            : outcome == CLIENT_MALFORMED
+                ? "a value is outside of what docs/reference/limits.md allows"
             : outcome == CLIENT_UNSUPPORTED ? "a SKU has characters that need data format 2 "
                                               "(holdfastctl cluster format)"
                                             : "no leader answers");

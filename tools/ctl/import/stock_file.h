@@ -10,7 +10,7 @@
  * stock_count.h adds up its rows.
  *
  * Reading finds every fault of the file, not only the first. Pure: bytes in, rows and sentences out.
- * docs/warehouse.md describes the file for its users. */
+ * docs/guides/warehouse.md describes the file for its users. */
 #ifndef TOOLS_CTL_STOCK_FILE_H
 #define TOOLS_CTL_STOCK_FILE_H
 

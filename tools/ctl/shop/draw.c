@@ -1,7 +1,7 @@
 /* sale draw, and sale verify-draw: the same ranks from what was published, without a cluster.
  *
  * The published list is ids of 16 hex digits, ascending, a line feed behind each; its SHA-256 is the seal. The
- * rank of an entry is the first 8 bytes of SHA-256(value, line feed, sale, line feed, id): docs/line.md. */
+ * rank of an entry is the first 8 bytes of SHA-256(value, line feed, sale, line feed, id): docs/guides/waiting-line.md. */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>

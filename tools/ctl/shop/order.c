@@ -239,7 +239,7 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
                  fits ? "" : "return the rest to the buyer; ", shell_word(id), order,
                  shell_word(id));
     } else {
-        ctl_hint("docs/payments.md, A payment that was recorded wrongly");
+        ctl_hint("docs/guides/payments.md, A payment that was recorded wrongly");
     }
     return CTL_REFUSED;
 }
