@@ -1,6 +1,7 @@
 #include "proto/node/cluster_id.h"
 
 #include <ctype.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

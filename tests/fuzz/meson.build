@@ -19,7 +19,7 @@ fuzz_targets = [
   ['frame', [proto], '400000', '4096', []],
   ['handshake', [net, libsodium], '400000', '512', []],
   ['http', [gateway_dep, server_dep, engine_test_dep], '8000', '4096', http_world],
-  ['ids', [proto], '1000000', '96', []],
+  ['ids', [net], '1000000', '96', []],
   ['json', [gateway_dep, server_dep, engine_test_dep], '3000', '2048', http_world],
   ['jwks', [gateway_dep], '50000', '2048', []],
   ['link', [net, libuv, libsodium], '20000', '4096', memory_uv],

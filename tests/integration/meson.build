@@ -86,9 +86,9 @@ test('alerts', find_program('python3'), args: [files('cluster/alerts.py'), meson
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'integration', timeout: 300)
 promtool = find_program('promtool', required: false)
 if promtool.found()
-  configure_file(input: 'cluster/alerts_rules.yml', output: 'cluster/alerts_rules.yml', copy: true)
+  configure_file(input: 'cluster/alerts_rules.yml', output: 'alerts_rules.yml', copy: true)
   configure_file(input: '../../packaging/examples/prometheus/holdfast.rules.yml', output: 'holdfast.rules.yml', copy: true)
-  test('alert-rules', promtool, args: ['test', 'rules', meson.current_build_dir() / 'cluster/alerts_rules.yml'],
+  test('alert-rules', promtool, args: ['test', 'rules', meson.current_build_dir() / 'alerts_rules.yml'],
     suite: 'tidy')
   test('prometheus-config', promtool, suite: 'tidy',
     args: ['check', 'config', meson.project_source_root() / 'packaging/examples/prometheus/prometheus.yml'])

@@ -66,7 +66,7 @@ def markdown():
     text = ("# holdfast-chaos\n\n<!-- Written from tools/chaos/commands.py by `tools/chaos/holdfast-chaos pages`. -->\n\n"
             f"A tool to {SUMMARY}. It comes with the package; in a checkout it is `tools/chaos/holdfast-chaos`. Results go to standard output, "
             "progress and messages to standard error. Faults, scenario files and reports: "
-            "[tools/chaos/README.md](../tools/chaos/README.md).\n\n"
+            "[tools/chaos/README.md](../../tools/chaos/README.md).\n\n"
             "Times are written `200ms`, `3s`, `5m` or `1h`.\n\n"
             "## Exit status\n\n| status | name | meaning |\n|---|---|---|\n")
     text += "".join(f"| {n} | {name} | {meaning} |\n" for n, name, meaning in commands.EXITS)

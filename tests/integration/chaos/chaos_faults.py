@@ -424,10 +424,10 @@ def failpoint(stand, load):
 
 MAKER = """
 import sys
-sys.path[:0] = [sys.argv[1]]
+sys.path[:0] = sys.argv[1:3]
 import faults
 from stand import Stand
-with Stand(sys.argv[2], sys.argv[3], postgres=True, network="auto", own_disks="auto") as stand:
+with Stand(sys.argv[3], sys.argv[4], postgres=True, network="auto", own_disks="auto") as stand:
     for kind in ("pause", "clock-jump"):
         faults.make(stand, kind).inject("n1")
     faults.make(stand, "stuck-disk").inject("n2")
