@@ -148,10 +148,9 @@ static void warn_moved(const struct node *n)
         strchr(known.address, '/') != NULL && /* format 1 of the list has only one of them */
         replica_address_join(m->raft_address, m->node_address, own) &&
         strcmp(known.address, own) != 0) {
-        log_warn(
-            "the cluster knows this node at %s, not at %s as its own --member says: others "
-            "connect to the former (docs/operations/membership.md, A node gets another address)",
-            known.address, own);
+        log_warn("the cluster knows this node at %s, not at %s as its own --member says: others "
+                 "connect to the former (docs/operations/membership.md, Change a node's address)",
+                 known.address, own);
     }
 }
 

@@ -176,7 +176,7 @@ class Week:
         self.wait(f"{command}: all is well", lambda: self.one.run(f"holdfastctl {command}").returncode == 0, PATIENCE_S)
 
     def restart_nodes(self, before=":", nodes=None):
-        """rolling-restart.md. before: what is done on each host first."""
+        """upgrade.md: a rolling restart. before: what is done on each host first."""
         for host in nodes or self.nodes:
             self.run(host, f"{before}\nsystemctl restart holdfastd")
             self.wait_healthy()
