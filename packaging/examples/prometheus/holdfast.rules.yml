@@ -10,18 +10,18 @@ groups:
         for: 10s
         labels: {severity: page}
         annotations:
-          summary: "No majority of nodes has a leader: nothing can be ordered"
+          summary: "Most nodes have no leader: the cluster cannot take orders"
       - alert: HoldfastDown
         expr: up{job=~"holdfast-(node|gateway|relay)"} == 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.job }} at {{ $labels.instance }} does not answer"
+          summary: "{{ $labels.job }} at {{ $labels.instance }} is not responding"
       - alert: HoldfastLeadershipWanders
         expr: increase(holdfast_leader_changes_total{job="holdfast-node"}[10m]) > 3
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} saw more than three changes of leader in ten minutes"
+          summary: "{{ $labels.instance }} saw more than three leader changes in ten minutes"
       - alert: HoldfastFollowerLags
         expr: holdfast_peer_lag_entries > 10000
         for: 1m
@@ -33,7 +33,7 @@ groups:
         for: 3m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} writes no checkpoints: its log grows"
+          summary: "{{ $labels.instance }} is not writing checkpoints, so its log keeps growing"
       - alert: HoldfastDiskSlow
         # An edge of the histogram's buckets: between two edges a quantile is a guess.
         expr: histogram_quantile(0.99, rate(holdfast_append_duration_seconds_bucket[5m])) > 0.025
@@ -45,30 +45,30 @@ groups:
         expr: holdfast_log_write_age_seconds > 1
         labels: {severity: page}
         annotations:
-          summary: "The log's disk of {{ $labels.instance }} does not answer"
+          summary: "The disk that holds the log of {{ $labels.instance }} is not responding"
       - alert: HoldfastDiskLow
         expr: holdfast_disk_low == 1
         labels: {severity: page}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is nearly full: as leader it refuses new orders"
+          summary: "The disk of {{ $labels.instance }} is nearly full: the node refuses new orders while it leads"
       - alert: HoldfastDiskFills
         expr: holdfast_disk_free_bytes < 2 * holdfast_disk_low_bytes
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The disk of {{ $labels.instance }} fills up"
+          summary: "The disk of {{ $labels.instance }} is running out of space"
       - alert: HoldfastClockWrong
         expr: holdfast_clock_suspect == 1
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "The clock of {{ $labels.instance }} disagrees with the majority's"
+          summary: "The clock of {{ $labels.instance }} disagrees with the majority of the nodes"
       - alert: HoldfastTimeApart
         expr: abs(holdfast_clock_difference_seconds) >= 10 and on (instance) holdfast_is_leader == 1
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The cluster's time is {{ $value | humanizeDuration }} from the wall clocks: sales open early or late"
+          summary: "Cluster time differs from the wall clocks by {{ $value | humanizeDuration }}: sales open early or late"
       - alert: HoldfastNodeStarts
         expr: holdfast_startup_phase != 0
         for: 5m
@@ -80,13 +80,13 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} is not filled after half an hour and does not vote"
+          summary: "{{ $labels.instance }} has been refilling for 30 minutes and cannot vote yet"
       - alert: HoldfastLoopStalls
         expr: histogram_quantile(0.99, rate(holdfast_loop_lag_seconds_bucket[5m])) > 0.05
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The event loop of {{ $labels.instance }} is late: too little processor time"
+          summary: "The event loop of {{ $labels.instance }} is delayed: the process lacks CPU time"
       - alert: HoldfastSumsWrong
         expr: holdfast_invariant_violations_total > 0
         labels: {severity: page}
@@ -98,13 +98,13 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.limit }} is nearly reached ({{ $value | printf \"%.0f\" }} %): holdfastctl status says what to do"
+          summary: "{{ $labels.limit }} is nearly reached ({{ $value | printf \"%.0f\" }} %): run holdfastctl status for the remedy"
       - alert: HoldfastLimitReached
         expr: max by (limit) (holdfast_limit_level) == 2
         for: 10s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.limit }} is reached, something is refused: holdfastctl status says what, and what to do"
+          summary: "{{ $labels.limit }} is reached and requests are refused: run holdfastctl status for the remedy"
       - alert: HoldfastVersionsDiffer
         expr: count(count by (version) (holdfast_build_info)) > 1
         for: 1d
@@ -128,7 +128,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} shards lie on no PostgreSQL server and their events wait in memory: holdfastctl persist status names the command"
+          summary: "{{ $value }} shards are stored on no known PostgreSQL server, so their events wait in memory: run holdfastctl persist status"
       - alert: HoldfastArchiveAway
         # Every node reads, so one without a way to PostgreSQL refuses its share.
         expr: holdfast_archive_away == 1
@@ -141,7 +141,7 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "The oldest event that PostgreSQL lacks is {{ $value }} s old"
+          summary: "The oldest event not yet written to PostgreSQL is {{ $value }} s old"
       - alert: HoldfastBacklogFills
         # Half of events-max. When it is full orders are refused.
         expr: max(holdfast_persist_lag_events) > on () max(holdfast_limit_max{limit="events_max"}) / 2
@@ -153,7 +153,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} leads, and a later leader writes to PostgreSQL"
+          summary: "{{ $labels.instance }} acts as leader, but a newer leader is writing to PostgreSQL"
 
   - name: holdfast-gateways
     interval: 5s
@@ -163,7 +163,7 @@ groups:
         for: 10s
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} reaches no leader"
+          summary: "{{ $labels.instance }} cannot reach a leader"
       - alert: HoldfastCallersTurnedAway
         expr: sum by (instance) (rate(holdfast_http_requests_total{code=~"5.."}[5m])) > 1
         for: 1m
@@ -178,20 +178,20 @@ groups:
         expr: max by (sink) (holdfast_outbox_oldest_seconds) > 300
         labels: {severity: ticket}
         annotations:
-          summary: "Events for {{ $labels.sink }} wait for {{ $value }} s"
+          summary: "Events for {{ $labels.sink }} have been waiting for {{ $value }} s"
       - alert: HoldfastEventsGivenUp
         expr: max by (sink) (holdfast_outbox_undelivered{state="dead"}) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.sink }} refused {{ $value }} events: holdfastctl outbox list"
+          summary: "{{ $value }} events could not be delivered to {{ $labels.sink }}: run holdfastctl outbox list"
       - alert: HoldfastSinkUnserved
         expr: sum by (sink) (holdfast_outbox_serving) == 0 and max by (sink) (holdfast_outbox_enabled) == 1
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "No relay serves {{ $labels.sink }}"
+          summary: "No relay is delivering events to {{ $labels.sink }}"
       - alert: HoldfastSinkDisabled
         expr: max by (sink) (holdfast_outbox_enabled) == 0
         labels: {severity: ticket}
         annotations:
-          summary: "Deliveries to {{ $labels.sink }} were ended"
+          summary: "The sink {{ $labels.sink }} is disabled and receives no events"

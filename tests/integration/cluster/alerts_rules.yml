@@ -36,15 +36,15 @@ tests:
         alertname: HoldfastNoLeader
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "No majority of nodes has a leader: nothing can be ordered"}
+            exp_annotations: {summary: "Most nodes have no leader: the cluster cannot take orders"}
       - {eval_time: 90s, alertname: HoldfastDown, exp_alerts: []}
       - eval_time: 150s
         alertname: HoldfastDown
         exp_alerts:
           - exp_labels: {severity: page, job: holdfast-node, instance: b}
-            exp_annotations: {summary: "holdfast-node at b does not answer"}
+            exp_annotations: {summary: "holdfast-node at b is not responding"}
           - exp_labels: {severity: page, job: holdfast-node, instance: c}
-            exp_annotations: {summary: "holdfast-node at c does not answer"}
+            exp_annotations: {summary: "holdfast-node at c is not responding"}
   - name: one is down for a day, and one scrape of another one fails
     interval: 5s
     input_series:
@@ -64,7 +64,7 @@ tests:
         alertname: HoldfastDown
         exp_alerts:
           - exp_labels: {severity: page, job: holdfast-node, instance: c}
-            exp_annotations: {summary: "holdfast-node at c does not answer"}
+            exp_annotations: {summary: "holdfast-node at c is not responding"}
   - name: the log's disk
     interval: 5s
     input_series:
@@ -94,7 +94,7 @@ tests:
         alertname: HoldfastNoLeader
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "No majority of nodes has a leader: nothing can be ordered"}
+            exp_annotations: {summary: "Most nodes have no leader: the cluster cannot take orders"}
   - name: PostgreSQL is away
     interval: 5s
     input_series:
@@ -119,7 +119,7 @@ tests:
         alertname: HoldfastPostgresBehind
         exp_alerts:
           - exp_labels: {severity: ticket}
-            exp_annotations: {summary: "The oldest event that PostgreSQL lacks is 100 s old"}
+            exp_annotations: {summary: "The oldest event not yet written to PostgreSQL is 100 s old"}
   - name: limits fill
     interval: 5s
     input_series:
@@ -137,13 +137,13 @@ tests:
         alertname: HoldfastLimitNear
         exp_alerts:
           - exp_labels: {severity: ticket, limit: users_max}
-            exp_annotations: {summary: "users_max is nearly reached (81 %): holdfastctl status says what to do"}
+            exp_annotations: {summary: "users_max is nearly reached (81 %): run holdfastctl status for the remedy"}
       - {eval_time: 50s, alertname: HoldfastLimitReached, exp_alerts: []}
       - eval_time: 2m
         alertname: HoldfastLimitReached
         exp_alerts:
           - exp_labels: {severity: page, limit: skus_max}
-            exp_annotations: {summary: "skus_max is reached, something is refused: holdfastctl status says what, and what to do"}
+            exp_annotations: {summary: "skus_max is reached and requests are refused: run holdfastctl status for the remedy"}
       - {eval_time: 45s, alertname: HoldfastBacklogFills, exp_alerts: []}
       - eval_time: 2m
         alertname: HoldfastBacklogFills
@@ -162,4 +162,4 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: holdfast-node, instance: a}
             exp_annotations:
-              summary: "1 shards lie on no PostgreSQL server and their events wait in memory: holdfastctl persist status names the command"
+              summary: "1 shards are stored on no known PostgreSQL server, so their events wait in memory: run holdfastctl persist status"
