@@ -1,3 +1,4 @@
+subdir('support')
 foreach folder : ['base', 'proto', 'engine', 'raft', 'storage', 'server', 'gateway', 'relay', 'tools', 'chaos']
   subdir('unit' / folder)
 endforeach
@@ -10,5 +11,5 @@ subdir('faults')
 subdir('damage')
 subdir('first_format')
 subdir('integration')
-subdir('golden') # after integration: it uses the same programs
-subdir('bench') # after integration: it uses its fixtures
+subdir('golden')
+subdir('bench')

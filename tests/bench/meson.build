@@ -18,5 +18,5 @@ benches += executable('token_bench', 'token_bench.c', dependencies: [gateway_dep
 benchmarked = [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, benches]
 foreach part : ['page', 'peers', 'orders', 'everything', 'crowd', 'database', 'programs']
   test('bench-' + part, find_program('python3'), args: [files('short_runs.py'), meson.project_build_root(), part],
-    depends: benchmarked, suite: 'integration', timeout: 300)
+    depends: benchmarked, suite: 'bench', timeout: 300)
 endforeach

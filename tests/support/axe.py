@@ -13,7 +13,7 @@ def is_there() -> bool:
     """Without it a test says so and goes on, but not in CI."""
     if not AXE.exists():
         assert not os.environ.get("CI"), f"{AXE} is missing: tools/setup installs it where npm reaches its registry"
-        print("skipped: axe-core is not there; tools/setup installs it where npm reaches its registry")
+        print("SKIPPED: axe-core is not there; tools/setup installs it where npm reaches its registry")
     return AXE.exists()
 
 

@@ -3,11 +3,10 @@ python = find_program('python3')
 test('architecture', python, args: [files('architecture.py'), meson.project_source_root()], suite: 'tidy')
 test('architecture-finds', python, args: [files('test_architecture.py')], suite: 'tidy', timeout: 300)
 # Another version would lay out some lines otherwise: this is Debian 12's.
-clang_format = find_program('clang-format', version: ['>=14', '<15'], required: false)
-if clang_format.found()
-  test('format', python, args: [files('format.py'), clang_format.full_path(), meson.project_source_root()], suite: 'tidy',
-    timeout: 300)
-endif
+test('format', needs, suite: 'tidy', timeout: 300,
+  args: ['clang-format-14', '--', python.full_path(), files('format.py'), 'clang-format-14', meson.project_source_root()])
+# Every test belongs to exactly one stage, and the runner counts failures and skips.
+test('stages', python, args: [files('../runner/test_runner.py'), meson.project_build_root()], suite: 'tidy', timeout: 300)
 # New Python is typed, and passes a linter.
 test('python', python, suite: 'tidy', timeout: 300,
   args: [files('python_source.py'), meson.project_source_root(), '--cache', meson.current_build_dir() / 'mypy'])
@@ -23,3 +22,11 @@ if not get_option('failpoints')
   test('failpoints', python, args: [files('failpoints.py'), meson.project_source_root(), test_failpoint,
     holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'tidy')
 endif
+# New JavaScript and TypeScript pass ESLint and the type checker. These tools come from npm: the stage installs them.
+javascript_tools = meson.project_build_root() / 'javascript-tools'
+test('javascript', python, args: [files('javascript_source.py'), meson.project_source_root(), javascript_tools],
+  suite: 'lint', timeout: 300)
+test('javascript-finds', python, args: [files('test_javascript_source.py'), javascript_tools], suite: 'lint', timeout: 300)
+# Static analysis of new C files and of those that parse input.
+test('c-lint', python, args: [files('../../tools/lint'), '--slice'], suite: 'lint', timeout: 900, is_parallel: false)
+test('c-lint-finds', python, args: [files('test_lint.py')], suite: 'lint', timeout: 300)

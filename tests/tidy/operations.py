@@ -29,7 +29,7 @@ COMMAND = re.compile(r"holdfastctl ([a-z]+)(?: ([a-z][a-z-]+))?")
 ALERTS, RULES = pathlib.Path("docs/operations/monitoring.md"), pathlib.Path("packaging/examples/prometheus/holdfast.rules.yml")
 ALERT = re.compile(r"`(Holdfast[A-Z]\w+)`")
 SECONDS = {"": 1, "ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400}
-SOURCES = ("base", "proto", "server", "gateway", "relay", "storage", "raft", "engine", "tools")
+SOURCES = ("base", "proto", "net", "server", "gateway", "relay", "storage", "raft", "engine", "tools")
 
 
 def defined(text, case):

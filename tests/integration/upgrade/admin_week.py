@@ -32,7 +32,7 @@ from overheard import overheard
 from private_pg import PrivatePostgres
 from processes import complaints
 from relay_stage import sign
-from upgrade_rolling import SKIPPED, SOURCE, build_of
+from earlier_build import SKIPPED, SOURCE, build_of
 
 OLD = "6223a82"
 OUTSIDE = "10.0.0.9"  # callers and PostgreSQL

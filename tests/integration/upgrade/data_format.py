@@ -14,7 +14,7 @@ import harness  # noqa: F401
 import first_format
 from cluster import Cluster
 from private_pg import PrivatePostgres
-from upgrade_rolling import build_of
+from earlier_build import build_of
 
 OK, REFUSED = 0, 4
 NEWEST, NEEDED = 4, 31  # the newest format, and the last migration that it needs

@@ -15,7 +15,8 @@ import time
 import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
-from upgrade_rolling import PROGRAMS, SKIPPED, build_of, replace
+from earlier_build import PROGRAMS, SKIPPED, build_of
+from upgrade_rolling import replace
 
 
 class Shop:

@@ -13,7 +13,8 @@ import time
 import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
-from upgrade_rolling import PROGRAMS, SKIPPED, build_of, format_2, move, replace
+from earlier_build import PROGRAMS, SKIPPED, build_of
+from upgrade_rolling import format_2, move, replace
 
 import format_3
 

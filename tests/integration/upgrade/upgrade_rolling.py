@@ -16,10 +16,8 @@ everything that format 2 brought is used on the way.
 old one is refused, and says why.
 """
 import argparse
-import fcntl
 import itertools
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -29,46 +27,12 @@ import time
 
 import harness  # noqa: F401
 from cluster import Cluster, Load
+from earlier_build import PROGRAMS, SOURCE, build_of
 
 sys.path.append(str(harness.ROOT / "tests/golden"))
 import format_2  # noqa: E402
 
-SKIPPED = 77
-SOURCE = pathlib.Path(__file__).resolve().parents[3]
-PROGRAMS = ["server/holdfastd", "gateway/holdfast-gateway", "tools/ctl/holdfastctl"]
 FORMAT_NEWEST = int(re.findall(r"define FORMAT_NEWEST +(\d+)u", (SOURCE / "proto/format.h").read_text())[0])
-
-
-def build_of(old: str, new: pathlib.Path) -> pathlib.Path:
-    """The build directory of the older programs."""
-    if (pathlib.Path(old) / PROGRAMS[0]).exists():
-        return pathlib.Path(old).resolve()
-    known = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", old + "^{commit}"], capture_output=True, check=False)
-    if known.returncode != 0:
-        print(f"skipped: commit {old} is not here. It needs a clone with its history: git fetch --unshallow")
-        raise SystemExit(SKIPPED)
-    folder = new / "earlier" / old
-    build = folder / "build"
-    folder.parent.mkdir(exist_ok=True)
-    with open(folder.with_suffix(".lock"), "w") as lock:  # two tests may want it at the same time
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        make_build(old, folder, build)
-    return build
-
-
-def make_build(old: str, folder: pathlib.Path, build: pathlib.Path) -> None:
-    if not (folder / "done").exists():
-        shutil.rmtree(folder, ignore_errors=True)
-        (folder / "source").mkdir(parents=True)
-        archive = subprocess.run(["git", "-C", SOURCE, "archive", old], stdout=subprocess.PIPE, check=True)
-        subprocess.run(["tar", "-x", "-C", folder / "source"], input=archive.stdout, check=True)
-        compiler = "ccache cc" if shutil.which("ccache") else "cc"
-        begun = time.monotonic()
-        subprocess.run(["meson", "setup", build, folder / "source", "-Doptimization=1", "-Ddebug=false"], check=True, stdout=subprocess.DEVNULL,
-                       env={"CC": compiler, "CCACHE_NOHASHDIR": "1", **os.environ})
-        subprocess.run(["ninja", "-C", build, *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
-        (folder / "done").touch()
-        print(f"built {old} in {time.monotonic() - begun:.0f} s", flush=True)
 
 
 def move(cluster, wanted):

@@ -1,0 +1,18 @@
+# Web pages of other origins, in a real browser. Python is Debian's, which has selenium.
+in_browser = ['chromium', 'chromedriver', '--', '/usr/bin/python3']
+test('gateway_browser', needs,
+  args: [in_browser, files('gateway_browser.py'), holdfast_gateway, holdfastd],
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd])
+# Buyers at the sale page. One test: /usr/bin/python3 tests/integration/browser/sale_page.py build test_answer_is_lost
+foreach name : ['page', 'looks', 'brand']
+  test('sale-' + name, needs, args: [in_browser, files('sale_' + name + '.py'), meson.project_build_root()],
+    suite: 'browser', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
+endforeach
+test('dashboard', needs, args: [in_browser, files('dashboard.py')], suite: 'browser', timeout: 300)
+test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
+  timeout: 300)
+test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
+test('shop-6223a82', needs,
+  args: [in_browser, files('shop.py'), meson.project_build_root(), files('../../golden/format2-6223a82/shop.py')],
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, first_format, holdfast_relay, holdfastctl])

@@ -1,0 +1,29 @@
+# A sample of the campaign over the failpoints, on programs made for it: the ones above have none. All of it:
+# tests/integration/chaos/failpoints.py build-failpoints --make
+# The seed was chosen so that few runs take many of the ways that lead to a point (TRIGGERS).
+failpoints_build = get_option('failpoints') ? [meson.project_build_root()] : \
+  [meson.project_build_root() + '-failpoints', '--make'] # beside it, for ccache
+test('failpoint-campaign', find_program('/usr/bin/python3'),
+  args: [files('failpoints.py'), failpoints_build, '--runs', '7', '--seed', '130'],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'faults', timeout: 600)
+
+# Every kind of fault of tools/chaos, and that nothing is left of it. One: tests/integration/chaos/chaos_faults.py build --kind pause
+foreach part : ['processes', 'network', 'packets', 'disk', 'kernel-disk', 'damage', 'clock', 'postgres', 'failover',
+                'events', 'failpoints', 'stands', 'leftovers']
+  test('chaos-' + part, find_program('/usr/bin/python3'),
+    args: [files('chaos_faults.py'), meson.project_build_root(), part],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock],
+    suite: 'chaos', timeout: 300)
+endforeach
+
+# The fault tool from its command line. One of them: tests/integration/chaos/chaos_cli.py build Runs.test_interrupted
+foreach part : ['ByHand', 'Runs', 'Many', 'SideBySide', 'Shrinking']
+  test('chaos-cli-' + part.to_lower(), find_program('/usr/bin/python3'),
+    args: [files('chaos_cli.py'), meson.project_build_root(), part],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], priority: 1, suite: 'chaos', timeout: 600)
+endforeach
+
+# A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.
+test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', timeout: 900,
+  args: [files('chaos_sample.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])

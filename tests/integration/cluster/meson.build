@@ -1,0 +1,111 @@
+# Three real nodes: kills, a lost disk, a drain.
+test('cluster-smoke',
+  executable('cluster_smoke', 'cluster_smoke.c', dependencies: [net, libsodium, libuv]), args: [holdfastd],
+  suite: ['cluster', 'threads'], timeout: 300)
+
+# Health, alerts and figures agree with what is so. One test: tests/integration/cluster/alerts.py build Monitored.test_postgres_is_away
+test('alerts', find_program('python3'), args: [files('alerts.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
+fs = import('fs')
+alert_rules = [fs.copyfile('alerts_rules.yml'), fs.copyfile('../../../packaging/examples/prometheus/holdfast.rules.yml')]
+test('alert-rules', needs, args: ['promtool', '--', 'promtool', 'test', 'rules', alert_rules[0]], depends: alert_rules,
+  suite: 'tidy')
+test('prometheus-config', needs, suite: 'tidy',
+  args: ['promtool', '--', 'promtool', 'check', 'config', files('../../../packaging/examples/prometheus/prometheus.yml')])
+
+# Limits that are raised while the cluster sells. One test: tests/integration/cluster/limits.py build Limits.test_reload
+test('limits-raised', find_program('python3'), args: [files('limits.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
+# Backups: under load, damaged, restored beside the cluster they are of; the database of the old one adopted.
+foreach part : ['cluster', 'database']
+  test('backup-' + part, find_program('python3'),
+    args: [files('backup.py'), meson.project_build_root(), '--only', part],
+    depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: 'cluster', timeout: 300)
+endforeach
+
+# Keys, names and limits of the host. One: tests/integration/cluster/configuration.py GATEWAY NODE HOLDFASTCTL NAME
+test('configuration', find_program('python3'),
+  args: [files('configuration.py'), holdfast_gateway, holdfastd, holdfastctl],
+  suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+
+# Nodes that fell behind, were emptied, or die while they catch up. One, longer:
+# tests/integration/cluster/catch_up.py build kill-follower --rounds 20
+foreach name : ['behind', 'emptied', 'kill-follower', 'kill-leader']
+  test('catch-up-' + name, find_program('python3'), args: [files('catch_up.py'), meson.project_build_root(), name],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'faults', timeout: 300)
+endforeach
+
+# How a cluster begins. One of them: tests/integration/cluster/new_cluster.py build test_acknowledged_units_stay
+foreach name, tests : {
+  'command': ['test_one_command', 'test_from_two_terminals', 'test_interrupted', 'test_single_node'],
+  'data': ['test_acknowledged_units_stay', 'test_two_disks_lost'],
+  'lists': ['test_flag_on_some', 'test_lists_differ', 'test_other_cluster', 'test_corrected_key'],
+}
+  test('new-cluster-' + name, find_program('/usr/bin/python3'),
+    args: [files('new_cluster.py'), meson.project_build_root(), tests],
+    depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
+endforeach
+
+# Members come and go. One of them: tests/integration/cluster/membership.py BUILD --only rolling [--long]
+foreach name : ['grow', 'replace', 'move', 'mistakes', 'rolling', 'guards', 'drain']
+  test('membership-' + name, find_program('/usr/bin/python3'),
+    args: [files('membership.py'), meson.project_build_root(), '--only', name],
+    depends: [holdfastd, holdfastctl, holdfast_gateway], suite: 'cluster', timeout: 300)
+endforeach
+
+# Disks that fail, fill, hang or crawl. One case: tests/integration/cluster/disk_trouble.py BUILD log stuck
+foreach name, words : {
+  'errors': ['log', 'write_eio', 'write_enospc', 'sync_eio', 'spare_enospc', 'read_eio', 'identity_eio'],
+  'stuck': ['log', 'stuck', 'stop_while_stuck', 'slow'],
+  'space': ['space'],
+}
+  test('disk-trouble-' + name, find_program('/usr/bin/python3'),
+    args: [files('disk_trouble.py'), meson.project_build_root(), words],
+    depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: 'faults', timeout: 300)
+endforeach
+
+# Rows of docs/reference/failure-matrix.md. One of them: tests/integration/cluster/failures.py build test_leader_cut_off
+foreach name, tests : {
+  'processes': ['test_one_node_killed', 'test_majority_lost', 'test_own_changes_are_read',
+    'test_gateway_killed'],
+  'network': ['test_leader_cut_off', 'test_follower_cut_off', 'test_draw_without_a_follower',
+    'test_gateway_cut_off_from_the_leader', 'test_slow_network'],
+  'limits': ['test_database_down_until_the_backlog_is_full', 'test_a_limit_of_memory', 'test_wrong_key'],
+  'versions': ['test_newer_files_are_refused', 'test_a_member_of_another_format', 'test_a_client_of_another_version'],
+}
+  test('failures-' + name, find_program('python3'), args: [files('failures.py'), meson.project_build_root(), tests],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'faults', timeout: 300)
+endforeach
+
+# Wrong clocks under real nodes. The long form: tests/integration/cluster/clock.py build --jumps 200
+foreach part : [['clock', ['leaders_wall_clock_jumps', 'all_clocks_step', 'all_hosts_are_suspended', 'elected_with_a_wrong_clock']],
+                ['clock-restart', ['restart_of_all']]]
+  test(part[0], find_program('/usr/bin/python3'), args: [files('clock.py'), meson.project_build_root()] + part[1],
+    suite: 'faults', timeout: 300,
+    depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
+endforeach
+
+# A damaged data directory: refused, verified, rebuilt, refilled. One case: tests/integration/cluster/damage.py BUILD data
+test('damaged-node', find_program('/usr/bin/python3'), args: [files('damage.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'faults', timeout: 300)
+
+# Restarts as they are seen from outside. One of them: tests/integration/cluster/restart.py build test_all_at_once
+test('restart', find_program('python3'), args: [files('restart.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: 'cluster', timeout: 300)
+
+# The part of the above that ThreadSanitizer can check in reasonable time.
+if get_option('b_sanitize') == 'thread'
+  test('restart-threads', find_program('python3'),
+    args: [files('restart.py'), meson.project_build_root(), 'test_all_at_once'],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'threads', timeout: 60)
+endif
+
+# Node and gateway under valgrind's memcheck, for a short sale, a checkpoint and a restart.
+test('memcheck', find_program('python3'), args: [files('memcheck.py'), holdfast_gateway, holdfastd],
+  depends: [holdfast_gateway, holdfastd], suite: 'valgrind', timeout: 300)
+
+# A cluster that sells changes over to credentials and encrypted links.
+test('credentials', find_program('python3'), args: [files('credentials.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)

@@ -1,0 +1,13 @@
+# The same in a cluster. One test: tests/integration/ctl/audit_log.py build test_a_person_goes
+test('audit-log', find_program('python3'), args: [files('audit_log.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 600)
+
+# holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
+foreach name : ['audit', 'counts', 'resources', 'nodes', 'demo', 'operator']
+  test('ctl-' + name, find_program('python3'), args: [files('ctl_' + name + '.py'), holdfastctl],
+    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+endforeach
+
+# holdfastctl webhook and outbox on tables alone, without a relay.
+test('ctl-outbox', find_program('python3'), args: [files('ctl_outbox.py'), holdfastctl],
+  suite: 'cluster', timeout: 300)

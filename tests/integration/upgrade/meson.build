@@ -1,0 +1,36 @@
+# In which data format a cluster begins, and a restored one. One of them: tests/integration/upgrade/data_format.py build test_restored
+test('data-format', find_program('python3'), args: [files('data_format.py'), meson.project_build_root()],
+  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', priority: 2, timeout: 900)
+
+# From the first release to this build, node by node under load, and back; then the format is raised. Needs the
+# history of the repository, and builds that release once. The long form: upgrade_rolling.py 4bd068a build --seconds 30 --back
+test('upgrade', find_program('python3'),
+  args: [files('upgrade_rolling.py'), '4bd068a', meson.project_build_root(), '--seconds', '0', '--back', '--raise'],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
+# The same from 6223a82, with each data format that it knows.
+test('upgrade-6223a82', find_program('python3'),
+  args: [files('upgrade_rolling.py'), '6223a82', meson.project_build_root(), '--seconds', '0', '--again', '2', '--raise'],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
+# With PostgreSQL, and payments of before, in between and after.
+test('upgrade-payments', find_program('python3'),
+  args: [files('upgrade_payments.py'), '4bd068a', meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
+# With PostgreSQL, and all that data formats 2 and 3 have.
+test('upgrade-postgres', find_program('python3'),
+  args: [files('upgrade_postgres.py'), '6223a82', meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
+# From 6223a82 on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
+test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
+# The package, installed on three hosts as docs/operations/deploy.md says. Quick where the build is configured for /usr:
+# then it is packed as it is. With another package: tests/integration/upgrade/deploy_page.py PACKAGE.deb
+if not sanitized
+  test('deploy-page', find_program('/usr/bin/python3'), args: [files('deploy_page.py'), meson.project_build_root()],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
+    suite: 'package', timeout: 900)
+endif

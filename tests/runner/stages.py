@@ -1,0 +1,84 @@
+"""The stages of tools/test: what each one builds, and which Meson tests it then runs.
+
+The suite of a test decides its stage. The stages sanitizers, threads and fuzz have no tests of their own: they repeat tests
+of other stages in a build with instrumentation.
+"""
+import dataclasses
+import os
+
+CORES = len(os.sched_getaffinity(0))
+# A cluster test waits most of the time, so more of them than cores can run together.
+CLUSTERS = min(2 * CORES, 8)
+
+
+@dataclasses.dataclass(frozen=True)
+class Build:
+    folder: str
+    compiler: str
+    options: tuple[str, ...]
+    targets: tuple[str, ...] = ()  # Empty means all.
+    suite: str = ""  # If set, only what the tests of this suite need is built.
+    linker: str = "mold"  # It links some 150 programs in a fifth of the time of ld.
+
+
+@dataclasses.dataclass(frozen=True)
+class Run:
+    """One call of `meson test`."""
+    suites: tuple[str, ...] = ()
+    names: tuple[str, ...] = ()
+    options: tuple[str, ...] = ()
+    jobs: int = CORES
+    # glibc fills allocated and freed memory with a pattern, which exposes reads of uninitialised memory. That would cost
+    # cluster tests a fifth of their time, most of it in PostgreSQL and Python; ASan and valgrind check whole nodes.
+    perturb: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Stage:
+    build: Build
+    runs: tuple[Run, ...]
+    # Further builds and commands that come before the tests, so that no test runs beside a compiler.
+    further_builds: tuple[Build, ...] = ()
+    prepare: tuple[tuple[str, ...], ...] = ()
+    setup: str = "test"  # The argument of tools/setup.
+
+
+# With the prefix and the linker of a package, because one test packs this build.
+GCC = Build("build-test", "gcc", ("--prefix=/usr",), linker="bfd")
+# Line numbers are enough for the reports, and compile a third faster than full debug information.
+SANITIZED = ("-Db_lundef=false", "-Doptimization=1", "-Dc_args=-g1")
+ASAN = Build("build-asan", "clang", ("-Db_sanitize=address,undefined", *SANITIZED))
+# With sanitizers, gcc warns of cases that cannot happen.
+TSAN = Build("build-tsan", "gcc", ("-Db_sanitize=thread", "-Dwerror=false", *SANITIZED), suite="threads")
+FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true",), targets=(
+    "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
+FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
+
+
+def clusters(suite: str) -> Run:
+    return Run((suite,), jobs=CLUSTERS)
+
+
+QUICK = Stage(GCC, (Run(("unit", "table"), perturb=True), Run(names=("sim chain seeds from 1",), perturb=True)))
+
+STAGES = {
+    "default": Stage(GCC, (Run(("unit", "table", "tidy", "fuzz-smoke", "sim"), perturb=True), clusters("main"))),
+    "cluster": Stage(GCC, (clusters("cluster"),)),
+    "sanitizers": Stage(ASAN, (
+        Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once")),
+        Run(names=("gateway_http", "gateway_behaviour", "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
+            options=("--setup", "asan"), jobs=CLUSTERS))),
+    "upgrade": Stage(GCC, (clusters("upgrade"),),
+                     prepare=(("tests/support/earlier_build.py", GCC.folder, "4bd068a", "6223a82"),)),
+    "faults": Stage(GCC, (clusters("faults"),), further_builds=(FAILPOINTS,)),
+    "lint": Stage(GCC, (Run(("lint",)),), setup="lint",
+                  prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
+    "browser": Stage(GCC, (Run(("browser",)),)),
+    "chaos": Stage(GCC, (clusters("chaos"),)),
+    "package": Stage(GCC, (Run(("package",)),)),
+    "bench": Stage(GCC, (Run(("bench",)),)),
+    "valgrind": Stage(GCC, (Run(("valgrind",)),)),
+    "threads": Stage(TSAN, (Run(("threads",), options=("--setup", "tsan")),)),
+    "fuzz": Stage(FUZZ, (Run(("fuzz-smoke",)),)),
+    "planted": Stage(GCC, (Run(("planted",)),)),
+}

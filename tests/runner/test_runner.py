@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Every test belongs to exactly one stage, the stages are documented, and failures and skips are counted.
+
+Usage: test_runner.py BUILD
+"""
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from stages import GCC, STAGES
+from tally import Tally
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(sys.argv.pop(1))
+TESTS = json.loads((BUILD / "meson-info/intro-tests.json").read_text())
+
+PROJECT = """project('outcomes')
+sh = find_program('sh')
+test('good', sh, args: ['-c', 'true'], suite: 'all')
+test('bad', sh, args: ['-c', 'echo "SKIPPED: a part"; false'], suite: 'all')
+test('whole', sh, args: ['-c', 'echo no tool; exit 77'], suite: 'all')
+test('part', sh, args: ['-c', 'echo "SKIPPED: no root" >&2'], suite: 'all')
+test('cmocka', sh, args: ['-c', 'echo "[  SKIPPED ] test_ring"'], suite: 'all')
+test('unittest', sh, args: ['-c', 'echo "OK (skipped=2)" >&2'], suite: 'all')
+"""
+
+
+class Stages(unittest.TestCase):
+    def test_each_test_has_one_stage(self):
+        for test in TESTS:
+            suites = {suite.partition(":")[2] for suite in test["suite"]}
+            found = [name for name, stage in STAGES.items() for run in stage.runs
+                     if stage.build == GCC and suites & set(run.suites)]
+            self.assertEqual(len(found), 1, f"{test['name']} has the suites {suites} and the stages {found}")
+
+    def test_named_tests_exist(self):
+        named = {name for stage in STAGES.values() for run in stage.runs for name in run.names}
+        self.assertEqual(named - {test["name"] for test in TESTS}, set())
+
+    def test_each_script_is_registered(self):
+        commands = " ".join(word for test in TESTS for word in test["cmd"])
+        for script in (ROOT / "tests/integration").glob("*/*.py"):
+            if not script.is_symlink():
+                self.assertTrue(f"/{script.parent.name}/{script.name}" in commands, f"no test runs {script}")
+
+    def test_the_readme_lists_the_stages_and_those_of_ci(self):
+        rows = re.findall(r"^\| `(\w+)` \| (yes|no) \|", (ROOT / "tests/README.md").read_text(), re.MULTILINE)
+        self.assertEqual([name for name, _ in rows], list(STAGES))
+        in_ci = (ROOT / ".ci/run").read_text().partition("--stage")[2].split()
+        self.assertEqual([name for name, ci in rows if ci == "yes"], in_ci)
+
+
+class Counting(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        top = pathlib.Path(folder.name)
+        (top / "meson.build").write_text(PROJECT)
+        subprocess.run(["meson", "setup", "build"], cwd=top, check=True, capture_output=True)
+        subprocess.run(["meson", "test", "-C", "build", "--num-processes", "1"], cwd=top, check=False, capture_output=True)
+        cls.log = top / "build/meson-logs/testlog.json"
+
+    def test_skips_are_named(self):
+        tally = Tally(skips_fail=False)
+        tally.read_log("s", self.log, False)
+        self.assertEqual(tally.report().splitlines(), [
+            "skipped: s: whole: no tool", "skipped: s: part: no root", "skipped: s: cmocka: test_ring",
+            "skipped: s: unittest: skipped=2", "FAILED: s: bad", "1 passed, 1 failed, 4 skipped"])
+
+    def test_skips_fail_in_ci(self):
+        tally = Tally(skips_fail=True)
+        tally.read_log("s", self.log, False)
+        self.assertEqual(tally.report().splitlines()[-1], "1 passed, 5 failed")
+
+    def test_a_run_without_tests_fails(self):
+        tally = Tally(skips_fail=False)
+        tally.read_log("s", self.log.with_name("missing.json"), True)
+        self.assertEqual(tally.report().splitlines()[-1], "0 passed, 1 failed")
+
+
+if __name__ == "__main__":
+    unittest.main()

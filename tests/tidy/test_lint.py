@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""Proves that `tools/lint --slice` checks new C files, headers and tests included, and leaves older ones alone."""
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FAULT = "#include <stdlib.h>\nstatic inline int parse(const char *text) { return atoi(text); }\n"  # cert-err34-c
+TREE = {
+    "meson.build": "project('p', 'c')\nstatic_library('p', 'older.c', 'good.c', 'tests/new.c')\n"
+                   "custom_target('made', output: 'made.h', command: ['touch', '@OUTPUT@'])\n",
+    ".gitignore": "/build*\n",
+    "older.c": FAULT,
+    "good.c": "int good(void) { return 0; }\n",
+    "good.h": "int good(void);\n",
+    "new.h": FAULT,
+    "tests/new.c": FAULT,
+    "tests/tidy/c_older.txt": "older.c\n",
+    "tools/lint": re.sub(r"^SLICE = \(.*?\)", "SLICE = ()", (ROOT / "tools/lint").read_text(), flags=re.M | re.S),
+}
+
+
+def main():
+    with tempfile.TemporaryDirectory() as name:
+        top = pathlib.Path(name)
+        subprocess.run(["git", "init", "-q", name], check=True)
+        shutil.copy(ROOT / ".clang-tidy", top)
+        for path, text in TREE.items():
+            (top / path).parent.mkdir(parents=True, exist_ok=True)
+            (top / path).write_text(text)
+        done = subprocess.run([sys.executable, top / "tools/lint", "--slice"], capture_output=True, text=True, check=False)
+    found = set(re.findall(r"(\w+\.[ch]):\d+:\d+: error: .*cert-err34-c", done.stdout))
+    print(done.stdout + done.stderr)
+    return 0 if done.returncode == 1 and found == {"new.c", "new.h"} and "findings in 2 " in done.stdout else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
