@@ -6,13 +6,13 @@ import dataclasses
 
 OK, VIOLATION, USAGE, ENVIRONMENT, REFUSED, UNKNOWN = range(6)
 EXITS = (
-    (OK, "ok", "done; for run, replay, matrix, soak and check: all checkers passed"),
-    (VIOLATION, "violation", "a checker found something; it is named, and the run's directory is kept"),
-    (USAGE, "usage", "the command line or a scenario file is wrong, or a directory is not a run; nothing was done"),
-    (ENVIRONMENT, "environment", "this machine cannot do it: programs not built, PostgreSQL missing, a cluster that "
-     "does not come up, no cluster in DIR"),
-    (REFUSED, "refused", "the target or the state does not allow it; nothing was changed"),
-    (UNKNOWN, "no verdict", "interrupted, or a checker could not run: everything written until then is kept"),
+    (OK, "ok", "The command succeeded. For run, replay, matrix, soak and check, all checkers passed."),
+    (VIOLATION, "violation", "A checker found a violation. The output names it, and the run directory is kept."),
+    (USAGE, "usage", "The command line or a scenario file is invalid, or a directory contains no run. Nothing was done."),
+    (ENVIRONMENT, "environment", "The programs are not built, PostgreSQL is missing, the cluster did not start, or "
+     "DIR contains no cluster."),
+    (REFUSED, "refused", "The target or the current state does not allow the operation. Nothing was changed."),
+    (UNKNOWN, "no verdict", "The run was interrupted, or a checker could not run. The files written so far are kept."),
 )
 
 
@@ -52,124 +52,155 @@ class Command:
 
 
 GLOBAL = (
-    Parameter("--build", "directory of the programs: a build directory, or a prefix such as /usr", "DIR",
+    Parameter("--build", "location of the programs: a build directory, or a prefix such as /usr", "DIR",
               "a build of this checkout, otherwise the installed programs", "dir"),
-    Parameter("--output", "table for people, json for programs", "FORMAT", "table", choices=("table", "json")),
-    Parameter("--quiet", "no progress on standard error", kind="flag"),
+    Parameter("--output", "output format", "FORMAT", "table", choices=("table", "json")),
+    Parameter("--quiet", "do not print progress to standard error", kind="flag"),
     Parameter("--help", "print help and exit", kind="flag"),
 )
 
-DIR = Parameter("--dir", "directory of the cluster of `up`, a short path (default: one for this user, below /tmp)", "DIR",
-                None, "dir")
-OUT = Parameter("--out", "directory for the results; it is created, and must not hold another run", "DIR", None, "dir")
-SEED = Parameter("--seed", "seed of everything random: the nemesis, the clients, the choice of `any`", "N", "1", "int")
+DIR = Parameter("--dir", "cluster directory; use a short path (default: a per-user directory in /tmp)",
+                "DIR", None, "dir")
+OUT = Parameter("--out", "directory to create for the results; must not contain another run", "DIR", None, "dir")
+SEED = Parameter("--seed", "random seed for the faults, the clients and the target `any`", "N", "1", "int")
 TIME = Parameter("--time", "how long the workload runs", "TIME", None, "duration")
-RUN = Parameter("DIR", "directory of a run", kind="dir")
-JOBS = Parameter("--jobs", "runs at the same time, each with its own cluster, network and disks", "N", "1", "count")
+RUN = Parameter("DIR", "run directory", kind="dir")
+JOBS = Parameter("--jobs", "number of parallel runs, each with its own cluster, network and disks", "N", "1", "count")
 
 
 def rate(default):
-    return Parameter("--rate", "calls a second of each run, by all clients together", "N", default, "count")
+    return Parameter("--rate", "calls per second in each run, summed over all clients", "N", default, "count")
 
 
 COMMANDS = (
-    Command("up", "Start a cluster to experiment with",
-            "Starts nodes, a gateway and, if it is installed, a private PostgreSQL with a relay and a receiver of its\n"
-            "events. All use 127.0.0.1 and their own ports, behind proxies that faults can use. A keeper process\n"
-            "stays and answers inject, heal, status and down. The command ends when the cluster accepts orders.",
+    Command("up", "Start a cluster for manual experiments",
+            "Starts nodes and a gateway. If PostgreSQL is installed, it also starts a private server, a relay\n"
+            "and a receiver for the relay's events. All processes run on this machine on their own ports,\n"
+            "connected through a network in which faults can be injected.\n"
+            "\n"
+            "The command returns when the cluster accepts orders. A background process, the keeper, stays\n"
+            "running to serve `inject`, `heal`, `status` and `down`.",
             "holdfast-chaos up --nodes 3\nholdfast-chaos up --nodes 5 --no-postgres --dir /tmp/five\n",
-            (DIR, Parameter("--nodes", "the number of nodes", "N", "3", "count"),
-             Parameter("--gateways", "the number of gateways", "N", "1", "count"),
-             Parameter("--no-postgres", "without a database", kind="flag"),
-             Parameter("--node-option", "option of every node; may be repeated", "OPTION", many=True))),
-    Command("down", "Stop the cluster, heal everything, remove its data",
-            "Also works after the keeper was killed: its processes are found by process id and start time, and its\n"
-            "network namespaces, mounts and frozen file systems are removed.",
+            (DIR, Parameter("--nodes", "number of nodes", "N", "3", "count"),
+             Parameter("--gateways", "number of gateways", "N", "1", "count"),
+             Parameter("--no-postgres", "run without PostgreSQL", kind="flag"),
+             Parameter("--node-option", "option to pass to every node; repeatable", "OPTION", many=True))),
+    Command("down", "Stop the cluster, heal all faults and delete its data",
+            "Stops the cluster that `up` started and removes its data, network namespaces, mounts and frozen\n"
+            "file systems. This also works after the keeper process was killed, because the cluster's\n"
+            "processes are identified by process id and start time.",
             "holdfast-chaos down\n", (DIR,)),
-    Command("status", "Show processes, leader, and active faults",
-            "Exit status 3 when there is no cluster in DIR.",
+    Command("status", "Show the processes, the leader and the active faults",
+            "Shows the state of the cluster that `up` started. The exit status is 3 if DIR contains no\n"
+            "cluster.",
             "holdfast-chaos status\nholdfast-chaos status --output json\n", (DIR,)),
-    Command("inject", "Start a fault in the cluster of up",
-            "`kinds` lists kinds, targets and parameters. A role (leader, follower, any, majority, all) is resolved\n"
-            "now; the answer names the target. The fault lasts until `heal`, or for TIME.",
+    Command("inject", "Inject a fault into the running cluster",
+            "Injects a fault into the cluster that `up` started. The fault lasts until you run `heal`, or for\n"
+            "the time given with --for. Run `kinds` to list the fault kinds with their targets and\n"
+            "parameters.\n"
+            "\n"
+            "If the target is a role (leader, follower, any, majority or all), it is resolved when the fault\n"
+            "is injected. The output names the selected target.",
             "holdfast-chaos inject pause leader\nholdfast-chaos inject partition n1 mode=isolate\n"
             "holdfast-chaos inject kill any --for 3s\n",
-            (Parameter("KIND", "the kind of fault"), Parameter("TARGET", "the target: leader, follower, any, majority, all, "
-                                                          "pg, gateway, relay, receiver, n1, n2, …"),
-             Parameter("PARAMETER", "NAME=VALUE", many=True), DIR,
-             Parameter("--for", "heal after this time, and wait for it", "TIME", None, "duration"))),
-    Command("heal", "End a fault, or all",
-            "KIND and TARGET are those of inject, or the target that inject reported; `all` heals everything.",
+            (Parameter("KIND", "fault kind"),
+             Parameter("TARGET", "leader, follower, any, majority, all, pg, gateway, relay, receiver, n1, n2, …"),
+             Parameter("PARAMETER", "fault parameter, as NAME=VALUE", many=True), DIR,
+             Parameter("--for", "wait for this time, then heal the fault", "TIME", None, "duration"))),
+    Command("heal", "End one fault or all faults",
+            "Ends a fault. Pass the same KIND and TARGET as for `inject`, or the target that `inject`\n"
+            "reported. `heal all` ends all faults.",
             "holdfast-chaos heal pause leader\nholdfast-chaos heal all\n",
-            (Parameter("KIND", "as injected, or all"), Parameter("TARGET", "as injected", many=True), DIR)),
-    Command("kinds", "List the kinds of faults, and which of them this machine can do",
-            "Shows targets, parameters with their defaults, and requirements of each kind, or why it is not available.",
+            (Parameter("KIND", "fault kind, or all"), Parameter("TARGET", "target of the fault", many=True), DIR)),
+    Command("kinds", "List the fault kinds and their availability on this machine",
+            "Lists each fault kind with its targets, parameters, defaults and requirements. If a kind is not\n"
+            "available on this machine, the output gives the reason.",
             "holdfast-chaos kinds\nholdfast-chaos kinds partition\n",
             (Parameter("KIND", "show only this kind", many=True),)),
-    Command("scenarios", "List the scenarios that come with the tool, or show one",
-            "A scenario is a text file; tools/chaos/README.md describes the format. Copy one to write your own.",
+    Command("scenarios", "List the built-in scenarios, or print one",
+            "A scenario is a text file that defines a workload and a schedule of faults. To write your own,\n"
+            "copy a built-in scenario. The format is described in tools/chaos/README.md.",
             "holdfast-chaos scenarios\nholdfast-chaos scenarios leader-killed-in-the-rush\n",
-            (Parameter("NAME", "show this scenario", many=True),)),
-    Command("run", "Run a scenario: cluster, workload, faults, checkers, report",
-            "Starts a new cluster, runs the workload, and injects and heals the faults of the scenario. Then it heals\n"
-            "all, waits until every call has an outcome and the database has all rows, checks, and writes a directory:\n"
-            "run.json (written first: seed, versions, the whole schedule), history.jsonl, verdict.json, report.md,\n"
-            "timeline.svg, nodes/*.log. Interrupt (Ctrl-C) ends it early: everything is healed and stopped, and the\n"
-            "results so far are checked and reported.",
+            (Parameter("NAME", "print this scenario", many=True),)),
+    Command("run", "Run a scenario and check the result",
+            "Starts a new cluster and runs the workload while injecting and healing the faults of the\n"
+            "scenario. It then heals all remaining faults, waits until every call has an outcome and the\n"
+            "database has all rows, and runs the checkers.\n"
+            "\n"
+            "The run directory contains run.json, history.jsonl, verdict.json, report.md, timeline.svg and\n"
+            "nodes/*.log. The file run.json is written first and records the seed, the versions and the\n"
+            "complete fault schedule.\n"
+            "\n"
+            "Press Ctrl-C to end the run early. The tool then heals all faults, stops the cluster, and checks\n"
+            "and reports the results so far.",
             "holdfast-chaos run leader-killed-in-the-rush --seed 7 --out /tmp/run-7\n"
             "holdfast-chaos run my.scenario --workload payments --time 1m\n",
-            (Parameter("SCENARIO", "a name that `scenarios` lists, or a file"), SEED, OUT, TIME,
+            (Parameter("SCENARIO", "name of a built-in scenario, or a scenario file"), SEED, OUT, TIME,
              Parameter("--workload", "use this workload instead of the scenario's", "NAME"),
-             Parameter("--keep", "keep the nodes' data directories in the run's directory", kind="flag"))),
+             Parameter("--keep", "keep the nodes' data directories in the run directory", kind="flag"))),
     Command("matrix", "Run every workload against every fault",
-            "Each combination gets a new cluster and its own directory, OUT/WORKLOAD+FAULT. OUT/matrix.md and\n"
-            "matrix.json are the summary; they are written after each combination, so that an interrupted matrix has\n"
-            "one, and --resume runs the missing ones. Faults that this machine cannot do are listed as left out.",
+            "Runs each combination of a workload and a fault in a new cluster, and stores its results in\n"
+            "OUT/WORKLOAD+FAULT. Faults that are not available on this machine are reported as left out.\n"
+            "\n"
+            "The summaries OUT/matrix.md and OUT/matrix.json are updated after each combination. If the\n"
+            "command is interrupted, use --resume to run the remaining combinations.",
             "holdfast-chaos matrix --time 20s --out /tmp/matrix\nholdfast-chaos matrix --time 10s --sample 12 --seed 3\n"
             "holdfast-chaos matrix --only 'payments+*'\nholdfast-chaos matrix --list\n",
             (Parameter("--time", "how long each workload runs", "TIME", "20s", "duration"),
-             Parameter("--sample", "run only this many, chosen by the seed, with all workloads and faults as evenly "
-                       "as possible", "N", None, "count"),
-             SEED, Parameter("--only", "WORKLOAD+FAULT (or ×, or x), with * and ?; may be repeated", "PATTERN", many=True),
-             Parameter("--list", "print the combinations and run none", kind="flag"),
+             Parameter("--sample", "run only N combinations, chosen by the seed and spread evenly over "
+                       "workloads and faults", "N", None, "count"),
+             SEED,
+             Parameter("--only", "run only combinations that match WORKLOAD+FAULT (× or x can replace +); "
+                       "* and ? are wildcards; repeatable", "PATTERN", many=True),
+             Parameter("--list", "list the combinations without running them", kind="flag"),
              Parameter("--resume", "skip combinations that have a verdict in OUT", kind="flag"), JOBS, rate("400"), OUT)),
-    Command("soak", "Run for hours: all workloads, all faults, seed after seed",
-            "Runs rounds of --round each, with a new cluster and the next seed. Good rounds keep only their report, bad\n"
-            "ones everything. OUT/soak.md and soak.json are the summary. With --stop it ends at the first bad round.",
+    Command("soak", "Run a long test with all workloads and faults",
+            "Runs a series of rounds, each with a new cluster and the next seed. A round that passes keeps\n"
+            "only its report; a round that fails keeps all its files. The summaries are OUT/soak.md and\n"
+            "OUT/soak.json.",
             "holdfast-chaos soak --minutes 60 --out /tmp/soak\nholdfast-chaos soak --hours 24 --round 30m --stop\n",
-            (Parameter("--hours", "how long the workloads run, all rounds together", "H"),
-             Parameter("--minutes", "the same in minutes", "M"),
-             Parameter("--round", "how long the workload of one round runs", "TIME", "5m", "duration"),
-             SEED, Parameter("--kinds", "only these kinds of faults, separated by commas", "KINDS"),
-             Parameter("--workload", "only this workload", "NAME", "mixed"),
-             Parameter("--stop", "end after the first bad round", kind="flag"),
-             Parameter("--resume", "continue in OUT, with the seeds after those that have a verdict", kind="flag"),
+            (Parameter("--hours", "total workload time over all rounds, in hours", "H"),
+             Parameter("--minutes", "total workload time over all rounds, in minutes", "M"),
+             Parameter("--round", "workload time of one round", "TIME", "5m", "duration"),
+             SEED, Parameter("--kinds", "inject only these fault kinds, separated by commas", "KINDS"),
+             Parameter("--workload", "workload to run", "NAME", "mixed"),
+             Parameter("--stop", "stop after the first failed round", kind="flag"),
+             Parameter("--resume", "continue in OUT after the last seed that has a verdict", kind="flag"),
              JOBS, rate("200"), OUT)),
     Command("check", "Check the history of a run again",
-            "Runs the checkers on the files of the run, writes verdict.json, and prints the result of each checker.",
+            "Runs the checkers on the files of a run, writes verdict.json and prints the result of each\n"
+            "checker.",
             "holdfast-chaos check /tmp/run-7\n", (RUN,)),
-    Command("report", "Write the report of a run again",
-            "Writes report.md, report.json, timeline.svg and timeline.html.", "holdfast-chaos report /tmp/run-7\n", (RUN,)),
-    Command("shrink", "Make a failing run smaller",
-            "Removes faults, shortens them, and starts and ends them earlier, as long as the same checker fails.\n"
-            "DIR/shrunk.scenario is the result, DIR/shrink/ has each attempt. A cluster is not deterministic: with\n"
-            "--attempts each candidate gets several chances to fail.",
+    Command("report", "Regenerate the report of a run",
+            "Writes report.md, report.json, timeline.svg and timeline.html to the run directory.",
+            "holdfast-chaos report /tmp/run-7\n", (RUN,)),
+    Command("shrink", "Reduce a failing run to a smaller scenario",
+            "Repeats a failing run with a simpler fault schedule: faults are removed, shortened or moved\n"
+            "earlier. A change is kept if the same checker still fails. The result is written to\n"
+            "DIR/shrunk.scenario, and each attempt is stored in DIR/shrink/.\n"
+            "\n"
+            "A cluster is not deterministic, so a failure may not occur in every run. Use --attempts to run\n"
+            "each candidate schedule several times.",
             "holdfast-chaos shrink /tmp/run-7\nholdfast-chaos shrink /tmp/run-7 --attempts 3 --runs 40\n",
-            (RUN, Parameter("--runs", "the most runs", "N", "30", "count"),
-             Parameter("--attempts", "runs of a candidate before it is dropped", "N", "1", "count"))),
-    Command("replay", "Run the schedule of a run again",
-            "Runs the same plan to the millisecond in a new cluster, with the current programs: same seed, workload,\n"
-            "faults and targets. The result can differ, because the timing of the machine differs.",
+            (RUN, Parameter("--runs", "maximum number of runs", "N", "30", "count"),
+             Parameter("--attempts", "how many times to run a candidate before discarding it", "N", "1", "count"))),
+    Command("replay", "Repeat a run with the same fault schedule",
+            "Repeats a run in a new cluster with the current programs. The seed, workload, faults and targets\n"
+            "are the same, and the faults are scheduled at the same millisecond. The result can still differ,\n"
+            "because the timing of the machine varies.",
             "holdfast-chaos replay /tmp/run-7 --out /tmp/run-7-again\n",
-            (RUN, OUT, Parameter("--times", "the number of runs, into OUT-1, OUT-2, …", "N", "1", "count"))),
-    Command("failpoints", "List the failpoints of a node, with hit counts",
-            "For the cluster of up, whose programs must be built with -Dfailpoints=true. To set one:\n"
-            "holdfast-chaos inject failpoint n1 name=NAME action=abort",
-            "holdfast-chaos failpoints n1\n", (Parameter("NODE", "n1, g1, … or leader"), DIR)),
-    Command("pages", "Write docs/reference/cli-chaos.md",
-            "It comes from the same table as --help. With --check: only compares; exit status 1 when it differs.",
+            (RUN, OUT, Parameter("--times", "number of runs; results go to OUT-1, OUT-2, …", "N", "1", "count"))),
+    Command("failpoints", "List the failpoints of a node and their hit counts",
+            "Lists the failpoints of a process in the cluster that `up` started. The programs must be built\n"
+            "with -Dfailpoints=true.\n"
+            "\n"
+            "To activate a failpoint, run `holdfast-chaos inject failpoint n1 name=NAME action=abort`.",
+            "holdfast-chaos failpoints n1\n", (Parameter("NODE", "process name, such as n1 or g1, or leader"), DIR)),
+    Command("pages", "Generate docs/reference/cli-chaos.md",
+            "Generates the reference page from the same command table as --help. With --check, the command\n"
+            "only compares the page with the table and exits with status 1 if they differ.",
             "holdfast-chaos pages\nholdfast-chaos pages --check\n",
-            (Parameter("--check", "compare only", kind="flag"),)),
+            (Parameter("--check", "compare the page instead of writing it", kind="flag"),)),
 )
 
 

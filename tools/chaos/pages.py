@@ -6,7 +6,7 @@ import commands
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MARKDOWN = ROOT / "docs/reference/cli-chaos.md"
-SUMMARY = "break a holdfast cluster on purpose, and check what it did"
+SUMMARY = "inject faults into a local holdfast cluster and verify its behaviour"
 
 
 def _name(p):
@@ -39,15 +39,15 @@ def help(topic=""):
                 "  holdfast-chaos matrix --time 10s --sample 12\n"
                 "  holdfast-chaos up && holdfast-chaos inject pause leader && holdfast-chaos down\n\nCommands:\n"
                 + "".join(f"  {c.name:{width}}  {c.summary}\n" for c in commands.COMMANDS)
-                + "\nOptions of every command:\n" + _table(commands.GLOBAL)
+                + "\nGlobal options:\n" + _table(commands.GLOBAL)
                 + "\nExit status: " + "; ".join(f"{n} {name}" for n, name, _ in commands.EXITS)
-                + "\nholdfast-chaos COMMAND --help has more.\n")
+                + "\nRun 'holdfast-chaos COMMAND --help' for details.\n")
     c = commands.find(topic)
     text = f"{c.summary}.\n\nExamples:\n" + textwrap.indent(c.examples, "  ")
     text += f"\nUsage: holdfast-chaos {c.usage()}\n\n{c.help}\n"
     if c.parameters:
         text += "\n" + _table(c.operands + c.options)
-    return text + "\nOptions of every command:\n" + _table(commands.GLOBAL)
+    return text + "\nGlobal options:\n" + _table(commands.GLOBAL)
 
 
 def _cell(text):
@@ -63,14 +63,15 @@ def _rows(parameters):
 
 
 def markdown():
-    text = ("# holdfast-chaos\n\n<!-- Written from tools/chaos/commands.py by `tools/chaos/holdfast-chaos pages`. -->\n\n"
-            f"A tool to {SUMMARY}. It comes with the package; in a checkout it is `tools/chaos/holdfast-chaos`. Results go to standard output, "
-            "progress and messages to standard error. Faults, scenario files and reports: "
-            "[tools/chaos/README.md](../../tools/chaos/README.md).\n\n"
-            "Times are written `200ms`, `3s`, `5m` or `1h`.\n\n"
+    text = ("# holdfast-chaos\n\n<!-- Generated from tools/chaos/commands.py by `tools/chaos/holdfast-chaos pages`. -->\n\n"
+            f"A tool to {SUMMARY}. This page describes every command, option and exit status. "
+            "[tools/chaos/README.md](../../tools/chaos/README.md) explains faults, scenario files and reports.\n\n"
+            "The package installs the tool as `holdfast-chaos`. In a source checkout, run `tools/chaos/holdfast-chaos`. "
+            "Results are written to standard output; progress and messages are written to standard error. "
+            "Durations have a unit, as in `200ms`, `3s`, `5m` or `1h`.\n\n"
             "## Exit status\n\n| status | name | meaning |\n|---|---|---|\n")
     text += "".join(f"| {n} | {name} | {meaning} |\n" for n, name, meaning in commands.EXITS)
-    text += "\n## Options of every command\n\n" + _rows(commands.GLOBAL) + "## Commands\n\n"
+    text += "\n## Global options\n\n" + _rows(commands.GLOBAL) + "## Commands\n\n"
     for c in commands.COMMANDS:
         text += f"### holdfast-chaos {c.name}\n\n{c.summary}.\n\n```\n{c.examples}```\n\nUsage: `{c.usage()}`\n\n{c.help}\n\n"
         if c.parameters:
