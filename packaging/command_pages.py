@@ -61,7 +61,7 @@ def pages(markdown: str) -> dict[str, str]:
     for group, about in groups:
         its = [c for c in commands if re.match(rf"### {program} {group}\b(?!-)", c)]
         made[f"{program}-{group}"] = page(f"{program}-{group}", about, ".SH COMMANDS\n" + body("".join(its)),
-                                          f".BR {roff(program)} (1): options of every command, exit status\n.br\n")
+                                          f".BR {roff(program)} (1): global options and exit statuses\n.br\n")
     return made
 
 

@@ -72,7 +72,7 @@ static void shopify(void **state)
                  "gift,Gift card,Title,Default Title,,,,,Vienna,0,0,0,not stocked,not stocked,\n");
     expect(text_cstring(&file), "L-1|Desk lamp - Red / XL|22\nB-1|Bulb|0\n"
                                 "left out 2 rows without units, beginning with line 3\n"
-                                "1 SKUs have less than no units, which is taken for none\n");
+                                "negative stock is imported as 0 for 1 SKU\n");
     text_close(&file);
     expect("Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant SKU,Variant Inventory "
            "Qty,Image Src\n"
@@ -95,7 +95,7 @@ static void woocommerce(void **state)
     /* Units that are kept with the product; the export protects a minus with an apostrophe. */
     expect("Type,SKU,Stock\nvariable,INK,'10\nvariation,INK-R,parent\nsimple,NIB,'-2\n",
            "INK||10\nNIB||0\nleft out 1 row without units, beginning with line 3\n"
-           "1 SKUs have less than no units, which is taken for none\n");
+           "negative stock is imported as 0 for 1 SKU\n");
 }
 
 static void magento(void **state)

@@ -9,171 +9,275 @@
 #define DATA_DIR \
     {"DIR", CTL_DIRECTORY, NULL, "the node's data directory (--data-dir)", .flags = CTL_REQUIRED}
 #define MEMBER_ADDRESSES \
-    {"RAFT", CTL_TEXT, NULL, "its address for other nodes: 10.0.0.4:7001", \
+    {"RAFT", CTL_TEXT, NULL, "address for other nodes, such as 10.0.0.4:7001", \
      .flags = CTL_REQUIRED}, \
-    {"NODE", CTL_TEXT, NULL, "its address for gateways and tools: 10.0.0.4:7101", \
+    {"NODE", CTL_TEXT, NULL, "address for gateways and tools, such as 10.0.0.4:7101", \
      .flags = CTL_REQUIRED}
 #define MEMBER_WAIT \
-    {"wait", CTL_DURATION, "TIME", "how long the node may take to catch up", .initial = "10m", \
-     .min = 1, .max = DURATION_MS_MAX}
+    {"wait", CTL_DURATION, "TIME", "how long to wait for the node to catch up", \
+     .initial = "10m", .min = 1, .max = DURATION_MS_MAX}
 /* clang-format on */
 
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 static const struct ctl_command rows[] = {
-    {"cluster init", "start a new cluster, once",
-     "Start every node first, with an empty data directory and the same list of members: the nodes wait.\nThis command asks each member of the list. If one does not answer, has data, belongs to another\ncluster or has another list, the command refuses and changes nothing. Otherwise it brings\nPostgreSQL's schema up to date, if it knows the database, starts the cluster and waits until all\nnodes are ready. If it was interrupted, run it again. If the cluster exists already, nothing happens\nand the exit status is 0: `created` tells the two cases apart.\nThe cluster uses the newest released data format; if PostgreSQL's schema or a member's program is too\nold for it, an older one, and the command says so.",
+    {"cluster init", "initialize a new cluster",
+     "Initializes a new cluster. First start every node with an empty data directory and the\n"
+     "same member list. The nodes then wait for this command.\n"
+     "\n"
+     "The command contacts every member. It changes nothing if a member does not respond,\n"
+     "already has data, belongs to another cluster or has a different member list. Otherwise,\n"
+     "it migrates the PostgreSQL schema if a database is configured, starts the cluster and\n"
+     "waits until all nodes are ready.\n"
+     "\n"
+     "If the command is interrupted, run it again. If the cluster already exists, the command\n"
+     "does nothing and exits with status 0. The output field `created` shows whether it\n"
+     "created the cluster.\n"
+     "\n"
+     "The cluster uses the newest released data format. If the PostgreSQL schema or a member's\n"
+     "software is too old for that format, the command selects an older format and reports\n"
+     "this.",
      "holdfastctl cluster init --endpoints 10.0.0.1:7101\n"
      "holdfastctl cluster init --yes -o json\n",
      OPTIONS(
-       {"wait", CTL_DURATION, "TIME", "how long members may take to start and to elect a leader",
+       {"wait", CTL_DURATION, "TIME",
+        "how long to wait for the members to start and elect a leader",
         .initial = "30s", .min = 0, .max = 3600000},
        POSTGRES_SERVERS),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_init},
-    {"cluster format", "show which data format is in force, or raise it",
-     "A new release can bring a new data format. It is used only after an administrator raises the format;\nuntil then every node can go back to the previous release. This command shows the format in force,\nthe formats that each member's program reads, and whether a newer one can be put in force.\nWith raise: puts the format in force at once. This cannot be undone: programs that do not read the\nformat no longer start on this data. Refused until every member runs a program that reads it, and\nPostgreSQL has the migrations that it needs (migrate up).",
+    {"cluster format", "show or raise the data format",
+     "Shows the active data format, the formats that each member supports, and whether a newer\n"
+     "format can be activated. A new release can introduce a new data format, but the cluster\n"
+     "uses it only after an administrator raises the format. Until then, every node can be\n"
+     "downgraded to the previous release.\n"
+     "\n"
+     "With the action raise, the command activates the new format immediately. This cannot be\n"
+     "undone: releases that do not support the format can no longer start on the cluster's\n"
+     "data. The request is refused unless every member supports the format and PostgreSQL has\n"
+     "the required migrations (see 'migrate up').",
      "holdfastctl cluster format\n",
-     OPERANDS({"ACTION", CTL_CHOICE, NULL, "put a newer format in force", .choices = "raise"}),
-     OPTIONS({"to", CTL_U64, "FORMAT", "with raise: the new format", .min = 2, .max = UINT32_MAX}),
+     OPERANDS({"ACTION", CTL_CHOICE, NULL, "activate a newer format", .choices = "raise"}),
+     OPTIONS({"to", CTL_U64, "FORMAT", "with raise: the format to activate",
+        .min = 2, .max = UINT32_MAX}),
      .role = CTL_OPERATOR,
      .severe = true, .run = cluster_format},
 
-    {"cluster database", "say that the cluster has no PostgreSQL",
-     "A cluster keeps all events until PostgreSQL has taken them, and takes no new orders when their queue\nis full. With none: it has no database, and never will. No events are kept, so selling never stops\nfor them. Finished orders stay in memory until orders_max needs their room, then the oldest are\nforgotten for good. Refused if PostgreSQL has taken anything of this cluster.\nWith postgresql: it will have one after all. Only as long as nothing has happened yet.\nWithout WHICH: shows what is so.",
+    {"cluster database", "show or set whether the cluster uses PostgreSQL",
+     "By default, a cluster keeps every event until it is stored in PostgreSQL, and refuses\n"
+     "new orders when the event queue is full. Without WHICH, the command shows the current\n"
+     "setting.\n"
+     "\n"
+     "The value none declares that the cluster will never have a database. Events are not\n"
+     "kept, so a full event queue cannot stop a sale. Finished orders stay in memory until the\n"
+     "limit orders_max is reached; the oldest are then discarded permanently. The change is\n"
+     "refused if PostgreSQL has already stored data from this cluster.\n"
+     "\n"
+     "The value postgresql restores the default. This is possible only if the cluster has not\n"
+     "yet produced any events.",
      "holdfastctl cluster database\n"
      "holdfastctl cluster database none --yes\n",
-     OPERANDS({"WHICH", CTL_CHOICE, NULL, "what the cluster has", .choices = "none|postgresql"}),
+     OPERANDS({"WHICH", CTL_CHOICE, NULL, "the database of the cluster", .choices = "none|postgresql"}),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_database},
 
-    {"member list", "list the cluster's nodes",
-     "Prints the members as the leader sees them: role, connection and replication progress.",
-     "holdfastctl member list\n", .role = CTL_OPERATOR, .run = member_list},
-    {"member move-leader", "make another node the leader",
-     "Hands leadership over. No acknowledged order is lost; orders wait for some milliseconds.",
+    {"member list", "list the members of the cluster",
+     "Lists each member with its role, connection state and replication progress, as seen by\n"
+     "the leader.",
+     "holdfastctl member list\n",
+     .role = CTL_OPERATOR, .run = member_list},
+    {"member move-leader", "transfer leadership to another node",
+     "Transfers leadership to another node. No acknowledged order is lost. New orders are\n"
+     "delayed by a few milliseconds.",
      "holdfastctl member move-leader --yes\n"
      "holdfastctl member move-leader 2 --confirm 2\n",
      OPERANDS(
-       {"ID", CTL_U64, NULL, "the new leader; default: the most up-to-date node", .min = 1,
+       {"ID", CTL_U64, NULL, "id of the new leader; default: the most up-to-date node", .min = 1,
         .max = INT64_MAX}),
      .role = CTL_OPERATOR, .severe = true, .run = member_move_leader},
 
     {"member add", "add a node to the cluster",
-     "The new node is a standby, which receives all data but does not vote, or a spare, which receives\nnone. Start it on an empty directory, before or after this command.\nA new machine gets a new id. The id of a removed node can be used again only with an empty data\ndirectory, and only if the old machine never runs with it again: two machines with one id can lose\ndata. Repeating the command is safe.",
+     "Adds a node as a standby or a spare. A standby replicates all data but does not vote. A\n"
+     "spare receives no data. Start the node with an empty data directory, before or after you\n"
+     "run this command. The command is safe to repeat.\n"
+     "\n"
+     "Give each new machine a new id. Reuse the id of a removed node only with an empty data\n"
+     "directory, and only if the old machine will never run with that id again. Two machines\n"
+     "with the same id can cause data loss.",
      "holdfastctl member add 4 10.0.0.4:7001 10.0.0.4:7101\n",
-     OPERANDS(MEMBER_ID("ID", "the new node's id; no other machine may have it"), MEMBER_ADDRESSES),
+     OPERANDS(MEMBER_ID("ID", "id of the new node; must be unique"), MEMBER_ADDRESSES),
      OPTIONS(
-       {"as", CTL_CHOICE, "ROLE", "a standby receives all data, a spare none", .initial = "standby",
+       {"as", CTL_CHOICE, "ROLE", "a standby replicates all data; a spare receives none",
+        .initial = "standby",
         .choices = "standby|spare"}),
      .role = CTL_OPERATOR, .run = members_add},
     {"member promote", "make a member a voter",
-     "Waits until the node has almost caught up with the leader, then lets it vote and count for the\nmajority. If it was interrupted or ran out of time, run it again.",
+     "Waits until the node has nearly caught up with the leader, and then makes it a voter\n"
+     "that counts towards the majority. If the command is interrupted or times out, run it\n"
+     "again.",
      "holdfastctl member promote 4\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id")), OPTIONS(MEMBER_WAIT),
+     OPERANDS(MEMBER_ID("ID", "node id")), OPTIONS(MEMBER_WAIT),
      .role = CTL_OPERATOR, .run = members_promote},
-    {"member demote", "take a member's vote away",
-     "The node stays a member, as a standby or a spare. Refused when too few of the remaining voters are\nconnected and caught up. A leader first hands leadership over.",
+    {"member demote", "make a voter a standby or a spare",
+     "Removes a node's vote. The node remains a member, as a standby or a spare. If it is the\n"
+     "leader, it transfers leadership first. The request is refused if too few of the\n"
+     "remaining voters are connected and up to date.",
      "holdfastctl member demote 4 --yes\n"
      "holdfastctl member demote 4 --to spare --confirm 4\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id")), OPTIONS(
-       {"to", CTL_CHOICE, "ROLE", "its new role", .initial = "standby",
+     OPERANDS(MEMBER_ID("ID", "node id")), OPTIONS(
+       {"to", CTL_CHOICE, "ROLE", "new role of the node", .initial = "standby",
         .choices = "standby|spare"}),
      .role = CTL_OPERATOR,
      .severe = true, .run = members_demote},
-    {"member move", "tell the others where a node runs now",
-     "For a node that keeps its id and its data, and gets another address: stop it, move its data directory\nif it runs on another machine, start it with the new addresses, then run this. It must never run at\nboth places. Refused while the node is connected at its present address, and when too few of the\nother voters are connected and caught up.",
+    {"member move", "change the addresses of a member",
+     "Changes the addresses of a node that keeps its id and its data. First stop the node,\n"
+     "move its data directory if it changes machines, and start it with the new addresses.\n"
+     "Then run this command. The node must never run at both addresses at the same time.\n"
+     "\n"
+     "The request is refused if the node is still connected at its old address, or if too few\n"
+     "of the other voters are connected and up to date.",
      "holdfastctl member move 3 10.0.1.3:7001 10.0.1.3:7101 --confirm 3\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id"), MEMBER_ADDRESSES),
+     OPERANDS(MEMBER_ID("ID", "node id"), MEMBER_ADDRESSES),
      .role = CTL_OPERATOR, .severe = true, .run = members_move},
     {"member remove", "remove a node from the cluster",
-     "The removed node stops, and cannot start on its data directory again. Refused when too few of the\nremaining voters are connected and caught up. A leader first hands leadership over.",
+     "Removes a node from the cluster. The node stops and cannot be started with its data\n"
+     "directory again. If it is the leader, it transfers leadership first. The request is\n"
+     "refused if too few of the remaining voters are connected and up to date.",
      "holdfastctl member remove 4 --confirm 4\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id")), .role = CTL_OPERATOR,
+     OPERANDS(MEMBER_ID("ID", "node id")), .role = CTL_OPERATOR,
      .severe = true, .run = members_remove},
-    {"member replace", "replace a node by a new one",
-     "Adds the new node as a standby, waits until it has caught up, promotes it if the old one votes,\nthen removes the old one, which may be dead. Start the new node on an empty directory first. If the\ncommand was interrupted or ran out of time, run it again.",
+    {"member replace", "replace a node with a new one",
+     "Adds the new node as a standby, waits until it has caught up, promotes it if the old\n"
+     "node is a voter, and removes the old node. The old node does not have to be running.\n"
+     "\n"
+     "Start the new node with an empty data directory before you run this command. If the\n"
+     "command is interrupted or times out, run it again.",
      "holdfastctl member replace 2 4 10.0.0.4:7001 10.0.0.4:7101 --confirm 2\n",
      OPERANDS(
-       MEMBER_ID("OLD", "the node to remove, running or not"),
-       MEMBER_ID("NEW", "the new node's id; no other machine may have it"),
+       MEMBER_ID("OLD", "id of the node to remove"),
+       MEMBER_ID("NEW", "id of the new node; must be unique"),
        MEMBER_ADDRESSES),
      OPTIONS(MEMBER_WAIT), .role = CTL_OPERATOR,
      .severe = true, .run = members_replace},
 
-    {"endpoint status", "show every node's state",
-     "Asks each node. Exit status 1 when one does not answer.",
-     "holdfastctl endpoint status\n", .role = CTL_OPERATOR, .run = endpoint_status},
+    {"endpoint status", "show the status of every node",
+     "Queries each node for its status. The exit status is 1 if a node does not respond.",
+     "holdfastctl endpoint status\n",
+     .role = CTL_OPERATOR, .run = endpoint_status},
     {"endpoint health", "show which nodes are healthy",
-     "A node is healthy when it answers, is ready, knows a leader and has what the leader has. Exit status 1\nwhen one is not.",
-     "holdfastctl endpoint health\n", .role = CTL_OPERATOR, .run = endpoint_health},
+     "Checks the health of each node. A node is healthy if it responds, is ready, knows the\n"
+     "leader and has caught up with it. The exit status is 1 if a node is unhealthy.",
+     "holdfastctl endpoint health\n",
+     .role = CTL_OPERATOR, .run = endpoint_health},
     {"endpoint hash", "compare the state of all nodes",
-     "Asks every node for the digest of its state at one log index. Exit status 1 when the digests differ\nor a node cannot give one.",
-     "holdfastctl endpoint hash\n", .role = CTL_OPERATOR, .run = endpoint_hash},
+     "Compares the state digests of all nodes at the same log index. The exit status is 1 if\n"
+     "the digests differ or a node cannot provide one.",
+     "holdfastctl endpoint hash\n",
+     .role = CTL_OPERATOR, .run = endpoint_hash},
 
-    {"node drain", "keep a node from leading",
-     "If the node leads, it hands leadership over. It does not lead again until node undrain.",
+    {"node drain", "prevent a node from being the leader",
+     "Prevents a node from becoming the leader until you run 'node undrain'. If the node is\n"
+     "the leader, it transfers leadership.",
      "holdfastctl node drain 2 --confirm 2\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id")), .role = CTL_OPERATOR, .severe = true, .run = node_drain_run},
-    {"node undrain", "let a node lead again", "Ends a drain.", "holdfastctl node undrain 2\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id")), .role = CTL_OPERATOR, .run = node_undrain},
+     OPERANDS(MEMBER_ID("ID", "node id")), .role = CTL_OPERATOR, .severe = true, .run = node_drain_run},
+    {"node undrain", "allow a drained node to be the leader again",
+     "Reverses 'node drain', so that the node can become the leader again.",
+     "holdfastctl node undrain 2\n",
+     OPERANDS(MEMBER_ID("ID", "node id")), .role = CTL_OPERATOR, .run = node_undrain},
     {"node metrics", "print a node's metrics",
-     "Prints the text format of Prometheus, whatever --output says. Prometheus reads the same from the\nnode itself (--listen-http of holdfastd).",
+     "Prints the metrics of a node in the Prometheus text format, regardless of --output.\n"
+     "Prometheus can scrape the same metrics from the address given to holdfastd with\n"
+     "--listen-http.",
      "holdfastctl node metrics 2\n",
-     OPERANDS(MEMBER_ID("ID", "the node's id")), .role = CTL_OPERATOR, .run = node_metrics},
-    {"node verify", "check a data directory without starting the node",
-     "Checks identity, checkpoint and log of a stopped node, and changes nothing: checksums, structure,\nthe digest of the whole state, and whether the parts belong together. Exit status 0: the node can\nstart with it; 1: it cannot, because the data is damaged (the output names file, offset and cure) or\nthe node was removed from its cluster; 4: a node is running there.",
+     OPERANDS(MEMBER_ID("ID", "node id")), .role = CTL_OPERATOR, .run = node_metrics},
+    {"node verify", "check the data directory of a stopped node",
+     "Checks the identity, checkpoint and log of a stopped node without changing them. The\n"
+     "check covers checksums, file structure, the digest of the whole state, and whether the\n"
+     "files belong together.\n"
+     "\n"
+     "The exit status is 0 if the node can start with this directory, and 4 if a node is\n"
+     "running in it. It is 1 if the node was removed from its cluster or the data is damaged.\n"
+     "For damaged data, the output shows the file, the offset and how to repair it.",
      "holdfastctl node verify /var/lib/holdfast/node-1\n"
      "holdfastctl node verify /var/lib/holdfast/node-1 -o json\n",
      OPERANDS(DATA_DIR), .role = CTL_LOCAL, .run = node_verify},
-    {"node rebuild", "move a data directory aside, to refill it from the peers",
-     "Moves everything to DIR.damaged-TIME (into DIR/damaged-TIME when DIR is a mount point) and deletes\nnothing. The node then starts empty and is filled by the others; it does not vote until it has every\nentry that it may have acknowledged. This needs a majority of healthy voters: if a majority is\ndamaged, or with a single node, restore a backup instead. Exit status 4: a node is running there.",
+    {"node rebuild", "set a node's data aside so that it is replicated again",
+     "Moves the contents of the data directory to DIR.damaged-TIME, or to DIR/damaged-TIME if\n"
+     "DIR is a mount point. Nothing is deleted. At its next start, the node copies the data\n"
+     "from the other nodes. It does not vote until it has every log entry that it may have\n"
+     "acknowledged.\n"
+     "\n"
+     "A rebuild requires a majority of healthy voters. If a majority is damaged, or the\n"
+     "cluster has only one node, restore a backup instead. The exit status is 4 if a node is\n"
+     "running in DIR.",
      "holdfastctl node rebuild /var/lib/holdfast/node-1 --yes\n",
      OPERANDS(DATA_DIR), .role = CTL_LOCAL, .severe = true, .run = node_rebuild},
-    {"log inspect", "show what a write-ahead log holds, damaged or not",
-     "For troubleshooting: shows segments with their first and last entries, term and vote, an incomplete\nend, gaps, and damage with its offset. Changes nothing, and continues after damage. DIR is a data\ndirectory or the log directory in it. Exit status 0: the node can start with this log; 1: it is\ndamaged; 4: a node is running there.",
+    {"log inspect", "show the contents of a write-ahead log",
+     "Shows the structure of a write-ahead log for troubleshooting: each segment with its\n"
+     "first and last entry, the term and vote, an incomplete final write, gaps, and the offset\n"
+     "of any damage. The command changes nothing and continues reading after damage. DIR is a\n"
+     "data directory or the log directory inside it.\n"
+     "\n"
+     "The exit status is 0 if the node can start with this log, 1 if the log is damaged, and 4\n"
+     "if a node is running in DIR.",
      "holdfastctl log inspect /var/lib/holdfast/node-1\n"
      "holdfastctl log inspect /var/lib/holdfast/node-1 --entries -o json\n",
-     OPERANDS(DATA_DIR), OPTIONS({"entries", CTL_FLAG, NULL, "also list every record of the log"}),
+     OPERANDS(DATA_DIR), OPTIONS({"entries", CTL_FLAG, NULL, "also list every log record"}),
      .role = CTL_LOCAL, .run = log_inspect},
 
-    {"snapshot save", "back up the whole state into a file",
-     "Reads the state at one log index from one node, while orders continue, and writes FILE with\nchecksums, mode 0600. FILE appears only when it is complete and on disk; an existing one is replaced\nonly with --force. Any node that has caught up can be used: without --node the command asks a\nfollower, to spare the leader.",
-     "holdfastctl snapshot save /backup/shop-2026-11-22.snapshot\n"
+    {"snapshot save", "back up the cluster's state to a file",
+     "Writes a consistent snapshot of the whole state to FILE while the cluster continues to\n"
+     "accept orders. The file has checksums and mode 0600, and appears only after it is\n"
+     "completely written to disk. An existing file is replaced only with --force.\n"
+     "\n"
+     "The snapshot can be read from any node that is up to date. By default, the command uses\n"
+     "a follower to avoid load on the leader.",
+     "holdfastctl snapshot save /backup/shop.snapshot\n"
      "holdfastctl snapshot save shop.snapshot --node 2 --newest\n",
-     OPERANDS({"FILE", CTL_FILE, NULL, "the snapshot to write", .flags = CTL_REQUIRED}), OPTIONS(
-       {"node", CTL_U64, "ID", "the node to read from; default: a healthy follower", .min = 1,
+     OPERANDS({"FILE", CTL_FILE, NULL, "snapshot file to write", .flags = CTL_REQUIRED}), OPTIONS(
+       {"node", CTL_U64, "ID", "node to read from; default: a healthy follower", .min = 1,
         .max = INT64_MAX},
        {"newest", CTL_FLAG, NULL,
         "use the newest existing checkpoint instead of writing a new one"},
        {"force", CTL_FLAG, NULL, "replace an existing FILE"}),
      .role = CTL_OPERATOR, .run = snapshot_save},
     {"snapshot inspect", "show the header of a snapshot",
-     "Reads the header only: cluster, log index, time, digest. To check the rest for damage, use\nsnapshot verify.",
+     "Prints the header of a snapshot: cluster, log index, time and digest. The rest of the\n"
+     "file is not read. To check it for damage, use 'snapshot verify'.",
      "holdfastctl snapshot inspect shop.snapshot\n"
      "holdfastctl snapshot inspect shop.snapshot -o json\n",
-     OPERANDS({"FILE", CTL_FILE, NULL, "the snapshot", .flags = CTL_REQUIRED}),
+     OPERANDS({"FILE", CTL_FILE, NULL, "snapshot file", .flags = CTL_REQUIRED}),
      .role = CTL_LOCAL, .run = snapshot_inspect},
-    {"snapshot verify", "prove that a snapshot can be restored",
-     "Reads all of it, checks every checksum, loads the state into memory, compares its digest and\n"
-     "checks the invariants. Needs as much memory as a node. Exit status 1 when anything is wrong, with\n"
-     "the offset.",
-     "holdfastctl snapshot verify /backup/shop-2026-11-22.snapshot\n",
-     OPERANDS({"FILE", CTL_FILE, NULL, "the snapshot", .flags = CTL_REQUIRED}),
+    {"snapshot verify", "verify that a snapshot can be restored",
+     "Reads the whole snapshot, verifies every checksum, loads the state into memory, and\n"
+     "checks its digest and invariants. This needs as much memory as a running node. If a\n"
+     "check fails, the command reports the offset and exits with status 1.",
+     "holdfastctl snapshot verify /backup/shop.snapshot\n",
+     OPERANDS({"FILE", CTL_FILE, NULL, "snapshot file", .flags = CTL_REQUIRED}),
      .role = CTL_LOCAL, .run = snapshot_verify},
-    {"snapshot restore", "make a data directory from a snapshot",
-     "Creates the data directory of one member of a new cluster. Run it for every member with the same\nFILE, members and cluster id, then start holdfastd on each directory with the same --id, --member\nand --cluster-id. The cluster id must be a new one: the restored cluster and the old one never\nconnect to each other, and the restored one refuses the old one's PostgreSQL rows. Log indexes\ncontinue 2^32 later, so that no order id is used twice. Existing data is never overwritten. As root, the files\nget the owner of the directory.",
+    {"snapshot restore", "create a data directory from a snapshot",
+     "Creates the data directory for one member of a new cluster. Run the command for every\n"
+     "member with the same FILE, member list and cluster id. Then start holdfastd on each\n"
+     "directory with the same --id, --member and --cluster-id values.\n"
+     "\n"
+     "The cluster id must be new. This prevents the restored cluster from connecting to the\n"
+     "old cluster or accepting its rows in PostgreSQL. The log index is advanced by 2^32, so\n"
+     "that no order id is used twice.\n"
+     "\n"
+     "Existing data is never overwritten. If you run the command as root, the files are\n"
+     "assigned to the owner of the directory.",
      "holdfastctl snapshot restore shop.snapshot --data-dir /var/lib/holdfast --id 1 "
      "--cluster-id 3c7a8a4e-62c8-4c3f-9f3b-0f6f1f0f7a11 "
      "--member 1=10.0.0.1:7001/10.0.0.1:7101 --member 2=10.0.0.2:7001/10.0.0.2:7101 "
      "--member 3=10.0.0.3:7001/10.0.0.3:7101\n",
-     OPERANDS({"FILE", CTL_FILE, NULL, "the snapshot", .flags = CTL_REQUIRED}), OPTIONS(
-       {"data-dir", CTL_DIRECTORY, "DIR",
-        "the data directory to create; it must be missing or empty", .flags = CTL_REQUIRED},
-       {"id", CTL_U64, "N", "the id of the node that will use it", .min = 1, .max = UINT32_MAX,
+     OPERANDS({"FILE", CTL_FILE, NULL, "snapshot file", .flags = CTL_REQUIRED}), OPTIONS(
+       {"data-dir", CTL_DIRECTORY, "DIR", "data directory to create; must be empty or not exist",
+        .flags = CTL_REQUIRED},
+       {"id", CTL_U64, "N", "id of the node that will use the directory",
+        .min = 1, .max = UINT32_MAX,
         .flags = CTL_REQUIRED},
        {"member", CTL_TEXT, "ID=RAFT/NODE",
-        "a member of the new cluster, as in holdfastd --member; repeat for each",
+        "member of the new cluster, as for holdfastd --member; repeat for each member",
         .flags = CTL_REQUIRED | CTL_REPEATED},
-       {"cluster-id", CTL_TEXT, "UUID", "the new cluster's id, the same for all its members",
+       {"cluster-id", CTL_TEXT, "UUID", "id of the new cluster; the same for all members",
         .flags = CTL_REQUIRED}),
      .role = CTL_LOCAL, .run = snapshot_restore},
 };

@@ -10,43 +10,68 @@
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 static const struct ctl_command rows[] = {
-    {"context add", "give a cluster a name",
-     "Writes down how to reach a cluster: addresses, the path of its key, and its database. Other commands\nthen need only --context NAME, or nothing after 'context use'. Keys and passwords stay in their files.\nThe file is ~/.config/holdfast/contexts/NAME.ini, in the form of /etc/holdfast/ctl.ini, which does not\ncount while a context is in use.",
+    {"context add", "save a cluster's connection settings under a name",
+     "Creates a context, which stores the node addresses, the path of the credential or key\n"
+     "file, and the database of a cluster. Select the context with --context NAME, or make it\n"
+     "the default with 'context use'. Keys and passwords are not copied; they stay in their\n"
+     "own files.\n"
+     "\n"
+     "The context is saved as ~/.config/holdfast/contexts/NAME.ini, in the format of\n"
+     "/etc/holdfast/ctl.ini. While a context is in use, /etc/holdfast/ctl.ini is ignored.",
      "holdfastctl context add shop --endpoints 10.0.0.1:7101,10.0.0.2:7101 --cluster-key-file /etc/holdfast/admin.credential\n"
      "holdfastctl context add test --endpoints test-1:7101 --cluster-key-file test.key --postgres-url-file test.url\n",
-     OPERANDS(CONTEXT_OPERAND("a name for the cluster", CTL_REQUIRED)), OPTIONS(
-       {"endpoints", CTL_TEXT, "HOST:PORT,...", "addresses of its nodes", .flags = CTL_REQUIRED},
-       {"cluster-key-file", CTL_FILE, "FILE", "your credential, or the cluster's key; mode 0600",
+     OPERANDS(CONTEXT_OPERAND("context name", CTL_REQUIRED)), OPTIONS(
+       {"endpoints", CTL_TEXT, "HOST:PORT,...", "addresses of the cluster's nodes",
+        .flags = CTL_REQUIRED},
+       {"cluster-key-file", CTL_FILE, "FILE",
+        "file with your credential or the cluster key (mode 0600)",
         .flags = CTL_REQUIRED, .environment = "HOLDFAST_CLUSTER_KEY_FILE"},
-       {"postgres-url", CTL_TEXT, "URL", "its database: a libpq URL without a password"},
-       {"postgres-url-file", CTL_FILE, "FILE", "a file that holds the URL, with its password"},
+       {"postgres-url", CTL_TEXT, "URL",
+        "libpq URL of the cluster's database, without a password"},
+       {"postgres-url-file", CTL_FILE, "FILE",
+        "file that contains the database URL, including the password"},
        {"postgres-servers-file", CTL_FILE, "FILE",
-        "further PostgreSQL servers, as the nodes have it: a line NAME URL for each"},
+        "additional PostgreSQL servers, as on the nodes: one NAME URL per line"},
        {"force", CTL_FLAG, NULL, "replace an existing context"}),
      .role = CTL_LOCAL, .run = context_add},
     {"context list", "list contexts",
-     "CURRENT is the one that commands use. There is none while a variable such as HOLDFAST_ENDPOINTS wins over\nit: a warning names the variable. Exit status 1 when a file is wrong, or the current one is missing.",
-     "holdfastctl context list\n", .role = CTL_LOCAL, .run = context_list},
-    {"context use", "use a context from now on",
-     "For this user, in all shells. HOLDFAST_CONTEXT does the same for one shell, --context for one command.\nFlags win over --context, that over HOLDFAST_ENDPOINTS and the other variables, and those over\nHOLDFAST_CONTEXT and this command.",
+     "Lists the saved contexts. The CURRENT column marks the context that commands use. If an\n"
+     "environment variable such as HOLDFAST_ENDPOINTS overrides that context, none is marked\n"
+     "and a warning names the variable. The exit status is 1 if a context file is invalid or\n"
+     "the current context is missing.",
+     "holdfastctl context list\n",
+     .role = CTL_LOCAL, .run = context_list},
+    {"context use", "set the current context",
+     "Sets the current context for your user account, in all shells. To select a context for\n"
+     "one shell, set HOLDFAST_CONTEXT. To select it for one command, pass --context.\n"
+     "\n"
+     "The order of precedence, highest first, is: flags, --context, environment variables such\n"
+     "as HOLDFAST_ENDPOINTS, HOLDFAST_CONTEXT, and the current context.",
      "holdfastctl context use shop\n"
      "holdfastctl context use --none\n",
-     OPERANDS(CONTEXT_OPERAND("the context", 0)), OPTIONS(
-       {"none", CTL_FLAG, NULL, "use none: /etc/holdfast/ctl.ini and the defaults count again"}),
+     OPERANDS(CONTEXT_OPERAND("context name", 0)), OPTIONS(
+       {"none", CTL_FLAG, NULL,
+        "unset the current context; /etc/holdfast/ctl.ini and the defaults apply again"}),
      .role = CTL_LOCAL, .run = context_use},
-    {"context remove", "forget a context",
-     "Deletes its file. The cluster, its key and its database stay as they are.",
+    {"context remove", "delete a context",
+     "Deletes the context file. The cluster, its key file and its database are not affected.",
      "holdfastctl context remove shop\n",
-     OPERANDS(CONTEXT_OPERAND("the context", CTL_REQUIRED)),
+     OPERANDS(CONTEXT_OPERAND("context name", CTL_REQUIRED)),
      .role = CTL_LOCAL, .run = context_remove},
 
-    {"check", "examine this host before a start or a change",
-     "Needs no running node, and changes nothing. Looks at the configuration of the installed programs, the\ndata directory and its disk, the clock, ports, key files, the other nodes, and PostgreSQL. Each line is\nok, a warning or wrong, with what to do. Exit status 1 when something is wrong. Run it as root: then it\nsees what the services' users may do.",
+    {"check", "check this host before a start or a change",
+     "Checks the configuration of the installed programs, the data directory and its disk, the\n"
+     "clock, ports, key files, the other nodes and PostgreSQL. The command changes nothing and\n"
+     "does not need a running node. Run it as root, so that it can check the permissions of\n"
+     "the service accounts.\n"
+     "\n"
+     "Each check is reported as ok, warning or wrong, with advice on how to fix it. The exit\n"
+     "status is 1 if any check is reported as wrong.",
      "holdfastctl check\n"
      "holdfastctl check --config node.ini --config gateway.ini\n",
      OPTIONS(
        {"config", CTL_FILE, "FILE",
-        "a program's configuration file; may be repeated; default: those in /etc/holdfast",
+        "configuration file to check; repeatable; default: the files in /etc/holdfast",
         .flags = CTL_REPEATED},
        POSTGRES_URL),
      .role = CTL_LOCAL, .run = check_run},

@@ -11,34 +11,35 @@
 /* ---- options that come with every command, a role, or being severe ---- */
 
 static const struct ctl_parameter global_options[] = {
-    {"output", CTL_CHOICE, "FORMAT", "output format: table for people, json or plain for programs",
-     .letter = 'o', .choices = "table|json|plain", .initial = "table",
-     .environment = "HOLDFAST_OUTPUT"},
-    {"no-color", CTL_FLAG, NULL, "no color (also NO_COLOR, or when the output is not a terminal)"},
+    {"output", CTL_CHOICE, "FORMAT", "output format; use json or plain in scripts", .letter = 'o',
+     .choices = "table|json|plain", .initial = "table", .environment = "HOLDFAST_OUTPUT"},
+    {"no-color", CTL_FLAG, NULL,
+     "disable colour (also disabled by NO_COLOR and outside a terminal)"},
     {"endpoints", CTL_TEXT, "HOST:PORT,...", "node addresses; one reachable node is enough",
      .initial = "127.0.0.1:7101", .environment = "HOLDFAST_ENDPOINTS"},
-    {"cluster-key-file", CTL_FILE, "FILE", "your credential, or the cluster's key; mode 0600",
+    {"cluster-key-file", CTL_FILE, "FILE",
+     "file with your credential or the cluster key (mode 0600)",
      .environment = "HOLDFAST_CLUSTER_KEY_FILE"},
-    {"timeout", CTL_DURATION, "TIME", "how long to wait for an answer", .initial = "10s", .min = 1,
+    {"timeout", CTL_DURATION, "TIME", "how long to wait for a response", .initial = "10s", .min = 1,
      .max = 3600000, .environment = "HOLDFAST_TIMEOUT"},
-    {"context", CTL_CONTEXT, "NAME", "the cluster with this name in 'context list'",
+    {"context", CTL_CONTEXT, "NAME", "use this context (see 'context list')",
      .environment = "HOLDFAST_CONTEXT"},
 };
 
 static const struct ctl_parameter reader_options[] = {
     {"consistency", CTL_CHOICE, "WHICH",
-     "strong: linearizable, from the leader; local: the state of any node",
+     "strong reads from the leader (linearizable); local reads from any node and may be stale",
      .choices = "strong|local", .initial = "strong"},
 };
 
 static const struct ctl_parameter writer_options[] = {
     {"idempotency-key", CTL_KEY, "KEY",
-     "the same key is executed only once; default: a random key"},
+     "a retry with the same key is executed only once; default: a random key"},
 };
 
 static const struct ctl_parameter severe_options[] = {
-    {"confirm", CTL_TEXT, "NAME", "confirms without a question: the name of what is changed"},
-    {"yes", CTL_FLAG, NULL, "confirms"},
+    {"confirm", CTL_TEXT, "NAME", "skip the prompt by naming the object to be changed"},
+    {"yes", CTL_FLAG, NULL, "skip the confirmation prompt"},
 };
 
 #define SHARED(title, options)                                                                     \
@@ -46,10 +47,10 @@ static const struct ctl_parameter severe_options[] = {
         title, options, ARRAY_COUNT(options)                                                       \
     }
 const struct ctl_shared_options ctl_shared_options[CTL_SHARED] = {
-    [CTL_SHARED_GLOBAL] = SHARED("Of every command:", global_options),
-    [CTL_SHARED_WRITER] = SHARED("Of commands that change business data:", writer_options),
-    [CTL_SHARED_READER] = SHARED("Of commands that read:", reader_options),
-    [CTL_SHARED_SEVERE] = SHARED("Of destructive commands:", severe_options),
+    [CTL_SHARED_GLOBAL] = SHARED("All commands accept these options:", global_options),
+    [CTL_SHARED_WRITER] = SHARED("Commands that change business data accept:", writer_options),
+    [CTL_SHARED_READER] = SHARED("Commands that read data accept:", reader_options),
+    [CTL_SHARED_SEVERE] = SHARED("Destructive commands accept:", severe_options),
 };
 
 /* ---- options of single commands ---- */
@@ -57,154 +58,220 @@ const struct ctl_shared_options ctl_shared_options[CTL_SHARED] = {
 /* A row of a table in a macro would be taken for a block of statements. */
 /* clang-format off */
 #define DEMO_DIR \
-    {"dir", CTL_DIRECTORY, "DIR", "directory of its data, logs and secrets", .initial = ".demo", \
-     .environment = "HOLDFAST_DEMO_DIR"}
+    {"dir", CTL_DIRECTORY, "DIR", "directory for the demo's data, logs and secrets", \
+     .initial = ".demo", .environment = "HOLDFAST_DEMO_DIR"}
 /* clang-format on */
 
 /* ---- groups and commands ---- */
 
 const struct ctl_group ctl_groups[] = {
-    {"demo", "a whole cluster on this machine"},
-    {"context", "clusters by names of your own"},
-    {"sku", "products and their units"},
-    {"sale", "what is on offer, when, and to which users"},
-    {"page", "what the sale page shows of the shop"},
-    {"eligibility", "the right to order in a sale"},
-    {"line", "people who wait for units of a sale"},
-    {"order", "purchases"},
-    {"payment", "money that must go back"},
-    {"lease", "named locks with fencing tokens"},
-    {"denylist", "users whose orders are refused"},
-    {"cluster", "the cluster as a whole"},
-    {"member", "the nodes of the cluster"},
-    {"endpoint", "status and health of the nodes"},
-    {"node", "one node"},
-    {"log", "a node's write-ahead log"},
-    {"snapshot", "backups, and clusters made from them"},
-    {"migrate", "PostgreSQL's schema"},
-    {"persist", "writing to PostgreSQL"},
-    {"shard", "which PostgreSQL server has which orders"},
-    {"credential", "who may ask the nodes for what"},
-    {"key", "API keys of back ends and operators"},
-    {"webhook", "where events are delivered"},
-    {"user", "a person's data in PostgreSQL"},
-    {"outbox", "the progress of each sink, the events that it refused, and old events"},
+    {"demo", "run a complete cluster on this machine"},
+    {"context", "manage saved connection settings"},
+    {"sku", "manage products and their stock"},
+    {"sale", "manage sales, their offers and their draws"},
+    {"page", "customize the sale page"},
+    {"eligibility", "manage which users can order in a sale"},
+    {"line", "manage the waiting line of a sale"},
+    {"order", "view and manage orders"},
+    {"payment", "manage payments to refund"},
+    {"lease", "manage named locks with fencing tokens"},
+    {"denylist", "block users from ordering"},
+    {"cluster", "initialize the cluster and change its settings"},
+    {"member", "add, remove and change cluster members"},
+    {"endpoint", "check the status and health of the nodes"},
+    {"node", "maintain a single node"},
+    {"log", "inspect a node's write-ahead log"},
+    {"snapshot", "create, verify and restore backups"},
+    {"migrate", "manage the PostgreSQL schema"},
+    {"persist", "monitor and recover writing to PostgreSQL"},
+    {"shard", "distribute orders across PostgreSQL servers"},
+    {"credential", "manage credentials for access to the nodes"},
+    {"key", "manage API keys for the HTTP API"},
+    {"webhook", "manage the sinks that receive events"},
+    {"user", "erase personal data"},
+    {"outbox", "monitor, retry, replay and prune event deliveries"},
 };
 const size_t ctl_groups_count = ARRAY_COUNT(ctl_groups);
 
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 static const struct ctl_command demo_commands[] = {
-    {"demo up", "start a local cluster",
-     "Starts nodes, gateways, a relay and a private PostgreSQL (Debian's binaries, on a Unix socket)\nwith their data under --dir, on free loopback ports, and waits until the cluster accepts orders.\nProcesses that already run are left alone: run it again to start missing ones. Nothing outside\nthe directory is changed. It prints how to reach the cluster; DIR/env sets the same for a shell\nand unsets what other clusters left there. Both name the first gateway; 'demo status' shows all.",
+    {"demo up", "start a local demo cluster",
+     "Starts nodes, gateways, a relay and a private PostgreSQL server, and waits until the\n"
+     "cluster accepts orders. The processes listen on free loopback ports; PostgreSQL uses\n"
+     "Debian's binaries and a Unix socket. All data is stored in --dir, and nothing outside\n"
+     "that directory is changed. If you run the command again, it starts only the processes\n"
+     "that are not running.\n"
+     "\n"
+     "The output shows how to connect. Source DIR/env to set the same values in your shell and\n"
+     "to unset those of other clusters. Both refer to the first gateway; 'demo status' lists\n"
+     "all gateways.",
      "holdfastctl demo up\n"
      "holdfastctl demo up --dir /tmp/try --nodes 1 --no-postgres\n",
      OPTIONS(
        DEMO_DIR,
-       {"nodes", CTL_U64, "N", "the number of nodes", .initial = "3", .min = 1, .max = 9},
+       {"nodes", CTL_U64, "N", "number of nodes", .initial = "3", .min = 1, .max = 9},
        {"gateways", CTL_U64, "N",
-        "the number of gateways, each with a port of its own; it can be another each time",
+        "number of gateways; each has its own port, which may change between runs",
         .initial = "1", .min = 1, .max = 16},
        {"postgres-url", CTL_TEXT, "URL", "use this database instead of a private one"},
        {"postgres-servers", CTL_U64, "N",
-        "the number of private databases; with 2, each has half of the shards", .initial = "1",
+        "number of private PostgreSQL servers; with 2, each stores half of the shards",
+        .initial = "1",
         .min = 1, .max = 2},
-       {"no-postgres", CTL_FLAG, NULL, "without PostgreSQL and relay"},
-       {"bin", CTL_DIRECTORY, "DIR", "directory of the programs, if they are not found"},
+       {"no-postgres", CTL_FLAG, NULL, "run without PostgreSQL and the relay"},
+       {"bin", CTL_DIRECTORY, "DIR",
+        "directory of the holdfast programs, if they are not found automatically"},
        {"node-config", CTL_FILE, "FILE",
-        "more options for the nodes, in the format of holdfastd --config"},
+        "additional node options, in the format of holdfastd --config"},
        {"shop", CTL_FILE, "FILE",
         "also run this shop, a Python program such as examples/shop/shop.py; its buyers pay "
         "there"},
-       {"wait", CTL_DURATION, "TIME", "how long the cluster may take to be ready", .initial = "60s",
+       {"wait", CTL_DURATION, "TIME", "how long to wait for the cluster to become ready",
+        .initial = "60s",
         .min = 1, .max = 3600000}),
      .role = CTL_LOCAL, .run = demo_up},
-    {"demo down", "stop the local cluster",
-     "Stops only the processes that demo up started (known by process id and start time): it asks them\nto stop, waits, then kills them. The data stay for the next demo up unless --wipe is given.",
+    {"demo down", "stop the local demo cluster",
+     "Stops the processes that 'demo up' started. They are identified by process id and start\n"
+     "time, so no other process is affected. A process that does not exit in time is killed.\n"
+     "The data is kept for the next 'demo up' unless you pass --wipe.",
      "holdfastctl demo down\n"
      "holdfastctl demo down --wipe --yes\n",
-     OPTIONS(DEMO_DIR, {"wipe", CTL_FLAG, NULL, "also remove its data"}),
+     OPTIONS(DEMO_DIR, {"wipe", CTL_FLAG, NULL, "also delete the cluster's data"}),
      .role = CTL_LOCAL, .severe = true, .severe_with = "wipe", .run = demo_down},
-    {"demo status", "show the local cluster's processes",
-     "Lists the processes that demo up started, whether they run, their log files, and where they answer\n"
-     "/metrics and /readyz. Exit status 1 when one of them is not running.",
+    {"demo status", "show the processes of the demo cluster",
+     "Lists each process that 'demo up' started, with its state, its log file and the address\n"
+     "at which it serves /metrics and /readyz. The exit status is 1 if a process is not\n"
+     "running.",
      "holdfastctl demo status\n"
      "holdfastctl demo status -o json\n",
      OPTIONS(DEMO_DIR), .role = CTL_LOCAL, .run = demo_status},
 };
 static const struct ctl_command general_commands[] = {
-    {"audit", "prove that every unit is accounted for",
-     "Checks on every node: the invariants by a full scan, equal digests at one log index, and available +\nreserved + sold = received + missing for each SKU. With a PostgreSQL URL it also checks, once the\npersister has caught up: every order row by row, sums per SKU and per status, eligibilities,\npayments, watermarks, and that each event is in the outbox exactly once. Exit status 0 only when all\nof this is right. While new orders arrive the sums cannot be compared; the output then says so.",
+    {"audit", "verify that every unit is accounted for",
+     "Verifies the data on every node: a full scan checks the invariants, all nodes must have\n"
+     "the same digest at the same log index, and each SKU must satisfy available + reserved +\n"
+     "sold = received + missing.\n"
+     "\n"
+     "If a PostgreSQL URL is configured, the command waits until PostgreSQL has caught up and\n"
+     "then compares it with the nodes: every order, the totals per SKU and per status,\n"
+     "eligibilities, payments and watermarks. It also checks that each event is in the outbox\n"
+     "exactly once. The totals cannot be compared while new orders arrive; the output tells\n"
+     "you if this is the case.\n"
+     "\n"
+     "The exit status is 0 only if all checks pass.",
      "holdfastctl audit --postgres-url postgresql://holdfast@db1/shop\n"
      "holdfastctl audit --no-postgres -o json\n",
      OPTIONS(
        POSTGRES_SERVERS,
-       {"no-postgres", CTL_FLAG, NULL, "compare the nodes only"},
-       {"wait", CTL_DURATION, "TIME", "how long the persister may take to catch up",
+       {"no-postgres", CTL_FLAG, NULL, "check only the nodes"},
+       {"wait", CTL_DURATION, "TIME", "how long to wait for PostgreSQL to catch up",
         .initial = "30s", .min = 1, .max = 3600000}),
      .role = CTL_OPERATOR, .run = audit_run},
-    {"audit-log", "show who did what",
-     "Lists what people and programs with a credential did to stock, sales, orders and the cluster itself, and\nwhat was refused to them, newest first. What buyers do is not in it. WHO is the person, or the credential if\nnobody was named. Needs data format 4.\nThe entries are kept in PostgreSQL, for good. A cluster without PostgreSQL keeps the newest 16,384.",
+    {"audit-log", "show who changed what",
+     "Lists audit entries, newest first. The audit log records the changes that staff and\n"
+     "programs with a credential made to stock, sales, orders and the cluster, and their\n"
+     "requests that were denied. It does not record the actions of buyers. The WHO column\n"
+     "shows the person, or the credential if the request named no person.\n"
+     "\n"
+     "The audit log requires data format 4. Entries are stored permanently in PostgreSQL. A\n"
+     "cluster without PostgreSQL keeps the newest 16,384 entries.",
      "holdfastctl audit-log --since -24h\n"
      "holdfastctl audit-log --by ann --action stock\n"
      "holdfastctl audit-log --about phone-x --refused -o json\n",
      OPTIONS(
-       {"by", CTL_TEXT, "NAME", "only of this person or credential: ann, warehouse/ann", .min = 1,
+       {"by", CTL_TEXT, "NAME",
+        "only entries of this person or credential, such as ann or warehouse/ann", .min = 1,
         .max = CREDENTIAL_NAME_SIZE - 1},
-       {"action", CTL_TEXT, "ACTION", "only this action, such as stock.adjust, or all of stock",
-        .min = 1, .max = 31},
-       {"about", CTL_TEXT, "WHAT", "only about this SKU, sale, order, user, node and so on",
+       {"action", CTL_TEXT, "ACTION",
+        "only this action (stock.adjust) or group of actions (stock)", .min = 1, .max = 31},
+       {"about", CTL_TEXT, "WHAT",
+        "only entries about this SKU, sale, order, user, node or other object",
         .min = 1, .max = KEY_SIZE_MAX},
-       {"since", CTL_TIME, "TIME", "at or after: 2026-11-11, yesterday, -24h or RFC 3339",
+       {"since", CTL_TIME, "TIME",
+        "only entries at or after this time: YYYY-MM-DD, yesterday, -24h or RFC 3339",
         .flags = CTL_PAST},
-       {"until", CTL_TIME, "TIME", "before", .flags = CTL_PAST},
-       {"refused", CTL_FLAG, NULL, "only what was refused"},
+       {"until", CTL_TIME, "TIME", "only entries before this time", .flags = CTL_PAST},
+       {"refused", CTL_FLAG, NULL, "only denied requests"},
        LIST_OPTIONS),
      .role = CTL_READER, .run = audit_log_run, .asks = HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG,
      .columns = "happened_at=TIME, who, address=FROM, action, subject=ABOUT, amount:money, currency, outcome,"
                 " reason"},
     {"status", "show whether the cluster is healthy",
-     "Shows leader, ready nodes, orders, and how far PostgreSQL is behind. Exit status 0: all is healthy.\nExit status 1, with a line for each problem, when an operator must act: there is no leader; a node\ndoes not answer or is not ready; a disk is nearly full; a node cannot write checkpoints; a clock\ndisagrees with the majority's; PostgreSQL is configured but not connected, or more than 30 s behind; a\nlimit of the cluster is reached; a draw waits for its public value. Lines with 'warning:' tell what\nwill need somebody soon.\nIf the status begins with 'degraded', orders are still accepted unless it says otherwise.",
-     "holdfastctl status\n", .role = CTL_OPERATOR, .run = cluster_status},
-    {"trace", "show where the time of requests goes",
-     "Reads a file that a gateway writes with --trace-file, or what an OpenTelemetry Collector has made of\n"
-     "it. Needs no node. Prints how long each stage of a request took, and its share of the whole time:\n"
-     "  read       the gateway reads the request, until its command is ready\n"
-     "  gather     the command waits for others that leave at the same time\n"
-     "  network    between gateway and leader, there and back, and in sockets\n"
-     "  queue      the command waits for the leader's next batch\n"
-     "  replicate  until a majority has the batch on disk\n"
-     "    sync     the leader's own disk\n"
-     "    follow   the follower that the leader waited for: from arrival to disk\n"
-     "  apply      the leader carries it out and answers\n"
-     "  answer     the gateway answers\n"
-     "  other      what no stage covers: the gateway answered alone, or the leader told no times\n\n"
-     "sync and follow run within replicate, at the same time. Median and p99 are up to 3 % too high.\n"
-     "Without --request: the requests that the file has most of. Refused orders stand among the others:\n"
-     "--status 201 leaves them out.",
+     "Shows the leader, the number of ready nodes, order counts and how far PostgreSQL lags\n"
+     "behind. The exit status is 0 if the cluster is healthy. It is 1 if an operator must act,\n"
+     "and the output then has one line for each problem:\n"
+     "\n"
+     "  - The cluster has no leader.\n"
+     "  - A node does not respond or is not ready.\n"
+     "  - A disk is nearly full, or a node cannot write checkpoints.\n"
+     "  - A node's clock disagrees with the clocks of the majority.\n"
+     "  - PostgreSQL is configured but is not connected, or lags by more than 30 seconds.\n"
+     "  - A limit of the cluster has been reached.\n"
+     "  - A draw is waiting for its public value.\n"
+     "\n"
+     "Lines marked 'warning:' report conditions that will need attention soon. A cluster whose\n"
+     "status begins with 'degraded' still accepts orders, unless the status says otherwise.",
+     "holdfastctl status\n",
+     .role = CTL_OPERATOR, .run = cluster_status},
+    {"trace", "show where requests spend their time",
+     "Reads a trace file and prints the duration of each stage of a request and its share of\n"
+     "the total time. The file is written by a gateway with --trace-file, or exported from\n"
+     "such a file by an OpenTelemetry Collector. The command does not connect to the cluster.\n"
+     "The stages are:\n"
+     "\n"
+     "    read       the gateway reads the request and builds the command\n"
+     "    gather     the command waits to be sent together with other commands\n"
+     "    network    the round trip between gateway and leader, including socket buffers\n"
+     "    queue      the command waits for the leader's next batch\n"
+     "    replicate  a majority of the nodes writes the batch to disk\n"
+     "      sync     the leader writes the batch to its own disk\n"
+     "      follow   the follower that the leader waited for writes the batch to disk\n"
+     "    apply      the leader executes the command and replies\n"
+     "    answer     the gateway sends the response\n"
+     "    other      the remaining time: the gateway responded without the leader,\n"
+     "               or the leader reported no timings\n"
+     "\n"
+     "The stages sync and follow are part of replicate and run concurrently. The median and\n"
+     "p99 are overestimated by up to 3%.\n"
+     "\n"
+     "Without --request, the command reports on the most frequent kind of request in the file.\n"
+     "Refused orders are included; use --status 201 to exclude them.",
      "holdfastctl trace traces.json\n"
      "holdfastctl trace traces.json --request 'POST /v1/orders' --slowest 10\n"
      "holdfastctl trace traces.json --request 'POST /v1/orders' --status 201\n"
      "holdfastctl trace traces.json --id 184ea4732c9dd5a500000000000000bc\n",
-     OPERANDS({"FILE", CTL_FILE, NULL, "the file, - for standard input", .flags = CTL_REQUIRED}),
+     OPERANDS({"FILE", CTL_FILE, NULL, "trace file, or - for standard input", .flags = CTL_REQUIRED}),
      OPTIONS(
        {"request", CTL_TEXT, "NAME", "only requests with this method and route"},
-       {"status", CTL_U64, "CODE", "only requests that were answered with this HTTP status",
+       {"status", CTL_U64, "CODE", "only requests with this HTTP response status",
         .min = 100, .max = TRACE_STATUS_MAX},
-       {"slowest", CTL_U64, "N", "print the N slowest requests instead", .min = 1,
+       {"slowest", CTL_U64, "N", "list the N slowest requests instead of the summary", .min = 1,
         .max = TRACE_SLOWEST_MAX},
-       {"id", CTL_TEXT, "ID", "draw the request with this trace id or request id instead"}),
+       {"id", CTL_TEXT, "ID", "show the timeline of the request with this trace id or request id"}),
      .role = CTL_LOCAL, .run = trace_show},
-    {"top", "watch the cluster",
-     "Shows each second: the verdict of 'status', orders and refusals a second, how long commits take, what\nwaits, each node with its disk and clock, and the open sales with what is left. q ends it. Without a\nterminal, with --once or for programs it prints one picture. Rates are of the last second. While no\nnode answers, the last picture stays and says for how long.\n\nThe most active sales come first. 'refused by nodes' (refused_per_second with -o json and -o plain)\nleaves out what gateways refuse by themselves, which is most of a crowd: their metric\nholdfast_orders_refused_early_total counts it.",
+    {"top", "monitor the cluster in real time",
+     "Shows a live view that is refreshed every second: the result of 'status', orders and\n"
+     "refusals per second, commit latency, queued work, each node with its disk and clock, and\n"
+     "the open sales with their remaining units. The most active sales are listed first. Rates\n"
+     "cover the last second. If no node responds, the last view stays on the screen and shows\n"
+     "its age. Press q to quit.\n"
+     "\n"
+     "The command prints the view once and exits if you pass --once, -o json or -o plain, or\n"
+     "if it does not run in a terminal.\n"
+     "\n"
+     "The rate 'refused by nodes' (refused_per_second with -o json and -o plain) excludes\n"
+     "orders that gateways refuse without asking the nodes. Under heavy demand, these are most\n"
+     "of the refusals. The gateway metric holdfast_orders_refused_early_total counts them.",
      "holdfastctl top\n"
      "holdfastctl top -o json\n",
-     OPTIONS({"once", CTL_FLAG, NULL, "print one picture, and end"}),
+     OPTIONS({"once", CTL_FLAG, NULL, "print the view once and exit"}),
      .role = CTL_OPERATOR, .run = top_run},
-    {"completion", "print a completion script", "Prints completions for bash, zsh or fish.",
+    {"completion", "print a shell completion script",
+     "Prints a script that completes commands and options in bash, zsh or fish.",
      "holdfastctl completion bash > /etc/bash_completion.d/holdfastctl\n",
      OPERANDS(
-       {"SHELL", CTL_CHOICE, NULL, "which shell", .choices = "bash|zsh|fish",
+       {"SHELL", CTL_CHOICE, NULL, "the shell", .choices = "bash|zsh|fish",
         .flags = CTL_REQUIRED}),
      .role = CTL_LOCAL, .run = completion_print},
     {"version", "print the version", "Prints the version of holdfastctl.",

@@ -33,30 +33,32 @@ extern const struct ctl_table ctl_host_commands, ctl_stock_commands, ctl_sales_c
 /* A row of a table in a macro would be taken for a block of statements. */
 /* clang-format off */
 #define LIST_OPTIONS \
-    {"limit", CTL_U64, "N", "print at most this many", .initial = "100", .min = 1, .max = 10000000}, \
-    {"all", CTL_FLAG, NULL, "print all of them"}
+    {"limit", CTL_U64, "N", "maximum number of results", .initial = "100", .min = 1, \
+     .max = 10000000}, \
+    {"all", CTL_FLAG, NULL, "print all results"}
 #define EXPECTED_VERSION \
-    {"expected-version", CTL_U64, "N", "refuse unless the current version is this; 0: it must not exist"}
+    {"expected-version", CTL_U64, "N", \
+     "refuse unless the object has this version; 0: it must not exist"}
 #define POSTGRES_URL \
     {"postgres-url", CTL_TEXT, "URL", "libpq URL without a password (use PGPASSFILE)", \
      .environment = "HOLDFAST_POSTGRES_URL"}
 #define POSTGRES_SERVERS \
     POSTGRES_URL, {"postgres-servers-file", CTL_FILE, "FILE", \
-     "further PostgreSQL servers, as the nodes have it: a line NAME URL for each", \
+     "additional PostgreSQL servers, as on the nodes: one NAME URL per line", \
      .environment = "HOLDFAST_POSTGRES_SERVERS_FILE"}
 #define ONE_SERVER \
     {"server", CTL_TEXT, "NAME", \
-     "only this PostgreSQL server; 'main' is the one of --postgres-url; default: all"}
+     "only this PostgreSQL server; 'main' is the server of --postgres-url; default: all"}
 #define REASON_OPTION \
-    {"reason", CTL_TEXT, "TEXT", "the reason, which is recorded", .initial = "", \
+    {"reason", CTL_TEXT, "TEXT", "reason to record with the change", .initial = "", \
      .max = REASON_SIZE_MAX}
 #define OLDER_THAN(what) \
     {"older-than", CTL_DURATION, "TIME", what, .min = 3600000, .max = 3153600000000, \
      .flags = CTL_REQUIRED}
-#define SKU_OPERAND {"SKU", CTL_ID, NULL, "the SKU", .flags = CTL_REQUIRED}
-#define ORDER_OPERAND {"ORDER", CTL_ORDER, NULL, "the order's id", .flags = CTL_REQUIRED}
-#define SALE_OPERAND {"SALE", CTL_ID, NULL, "the sale", .flags = CTL_REQUIRED}
-#define USER_OPERAND {"USER", CTL_USER, NULL, "the user", .flags = CTL_REQUIRED}
+#define SKU_OPERAND {"SKU", CTL_ID, NULL, "SKU (product id)", .flags = CTL_REQUIRED}
+#define ORDER_OPERAND {"ORDER", CTL_ORDER, NULL, "order id", .flags = CTL_REQUIRED}
+#define SALE_OPERAND {"SALE", CTL_ID, NULL, "sale id", .flags = CTL_REQUIRED}
+#define USER_OPERAND {"USER", CTL_USER, NULL, "user id", .flags = CTL_REQUIRED}
 /* clang-format on */
 
 #endif

@@ -63,7 +63,7 @@ void pages_complete(struct text *t, int argc, char **argv)
         c = ctl_find_command(path);
     }
     if (argc <= 2) {
-        put_word(t, "help", "show what a command does");
+        put_word(t, "help", "show help for a command");
         for (size_t i = 0; i < ctl_groups_count; i++) {
             put_word(t, ctl_groups[i].name, ctl_groups[i].summary);
         }
@@ -78,7 +78,7 @@ void pages_complete(struct text *t, int argc, char **argv)
                 return;
             }
         }
-        put_word(t, "--help", "show what it does");
+        put_word(t, "--help", "show help for this command");
         for (size_t i = 0; (p = ctl_option_at(c, i)) != NULL; i++) {
             text_appendf(t, "--%s\t%s\n", p->name, p->help);
         }

@@ -9,15 +9,15 @@ static const struct {
     int status;
     const char *name, *meaning;
 } exits[] = {
-    {0, "ok", "done; for checks: all is well"},
+    {0, "ok", "The command succeeded, or the check passed."},
     {1, "failure",
-     "done, but a check found a problem (a failed audit, an unhealthy node), or something local "
-     "failed"},
-    {2, "usage", "the command line is wrong; nothing was done"},
-    {3, "unreachable", "no node or no leader answered in time; nothing was changed"},
-    {4, "refused", "the cluster refused it; nothing was changed"},
+     "A check found a problem, such as a failed audit or an unhealthy node, or a local operation "
+     "failed."},
+    {2, "usage", "The command line is invalid. Nothing was done."},
+    {3, "unreachable", "No node, or no leader, responded in time. Nothing was changed."},
+    {4, "refused", "The cluster refused the request. Nothing was changed."},
     {5, "outcome unknown",
-     "the outcome is unknown: run it again with the idempotency key that was printed"},
+     "The request may have been executed. Retry it with the idempotency key that was printed."},
 };
 
 /* ---- markdown ---- */
@@ -69,16 +69,17 @@ static void md_command(struct text *t, const struct ctl_command *c)
     text_appendf(t, "`\n\n%s\n\n", c->help);
     if (c->role == CTL_READER || c->role == CTL_WRITER) {
         int shared = c->role == CTL_READER ? CTL_SHARED_READER : CTL_SHARED_WRITER;
-        text_appendf(t, "It also takes `--%s`.\n\n", ctl_shared_options[shared].items[0].name);
+        text_appendf(t, "This command also accepts `--%s`.\n\n",
+                     ctl_shared_options[shared].items[0].name);
     }
     if (c->severe_with != NULL) {
         text_appendf(t,
-                     "With `--%s` it asks for confirmation at a terminal; otherwise that needs "
+                     "With `--%s`, this command asks for confirmation. Outside a terminal, pass "
                      "`--confirm NAME` or `--yes`.\n\n",
                      c->severe_with);
     } else if (c->severe) {
-        text_appendf(t, "Asks for confirmation at a terminal; otherwise it needs `--confirm NAME` "
-                        "or `--yes`.\n\n");
+        text_appendf(t, "This command asks for confirmation. Outside a terminal, pass `--confirm "
+                        "NAME` or `--yes`.\n\n");
     }
     if (c->operands_count + c->options_count == 0) {
         return;
@@ -89,40 +90,58 @@ static void md_command(struct text *t, const struct ctl_command *c)
     text_appendf(t, "\n");
 }
 
+static const char introduction[] =
+    "# holdfastctl\n\n"
+    "<!-- Generated from the command table (tools/ctl/core/commands.c) by `ninja -C build "
+    "ctl-docs`. -->\n\n"
+    "The command-line client for a holdfast cluster. This page describes every command, option and "
+    "exit status. `holdfastctl COMMAND --help` prints the same description for one command. The "
+    "fault injection tool, `holdfast-chaos`, has [its own reference](cli-chaos.md).\n\n"
+    "## Connection settings\n\n"
+    "Each setting is taken from the first of these sources that defines it:\n\n"
+    " 1. Command-line flags.\n"
+    " 2. The [context](#holdfastctl-context-add) selected with `--context`.\n"
+    " 3. Environment variables.\n"
+    " 4. The [current context](#holdfastctl-context-use) or, if no context is in use, "
+    "`/etc/holdfast/ctl.ini`.\n"
+    " 5. The default value.\n\n"
+    "The `[holdfastctl]` section of `ctl.ini` accepts `endpoints`, `cluster-key-file`, "
+    "`postgres-servers-file`, and either `postgres-url` or `postgres-url-file`.\n\n"
+    "Secrets are never passed on the command line; options name the files that contain them. A "
+    "[credential](#holdfastctl-credential-create) has the permissions of its kind, and the cluster "
+    "key has all permissions. The roles of API keys apply only to the HTTP API.\n\n"
+    "## Output\n\n"
+    "Results are written to standard output. Messages are written to standard error and suggest "
+    "the next command to try. Control characters in the data are printed as escape sequences. "
+    "There are three output formats:\n\n"
+    " - `-o table` is for people. A short table that is too wide for the terminal is printed in "
+    "several parts.\n"
+    " - `-o json` prints complete records. Resources that also exist in the HTTP API have the same "
+    "fields as there.\n"
+    " - `-o plain` prints the columns of the table without a header, one record per line, "
+    "separated by tabs.\n\n"
+    "## Exit status\n\n| status | name | meaning |\n|---|---|---|\n";
+
+static const char options_introduction[] =
+    "\n## Options\n\n"
+    "Global options can also precede the command, as in `holdfastctl -o json status`.\n\n"
+    "An absolute time is written in RFC 3339 format with a time zone: `YYYY-MM-DDT18:00:00+01:00`, "
+    "or `YYYY-MM-DDT17:00:00Z` for UTC. A relative time, such as `now`, `+2h` or `-20m`, is based "
+    "on the cluster's clock.\n\n";
+
 void pages_markdown(struct text *t)
 {
-    text_appendf(
-        t,
-        "# holdfastctl\n\n"
-        "<!-- Written from the command table (tools/ctl/core/commands.c) by `ninja -C build "
-        "ctl-docs`. "
-        "-->\n\n"
-        "The command line of a holdfast cluster. Data go to standard output, messages to standard "
-        "error, each with the next command to try. Flags win over the environment, which wins over "
-        "the [context](#holdfastctl-context-add) in use or, without one, "
-        "`/etc/holdfast/ctl.ini` ([holdfastctl]: endpoints, cluster-key-file, postgres-url or "
-        "postgres-url-file, postgres-servers-file), which wins over defaults. Secrets are never "
-        "given in flags: an option names the file. The "
-        "cluster's key gives every right; roles are those of API keys, for the HTTP API.\n\n"
-        "`-o table` is for people: where the terminal is too narrow for it, a short one is printed "
-        "in "
-        "parts. `-o json` prints whole records, the same fields as the HTTP API "
-        "where it has the resource. `-o plain` prints one line a record, the table's columns "
-        "between tabs, no heading. Control characters from outside are printed as escapes.\n\n"
-        "The fault tool, `holdfast-chaos`, has [a page of its own](cli-chaos.md).\n\n"
-        "## Exit status\n\n| status | name | meaning |\n|---|---|---|\n");
+    text_appendf(t, "%s", introduction);
     for (size_t i = 0; i < ARRAY_COUNT(exits); i++) {
         text_appendf(t, "| %d | %s | %s |\n", exits[i].status, exits[i].name, exits[i].meaning);
     }
-    text_appendf(
-        t, "\n## Options\n\nThose of every command can also stand before it: `holdfastctl -o "
-           "json status`. Times have a zone: `2026-12-24T18:00:00+01:00`, or `Z` for UTC.\n\n");
+    text_appendf(t, "%s", options_introduction);
     for (int i = 0; i < CTL_SHARED; i++) {
         text_appendf(t, "%s\n\n" TABLE_HEAD, ctl_shared_options[i].title);
         md_parameters(t, ctl_shared_options[i].items, ctl_shared_options[i].count);
         text_appendf(t, "\n");
     }
-    text_appendf(t, "## Commands\n\n| commands | about |\n|---|---|\n");
+    text_appendf(t, "## Commands\n\n| command | purpose |\n|---|---|\n");
     for (size_t i = 0; i < ctl_groups_count; i++) {
         text_appendf(t, "| `%s` | %s |\n", ctl_groups[i].name, ctl_groups[i].summary);
     }

@@ -76,7 +76,8 @@ static void help_command(struct text *t, const struct ctl_command *command)
     pages_usage(t, command);
     text_appendf(t, "\n\n%s\n", command->help);
     if (command->severe_with != NULL) {
-        text_appendf(t, "Only --%s asks for confirmation.\n", command->severe_with);
+        text_appendf(t, "\nThe command asks for confirmation only with --%s.\n",
+                     command->severe_with);
     }
     if (command->operands_count > 0) {
         text_appendf(t, "\nOperands:\n");
@@ -93,7 +94,7 @@ static void help_command(struct text *t, const struct ctl_command *command)
 
 static void help_overview(struct text *t)
 {
-    text_appendf(t, "holdfastctl: controls a holdfast cluster\n\nExamples:\n"
+    text_appendf(t, "holdfastctl: manage a holdfast cluster\n\nExamples:\n"
                     "  holdfastctl demo up\n"
                     "  . .demo/env\n"
                     "  holdfastctl status\n"
@@ -111,12 +112,12 @@ static void help_overview(struct text *t)
         last = c->path;
         text_appendf(t, "  %-22s %s\n", c->path, c->summary);
     }
-    text_appendf(t, "\nOptions of every command ([default], {environment}):\n");
+    text_appendf(t, "\nGlobal options ([default], {environment}):\n");
     for (size_t i = 0; i < ctl_shared_options[CTL_SHARED_GLOBAL].count; i++) {
         append_parameter(t, &ctl_shared_options[CTL_SHARED_GLOBAL].items[i]);
     }
     text_appendf(t, "\nExit status: 0 ok, 1 failure, 2 usage, 3 unreachable, 4 refused, 5 outcome "
-                    "unknown.\nMore: holdfastctl COMMAND --help\n");
+                    "unknown.\nRun 'holdfastctl COMMAND --help' for details.\n");
 }
 
 void pages_help(struct text *t, const char *topic)
@@ -140,5 +141,5 @@ void pages_help(struct text *t, const char *topic)
             text_appendf(t, "  %-22s %s\n", ctl_command_at(i)->path, ctl_command_at(i)->summary);
         }
     }
-    text_appendf(t, "\nMore: holdfastctl %s COMMAND --help\n", topic);
+    text_appendf(t, "\nRun 'holdfastctl %s COMMAND --help' for details.\n", topic);
 }

@@ -185,8 +185,8 @@ static void keep_first_rows(struct stock_file *f)
     }
     f->count = kept;
     if (negative > 0) {
-        text_appendf(&f->notes, "%zu SKUs have less than no units, which is taken for none\n",
-                     negative);
+        text_appendf(&f->notes, "negative stock is imported as 0 for %zu %s\n",
+                     COUNTED(negative, "SKU"));
     }
 }
 

@@ -32,223 +32,271 @@ static const char page_columns[] =
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 static const struct ctl_command rows[] = {
-    {"sale put", "create a sale or change it",
-     "Changes what the flags name; the rest of an existing sale stays as it is, also the other offers. A\n"
-     "new sale needs at least one offer, a currency and the times to open and close. Times may be relative\n"
-     "to the cluster's clock: now, +10s, -5m.\n"
+    {"sale put", "create or update a sale",
+     "Creates a sale or updates an existing one. A new sale requires at least one offer, a\n"
+     "currency, an opening time and a closing time. Times can be relative to the cluster's\n"
+     "clock, such as now, +10s or -5m.\n"
      "\n"
-     "--file takes a JSON file with the fields of PUT /v1/sales/{id}, also as sale get -o json prints them;\n"
-     "flags win over it.\n"
+     "With --file, the definition is read from a JSON file with the fields of PUT\n"
+     "/v1/sales/{id}. The output of 'sale get -o json' is also accepted. Flags override the\n"
+     "file.\n"
      "\n"
-     "Flags and file that together name all that a new sale needs are taken as a whole: offers that they do\n"
-     "not name are taken out of the sale, and what a file leaves out gets its default.",
+     "An update normally changes only the fields and offers that you specify. However, if the\n"
+     "flags and the file together specify everything that a new sale requires, they are\n"
+     "treated as a complete definition: offers that are not listed are removed, and fields\n"
+     "that the file omits are reset to their defaults.",
      "holdfastctl sale put launch --currency EUR --offer phone-x=79900,max=2 --opens now --closes +1h\n"
      "holdfastctl sale put launch --offer phone-x=69900\n"
      "holdfastctl sale put launch --file launch.json --expected-version 3\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
-       {"file", CTL_FILE, "FILE", "read the definition from a JSON file, - for standard input"},
-       {"title", CTL_TEXT, "TEXT", "the title that people see", .max = TITLE_SIZE_MAX},
-       {"currency", CTL_TEXT, "CODE", "ISO 4217, such as EUR"},
+       {"file", CTL_FILE, "FILE", "read the definition from a JSON file, or - for standard input"},
+       {"title", CTL_TEXT, "TEXT", "display title", .max = TITLE_SIZE_MAX},
+       {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR"},
        {"offer", CTL_TEXT, "SKU=PRICE[,max=N][,oversell=N]",
-        "a SKU and its price in minor units; max: units of one order; may be repeated",
-        .flags = CTL_REPEATED},
+        "SKU and price in minor units; max: units per order; oversell: units beyond stock; "
+        "repeatable", .flags = CTL_REPEATED},
        {"draft", CTL_FLAG, NULL,
-        "nobody can order, and only callers with an API key see it; --reset draft publishes it"},
+        "accept no orders and show the sale only to API keys; --reset draft publishes it"},
        {"rehearsal", CTL_FLAG, NULL,
-        "play the sale before the real one: its events are marked, and sale clear takes everything "
-        "back"},
-       {"figures-hidden", CTL_FLAG, NULL, "the public sees whether units are left, not how many"},
-       {"remove-offer", CTL_ID, "SKU", "take a SKU out of the sale; may be repeated",
+        "make the sale a test run: its events are marked, and 'sale clear' undoes it"},
+       {"figures-hidden", CTL_FLAG, NULL,
+        "show the public whether units are left, but not how many"},
+       {"remove-offer", CTL_ID, "SKU", "remove the offer for this SKU; repeatable",
         .flags = CTL_REPEATED},
-       {"reset", CTL_CHOICE, "FIELD", "give a field its default again; may be repeated",
+       {"reset", CTL_CHOICE, "FIELD", "reset a field to its default; repeatable",
         .choices = "title|eligibility-window|eligibility-required|open-to-all|draft|rehearsal|"
                    "figures-hidden|token-claims|eligibility-granted-by",
         .flags = CTL_REPEATED},
-       {"opens", CTL_TIME, "TIME", "when the sale opens: RFC 3339, now or +10s"},
-       {"closes", CTL_TIME, "TIME", "when the sale closes"},
-       {"eligibility-opens", CTL_TIME, "TIME", "the time in which eligibilities are granted"},
-       {"eligibility-closes", CTL_TIME, "TIME", "until when"},
+       {"opens", CTL_TIME, "TIME", "opening time: RFC 3339, now or +10s"},
+       {"closes", CTL_TIME, "TIME", "closing time"},
+       {"eligibility-opens", CTL_TIME, "TIME",
+        "start of the period in which eligibilities are granted"},
+       {"eligibility-closes", CTL_TIME, "TIME",
+        "end of the period in which eligibilities are granted"},
        {"eligibility-required", CTL_FLAG, NULL,
-        "only users with an eligibility may order (always so with --open-to-all)"},
+        "only eligible users can order (implied by --open-to-all)"},
        {"open-to-all", CTL_TIME, "TIME",
-        "from then on everybody may order what is left, with or without an eligibility"},
+        "time from which all users can order, with or without an eligibility"},
        {"eligibility-granted-by", CTL_CHOICE, "WHO",
-        "the users, who ask for their own, or the shop alone (shop with --open-to-all, else users)",
-        .choices = "users|shop"},
-       {"eligibility-limit", CTL_U64, "N", "most eligibilities; 0: no limit", .max = STOCK_MAX},
+        "whether users can request an eligibility or only the shop grants it (default: users; "
+        "shop with --open-to-all)", .choices = "users|shop"},
+       {"eligibility-limit", CTL_U64, "N", "maximum number of eligibilities; 0: no limit",
+        .max = STOCK_MAX},
        {"eligibility-ratio-permille", CTL_U64, "N",
-        "most eligibilities, in thousandths of the units on offer; 0: no limit", .max = UINT32_MAX},
-       {"orders-per-user", CTL_U64, "N", "most live or paid orders of one user (1)", .min = 1,
+        "maximum number of eligibilities per 1000 units on offer; 0: no limit", .max = UINT32_MAX},
+       {"orders-per-user", CTL_U64, "N",
+        "maximum number of pending or paid orders per user (default: 1)", .min = 1,
         .max = UINT32_MAX},
-       {"units-per-user", CTL_U64, "N", "most units in all orders of one user; 0: no limit",
-        .max = UINT32_MAX},
-       {"payment-timeout", CTL_DURATION, "TIME", "how long an unpaid order holds its units (15m)",
+       {"units-per-user", CTL_U64, "N",
+        "maximum number of units per user, over all orders; 0: no limit", .max = UINT32_MAX},
+       {"payment-timeout", CTL_DURATION, "TIME",
+        "how long an unpaid order reserves its units (default: 15m)",
         .min = 1, .max = DURATION_MS_MAX},
        {"late-payment", CTL_CHOICE, "POLICY",
-        "what happens to a payment after that (accept_if_available)",
+        "how to handle a payment after the deadline (default: accept_if_available)",
         .choices = "refund|accept_if_available"},
-       {"strikes", CTL_U64, "N", "number of unpaid orders after which a user is denied; 0: never",
-        .max = UINT32_MAX},
-       {"denial", CTL_DURATION, "TIME", "how long such a denial lasts; 0s: forever",
+       {"strikes", CTL_U64, "N",
+        "add a user to the denylist after N orders expire unpaid; 0: never", .max = UINT32_MAX},
+       {"denial", CTL_DURATION, "TIME", "how long such a user stays on the denylist; 0s: forever",
         .max = DURATION_MS_MAX},
        {"allocation", CTL_CHOICE, "HOW",
-        "who gets the units: who orders first, who entered the line first, or chance (first_come)",
+        "allocate units by order time, by waiting line or by draw (default: first_come)",
         .choices = "first_come|line|draw"},
        {"line-payment-timeout", CTL_DURATION, "TIME",
-        "how long an order from the line can be paid; 0s: as long as others",
+        "payment timeout for orders from the waiting line; 0s: same as --payment-timeout",
         .max = DURATION_MS_MAX},
-       {"draws", CTL_TIME, "TIME", "of a draw: when its entries close"},
+       {"draws", CTL_TIME, "TIME", "for a draw: the time at which entries close"},
        {"draw-source", CTL_TEXT, "TEXT",
-        "of a draw: which public value, not known yet then, will rank the entries", .min = 1,
+        "for a draw: describes the public value, unknown until entries close, that ranks them",
+        .min = 1,
         .max = DRAW_TEXT_SIZE_MAX},
        {"token-claim", CTL_TEXT, "NAME[=AGE]",
-        "a claim that users' tokens must have, such as captcha_at=10m: a time, and not older; may "
-        "be repeated: these are all", .flags = CTL_REPEATED},
+        "claim required in user tokens, with an optional maximum age, such as captcha_at=10m; "
+        "repeatable; replaces the current list", .flags = CTL_REPEATED},
        EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sale_put_run},
-    {"sale get", "show a sale", "Prints its definition, its phase and its figures.",
+    {"sale get", "show a sale",
+     "Prints the definition, the current phase and the statistics of a sale.",
      "holdfastctl sale get launch\n",
      OPERANDS(SALE_OPERAND), READS(GET_SALE, one_columns)},
-    {"sale list", "list sales", "Prints all sales with their phase and figures.",
+    {"sale list", "list sales",
+     "Lists all sales with their current phase and statistics.",
      "holdfastctl sale list\n",
      OPTIONS(LIST_OPTIONS), READS(LIST_SALES, list_columns)},
-    {"sale pause", "refuse new orders for now",
-     "New orders are refused with SALE_PAUSED until sale resume; payments and expiry continue.",
+    {"sale pause", "pause a sale",
+     "Refuses new orders with SALE_PAUSED until you run 'sale resume'. Existing orders can\n"
+     "still be paid, and they still expire.",
      "holdfastctl sale pause launch\n",
      OPERANDS(SALE_OPERAND), OPTIONS(EXPECTED_VERSION), .role = CTL_WRITER, .run = sale_pause},
-    {"sale resume", "accept orders again", "Ends a pause.", "holdfastctl sale resume launch\n",
+    {"sale resume", "resume a paused sale",
+     "Ends the pause, so that the sale accepts orders again.",
+     "holdfastctl sale resume launch\n",
      OPERANDS(SALE_OPERAND), OPTIONS(EXPECTED_VERSION), .role = CTL_WRITER, .run = sale_resume},
-    {"sale close", "end a sale",
-     "New orders are refused. Orders that wait for payment can still be paid. sale reopen can undo\nit for a day.",
+    {"sale close", "close a sale",
+     "Refuses new orders. Orders that are awaiting payment can still be paid. You can undo\n"
+     "this with 'sale reopen', by default for 24 hours.",
      "holdfastctl sale close launch --confirm launch\n",
      OPERANDS(SALE_OPERAND), OPTIONS(EXPECTED_VERSION), .role = CTL_WRITER, .severe = true,
      .run = sale_close},
-    {"sale reopen", "let a closed sale go on",
-     "Opens a sale that was closed, or whose time is over: then with a new end. Limits and eligibilities of\nusers hold on. It is possible until the cluster forgets the sale's users, 24 hours after its end by\ndefault.",
+    {"sale reopen", "reopen a closed sale",
+     "Reopens a sale that was closed or has reached its closing time. If the closing time has\n"
+     "passed, set a new one with --closes. Per-user limits and eligibilities continue to\n"
+     "apply.\n"
+     "\n"
+     "A sale can be reopened until the cluster discards its per-user data, by default 24 hours\n"
+     "after the sale ends.",
      "holdfastctl sale reopen launch --closes +2h\n",
      OPERANDS(SALE_OPERAND),
-     OPTIONS({"closes", CTL_TIME, "TIME", "the new end; default: as it is"}, EXPECTED_VERSION),
+     OPTIONS({"closes", CTL_TIME, "TIME", "new closing time; default: unchanged"}, EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sale_reopen},
-    {"sale clear", "take everything of a rehearsal back",
-     "Pauses the sale, cancels and refunds all its orders, puts their units back on sale, and takes rights and\n"
-     "strikes back. Its figures begin at zero. Afterwards it can be played again, or become the real sale:\n"
-     "sale put --reset rehearsal, then sale resume. The idempotency keys of its orders are free again; ids of\n"
-     "payments are not. Clearing is possible until the cluster forgets the sale's users, 24 hours after its\n"
-     "end by default.",
+    {"sale clear", "reset a rehearsal",
+     "Pauses a rehearsal, cancels and refunds all its orders, returns their units to stock,\n"
+     "removes its eligibilities and strikes, and resets its statistics. The idempotency keys\n"
+     "of its orders can be used again, but payment ids cannot.\n"
+     "\n"
+     "You can then repeat the rehearsal. To turn it into the real sale, run 'sale put' with\n"
+     "--reset rehearsal and then 'sale resume'.\n"
+     "\n"
+     "A rehearsal can be cleared until the cluster discards its per-user data, by default 24\n"
+     "hours after the sale ends.",
      "holdfastctl sale clear dress-rehearsal --confirm dress-rehearsal\n",
      OPERANDS(SALE_OPERAND), .role = CTL_WRITER, .severe = true, .run = sale_clear_run},
-    {"sale changes", "show who changed a sale, and what",
-     "Prints changes of the sale and of its offers, newest first, with the old and the new value of each\n"
-     "field. They are read from PostgreSQL.",
+    {"sale changes", "show the change history of a sale",
+     "Lists the changes to a sale and its offers, newest first, with the author and the old\n"
+     "and new value of each field. The history is read from PostgreSQL.",
      "holdfastctl sale changes launch\n",
      OPERANDS(SALE_OPERAND), OPTIONS(LIST_OPTIONS),
      READS(LIST_SALE_CHANGES, "changed_at=WHEN, version, by, sku, fields=CHANGE")},
-    {"sale prune", "delete old entries of the sales' histories",
-     "Deletes what sale changes shows of the time before. The sales themselves stay. Works in small batches;\n"
-     "if it was interrupted, run it again.",
+    {"sale prune", "delete old entries from the history of sales",
+     "Deletes old entries from the change history that 'sale changes' shows. The sales\n"
+     "themselves are kept. The command works in small batches. If it is interrupted, run it\n"
+     "again.",
      "holdfastctl sale prune --older-than 2y --dry-run\n"
      "holdfastctl sale prune --older-than 2y --yes\n",
      OPTIONS(
        POSTGRES_SERVERS,
-       OLDER_THAN("only entries of this age, such as 730d or 2y"),
-       {"dry-run", CTL_FLAG, NULL, "show the number of entries, and change nothing"}),
+       OLDER_THAN("minimum age of the entries, such as 730d or 2y"),
+       {"dry-run", CTL_FLAG, NULL, "count the entries without deleting them"}),
      .role = CTL_OPERATOR, .severe = true, .run = sale_prune},
 
     {"sale draw", "rank the entries of a draw by a public value",
-     "A draw can be made when its entries are closed and their list is sealed, and only once: look at the value\n"
-     "twice. From then on units go to the entries of least rank.",
+     "Ranks the entries of a draw by the public value. Units are then allocated to the entries\n"
+     "with the lowest ranks. Entries must be closed and the entry list must be sealed first. A\n"
+     "draw can be made only once, so check the value carefully.",
      "holdfastctl sale draw launch 8d61d9100567de44 --confirm launch\n",
      OPERANDS(
        SALE_OPERAND,
-       {"VALUE", CTL_TEXT, NULL, "the public value", .min = 1, .max = DRAW_TEXT_SIZE_MAX,
+       {"VALUE", CTL_TEXT, NULL, "the public value announced with --draw-source",
+        .min = 1, .max = DRAW_TEXT_SIZE_MAX,
         .flags = CTL_REQUIRED}),
      .role = CTL_WRITER, .severe = true, .run = sale_draw_run},
-    {"sale verify-draw", "work the ranks of a draw out again from what was published",
-     "Needs no cluster, only two answers that anybody can get. Checks that the list of entries is the one that\n"
-     "was sealed, and prints the entries by rank. Those who have left since then are in the list, too: with two\n"
-     "units the entry at place 3 gets one if the first or second has left.",
+    {"sale verify-draw", "verify the result of a draw from published data",
+     "Verifies that the entry list is the one that was sealed, recomputes the ranks and prints\n"
+     "the entries in rank order. The command needs only two public HTTP responses and does not\n"
+     "connect to the cluster.\n"
+     "\n"
+     "The list includes users who left the draw after it was sealed. For example, if there are\n"
+     "two units and the first or second entry has left, the third entry receives a unit.",
      "holdfastctl sale verify-draw draw.json entries.txt\n"
      "holdfastctl sale verify-draw draw.json entries.txt --entry 9f1c07be5a3d2210\n",
      OPERANDS(
-       {"DRAW", CTL_FILE, NULL, "the answer of GET /v1/sales/{sale}/draw", .flags = CTL_REQUIRED},
-       {"ENTRIES", CTL_FILE, NULL, "that of GET /v1/sales/{sale}/draw/entries, all pages",
+       {"DRAW", CTL_FILE, NULL, "file with the response of GET /v1/sales/{sale}/draw",
+        .flags = CTL_REQUIRED},
+       {"ENTRIES", CTL_FILE, NULL, "file with all pages of GET /v1/sales/{sale}/draw/entries",
         .flags = CTL_REQUIRED}),
      OPTIONS(
-       {"entry", CTL_TEXT, "ID", "show the place of this entry only", .min = 16, .max = 16},
+       {"entry", CTL_TEXT, "ID", "show only the position of this entry", .min = 16, .max = 16},
        LIST_OPTIONS),
      .role = CTL_LOCAL, .run = sale_verify_draw},
 
-    {"page set", "say what the sale page shows: name, picture, colour, links",
-     "Changes what the flags name, for one sale, or without SALE for all. What is set for a sale wins over\n"
-     "what is set for all. An empty value ('') takes a field away. Caches may show the old page for some minutes.\n"
+    {"page set", "set the branding and links of the sale page",
+     "Changes the sale page settings that you specify. With SALE, the settings apply to that\n"
+     "sale. Without SALE, they are the defaults for all sales. An empty value ('') removes a\n"
+     "setting. Caches may serve the old page for a few minutes.\n"
      "\n"
-     "Pictures stay on your host. The gateways' option picture-hosts must name it.",
+     "Images are loaded from your own host, which must be listed in the gateway option\n"
+     "picture-hosts.",
      "holdfastctl page set --shop Halden --accent '#7a1f5c' --home-url https://halden.example\n"
      "holdfastctl page set launch --picture-url https://halden.example/t7.jpg --picture-text 'A small radio'\n",
-     OPERANDS({"SALE", CTL_ID, NULL, "the sale; default: all"}), OPTIONS(
-       {"shop", CTL_TEXT, "TEXT", "the shop's name"},
-       {"description", CTL_TEXT, "TEXT", "what is sold: plain text of up to 1000 bytes"},
-       {"picture-url", CTL_TEXT, "URL", "a picture of it"},
-       {"picture-text", CTL_TEXT, "TEXT", "what the picture shows, for those who cannot see it"},
-       {"logo-url", CTL_TEXT, "URL", "a picture in place of the shop's name"},
-       {"accent", CTL_TEXT, "COLOUR", "the shop's colour, such as '#7a1f5c'"},
-       {"home-url", CTL_TEXT, "URL", "where the logo leads, and the button after paying"},
-       {"help-url", CTL_TEXT, "URL", "a link under the button"},
-       {"returns-url", CTL_TEXT, "URL", "likewise"},
-       {"terms-url", CTL_TEXT, "URL", "likewise"},
-       {"privacy-url", CTL_TEXT, "URL", "likewise"},
-       {"imprint-url", CTL_TEXT, "URL", "likewise: who runs the shop"},
-       {"price-note", CTL_TEXT, "TEXT", "stands at the price, such as 'VAT included, plus delivery'"},
+     OPERANDS({"SALE", CTL_ID, NULL, "sale id; default: all sales"}), OPTIONS(
+       {"shop", CTL_TEXT, "TEXT", "name of the shop"},
+       {"description", CTL_TEXT, "TEXT", "product description: plain text of up to 1000 bytes"},
+       {"picture-url", CTL_TEXT, "URL", "product image"},
+       {"picture-text", CTL_TEXT, "TEXT", "alternative text for the product image"},
+       {"logo-url", CTL_TEXT, "URL", "logo, shown instead of the shop's name"},
+       {"accent", CTL_TEXT, "COLOUR", "accent colour, such as '#7a1f5c'"},
+       {"home-url", CTL_TEXT, "URL", "target of the logo and of the button shown after payment"},
+       {"help-url", CTL_TEXT, "URL", "link to your help page, shown below the button"},
+       {"returns-url", CTL_TEXT, "URL", "link to your returns policy"},
+       {"terms-url", CTL_TEXT, "URL", "link to your terms and conditions"},
+       {"privacy-url", CTL_TEXT, "URL", "link to your privacy policy"},
+       {"imprint-url", CTL_TEXT, "URL", "link to your legal notice (imprint)"},
+       {"price-note", CTL_TEXT, "TEXT",
+        "text next to the price, such as 'VAT included, plus delivery'"},
        {"language", CTL_TEXT, "CODE",
-        "for browsers that ask for none that there is, and for previews of links (en)"},
-       {"robots", CTL_TEXT, "WORD", "index: search engines may list the page (noindex)"}),
+        "language for link previews and if the browser's is not available (default: en)"},
+       {"robots", CTL_TEXT, "WORD",
+        "'index' lets search engines list the page (default: noindex)"}),
      .role = CTL_WRITER, .run = page_set_run, .columns = page_columns},
-    {"page get", "show what the sale page shows of the shop",
-     "Prints what the page of a sale shows, with what is set for all sales; without SALE, only that.",
+    {"page get", "show the settings of the sale page",
+     "Prints the effective page settings of a sale, including those inherited from the\n"
+     "defaults for all sales. Without SALE, it prints only the defaults.",
      "holdfastctl page get\n"
      "holdfastctl page get launch\n",
-     OPERANDS({"SALE", CTL_ID, NULL, "the sale; default: what all show"}), READS(GET_PAGE, page_columns)},
+     OPERANDS({"SALE", CTL_ID, NULL, "sale id; default: the settings for all sales"}), READS(GET_PAGE, page_columns)},
 
-    {"line enter", "let a user wait for units of a sale",
-     "A user has one entry in a sale. When it is its turn, it becomes an order by itself.",
+    {"line enter", "add a user to the waiting line",
+     "Adds a user to the waiting line of a sale. A user can have one entry per sale. When it\n"
+     "is the user's turn, the entry becomes an order automatically.",
      "holdfastctl line enter launch alice phone-x\n"
      "holdfastctl line enter launch bob phone-x --quantity 2\n",
      OPERANDS(
        SALE_OPERAND,
        USER_OPERAND,
-       {"SKU", CTL_ID, NULL, "what the user waits for", .flags = CTL_REQUIRED}),
+       {"SKU", CTL_ID, NULL, "the SKU that the user wants", .flags = CTL_REQUIRED}),
      OPTIONS(
-       {"quantity", CTL_U64, "N", "how many units", .initial = "1", .min = 1, .max = QUANTITY_MAX}),
+       {"quantity", CTL_U64, "N", "number of units",
+        .initial = "1", .min = 1, .max = QUANTITY_MAX}),
      .role = CTL_WRITER, .run = line_enter_run, .columns = ENTRY_COLUMNS},
-    {"line leave", "take a user out of the line", "Whoever enters again is the last one.",
+    {"line leave", "remove a user from the waiting line",
+     "Removes the user's entry. A user who enters again starts at the end of the waiting line.",
      "holdfastctl line leave launch alice\n",
      OPERANDS(SALE_OPERAND, USER_OPERAND), .role = CTL_WRITER, .run = line_leave_run},
-    {"line show", "show a user's place in the line", "Prints what the user waits for, and who is ahead.",
+    {"line show", "show a user's position in the waiting line",
+     "Prints the SKU and quantity that the user is waiting for, and how many people and units\n"
+     "are ahead.",
      "holdfastctl line show launch alice\n",
      OPERANDS(SALE_OPERAND, USER_OPERAND), .role = CTL_READER, .run = line_show,
      .columns = ENTRY_COLUMNS},
-    {"line list", "list who waits, by rank", "Prints the line of each SKU of the sale.",
+    {"line list", "list the entries of the waiting line",
+     "Lists the waiting line for each SKU of the sale, in rank order.",
      "holdfastctl line list launch --limit 20\n",
      OPERANDS(SALE_OPERAND), OPTIONS(LIST_OPTIONS), READS(LIST_ENTRIES, ENTRY_COLUMNS)},
 
-    {"eligibility grant", "give a user the right to order",
-     "A user has at most one for each sale: granting it again changes nothing but --use-by, and reports that.\n"
-     "If it was not used by then, it is taken away, and somebody else can have it.",
+    {"eligibility grant", "make a user eligible to order in a sale",
+     "Grants a user an eligibility for a sale. A user can have one eligibility per sale. If\n"
+     "the user already has one, the command reports this and updates only --use-by.\n"
+     "\n"
+     "An eligibility that is not used by the --use-by time is revoked and can be granted to\n"
+     "another user.",
      "holdfastctl eligibility grant launch alice\n"
      "holdfastctl eligibility grant launch bob --use-by +24h\n",
      OPERANDS(SALE_OPERAND, USER_OPERAND), OPTIONS(
        {"use-by", CTL_TIME, "TIME",
-        "until when the user must have ordered: RFC 3339 or +24h; default: no end"}),
+        "time by which the user must order: RFC 3339 or +24h; default: no deadline"}),
      .role = CTL_WRITER, .run = eligibility_grant_run},
     {"eligibility get", "show a user's eligibility",
-     "Prints whether the user may order, and how many orders and units the user has.",
+     "Prints whether the user is eligible to order in the sale, and how many orders and units\n"
+     "the user has.",
      "holdfastctl eligibility get launch alice\n",
      OPERANDS(SALE_OPERAND, USER_OPERAND), READS(GET_ELIGIBILITY, ELIGIBILITY_COLUMNS)},
-    {"eligibility list", "list eligibilities", "Prints eligibilities, of one sale or of all.",
+    {"eligibility list", "list eligibilities",
+     "Lists the eligibilities of all sales, or of one sale with --sale.",
      "holdfastctl eligibility list --sale launch --limit 20\n",
-     OPTIONS({"sale", CTL_ID, "SALE", "only of this sale"}, LIST_OPTIONS),
+     OPTIONS({"sale", CTL_ID, "SALE", "only eligibilities for this sale"}, LIST_OPTIONS),
      READS(LIST_ELIGIBILITIES, ELIGIBILITY_COLUMNS)},
-    {"eligibility revoke", "take the right to order away", "Orders already placed stay.",
+    {"eligibility revoke", "revoke a user's eligibility",
+     "Revokes a user's eligibility for a sale. Existing orders are not affected.",
      "holdfastctl eligibility revoke launch alice\n",
      OPERANDS(SALE_OPERAND, USER_OPERAND), .role = CTL_WRITER, .run = eligibility_revoke_run},
 };

@@ -10,116 +10,137 @@
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 static const struct ctl_command rows[] = {
-    {"sku put", "create a SKU or change its title",
-     "Creates the SKU with no units, or changes what is given of an existing one. Add and take units with\n"
-     "sku adjust.",
+    {"sku put", "create a SKU or change its settings",
+     "Creates a SKU with no units. If the SKU exists, the command changes only the settings\n"
+     "that you pass. To add or remove units, use 'sku adjust'.",
      "holdfastctl sku put phone-x --title 'Phone X, 256 GB'\n"
      "holdfastctl sku put phone-x --low 20\n",
      OPERANDS(SKU_OPERAND), OPTIONS(
-       {"title", CTL_TEXT, "TEXT", "the title that people see", .initial = "",
+       {"title", CTL_TEXT, "TEXT", "display title", .initial = "",
         .max = TITLE_SIZE_MAX},
-       {"low", CTL_U64, "N", "report that stock is low with N units available; 0: never",
+       {"low", CTL_U64, "N", "report low stock when available units fall to N; 0: never",
         .max = STOCK_MAX},
        EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sku_put_run},
-    {"sku get", "show a SKU", "Prints its quantities: available + reserved + sold = received + missing.",
+    {"sku get", "show a SKU",
+     "Prints the quantities of a SKU. They always satisfy available + reserved + sold =\n"
+     "received + missing.",
      "holdfastctl sku get phone-x\n"
      "holdfastctl sku get phone-x -o json\n",
      OPERANDS(SKU_OPERAND), READS(GET_SKU, SKU_COLUMNS)},
     {"sku list", "list SKUs", "Prints all SKUs and their quantities.", "holdfastctl sku list\n",
      OPTIONS(LIST_OPTIONS), READS(LIST_SKUS, SKU_COLUMNS)},
-    {"sku adjust", "add or take units",
-     "Adds units to what is available, or takes some away. Units that are reserved or sold cannot be\n"
-     "taken: if they are gone, use sku write-off.",
+    {"sku adjust", "add or remove units",
+     "Increases or decreases the available units of a SKU. Reserved and sold units cannot be\n"
+     "removed with this command. If such units are lost or damaged, use 'sku write-off'.",
      "holdfastctl sku adjust phone-x +100 --reason 'first delivery'\n"
      "holdfastctl sku adjust phone-x -3 --reason damaged\n",
      OPERANDS(
        SKU_OPERAND,
-       {"DELTA", CTL_I64, NULL, "units to add; negative: to take away", .flags = CTL_REQUIRED}),
+       {"DELTA", CTL_I64, NULL, "number of units to add; a negative number removes units",
+        .flags = CTL_REQUIRED}),
      OPTIONS(REASON_OPTION), .role = CTL_WRITER, .run = sku_adjust},
-    {"sku count", "tell how many units are on the shelf",
-     "Brings the figures in line with the shelf. There lies what is available, what is reserved, and what\n"
-     "is sold and not shipped yet; the difference is added to what is available, or taken from it. A count\n"
-     "below what is promised to orders is refused.",
+    {"sku count", "record a physical stock count",
+     "Corrects the stock of a SKU to match a physical count. The units on the shelf should\n"
+     "equal the available units, plus the reserved units, plus the sold units that have not\n"
+     "been shipped. Any difference is added to or removed from the available units. The count\n"
+     "is refused if it is lower than the number of units that orders hold.",
      "holdfastctl sku count phone-x 37 --unshipped 5\n"
      "holdfastctl sku count phone-x 37 --reason 'yearly count'\n",
      OPERANDS(
        SKU_OPERAND,
-       {"UNITS", CTL_U64, NULL, "the number of units on the shelf", .max = STOCK_MAX,
+       {"UNITS", CTL_U64, NULL, "number of units on the shelf", .max = STOCK_MAX,
         .flags = CTL_REQUIRED}),
      OPTIONS(
-       {"unshipped", CTL_U64, "N", "sold units among them; default: all that are sold",
+       {"unshipped", CTL_U64, "N",
+        "how many of the counted units are sold but not shipped; default: all sold units",
         .max = STOCK_MAX},
        REASON_OPTION),
      .role = CTL_WRITER, .run = sku_count},
-    {"sku write-off", "record that units are gone, also such as orders hold",
-     "Takes units away that are lost or broken: free ones first. If more are gone than were free, orders hold\n"
-     "units that are missing. These orders are shown. None of them is cancelled: refund them, or wait for a\n"
-     "delivery, which serves them before anything goes on sale.",
+    {"sku write-off", "write off lost or damaged units",
+     "Removes lost or damaged units from stock, starting with available units. If you write\n"
+     "off more units than are available, the rest are units that orders hold. They are\n"
+     "recorded as missing, and the command lists the affected orders.\n"
+     "\n"
+     "No order is cancelled automatically. Refund the affected orders or wait for a delivery.\n"
+     "A delivery replaces the missing units before any of its units go on sale.",
      "holdfastctl sku write-off phone-x 12 --reason 'a pallet fell'\n",
      OPERANDS(
        SKU_OPERAND,
-       {"UNITS", CTL_U64, NULL, "the number of units that are gone", .min = 1, .max = STOCK_MAX,
+       {"UNITS", CTL_U64, NULL, "number of units to write off", .min = 1, .max = STOCK_MAX,
         .flags = CTL_REQUIRED}),
      OPTIONS(REASON_OPTION), .role = CTL_WRITER, .run = sku_write_off,
      .columns = MISSING_COLUMNS},
-    {"sku missing", "list the orders whose units are missing",
-     "Unpaid orders come first, then paid ones, each the latest first, until they hold as many units as are\n"
-     "missing.",
+    {"sku missing", "list the orders affected by missing units",
+     "Lists the orders that cannot be fulfilled because units were written off. Unpaid orders\n"
+     "are listed before paid orders, each group newest first. The list ends when the orders in\n"
+     "it account for all missing units.",
      "holdfastctl sku missing phone-x --all\n",
      OPERANDS(SKU_OPERAND), OPTIONS(LIST_OPTIONS), READS(LIST_MISSING, MISSING_COLUMNS)},
-    {"sku changes", "show who changed the units of a SKU, and why",
-     "Prints all changes of the units received, newest first: adjustments, counts, write-offs, and refunds\n"
-     "that brought no units back. They are read from PostgreSQL.",
+    {"sku changes", "show the stock history of a SKU",
+     "Lists every change to the received units of a SKU, newest first, with its author and\n"
+     "reason. The history covers adjustments, counts, write-offs and refunds without\n"
+     "restocking. It is read from PostgreSQL.",
      "holdfastctl sku changes phone-x\n",
      OPERANDS(SKU_OPERAND), OPTIONS(LIST_OPTIONS),
      READS(LIST_STOCK_CHANGES, "changed_at=WHEN, kind, change, received, available, by, reason, order")},
-    {"sku import", "create and change many SKUs from a CSV file",
-     "Reads a file as spreadsheets save it. The first line names the columns, in any order:\n"
-     "  sku       the SKU\n"
-     "  title     the title that people see\n"
-     "  received  the total of units that ever came in, sold ones included: not a change\n"
-     "  add       units that come in now; received is then the total before them\n"
-     "  export    which export a file with add comes from; sku export fills it in\n"
-     "An empty cell changes nothing, and neither does a SKU that is not in the file. The whole file is\n"
-     "checked before anything is changed; each fault is named with its line. Then it is applied row by\n"
-     "row. If that is interrupted, run the same command again: it does only what is missing, and nothing\n"
-     "counts twice. A total is lowered only with --lower.\n"
-     "One export is one delivery: units in the column add come in once, however often the file is imported.\n"
-     "Export again for the next delivery. A file that is older than 20 hours, or was written by hand, needs\n"
-     "a name for its delivery: --idempotency-key.\n"
-     "Exports of shops and ERP systems are read as they are. They count the units that are there now (stock),\n"
-     "so once units are sold the command must know until when these were shipped: --shipped-until.",
+    {"sku import", "create and update SKUs from a CSV file",
+     "Imports a CSV file as saved by a spreadsheet. The first line names the columns, in any\n"
+     "order:\n"
+     "\n"
+     "    sku       the SKU\n"
+     "    title     the display title\n"
+     "    received  the total of all units ever received, including sold units\n"
+     "    add       the units of a new delivery; received is then the total before it\n"
+     "    export    identifies the export that the file came from; set by 'sku export'\n"
+     "\n"
+     "Empty cells, and SKUs that are not in the file, are left unchanged. A total is reduced\n"
+     "only if you pass --lower.\n"
+     "\n"
+     "The whole file is validated first, and errors are reported with their line numbers. The\n"
+     "rows are then applied one by one. If the import is interrupted, run the same command\n"
+     "again. It applies only the remaining rows, and no row is counted twice.\n"
+     "\n"
+     "Each export represents one delivery: the units in the add column are added once, no\n"
+     "matter how often you import the file. Export a new file for the next delivery. If the\n"
+     "file was exported more than 20 hours ago or was written by hand, name the delivery with\n"
+     "--idempotency-key.\n"
+     "\n"
+     "Exports from shop and ERP systems can be imported unchanged. They contain the current\n"
+     "stock instead of the total received. Once units have been sold, use --shipped-until to\n"
+     "give the time up to which paid orders were shipped.",
      "holdfastctl sku import stock.csv --dry-run\n"
      "holdfastctl sku import stock.csv --reason 'delivery 4711'\n"
-     "holdfastctl sku import inventory_export.csv --shipped-until '2026-12-24 06:00 +01:00'\n",
-     OPERANDS({"FILE", CTL_FILE, NULL, "the file, - for standard input", .flags = CTL_REQUIRED}),
+     "holdfastctl sku import inventory_export.csv --shipped-until -20m\n",
+     OPERANDS({"FILE", CTL_FILE, NULL, "CSV file, or - for standard input", .flags = CTL_REQUIRED}),
      OPTIONS(
-       {"dry-run", CTL_FLAG, NULL, "check everything and print what would change"},
-       {"lower", CTL_FLAG, NULL, "take units away where the file has fewer"},
-       {"known-only", CTL_FLAG, NULL, "create no SKUs: leave out those that are not known here"},
+       {"dry-run", CTL_FLAG, NULL, "validate the file and show the changes without applying them"},
+       {"lower", CTL_FLAG, NULL, "remove units if the file has fewer than the cluster"},
+       {"known-only", CTL_FLAG, NULL, "skip unknown SKUs instead of creating them"},
        {"column", CTL_TEXT, "NAME=HEADING",
-        "which column is which, such as sku=Artikelcode or stock=Menge; may be repeated",
+        "map a column to a heading, such as sku=Artikelcode or stock=Menge; repeatable",
         .flags = CTL_REPEATED},
        {"shipped-until", CTL_TIME, "TIME",
-        "in a count: units that were paid until then are no longer there; at most the time of the file"},
-       {"reason", CTL_TEXT, "TEXT", "the reason, which is recorded", .initial = "import",
+        "orders paid before this time count as shipped; not later than the export"},
+       {"reason", CTL_TEXT, "TEXT", "reason to record in the stock history", .initial = "import",
         .max = REASON_SIZE_MAX},
        {"encoding", CTL_TEXT, "NAME",
-        "the file's encoding, such as windows-1250; default: UTF-8, UTF-16 or Windows-1252"},
-       {"decimal", CTL_CHOICE, "MARK",
-        "the decimal mark of the file, when a number such as 1.000 can mean two things",
+        "file encoding, such as windows-1250; default: UTF-8, UTF-16 or Windows-1252"},
+       {"decimal", CTL_CHOICE, "MARK", "decimal mark, if a number such as 1.000 is ambiguous",
         .choices = "point|comma"}),
      .role = CTL_WRITER, .run = sku_import},
-    {"sku export", "write all SKUs as a CSV file",
-     "Prints the columns sku, title, received, add and export for a spreadsheet and for sku import: redirect\n"
-     "it to a file, and write what arrives into add, which is empty. An apostrophe stands in front of texts\n"
-     "that a spreadsheet would run as a formula or shorten as a number; sku import removes it.",
+    {"sku export", "export all SKUs as CSV",
+     "Prints all SKUs as CSV with the columns sku, title, received, add and export. To record\n"
+     "a delivery, redirect the output to a file, enter the delivered units in the empty add\n"
+     "column, and pass the file to 'sku import'.\n"
+     "\n"
+     "Values that a spreadsheet would evaluate as a formula or convert to a number are\n"
+     "prefixed with an apostrophe. The import removes it.",
      "holdfastctl sku export\n"
      "holdfastctl sku export --separator semicolon\n",
      OPTIONS(
        {"separator", CTL_CHOICE, "WHICH",
-        "between columns; semicolon: for Excel in countries with a decimal comma",
+        "column separator; use semicolon for Excel with a decimal comma",
         .choices = "comma|semicolon|tab", .initial = "comma"}),
      .role = CTL_READER, .run = sku_export},
 };
