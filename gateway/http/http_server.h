@@ -71,7 +71,7 @@ struct http_callbacks {
     struct str overload_answer;
 };
 
-/* Each limit has a documented answer: docs/reference/http-api.md. */
+/* Each limit has a documented answer: docs/reference/limits.md. */
 struct http_limits {
     uint64_t
         connections_max;   /* of all listeners: a further one takes an idle one's place (peers.h) */

@@ -1,4 +1,7 @@
-"""Makes a page of each section of docs/reference/problems.md: what a problem's type is a link to."""
+"""Makes the page that a problem's `type` links to from its section of docs/reference/problems.md.
+
+The heading of such a section is the type, in lower case. Sections with other headings get no page.
+"""
 import html
 import pathlib
 import re
@@ -18,7 +21,6 @@ PAGE = """<!doctype html>
 </body>
 </html>
 """
-LABEL = re.compile(r"(?<=[.:] )(?=(?:Cause|Members|Cure)(?: for [\w ]+)?: )")
 
 
 def link(found: re.Match[str]) -> str:
@@ -39,7 +41,9 @@ def pages(manual: pathlib.Path) -> dict[str, str]:
     made = {}
     for section in manual.read_text(encoding="utf-8").split("\n## ")[1:]:
         name, _, text = section.partition("\n")
-        parts = LABEL.split(" ".join(text.split()))
+        if not name.islower():
+            continue
+        parts = [" ".join(paragraph.split()) for paragraph in text.strip().split("\n\n")]
         found = re.match(r"\d{3} `([A-Z_]+)`\.", parts[0])
         assert found and len(parts) > 1, f"{manual}: {name} must begin with its status and code, then Cause"
         parts[0] = f"HTTP status {parts[0][:3]}{parts[0][found.end() - 1:]}"

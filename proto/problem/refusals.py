@@ -2,7 +2,7 @@
 
 write_refusals.py makes C of it. In conditions and values, `r` is the engine's reply (struct reply). In sentences
 {line} is the value of that field, {limit units} is "1 unit" or "5 units", and {units} those of a change of stock.
-docs/reference/problems.md has cause and cure of each problem, docs/reference/refusals.md which command is refused when.
+docs/reference/problems.md has the cause and solution of each problem, and the order of checks.
 """
 from typing import NamedTuple
 

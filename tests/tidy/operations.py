@@ -5,7 +5,8 @@ Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if
 
 - docs/reference/failure-matrix.md: each row of a table names a test as `FILE:CASE`, and each such case is defined in that
   file (a function, `Class.method`, or a name that the file quotes); problem codes are those of proto/problem/refusals.py.
-- docs/reference/problems.md: each of those problems has a section with its status, its code and its fields, and there is no other.
+- docs/reference/problems.md: each of those problems has a section with its status, its code and its fields, and no other
+  section has a heading in lower case.
 - docs/operations/*.md and the matrix: every metric `holdfast_...` is written somewhere; every `holdfastctl A B` stands
   in docs/reference/cli.md.
 - the matrix: each sentence in code style (with a space) is one that a program prints; … and numbers stand for what it
@@ -60,7 +61,7 @@ def problem_types(root):
         if not section.startswith(f"\n{p.status} `{p.code}`."):
             yield f"{PROBLEMS}: no section {p.slug} that begins with {p.status} `{p.code}`"
         yield from (f"{PROBLEMS}: {p.slug} lacks `{f.name}`" for f in p.fields if f"`{f.name}`" not in section)
-    yield from (f"{PROBLEMS}: there is no problem {slug}" for slug in sections)
+    yield from (f"{PROBLEMS}: there is no problem {slug}" for slug in sections if slug.islower())
 
 
 def matrix(root):

@@ -46,6 +46,7 @@ CASES = [
     ("problem", {"docs/reference/problems.md": PROBLEM}, None),
     ("problem of another status", {"docs/reference/problems.md": PROBLEM.replace("503", "409")}, "no section no-leader that begins with 503"),
     ("problem without a field", {"docs/reference/problems.md": PROBLEM.replace("retry", "try")}, "no-leader lacks `retry_after_ms`"),
+    ("section that is no problem", {"docs/reference/problems.md": PROBLEM + "\n## Order of checks\n\nText."}, None),
     ("problem that is none", {"docs/reference/problems.md": PROBLEM + "\n## sad\n\n400 `SAD`."}, "there is no problem sad"),
     ("sentence", {"docs/reference/failure-matrix.md": GOOD.replace("503", "`raft: node 3 sings` 503"),
                   "server/health/status.c": 'log("raft: "\n    "node %llu is lost");\n"holdfast_has_leader"\n'}, "nothing says 'sings'"),

@@ -4,7 +4,7 @@
  *
  * Happy path: path → route → caller → role → media types → parameters → query → preconditions →
  * key → admission; each step may refuse, and the first that does is what the caller hears: this order is
- * documented in docs/reference/http-api.md.
+ * documented in docs/reference/problems.md.
  *
  * Refuses: to look at bodies. */
 #include "gateway/api/request/route.h"

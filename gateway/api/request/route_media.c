@@ -190,7 +190,7 @@ void route_settle_content_type(struct exchange *x)
     }
     enum problem p = content_problem(x, x->http.request.body.len > 0, &field, &detail);
     if (p !=
-        PROBLEM_NONE) { /* before whatever was found wrong after it: docs/reference/http-api.md */
+        PROBLEM_NONE) { /* before whatever was found wrong after it: docs/reference/problems.md */
         x->refusal = p;
         x->refusal_field = field;
         x->refusal_detail = detail;

@@ -252,7 +252,8 @@ def page_example(name, page="reference/http-api.md"):
 
 def test_examples_of_the_page(stage):
     def example(name, *arguments, wrong=None):
-        return subprocess.run([sys.executable, "-c", page_example(name), *arguments], check=True, text=True, timeout=60,
+        program = page_example(name, "guides/ordering.md" if name == "user_token.py" else "reference/http-api.md")
+        return subprocess.run([sys.executable, "-c", program, *arguments], check=True, text=True, timeout=60,
                               capture_output=True, env={
                                   **os.environ, "HOLDFAST_URL": f"http://127.0.0.1:{stage.ports['public']}",
                                   "HOLDFAST_USER_TOKEN_SECRET_FILE": stage.path("user.secret"),
@@ -273,25 +274,46 @@ def test_examples_of_the_page(stage):
         raise AssertionError("a wrong signature was taken")
 
 
-def test_commands_of_the_page(stage):
-    """They run as they stand, with what .demo/env sets: the gateway takes the key at the listener that they name."""
+def run_commands_of(stage, path, sale="launch", sku="phone-x"):
+    """Runs the curl commands of a page of docs/ with what .demo/env sets. Returns each command with its response."""
     environment = {**os.environ}
     for name, listener in (("HOLDFAST_URL", "public"), ("HOLDFAST_ADMIN_URL", "admin")):
         environment[name] = f"http://127.0.0.1:{stage.ports[listener]}"
     for who in ("backend", "admin"):
         environment[f"HOLDFAST_{who.upper()}_KEY_FILE"] = stage.path(who + ".key")
         pathlib.Path(stage.path(who + ".key")).write_text(stage.keys[who] + "\n")
-    stage.put_sku("phone-x", 1)
-    stage.put_sale("launch", ["phone-x"])
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/reference/http-api.md").read_text()
+    page = (pathlib.Path(__file__).resolve().parents[3] / "docs" / path).read_text()
+    page = page.replace("launch", sale).replace("phone-x", sku)
     commands = [c for block in re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)
                 for c in re.split(r"^(?=curl )", block, flags=re.M) if "/v1/" in c]
-    assert len(commands) >= 8, commands
+    results = []
     for command in commands:
         done = subprocess.run(["bash", "-c", command], env=environment, capture_output=True, text=True, timeout=60)
         assert done.returncode == 0, (command, done.stderr)
-        answer = json.loads(done.stdout or "{}")  # 204, or there is no such order
-        assert answer.get("status") in (None, 404), (command, answer)
+        results.append((command, json.loads(done.stdout or "{}")))
+    return results
+
+
+def test_commands_of_the_page(stage):
+    """They run as they stand: the gateway takes the key at the listener that they name."""
+    stage.put_sku("phone-x", 1)
+    stage.put_sale("launch", ["phone-x"])
+    results = run_commands_of(stage, "reference/http-api.md")
+    assert len(results) >= 8, results
+    for command, answer in results:
+        assert answer.get("status") in (None, 404), (command, answer)  # 204, or there is no such order
+
+
+def test_commands_of_the_ordering_guide(stage):
+    """The guide's commands place an order and find it again. They get their own sale, because other tests change `launch`."""
+    stage.put_sku("guide-sku", 1)
+    stage.put_sale("guide-sale", ["guide-sku"])
+    results = run_commands_of(stage, "guides/ordering.md", "guide-sale", "guide-sku")
+    sku, eligibility, placed, by_id, listed, request = (response for _, response in results)
+    assert (sku["available"], eligibility["granted"], placed["status"]) == (1, True, "pending_payment"), results
+    assert by_id.get("subject") == "order" or "order_id" in by_id, by_id  # the guide's order id is only an example
+    assert [order["order_id"] for order in listed["items"]] == [placed["order_id"]], listed
+    assert (request["state"], request["order_id"]) == ("placed", placed["order_id"]), request
 
 
 def free_port():

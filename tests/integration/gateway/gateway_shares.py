@@ -99,8 +99,8 @@ def test_answers_that_nobody_reads(stage):
 
 
 def limits_of_the_page():
-    """Those that client-limits.md has as an example, as options."""
-    page = pathlib.Path(__file__).resolve().parents[3] / "docs/operations/client-limits.md"
+    """Those that limits.md has as an example, as options."""
+    page = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/limits.md"
     limits = re.findall(r"^limit = (.+)$", page.read_text(encoding="utf-8"), re.M)
     assert len(limits) > 2, limits
     return [word for limit in limits for word in ("--limit", limit)]

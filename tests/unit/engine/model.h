@@ -1,6 +1,6 @@
 /* The engine's behaviour again, written down as plainly as possible: lists, linear searches, sums
  * computed when they are asked for, nothing ever deleted. Written from the specification (design,
- * docs/reference/refusals.md), not from the engine; the property test compares the two after every batch.
+ * docs/reference/problems.md), not from the engine; the property test compares the two after every batch.
  *
  * The one thing it takes over is which slot a record gets (lowest first, last given back first
  * taken), because slots decide ties between things due in the same millisecond. */

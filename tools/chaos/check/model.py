@@ -1,4 +1,4 @@
-"""A naive shop, written from docs/reference/refusals.md and docs/reference/http-api.md, to be compared with the engine's answers.
+"""A naive shop, written from docs/reference/problems.md and docs/reference/http-api.md, to be compared with the engine's answers.
 
     m = Model()
     for answer, changes in m.outcomes(call, index, earliest_ms, latest_ms):
