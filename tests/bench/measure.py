@@ -51,7 +51,7 @@ class Sizes:
 class Cluster:
     """A local cluster by holdfastctl demo."""
 
-    def __init__(self, build, *options, orders_max=4000000, encrypted=False):
+    def __init__(self, build, *options, orders_max=4000000, encrypted=True):
         self.ctl = build / "tools/ctl/holdfastctl"
         self.bench = build / "tools/bench/holdfast-bench"
         self.dir = tempfile.mkdtemp(prefix="holdfast-measure.", dir="/var/tmp")
@@ -59,27 +59,15 @@ class Cluster:
         # Without PostgreSQL events stay: room for those of all runs, each order keeps two places.
         config = pathlib.Path(self.dir, "node.conf")
         config.write_text(f"events-max = 16000000\norders-max = {orders_max}\n")
-        if encrypted:
-            root = pathlib.Path(self.dir, "root.key")
-            root.touch(0o600)
-            root.write_text(os.urandom(32).hex())
-            with config.open("a") as file:
-                file.write(f"root-key-file = {self.dir}/root.key\n")
+        if not encrypted:  # a demo that finds a cluster key uses it
+            os.mkdir(f"{self.dir}/secrets", 0o700)
+            key = pathlib.Path(self.dir, "secrets/cluster-key")
+            key.touch(0o600)
+            key.write_text(os.urandom(32).hex())
         self.demo("up", "--node-config", config, *options)
         self.state = json.loads(pathlib.Path(self.dir, "demo.json").read_text())
-        if encrypted:
-            self.encrypt("--node-config", config, *options)
+        self.encrypted = os.path.exists(f"{self.dir}/secrets/root.key")  # the demos of earlier releases are not
         time.sleep(Sizes.settle_seconds)
-
-    def encrypt(self, *options):
-        """Gives the gateway a credential in the place of the cluster's key. The nodes encrypt already."""
-        key, made = pathlib.Path(self.state["secrets"]["cluster_key_file"]), pathlib.Path(self.dir, "credential")
-        subprocess.run([self.ctl, "credential", "create", "admin/gateway", made, "--root-key-file", f"{self.dir}/root.key"],
-                       check=True, stdout=subprocess.DEVNULL)
-        made.replace(key)
-        os.kill(self.state["processes"]["gateway"]["pid"], signal.SIGKILL)
-        self.demo("up", *options)
-        self.state = json.loads(pathlib.Path(self.dir, "demo.json").read_text())
 
     def demo(self, command, *options):
         subprocess.run([self.ctl, "demo", command, "--dir", self.dir, *options], check=True, stdout=subprocess.DEVNULL,
@@ -235,7 +223,7 @@ def bench_rate(c, connections, seconds, *more):
 def compare(a, r):
     """Single orders over HTTP of two builds. Their clusters run side by side and take turns of a second."""
     ratios = {n: [] for n in (64, 128)}
-    with cluster(a.than, "--no-postgres") as other, cluster(a.build, "--no-postgres") as ours:
+    with cluster(a.than, "--no-postgres") as other, cluster(a.build, "--no-postgres", encrypted=other.encrypted) as ours:
         other.leave_old_format()
         sales = {c: c.sale() for c in (other, ours)}
         for turn in range(a.rounds * Sizes.turns):
@@ -295,7 +283,7 @@ def cost(a: argparse.Namespace, r: Results) -> None:
 def encryption(a: argparse.Namespace, r: Results) -> None:
     """Processor time for an order with encrypted links between all processes, and with plain ones, in turns."""
     found: dict[str, list[dict[str, float]]] = {"plain": [], "encrypted": []}
-    with cluster(a.build, "--no-postgres") as plain, cluster(a.build, "--no-postgres", encrypted=True) as encrypted:
+    with cluster(a.build, "--no-postgres", encrypted=False) as plain, cluster(a.build, "--no-postgres") as encrypted:
         for turn in range(a.rounds * Sizes.turns // 2 or 1):
             both = [("plain", plain), ("encrypted", encrypted)]
             for name, c in both if turn % 2 else both[::-1]:

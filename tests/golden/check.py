@@ -32,7 +32,7 @@ class Old(Cluster):
 
     def __init__(self, build, directory, restored=False, options=()):
         """restored: not on the data but on the backup beside them, as another cluster."""
-        super().__init__(build, nodes=1, node_options=options)
+        super().__init__(build, nodes=1, node_options=options, cluster_key=True)
         fresh, node = self.id, self.node(1)
         self.golden = json.loads((directory / "golden.json").read_text())
         self.id = self.golden["cluster_id"]
@@ -63,7 +63,7 @@ class Old(Cluster):
 
     def ask(self, *arguments, **head):
         node = self.node(1)
-        link = Link(int(node.address.rpartition(":")[2]), bytes.fromhex(self.golden["cluster_key"]))
+        link = Link(int(node.address.rpartition(":")[2]), self.link_keys.admin())
         answer = link.ask(*arguments, **head)
         link.close()
         return answer

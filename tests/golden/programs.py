@@ -139,8 +139,9 @@ def without_prose(content: object) -> object:
 def play(build: pathlib.Path, postgres: PrivatePostgres, database: str, data_format: str, entries: int = 0) -> dict:
     """entries: so many more are in the log than there need be."""
     url = postgres.database(database)
-    cluster = Cluster(build, nodes=1, node_options=["--postgres-url", url])
-    if first_format.program(build).exists():  # a release that is recorded begins in format 1 by itself
+    recorded = not first_format.program(build).exists()  # an earlier release, which may have no credentials
+    cluster = Cluster(build, nodes=1, node_options=["--postgres-url", url], cluster_key=recorded)
+    if not recorded:  # a release that is recorded begins in format 1 by itself
         cluster.holdfastd = first_format.program(build)
     cluster.stage.keys = {role: cluster.stage.keys[role] for role in ROLES}
     cluster.stage.write_secrets()

@@ -8,7 +8,7 @@ NETNS (a path, the last word of the last route): listens where it was started, c
 What it owns: the listening sockets, the connections through them. What it refuses: to make up, change or repeat bytes:
 a stream of TCP is in order and whole, or it ends.
 
-Happy path: a connection comes → its first 24 bytes (net/link/link_handshake.h) say which node calls, a client is node
+Happy path: a connection comes → its first bytes say which node calls (caller_of), a client is node
 0 → bytes pass both ways under the rules of CONTROL, which is looked at every LOOK_S; CONTROL.ack has the generation
 that is in force. A rule is for bytes from one node to another:
 
@@ -27,14 +27,29 @@ import functools
 import json
 import os
 import random
+import re
 import socket
 import struct
 import sys
 
 LOOK_S = 0.01
-HELLO = 24  # bytes by which a node says who it is
+HELLO = 24  # bytes by which a node says who it is on a link that is not encrypted
+TLS_HANDSHAKE, TLS_HEADER = 0x16, 5  # the first byte of a ClientHello; the size of a record's header
 CLONE_NEWNET = 0x40000000
 HELD_MAX = 64 << 20  # bytes kept for one way of one connection; then we stop reading, as a full socket would
+
+
+def caller_of(data):
+    """The id of the node that sent these first bytes of a link, 0 for a client, or None if more bytes are needed. An
+    encrypted link names its credential in the TLS ClientHello, in clear text: "node/2 8a7f03c2"."""
+    if len(data) < HELLO:
+        return None
+    if data[0] != TLS_HANDSHAKE:
+        return struct.unpack_from("<Q", data, 16)[0]  # net/link/link_handshake.c
+    if len(data) < TLS_HEADER + int.from_bytes(data[3:TLS_HEADER], "big"):
+        return None
+    found = re.search(rb"node/(\d+) [0-9a-f]{8}", data)
+    return int(found[1]) if found else 0
 
 
 class Rules:
@@ -73,7 +88,7 @@ class Rules:
 
 
 class End(asyncio.Protocol):
-    """One end of a connection. come(self): somebody called. greeted: whether HELLO bytes came, known when they have or
+    """One end of a connection. come(self): somebody called. greeted: whether it said who it is, known when it has or
     it is over. Until it is the source of a pipe, what it says is kept; back is the pipe that it is the sink of."""
 
     def __init__(self, come=None):
@@ -92,7 +107,7 @@ class End(asyncio.Protocol):
             self.pipe.take(data)
             return
         self.early += data
-        if len(self.early) >= HELLO and not self.greeted.done():
+        if not self.greeted.done() and caller_of(self.early) is not None:
             self.greeted.set_result(True)
             self.transport.pause_reading()
 
@@ -222,7 +237,7 @@ class Proxy:
             if kind == "link":
                 if not await asyncio.wait_for(caller.greeted, 10):
                     return caller.close(reset=True)
-                source = struct.unpack_from("<Q", caller.early, 16)[0]
+                source = caller_of(caller.early)
             host, _, port = target.rpartition(":")
             _, server = await asyncio.wait_for(asyncio.get_running_loop().create_connection(End, host, int(port)), 5)
         except (OSError, asyncio.TimeoutError):

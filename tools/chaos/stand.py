@@ -183,7 +183,7 @@ class Gateway(Part):
         """Returns when it listens."""
         listen = self.stand.links.listen_address()
         argv = self.stand.stage.gateway_argv([n.address for n in self.stand.nodes],
-                                             *(f"{listen}:{self.ports[kind]}" for kind in ("public", "admin")))
+                                             *(f"{listen}:{self.ports[kind]}" for kind in ("public", "admin")), number=self.id)
         if self.stand.failpoints:
             argv += ["--failpoint-socket", self.stand.failpoint_socket(self.name)]
         self.spawn([*self.stand.links.prefix(self.name), *argv])

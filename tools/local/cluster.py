@@ -49,8 +49,8 @@ class Node:
         return self
 
     def argv(self, *options, members=None):
-        argv = programs.node_argv(self.cluster.holdfastd, self.id, self.dir, self.cluster.id, self.cluster.path("cluster.key"),
-                                  [node.member() for node in members or self.cluster.nodes])
+        argv = programs.node_argv(self.cluster.holdfastd, self.id, self.dir, self.cluster.id,
+                                  self.cluster.link_keys.node_options(), [node.member() for node in members or self.cluster.nodes])
         return argv + [*self.cluster.node_options, *self.options, *options]
 
     def running(self):
@@ -77,14 +77,16 @@ class Node:
 
 
 class Cluster:
-    def __init__(self, build, nodes=3, node_options=(), gateway=True, gateway_options=(), folder=None, secrets=None):
-        """folder, secrets: as Stage's."""
+    def __init__(self, build, nodes=3, node_options=(), gateway=True, gateway_options=(), folder=None, secrets=None,
+                 cluster_key=False):
+        """folder, secrets, cluster_key: as Stage's."""
         build = pathlib.Path(build).resolve()
         self.holdfastd = programs.path(build, "holdfastd")
         self.holdfastctl = programs.path(build, "holdfastctl")
         # Secrets and HTTP calls are those of the gateway's own tests.
         self.stage = gateway_harness.Stage(str(programs.path(build, "holdfast-gateway")), str(self.holdfastd), gateway_options,
-                                           folder, secrets)
+                                           folder, secrets, cluster_key)
+        self.link_keys = self.stage.link_keys
         self.id = self.stage.cluster_id
         self.processes = self.stage.processes
         self.node_options = list(node_options)
@@ -138,10 +140,10 @@ class Cluster:
         self.stage.start_gateway(nodes=[n.address for n in nodes or self.nodes])
 
     def ctl(self, *arguments, check=True, timeout=60):
-        """holdfastctl with this cluster's endpoints and key; the finished process (text)."""
+        """holdfastctl with this cluster's endpoints and an admin credential; the finished process (text)."""
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
         environment["HOLDFAST_ENDPOINTS"] = ",".join(self.endpoints())
-        environment["HOLDFAST_CLUSTER_KEY_FILE"] = self.path("cluster.key")
+        environment["HOLDFAST_CLUSTER_KEY_FILE"] = self.link_keys.admin()
         done = subprocess.run([str(self.holdfastctl), *map(str, arguments)], capture_output=True, text=True,
                               timeout=timeout, env=environment, stdin=subprocess.DEVNULL,
                               start_new_session=True)  # a processor soon, whatever else this session does

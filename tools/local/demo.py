@@ -3,7 +3,7 @@
 
     DIR/demo.json    the state: ports, paths, and every process by id and start time
     DIR/env          the same for a shell: . DIR/env; unsets what this cluster does not have
-    DIR/secrets/     cluster key, API keys, token and webhook secrets; mode 0700
+    DIR/secrets/     root key, credentials, API keys, token and webhook secrets; mode 0700
     DIR/log/         one log a process
     DIR/node-N/      data of a node
     DIR/postgres/    the private PostgreSQL (elsewhere when its user cannot reach DIR: see demo.json); DIR/postgres-b/ the
@@ -149,7 +149,7 @@ class Demo(Directory):
             more.append(f"--postgres-servers-file={s[SECOND]['servers_file']}")
         for n in s["nodes"]:
             argv = programs.node_argv(program, n["id"], self.path(f"node-{n['id']}"), s["cluster_id"],
-                                      s["secrets"]["cluster_key_file"], members)
+                                      self.link_keys().node_options(), members)
             self.start(f"node-{n['id']}", [*argv, f"--listen-http=127.0.0.1:{n['http_port']}", *more])
 
     def start_relays(self) -> None:
@@ -254,6 +254,8 @@ class Demo(Directory):
                 say(f"what was started is stopped again; data and logs are in {self.dir}")
             raise Failed("", status=e.status if isinstance(e, Failed) else FAILURE) from None
         say("it is up already" if already else "it is up")
+        if self.link_keys().cluster_key:
+            say("this demo uses the old cluster key, so its links are not encrypted; a new demo uses credentials")
         hint(f". {self.dir}/env, then: holdfastctl status")
         return {"dir": self.dir, **{key: self.state["addresses"].get(key) for key in ("url", "admin_url", "urls", "endpoints")},
                 "postgres_url": self.text("postgres", "url") or None, "env": self.path("env"),

@@ -9,6 +9,7 @@ import typing
 import uuid
 
 import programs
+from link_keys import LinkKeys
 from processes import free_port
 
 OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)  # as in tools/ctl/core/table.h
@@ -17,7 +18,7 @@ POLL_S = 0.05
 LOG_LINES = 15
 SECOND = "postgres-b"  # the second PostgreSQL: its process, its directory, its group in the state
 KEYS = ("admin", "backend", "viewer", "payments")
-SECRETS = {"cluster_key_file": "cluster-key", "api_keys_file": "api-keys", **{f"{k}_key_file": f"{k}.key" for k in KEYS},
+SECRETS = {"api_keys_file": "api-keys", **{f"{k}_key_file": f"{k}.key" for k in KEYS},
            "user_token_secret_file": "user-token", "payment_secret_file": "payment-webhook", "checkout_secret_file": "checkout",
            "shop_webhook_secret_file": "shop-webhook"}  # the last: of the sink that tools/demo adds
 # What shells and programs of the demo are told, and where the state has it.
@@ -167,12 +168,16 @@ class Directory:
 
     # ---- secrets, environment ----
 
+    def link_keys(self) -> LinkKeys:
+        """A demo that an earlier release created keeps its cluster key: shells and contexts may name that file."""
+        old = self.path("secrets/cluster-key")
+        return LinkKeys(old, cluster_key=True) if os.path.exists(old) else LinkKeys.in_folder(self.path("secrets"))
+
     def write_secrets(self) -> None:
         for name in ("secrets", "log"):
             os.makedirs(self.path(name), 0o700, exist_ok=True)
         files = {key: self.path("secrets/" + name) for key, name in SECRETS.items()}
         if not os.path.exists(files["api_keys_file"]):  # written last: when it is there, all are
-            programs.write_private(files["cluster_key_file"], os.urandom(32).hex())
             programs.write_private(files["user_token_secret_file"], os.urandom(32).hex())
             programs.write_private(files["payment_secret_file"], programs.webhook_secret(os.urandom(32)))
             keys = {name: "hf_" + os.urandom(24).hex() for name in KEYS}
@@ -181,7 +186,9 @@ class Directory:
             programs.write_private(files["api_keys_file"], "# name role SHA-256 of the key\n" + programs.api_keys_text(keys))
         if not os.path.exists(files["checkout_secret_file"]):  # an earlier version made none
             programs.write_private(files["checkout_secret_file"], os.urandom(32).hex())
-        self.state["secrets"].update(files)
+        link_keys = self.link_keys()
+        link_keys.create()
+        self.state["secrets"].update({"cluster_key_file": link_keys.admin(), **files})
         self.save()
 
     def environment(self) -> dict[str, str]:

@@ -1,5 +1,6 @@
 """The gateways of a demo (demo.py), each with ports of its own. The first is called `gateway`, and has the addresses that
-shells and programs are told; the others are `gateway-2` and so on.
+shells and programs are told; the others are `gateway-2` and so on. Only the first has a credential that allows
+administration (link_keys.py).
 
 They remember nothing, so a cluster can have more or fewer of them each time it is started.
 """
@@ -47,8 +48,9 @@ def start(demo: "Demo") -> None:
         url = s["addresses"]["shop_url"]
         more += [f"--allow-origin={url}", f"--checkout-url={url}/checkout?order={{token}}",
                  f"--checkout-secret-file={s['secrets']['checkout_secret_file']}"]
-    files = [s["secrets"][f"{name}_file"] for name in ("cluster_key", "api_keys", "user_token_secret", "payment_secret")]
-    for name in names(demo):
+    files = [s["secrets"][f"{name}_file"] for name in ("api_keys", "user_token_secret", "payment_secret")]
+    for number, name in enumerate(names(demo), 1):
         argv = programs.gateway_argv(demo.program("holdfast-gateway"), f"127.0.0.1:{s[name]['port']}",
-                                     f"127.0.0.1:{s[name]['admin_port']}", s["addresses"]["endpoints"].split(","), *files)
+                                     f"127.0.0.1:{s[name]['admin_port']}", s["addresses"]["endpoints"].split(","),
+                                     demo.link_keys().gateway(number, administers=name == FIRST), *files)
         demo.start(name, [*argv, *more])

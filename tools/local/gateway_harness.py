@@ -19,6 +19,7 @@ import traceback
 import uuid
 
 import programs
+from link_keys import LinkKeys
 from processes import PATIENCE_S, Process, free_port, wait_until
 
 
@@ -107,11 +108,14 @@ NODE_ENVIRONMENT = {"HOLDFAST_LISTEN_HTTP": "127.0.0.1:0"}
 class Stage:
     """Node, gateway, secrets."""
 
-    def __init__(self, gateway, node, options=(), folder=None, secrets=None):
+    def __init__(self, gateway, node, options=(), folder=None, secrets=None, cluster_key=False):
         """folder: where secrets and data are, kept at the end; None: a new one, removed at the end. secrets: what
-        secrets() said of a stage in that folder, to be it again."""
+        secrets() said of a stage in that folder, to be it again. cluster_key: the old cluster key instead of credentials."""
         self.keep_folder = folder is not None
         self.folder = folder or tempfile.mkdtemp(prefix="holdfast-gateway-")
+        if secrets is not None:
+            cluster_key = os.path.exists(LinkKeys.in_folder(self.folder, cluster_key=True).node_file)
+        self.link_keys = LinkKeys.in_folder(self.folder, cluster_key)
         if secrets is not None:
             self.keys, self.user_secret, self.cluster_id = secrets["keys"], secrets["user"], secrets["cluster_id"]
             self.payment_secret = bytes.fromhex(secrets["payment"])
@@ -144,22 +148,23 @@ class Stage:
         programs.write_private(self.path(name), text)
 
     def write_secrets(self):
-        for name, text in {"cluster.key": os.urandom(32).hex(), "api-keys": programs.api_keys_text(self.keys).rstrip(),
+        self.link_keys.create()
+        for name, text in {"api-keys": programs.api_keys_text(self.keys).rstrip(),
                            "user.secret": self.user_secret, "payment.secret": programs.webhook_secret(self.payment_secret)}.items():
             self._write(name, text + "\n")
 
     def start_node(self):
         if os.path.basename(self.node_path) == "fake_node":
-            argv = [self.node_path, self.path("cluster.key"), str(self.node_port)]
+            argv = [self.node_path, self.link_keys.node_file, str(self.node_port)]
         else:
-            argv = [*programs.node_argv(self.node_path, 1, self.path("node"), self.cluster_id, self.path("cluster.key"),
+            argv = [*programs.node_argv(self.node_path, 1, self.path("node"), self.cluster_id, self.link_keys.node_options(),
                                         [f"1=127.0.0.1:{self.raft_port}/127.0.0.1:{self.node_port}"]), "--new-cluster"]
         self.node = Process("node", argv, environment=NODE_ENVIRONMENT)
         self.processes.append(self.node)
 
-    def gateway_argv(self, nodes, listen="127.0.0.1:0", listen_admin="127.0.0.1:0"):
-        """nodes: addresses."""
-        files = map(self.path, ("cluster.key", "api-keys", "user.secret", "payment.secret"))
+    def gateway_argv(self, nodes, listen="127.0.0.1:0", listen_admin="127.0.0.1:0", number=1):
+        """nodes: addresses. number: which gateway of the cluster it is; each has its own credential."""
+        files = [self.link_keys.gateway(number), *map(self.path, ("api-keys", "user.secret", "payment.secret"))]
         return [*programs.gateway_argv(self.gateway_path, listen, listen_admin, nodes, *files), *self.options]
 
     def start_gateway(self, *options, nodes=None, environment=None):

@@ -9,6 +9,8 @@ import socket
 import struct
 import threading
 
+from link_tls import EncryptedSocket
+
 MAGIC = 0x4B4C4648
 HELLO_SIZE, MAC_SIZE = 72, 32
 SERVICE_RAFT, SERVICE_NODE = 1, 2
@@ -35,11 +37,18 @@ def crc32c(data, crc=0):
 
 
 class Link:
-    """A client's end. versions: what it claims to speak. server_versions: what the hello of the other side said."""
+    """A client's end. key_file: a credential, with which the link is encrypted, or the cluster key. versions: what it
+    claims to speak. server_versions: what the hello of the other side said."""
 
-    def __init__(self, port, key, service=SERVICE_NODE, node_id=0, cluster_id=NO_CLUSTER, versions=(1, 1), timeout=30):
+    def __init__(self, port, key_file, service=SERVICE_NODE, node_id=0, cluster_id=NO_CLUSTER, versions=None, timeout=30):
+        with open(key_file, encoding="ascii") as file:
+            identity, _, digits = file.readline().strip().rpartition(" ")
+        key = bytes.fromhex(digits)
         self.buffer = b""
         self.socket = socket.create_connection(("127.0.0.1", port), timeout)
+        if identity:
+            self.socket = EncryptedSocket(self.socket, identity, key)
+        versions = versions or (1, 2 if identity else 1)
         hello = struct.pack("<IHHIIQ16s32s", MAGIC, *versions, service, 0, node_id, cluster_id, os.urandom(32))
         self.socket.sendall(hello)
         reply = self._take(HELLO_SIZE + MAC_SIZE)
@@ -130,7 +139,8 @@ def fields(data):
 
 class Tap:
     """Listens on a port of its own and passes everything on to `target`; frames are written down:
-    self.frames holds (from_client, payload). The handshake passes untouched."""
+    self.frames holds (from_client, payload). The handshake passes untouched. It reads only links that are not
+    encrypted."""
 
     def __init__(self, target):
         self.target = target

@@ -42,17 +42,18 @@ def default() -> pathlib.Path:
     return next((p for p in places if not missing(p)), places[0])
 
 
-def node_argv(program: object, number: int, data: str, cluster_id: str, key_file: str, members: Iterable[str]) -> list[str]:
-    """members: ID=RAFT/ADDRESS of each."""
-    return [str(program), "--id", str(number), "--data-dir", data, "--cluster-id", cluster_id, "--cluster-key-file", key_file,
+def node_argv(program: object, number: int, data: str, cluster_id: str, key_options: Iterable[str],
+              members: Iterable[str]) -> list[str]:
+    """key_options: from link_keys.py. members: ID=RAFT/ADDRESS of each."""
+    return [str(program), "--id", str(number), "--data-dir", data, "--cluster-id", cluster_id, *key_options,
             *(word for member in members for word in ("--member", member))]
 
 
-def gateway_argv(program: object, listen: str, listen_admin: str, nodes: Iterable[str], cluster_key: str, api_keys: str,
+def gateway_argv(program: object, listen: str, listen_admin: str, nodes: Iterable[str], credential: str, api_keys: str,
                  user_secret: str, payment_secret: str) -> list[str]:
     """nodes: addresses. The rest: files."""
     return [str(program), "--listen", listen, "--listen-admin", listen_admin,
-            *(word for node in nodes for word in ("--nodes", node)), "--cluster-key-file", cluster_key,
+            *(word for node in nodes for word in ("--nodes", node)), "--cluster-key-file", credential,
             "--api-keys-file", api_keys, "--user-token-secret-file", user_secret, "--payment-secret-file", payment_secret]
 
 

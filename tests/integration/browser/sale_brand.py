@@ -288,7 +288,7 @@ def test_files_of_words(cluster, driver, shop):
 
 
 def check_config(cluster, *options):
-    return subprocess.run([cluster.stage.gateway_path, "--check-config", "--cluster-key-file", cluster.path("cluster.key"),
+    return subprocess.run([cluster.stage.gateway_path, "--check-config", "--cluster-key-file", cluster.link_keys.gateway(),
                            *options], capture_output=True, text=True, timeout=PATIENCE_S)
 
 

@@ -480,7 +480,7 @@ def test_settings(cluster, _, shop):
             (["--checkout-url", "https://shop.example/{id}"], "the only names in braces"),
             (["--checkout-secret-file", secret, "--user-token-secret-file", secret], "have the same secret"),
             (["--checkout-url", "https://shop.example/{order}"], None)):
-        done = subprocess.run([gateway, "--check-config", "--cluster-key-file", cluster.path("cluster.key"), *options],
+        done = subprocess.run([gateway, "--check-config", "--cluster-key-file", cluster.link_keys.gateway(), *options],
                               capture_output=True, text=True, timeout=PATIENCE_S)
         assert done.returncode == (0 if said is None else 1) and (said or "") in done.stderr, (options, done.stderr)
 

@@ -410,7 +410,7 @@ class Campaign:
     def ctl_armed(self, name, rule, *arguments):
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
         environment.update(HOLDFAST_ENDPOINTS=",".join(self.cluster.endpoints()),
-                           HOLDFAST_CLUSTER_KEY_FILE=self.cluster.path("cluster.key"),
+                           HOLDFAST_CLUSTER_KEY_FILE=self.cluster.link_keys.admin(),
                            HOLDFAST_FAILPOINTS=f"{name}={rule}")
         done = subprocess.run([str(self.cluster.holdfastctl), *map(str, arguments)], capture_output=True, text=True,
                               timeout=120, env=environment, stdin=subprocess.DEVNULL, check=False)

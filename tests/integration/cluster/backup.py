@@ -116,7 +116,7 @@ def kill_the_giver(old, rounds):
         path = old.path(f"killed-{i}.snapshot")
         child = subprocess.Popen([str(old.holdfastctl), "snapshot", "save", path, "--node", str(victim.id),
                                   "--timeout", "2s", "--endpoints", victim.address,
-                                  "--cluster-key-file", old.path("cluster.key")],
+                                  "--cluster-key-file", old.link_keys.credential("operator/backup")],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment)
         time.sleep(random.uniform(0, 0.04))
         victim.signal(signal.SIGSTOP)
@@ -442,7 +442,7 @@ def check_page_command(cluster, postgres_url):
     command = re.search(r"\$ (holdfastd .*?) --member 2=", PAGE, re.S)[1]
     node = cluster.node(1)
     for theirs, ours in (("holdfastd ", f"{cluster.holdfastd} --check-config "), ("new-1", node.dir),
-                         ("/etc/holdfast/root.key", cluster.path("cluster.key")),
+                         ("/etc/holdfast/root.key", cluster.link_keys.node_file),
                          ("1=127.0.0.1:7001/127.0.0.1:7101", node.member())):
         assert theirs in command, (theirs, command)
         command = command.replace(theirs, ours)
@@ -511,7 +511,7 @@ def files_and_clusters(arguments):
             mixed(arguments.build, old, saved)
             progress("restoring")
             new = Cluster(arguments.build)
-            shutil.copy(old.path("cluster.key"), new.path("cluster.key"))
+            shutil.copy(old.link_keys.node_file, new.link_keys.node_file)
             try:
                 placed = serve(old, new, path, report, before, ("before-the-backup", "somebody", answer["order_id"]))
             except BaseException:

@@ -125,7 +125,7 @@ def never_absent(cluster, node, patterns):
     """Until one of the patterns is said: a local read of what every other node has is never "not found"."""
     get_sku, status, not_found = 20, 2, 4  # fields of Request and Response, holdfast.Status
     late, asked, end = Late(node), 0, time.monotonic() + PATIENCE_S
-    key = bytes.fromhex(pathlib.Path(cluster.path("cluster.key")).read_text().strip())
+    key = cluster.link_keys.credential("viewer/test")
     port = int(node.address.rpartition(":")[2])
     while not any(late.said(p) for p in patterns):
         assert node.running() and time.monotonic() < end, f"{node.id} never said any of {patterns}"

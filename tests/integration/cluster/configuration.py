@@ -119,12 +119,12 @@ def test_names(stage):
     raft, port = free_port(), free_port()
     node = Process("node with a name", [
         NODE, "--id", "1", "--data-dir", stage.path("named"), "--new-cluster", "--cluster-id", str(uuid.uuid4()),
-        "--cluster-key-file", stage.path("cluster.key"), "--member", f"1={name}:{raft}/{name}:{port}"],
+        *stage.link_keys.node_options(), "--member", f"1={name}:{raft}/{name}:{port}"],
         environment=gateway_harness.NODE_ENVIRONMENT)
     stage.processes.append(node)
     gateway = Process("gateway that knows a name", [
         GATEWAY, "--listen", "127.0.0.1:0", "--listen-admin", "localhost:0", "--nodes", f"{name}:{port}",
-        "--cluster-key-file", stage.path("cluster.key"), "--api-keys-file", stage.path("api-keys")])
+        "--cluster-key-file", stage.link_keys.gateway(), "--api-keys-file", stage.path("api-keys")])
     stage.processes.append(gateway)
     kept, stage.ports = stage.ports, {"public": int(gateway.wait_for(r"listening kind=public .*port=(\d+)")[1])}
     stage.wait_ready()
@@ -143,7 +143,7 @@ def test_too_little_address_space(stage):
     port = free_port()
     run = subprocess.run(
         [NODE, "--id", "1", "--data-dir", stage.path("none"), "--new-cluster", "--cluster-id", str(uuid.uuid4()),
-         "--cluster-key-file", stage.path("cluster.key"), "--member", f"1=127.0.0.1:{port}/127.0.0.1:{free_port()}"],
+         *stage.link_keys.node_options(), "--member", f"1=127.0.0.1:{port}/127.0.0.1:{free_port()}"],
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (2 << 30, 2 << 30)), capture_output=True, text=True,
         timeout=PATIENCE_S, check=False)
     assert run.returncode == 1, run
@@ -155,7 +155,7 @@ def test_limits_that_this_host_cannot_have(stage):
     """The limits are tried before 'cluster init' commits them: the node ends, and has no data. With others it begins."""
     port = free_port()
     command = [NODE, "--id", "1", "--data-dir", stage.path("large"), "--cluster-id", str(uuid.uuid4()),
-               "--cluster-key-file", stage.path("cluster.key"), "--member", f"1=127.0.0.1:{free_port()}/127.0.0.1:{port}"]
+               *stage.link_keys.node_options(), "--member", f"1=127.0.0.1:{free_port()}/127.0.0.1:{port}"]
 
     def start(*limits):
         node = Process("node", ["prlimit", f"--as={64 << 30}", *command, *limits],
@@ -180,8 +180,8 @@ def test_options_that_the_cluster_does_not_follow(stage):
     assert stage.node.stop() == 0
     port = free_port()
     node = Process("node", [
-        NODE, "--id", "1", "--data-dir", stage.path("node"), "--cluster-id", stage.cluster_id, "--cluster-key-file",
-        stage.path("cluster.key"), "--member", f"1=127.0.0.1:{port}/127.0.0.1:{stage.node_port}", "--orders-max", "5",
+        NODE, "--id", "1", "--data-dir", stage.path("node"), "--cluster-id", stage.cluster_id, *stage.link_keys.node_options(),
+        "--member", f"1=127.0.0.1:{port}/127.0.0.1:{stage.node_port}", "--orders-max", "5",
         "--events-max", "4000000000"],
                    environment=gateway_harness.NODE_ENVIRONMENT)
     stage.processes.append(node)
@@ -194,7 +194,7 @@ def test_options_that_the_cluster_does_not_follow(stage):
 
 def ctl(stage, *arguments, status=0):
     run = subprocess.run([CTL, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False, env={
-        "HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": stage.path("cluster.key"),
+        "HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": stage.link_keys.admin(),
         "HOLDFAST_API_KEYS_FILE": stage.path("api-keys"), "PATH": os.environ["PATH"]})
     assert status in (run.returncode, None), run
     return run
@@ -248,7 +248,7 @@ def test_refusals_have_one_vocabulary(stage):
 
 def test_check_config(stage):
     config = stage.path("gateway.ini")
-    text = f"[holdfast-gateway]\nnodes = 10.0.0.1:7101, node-2:7101\ncluster-key-file = {stage.path('cluster.key')}\n"
+    text = f"[holdfast-gateway]\nnodes = 10.0.0.1:7101, node-2:7101\ncluster-key-file = {stage.link_keys.gateway()}\n"
     pathlib.Path(config).write_text(text)
 
     def check():
@@ -271,7 +271,7 @@ def test_check_config(stage):
 def test_check_config_of_a_node(stage):
     """What a start refuses is refused, and named with its place in the file."""
     config, directory = stage.path("node.ini"), stage.path("checked")
-    good = {"id": "1", "cluster-key-file": stage.path("cluster.key"), "data-dir": directory,
+    good = {"id": "1", "root-key-file": stage.link_keys.node_file, "data-dir": directory,
             "cluster-id": str(uuid.uuid4()), "log-level": "info",
             "member": "1=10.0.0.1:7001/10.0.0.1:7101, 2=10.0.0.2:7001/10.0.0.2:7101"}
 
@@ -281,7 +281,7 @@ def test_check_config_of_a_node(stage):
         return subprocess.run([NODE, "--config", config, "--check-config"], capture_output=True, text=True,
                               timeout=PATIENCE_S, check=False)
     assert check().returncode == 0
-    file = stage.path("cluster.key")
+    file = stage.link_keys.node_file
     for line, changed, why in (
             (4, {"data_dir": file}, f"value '{file}' for data-dir is not a directory"),
             (5, {"cluster_id": ""}, "value '' for cluster-id must be a UUID"),
@@ -304,7 +304,7 @@ def test_check_config_of_a_node(stage):
 
 
 def run_one(name, test):
-    stage = gateway_harness.Stage(GATEWAY, NODE)
+    stage = gateway_harness.Stage(GATEWAY, NODE, cluster_key=test in (test_nodes_reload, test_wrong_cluster_key))
     try:
         stage.start_node()
         stage.start_gateway()

@@ -152,7 +152,7 @@ def check_changed(c):
 def main():
     enter_network()
     build = sys.argv[1]
-    with Cluster(build) as c:
+    with Cluster(build, cluster_key=True) as c:
         c.ctl("cluster", "database", "none", "--yes")  # or nobody could read the audit log
         root = pathlib.Path(c.path("root.key"))
         root.write_text(os.urandom(32).hex() + "\n")

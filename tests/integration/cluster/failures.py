@@ -334,7 +334,7 @@ def test_a_limit_of_memory():
 # ---- keys and versions ----
 
 def test_wrong_key():
-    with Cluster(BUILD) as c:
+    with Cluster(BUILD, cluster_key=True) as c:
         c.shop("S", "A", units=100)
         stranger = next(n for n in c.nodes if n is not c.leader())
         stranger.stop()
@@ -447,7 +447,7 @@ def test_a_member_of_another_format():
         c.shop("S", "A", units=100)
         newer = c.node(3)
         newer.stop()
-        key = bytes.fromhex(open(c.path("cluster.key")).read())
+        key = c.link_keys.credential("node/3")
         cluster_id = bytes.fromhex(c.id.replace("-", ""))
         for here, formats, side in ((c.node(1), (98, 99), "this node"), (c.node(2), (1, 1), "that node")):
             link = Link(int(here.raft.rpartition(":")[2]), key, service=SERVICE_RAFT, node_id=3, cluster_id=cluster_id)
@@ -477,12 +477,12 @@ def hello(address, oldest, newest):
 def test_a_client_of_another_version():
     with Cluster(BUILD, nodes=1, gateway=False) as c:
         port = int(c.node(1).address.rpartition(":")[2])
-        key = bytes.fromhex(open(c.path("cluster.key")).read())
+        key = c.link_keys.admin()
         try:
             Link(port, key, versions=(98, 99))
             raise AssertionError("a link without a common version")
         except ConnectionRefusedError as e:
-            assert "(1, 1)" in str(e), e
+            assert "(1, 2)" in str(e), e
         link = Link(port, key, cluster_id=NO_CLUSTER)
         assert link.ask(4000)[2] == 6, "an unknown request is not UNSUPPORTED"
         command = bytes([63, 3]) + b"sys" + b"\0"

@@ -235,16 +235,16 @@ def test_other_cluster(build):
 
 
 def test_corrected_key(build):
-    """A node has another cluster key. Corrected and reloaded, without a restart, it finds the others."""
+    """A node has another root key. Corrected and reloaded, without a restart, it finds the others."""
     with nodes(build) as c:
         three, key = c.node(3), pathlib.Path(c.path("node-3.key"))
         key.write_text("ab" * 32 + "\n")
         key.chmod(0o600)
         for node in c.nodes[:2]:
             node.start()
-        three.start("--cluster-key-file", str(key))
+        three.start("--root-key-file", str(key))
         three.process.wait_for("this node has no data and waits for .*Compare the cluster keys")
-        key.write_text(pathlib.Path(c.path("cluster.key")).read_text())
+        key.write_text(pathlib.Path(c.link_keys.node_file).read_text())
         three.signal(signal.SIGHUP)
         waits(c, three, "'holdfastctl cluster init'")
         init(c)

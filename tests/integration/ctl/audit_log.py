@@ -5,15 +5,12 @@ and to the leader, and a person's name goes.
 Usage: audit_log.py BUILD [TEST]
 """
 import json
-import os
 import pathlib
 import subprocess
 import sys
-import tempfile
 import unittest
 
 import harness  # noqa: F401
-import programs
 from cluster import Cluster
 from private_pg import PrivatePostgres
 
@@ -162,9 +159,8 @@ class AuditLog(unittest.TestCase):
 
     def start_with_credentials(self):
         """Three nodes without a database. Returns holdfastctl as the owner of a credential runs it."""
-        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "root.key"
-        programs.write_private(str(root), os.urandom(32).hex() + "\n")
-        self.start(3, "--root-key-file", str(root))
+        self.start(3)
+        root = pathlib.Path(self.cluster.link_keys.node_file)
         self.cluster.ctl("cluster", "database", "none", "--yes")
         self.raise_format()
 

@@ -40,7 +40,7 @@ class Check(Case):
         """The verdicts of one subject each, on the host of node 1."""
         state = CLUSTER.state()
         values = {"id": 1, "data-dir": os.path.join(CLUSTER.dir, "node-1"), "cluster-id": state["cluster_id"],
-                  "cluster-key-file": CLUSTER.info["secrets"]["cluster_key_file"], "listen-http": "off",
+                  "root-key-file": os.path.join(CLUSTER.dir, "secrets/root.key"), "listen-http": "off",
                   "member": ", ".join(f"{n['id']}=127.0.0.1:{n['raft_port']}/127.0.0.1:{n['node_port']}" for n in state["nodes"]),
                   "postgres-url": f'"{CLUSTER.info["postgres_url"]}"'}
         values.update({name.replace("_", "-"): value for name, value in changed.items()})
@@ -65,7 +65,7 @@ class Check(Case):
         with open(key, "w", encoding="utf-8") as file:
             file.write("ab" * 32)
         os.chmod(key, 0o600)
-        self.assertIn("cannot be used", self.check(FAILURE, cluster_key_file=key)["cluster"][0][1])
+        self.assertIn("cannot be used", self.check(FAILURE, root_key_file=key)["cluster"][0][1])
 
     def test_databases(self):
         url = CLUSTER.info["postgres_url"]

@@ -46,7 +46,7 @@ class Gateway:
 
     def __init__(self, stage, port, *options):
         self.argv = [stage.gateway_path, "--listen", f"127.0.0.1:{port}", "--listen-admin", "127.0.0.1:0",
-                     "--nodes", f"127.0.0.1:{stage.node_port}", "--cluster-key-file", stage.path("cluster.key"),
+                     "--nodes", f"127.0.0.1:{stage.node_port}", "--cluster-key-file", stage.link_keys.gateway(),
                      "--api-keys-file", stage.path("api-keys"), *options]
         self.stage = stage
         self.start()

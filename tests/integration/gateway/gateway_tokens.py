@@ -156,7 +156,7 @@ def test_secret_is_changed(stage):
 
 def test_an_issuer_is_needed(stage):
     publish(stage, Key(stage, "ES256", "any"))
-    run = subprocess.run([stage.gateway_path, "--check-config", "--cluster-key-file", stage.path("cluster.key"),
+    run = subprocess.run([stage.gateway_path, "--check-config", "--cluster-key-file", stage.link_keys.gateway(),
                           "--user-token-jwks-file", stage.path("jwks.json")], stdout=subprocess.PIPE,
                          stderr=subprocess.STDOUT, text=True)
     assert run.returncode == 1 and "needs --user-token-issuer" in run.stdout, run.stdout

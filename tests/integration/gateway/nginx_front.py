@@ -93,7 +93,7 @@ class Gateway:
         s = self.stage
         self.process = Process("gateway", [
             s.gateway_path, "--listen", f"127.0.0.1:{self.port}", "--listen-admin", "127.0.0.1:0",
-            "--nodes", f"127.0.0.1:{s.node_port}", "--cluster-key-file", s.path("cluster.key"),
+            "--nodes", f"127.0.0.1:{s.node_port}", "--cluster-key-file", s.link_keys.gateway(),
             "--api-keys-file", s.path("api-keys"), "--user-token-secret-file", s.path("user.secret"),
             "--payment-secret-file", s.path("payment.secret"), "--trusted-proxies", "127.0.0.1",
             "--limit", "address GET /v1/sales 1/h burst 3"])

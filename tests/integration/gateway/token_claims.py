@@ -27,7 +27,7 @@ LATER = {"Prefer": "respond-async"}
 
 def ctl(stage, *arguments, status=0):
     run = subprocess.run([CTL, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False, env={
-        "HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": stage.path("cluster.key"),
+        "HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": stage.link_keys.admin(),
         "PATH": os.environ["PATH"]})
     assert run.returncode == status, run
     return run.stdout + run.stderr

@@ -428,7 +428,7 @@ class MovingShards(unittest.TestCase):
         """Ctrl-C while a move waits for this; returns what it says."""
         mover = subprocess.Popen(
             [str(self.cluster.holdfastctl), "shard", "move", *words, *self.databases, "--endpoints",
-             ",".join(self.cluster.endpoints()), "--cluster-key-file", self.cluster.path("cluster.key")],
+             ",".join(self.cluster.endpoints()), "--cluster-key-file", self.cluster.link_keys.admin()],
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         self.wait_blocked(*blocked)
         mover.send_signal(signal.SIGINT)
@@ -480,7 +480,7 @@ class MovingShards(unittest.TestCase):
                 to = ("b", "main")[attempt // 2 % 2]
                 mover = subprocess.Popen(
                     [str(self.cluster.holdfastctl), "shard", "move", "0-3", "--to", to, *self.databases,
-                     "--endpoints", ",".join(self.cluster.endpoints()), "--cluster-key-file", self.cluster.path("cluster.key")],
+                     "--endpoints", ",".join(self.cluster.endpoints()), "--cluster-key-file", self.cluster.link_keys.admin()],
                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
                 time.sleep(0.05 + 0.07 * attempt)
                 mover.send_signal(signal.SIGKILL)

@@ -171,7 +171,7 @@ def test_cluster_init_migrates(build: pathlib.Path, server: PrivatePostgres) -> 
 
 def test_an_older_member(build: pathlib.Path, _server: PrivatePostgres) -> None:
     """One node of three runs the first release: the cluster begins in its format, and can be raised when it is upgraded."""
-    c = cluster(build, nodes=3)
+    c = cluster(build, nodes=3, cluster_key=True)
     new, old = c.holdfastd, build_of("4bd068a", build) / "server/holdfastd"
     c.holdfastd = old
     c.node(3).start()

@@ -96,7 +96,8 @@ def main():
             raise SystemExit(SKIPPED)
         url = server.database("shop")
         subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
-        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"])
+        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"],
+                          cluster_key=True)
         # A gateway of the first release refuses a file that has them.
         for role in ("support", "finance", "manager", "warehouse", "operator"):
             cluster.stage.keys.pop(role)

@@ -53,7 +53,8 @@ def main() -> None:
             raise SystemExit(SKIPPED)
         url = server.database("shop")
         subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
-        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"])
+        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"],
+                          cluster_key=True)
         for role in ("warehouse", "operator"):  # its gateway refuses a file that has them
             del cluster.stage.keys[role]
         cluster.stage.write_secrets()

@@ -169,7 +169,7 @@ def main():
     new = options.new.resolve()
     old = build_of(options.old, new)
     begun = time.monotonic()
-    cluster = Cluster(old, node_options=["--checkpoint-interval", "2s"])
+    cluster = Cluster(old, node_options=["--checkpoint-interval", "2s"], cluster_key=True)
     # A gateway of the first release refuses a file that has them.
     for role in ("support", "finance", "manager", "warehouse", "operator"):
         cluster.stage.keys.pop(role)

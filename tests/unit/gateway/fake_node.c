@@ -2,7 +2,7 @@
  * protocol, without Raft, log or disk. For trying the gateway by hand and for tests that need no
  * cluster:
  *
- *     fake_node KEY_FILE [PORT [FOLLOWER_PORT]]      prints "port N" and serves until it is killed
+ *     fake_node ROOT_KEY_FILE [PORT [FOLLOWER_PORT]]      prints "port N" and serves until it is killed
  *
  * Every Submit frame becomes one batch at the next log index. Of requests with an author it prints who that is.
  *
@@ -299,8 +299,8 @@ int main(int argc, char **argv)
 {
     struct link_identity identity = {.service = LINK_SERVICE_NODE, .cluster_id = {7}};
     uv_loop_t *loop = uv_default_loop();
-    if (argc < 2 || link_read_key(argv[1], identity.keys.shared) != 0 || sodium_init() < 0) {
-        fprintf(stderr, "usage: fake_node KEY_FILE [PORT [FOLLOWER_PORT]]\n");
+    if (argc < 2 || sodium_init() < 0 || link_read_root(&identity.keys, argv[1], 1) != 0) {
+        fprintf(stderr, "usage: fake_node ROOT_KEY_FILE [PORT [FOLLOWER_PORT]]\n");
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);

@@ -66,7 +66,7 @@ def check_refusals(stage: Stage) -> None:
 def main(gateway: str, node: str) -> None:
     stage = Stage(gateway, node)
     try:
-        stage.node = Process("nodes", [stage.node_path, stage.path("cluster.key"), str(stage.node_port), str(free_port())])
+        stage.node = Process("nodes", [stage.node_path, stage.link_keys.node_file, str(stage.node_port), str(free_port())])
         stage.processes.append(stage.node)
         stage.start_gateway("--trusted-proxies", "127.0.0.1")
         stage.wait_ready()

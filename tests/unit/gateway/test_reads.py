@@ -18,7 +18,7 @@ def tell(stage: Stage, number: signal.Signals, then: str) -> None:
 
 def start(stage: Stage) -> None:
     follower_port = str(free_port())
-    stage.node = Process("nodes", [stage.node_path, stage.path("cluster.key"), str(stage.node_port), follower_port])
+    stage.node = Process("nodes", [stage.node_path, stage.link_keys.node_file, str(stage.node_port), follower_port])
     stage.processes.append(stage.node)
     stage.start_gateway("--nodes", f"127.0.0.1:{follower_port}")
     stage.wait_ready()
