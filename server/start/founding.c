@@ -82,7 +82,8 @@ static void explain(struct founding *f)
         const struct node_member *m = node_options_member(f->node->options, id);
         const char *reason = founding_peers_reason(f->peers, at);
         snprintf(text, size, "node %llu at %.48s: %.100s. %s", id, m->node_address, reason,
-                 strstr(reason, "cluster key") != NULL || strstr(reason, "handshake") != NULL
+                 strstr(reason, "root key") != NULL ? "Compare the root keys of both nodes"
+                 : strstr(reason, "cluster key") != NULL || strstr(reason, "handshake") != NULL
                      ? "Compare the cluster keys and cluster ids of both nodes"
                      : "Start it, or correct the list of members");
         break;

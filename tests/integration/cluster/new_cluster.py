@@ -243,7 +243,7 @@ def test_corrected_key(build):
         for node in c.nodes[:2]:
             node.start()
         three.start("--root-key-file", str(key))
-        three.process.wait_for("this node has no data and waits for .*Compare the cluster keys")
+        three.process.wait_for("this node has no data and waits for .*Compare the root keys")
         key.write_text(pathlib.Path(c.link_keys.node_file).read_text())
         three.signal(signal.SIGHUP)
         waits(c, three, "'holdfastctl cluster init'")
