@@ -1,7 +1,7 @@
 """What stands outside of bodies: parameters of paths and queries, header fields. Written as in schemas.py."""
 from kinds import INT, TEXT, TIME, Fields, field, list_of, one_of
 
-KEY = field(TEXT, "names this request; a repetition gets the stored answer")
+KEY = field(TEXT, "identifies this request; a retry with the same key returns the original response")
 PARAMETERS: dict[str, Fields] = {
     "path": {
         "sku!": "Id",
@@ -15,23 +15,25 @@ PARAMETERS: dict[str, Fields] = {
         "type!": TEXT,
     },
     "query": {
-        "consistency": field(one_of("local", "strong"), "without it: at least what this gateway has answered before, else 503; "
-                             "local: the same, but where no node has that, what there is; strong: linearizable, from the leader"),
-        "min_index": field(INT, "wait until the node has applied this log index: read what was written through another gateway",
+        "consistency": field(one_of("local", "strong"), "default: at least what this gateway has returned before, or else 503; "
+                             "local: the same if possible, otherwise stale data; strong: linearizable, from the leader"),
+        "min_index": field(INT,
+                           "wait until the node has applied this log index; use it to read a write made through another gateway",
                            minimum=0),
-        "limit": field(INT, "items a page", minimum=1, maximum=500, default=100),
-        "cursor": field(TEXT, "next_cursor of the page before", maxLength=256),
-        "sale_id": field("Id", "only of this sale"),
-        "user_id": field("UserName", "only of this user"),
-        "reference": field("Reference", "only with this reference; when no order has it with a + that was sent, each + is read "
-                           "as a blank"),
-        "status": field(list_of("OrderStatus"), "only in one of these states", minItems=1),
-        "from": field(TIME, "only what was created at this time or later"),
-        "to": field(TIME, "only what was created before this time"),
-        "wait": field(INT, "long poll: seconds", minimum=0),
-        "until": field(TIME, "`until` of the 202: before that time, an order that no node knows yet is pending"),
-        "verbose": field(TEXT, "say which checks were made"),
-        "owner!": field("Id", "who holds the lease"),
+        "limit": field(INT, "maximum number of items per page", minimum=1, maximum=500, default=100),
+        "cursor": field(TEXT, "next_cursor of the previous page", maxLength=256),
+        "sale_id": field("Id", "filter by sale"),
+        "user_id": field("UserName", "filter by user"),
+        "reference": field("Reference",
+                           "filter by reference; an unencoded + is read as a space if no order matches the value with the +"),
+        "status": field(list_of("OrderStatus"), "filter by status", minItems=1),
+        "from": field(TIME, "only orders created at or after this time"),
+        "to": field(TIME, "only orders created before this time"),
+        "wait": field(INT, "seconds to wait for the outcome (long poll)", minimum=0),
+        "until": field(TIME,
+                       "`until` of the 202 response; before this time, an order that no node knows yet is reported as pending"),
+        "verbose": field(TEXT, "list the individual checks"),
+        "owner!": field("Id", "the owner of the lease"),
         "fencing_token!": field(INT, "the token that was granted", minimum=1),
         "state!": {"const": "to_return"},
     },
@@ -41,25 +43,25 @@ HEADER_PARAMETERS: dict[str, Fields] = {
     "IdempotencyKey": {"Idempotency-Key!": KEY},
     "IdempotencyKeyOptional": {"Idempotency-Key": KEY},
     "Prefer": {"Prefer": field(TEXT, "respond-async, wait=SECONDS")},
-    "FirstTry": {"Holdfast-First-Try": field(TEXT, "1: this key was never sent before, so the gateway may refuse the order of a "
-                                             "user by itself")},
-    "IfMatch": {"If-Match": field(TEXT, "ETag of what is meant, several with commas, or *. Orders do not make it stale")},
-    "IfExists": {"If-Match": field(TEXT, "*: only if it exists. It has no ETag")},
-    "IfNoneMatch": {"If-None-Match": field(TEXT, "*: only if it does not exist")},
+    "FirstTry": {"Holdfast-First-Try": field(TEXT, "1: this is the first use of the key, so the gateway may refuse a user's "
+                                             "order without contacting the cluster")},
+    "IfMatch": {"If-Match": field(TEXT, "the expected ETag, a comma-separated list, or *; changes caused by orders are ignored")},
+    "IfExists": {"If-Match": field(TEXT, "*: only if the resource exists (it has no ETag)")},
+    "IfNoneMatch": {"If-None-Match": field(TEXT, "*: only if the resource does not exist")},
     "WebhookId": {"webhook-id!": TEXT},
     "WebhookTimestamp": {"webhook-timestamp!": TEXT},
     "WebhookSignature": {"webhook-signature!": TEXT},
 }
 HEADERS: Fields = {  # of answers
     "X-Request-Id": TEXT,
-    "Holdfast-Log-Index": field(INT, "log index that the answer reflects"),
+    "Holdfast-Log-Index": field(INT, "the log index that the response reflects"),
     "ETag!": field(TEXT, "version of the resource, for If-Match and If-None-Match"),
-    "Location!": field(TEXT, "where the new resource is", format="uri-reference"),
-    "Holdfast-Order-Status": field("OrderStatus", "on a repetition: what has become of the order since"),
-    "Idempotency-Replayed": {"const": "true", "description": "the request was a repetition: nothing more happened"},
+    "Location!": field(TEXT, "the URL of the new resource", format="uri-reference"),
+    "Holdfast-Order-Status": field("OrderStatus", "on a retry: the order's current status"),
+    "Idempotency-Replayed": {"const": "true", "description": "this is the stored response; nothing was executed again"},
     "Link": field(TEXT, "rel=\"next\": the next page (RFC 8288)"),
-    "Retry-After": field(INT, "seconds until the request may be repeated, with 429 and 503"),
-    "RateLimit": field(TEXT, "what is left of a limit"),
+    "Retry-After": field(INT, "with 429, 503 and 504: seconds to wait before a retry"),
+    "RateLimit": field(TEXT, "the remaining quota of a rate limit"),
     "RateLimit-Policy": field(TEXT, "the limit that applies"),
     "WWW-Authenticate": field(TEXT, "with 401"),
     "Allow": field(TEXT, "methods of the path, with 405"),

@@ -12,7 +12,7 @@ YEAR_MS = 31536000000
 UINT32_MAX = 2**32 - 1
 
 WHOSE: Fields = {"sale_id!": "Id", "user_id!": "Id"}
-USE_BY = field(TIME, "until when the user must have ordered; absent: no end")
+USE_BY = field(TIME, "the deadline for ordering; absent if there is none")
 REASON = field(TEXT, maxLength=120)
 UNITS = field(INT, minimum=0, maximum=STOCK_MAX)
 DURATION_MS = field(INT, minimum=1, maximum=YEAR_MS)
@@ -27,9 +27,8 @@ SKU: Fields = {
     "title!": TEXT,
     "version!": INT,
     **UNIT_COUNTS,
-    "missing": field(INT, "units that orders hold, and that were written off: "
-                          "available + reserved + sold = received + missing"),
-    "low_units": field(INT, "with so many available, or fewer, stock is low; absent: never"),
+    "missing": field(INT, "written-off units that orders still hold: available + reserved + sold = received + missing"),
+    "low_units": field(INT, "stock is low at or below this number of available units; absent if not set"),
     "oversell_allowance": INT,
 }
 MISSING_ORDER: Fields = {
@@ -39,8 +38,8 @@ MISSING_ORDER: Fields = {
     **WHOSE,
     "status!": one_of("pending_payment", "paid"),
     "created_at!": TIME,
-    "units!": field(INT, "of the SKU that the order holds"),
-    "missing!": field(INT, "of these"),
+    "units!": field(INT, "units of the SKU that the order holds"),
+    "missing!": field(INT, "how many of those units are missing"),
 }
 
 # ---- sales ----
@@ -52,16 +51,16 @@ OFFER_SETTINGS: Fields = {
 }
 OFFER: Fields = {
     "sku!": "Id",
-    "title": field(TEXT, "of the SKU; absent: it has none"),
+    "title": field(TEXT, "the SKU's title, if it has one"),
     **shown(OFFER_SETTINGS),
     **{count: INT for count in ("available", "reserved", "sold")},
-    "sold_out": field(FLAG, "true: no unit of it is left; absent otherwise. Also where figures are hidden"),
+    "sold_out": field(FLAG, "true if no unit is left, even when figures are hidden; absent otherwise"),
 }
 TOKEN_CLAIM: Fields = {
-    "name!": field(TEXT, "as in the token's payload, at its top level", minLength=1, maxLength=96),
-    "max_age_ms": field(INT, "the claim is a time, and not older; 0: any time, or true", minimum=0, maximum=YEAR_MS),
+    "name!": field(TEXT, "the name of a top-level claim in the token's payload", minLength=1, maxLength=96),
+    "max_age_ms": field(INT, "the claim must be a time of at most this age; 0: any time, or true", minimum=0, maximum=YEAR_MS),
 }
-TOKEN_CLAIM_ABOUT = "a claim that the tokens of users must have, to take part in the sale"
+TOKEN_CLAIM_ABOUT = "a claim that a user's token must have to take part in the sale"
 SALE_SETTINGS: Fields = {
     "title": field(TEXT, maxLength=120, default=""),
     "currency!": "Currency",
@@ -72,11 +71,11 @@ SALE_SETTINGS: Fields = {
     "payment_timeout_ms": field(DURATION_MS, default=900000),
     "late_payment": field(one_of("refund", "accept_if_available"), default="accept_if_available"),
     "eligibility_required": field(FLAG, "always true if there is an open_to_all_at", default=False),
-    "open_to_all_at": field(TIME, "from then on everybody can order, with or without an eligibility"),
-    "eligibility_granted_by": field(one_of("users", "shop"), "who grants eligibilities: the users, who ask for their own, or the "
-                                    "shop alone, with an API key or holdfastctl. Not named: the shop if there is an "
-                                    "open_to_all_at, else the users"),
-    "rehearsal": field(FLAG, "it is played before the real sale, and can be cleared", default=False),
+    "open_to_all_at": field(TIME, "the time from which everyone can order, with or without eligibility"),
+    "eligibility_granted_by": field(one_of("users", "shop"), "users: users can also request their own eligibility; shop: only "
+                                    "API keys and holdfastctl grant it. Default: shop if there is an open_to_all_at, otherwise "
+                                    "users"),
+    "rehearsal": field(FLAG, "the sale is a test run and can be cleared", default=False),
     "orders_per_user_max": field(INT, minimum=1, maximum=UINT32_MAX, default=1),
     "units_per_user_max": field(INT, minimum=0, maximum=UINT32_MAX, default=0),
     "eligibility_limit": field(UNITS, default=0),
@@ -85,13 +84,13 @@ SALE_SETTINGS: Fields = {
     "denial_ms": field(INT, minimum=0, maximum=YEAR_MS, default=0),
     "draft": field(FLAG, "nobody can order, and only callers with an API key see the sale", default=False),
     "figures_hidden": field(FLAG, "callers without an API key see whether units are left, not how many", default=False),
-    "allocation": field(one_of("first_come", "line", "draw"), "who gets the units first", default="first_come"),
-    "line_payment_timeout_ms": field(INT, "how long an order from the line can be paid; 0: as long as others", minimum=0,
+    "allocation": field(one_of("first_come", "line", "draw"), "how units are allocated", default="first_come"),
+    "line_payment_timeout_ms": field(INT, "the time to pay an order from the waiting line; 0: payment_timeout_ms", minimum=0,
                                      maximum=YEAR_MS, default=0),
-    "draws_at": field(TIME, "of a draw: when entries close"),
-    "draw_source": field(TEXT, "of a draw: which public value will rank the entries", maxLength=128),
+    "draws_at": field(TIME, "for a draw: when entries close"),
+    "draw_source": field(TEXT, "for a draw: which public value will rank the entries", maxLength=128),
 }
-CLAIMS_ABOUT = "claims that users' tokens must have; API keys are not asked"
+CLAIMS_ABOUT = "claims that user tokens must have; API keys are exempt"
 SALE_PUT: Fields = {
     **SALE_SETTINGS,
     "token_claims": field(list_of("TokenClaimPut"), CLAIMS_ABOUT, maxItems=4),
@@ -106,11 +105,11 @@ SALE: Fields = {
     "currency_decimals": DECIMALS,
     "token_claims": field(list_of("TokenClaim"), CLAIMS_ABOUT),
     "eligibilities_granted": INT,
-    "orders_placed": field(INT, "orders accepted since the sale was made, whatever became of them"),
+    "orders_placed": field(INT, "all accepted orders, whatever their current status"),
     "orders_paid": field(INT, "orders paid, in time or late; an order refunded later still counts"),
     "orders_expired": field(INT, "orders not paid in time; one that is paid late and accepted counts in orders_paid, too"),
     "orders_cancelled": field(INT, "orders cancelled before they were paid"),
-    "waiting": field(INT, "people in the line"),
+    "waiting": field(INT, "people in the waiting line"),
     "changed_at": TIME,
     "changed_by": field(TEXT, "name of an API key, or holdfastctl"),
     "offers!": list_of("Offer"),
@@ -119,19 +118,20 @@ SALE: Fields = {
 # ---- orders ----
 
 LINES = field(list_of(body({"sku!": "Id", "quantity!": field(INT, minimum=1, maximum=QUANTITY_MAX)})), minItems=1, maxItems=16)
-AMOUNT_MAX = field(INT, "the most that the order may cost, in minor units; if it costs more by now, the answer is PRICE_CHANGED",
+AMOUNT_MAX = field(INT, "the highest acceptable total in minor units; a higher total is refused with PRICE_CHANGED",
                    minimum=0)
 # What people write about an order: proto/record/order_text.h.
 ORDER_TEXTS: Fields = {
     "reference": "Reference",
-    "note": field(TEXT, "what shop or buyer want to say about the order: up to 120 bytes in one line", maxLength=120),
+    "note": field(TEXT, "a note from the shop or the buyer: one line of up to 120 bytes", maxLength=120),
 }
 ORDER_POST: Fields = {
     "sale_id!": "Id",
     "user_id": "UserName",
     "lines!": LINES,
     **ORDER_TEXTS,
-    "if_sold_out": field(one_of("refuse", "line"), "line: the user waits in the line then; only with one line", default="refuse"),
+    "if_sold_out": field(one_of("refuse", "line"), "line: if sold out, the user enters the waiting line; only for orders with "
+                         "one order line", default="refuse"),
     "amount_max": AMOUNT_MAX,
 }
 ORDER_CHANGED: Fields = {"order_id!": "OrderId", "status!": "OrderStatus"}
@@ -143,39 +143,38 @@ URL = field(TEXT, format="uri", maxLength=400)
 PAGE_CONTENT: Fields = {
     "shop": field(TEXT, "the shop's name", maxLength=120),
     "description": field(TEXT, "what is sold: plain text of up to 1000 bytes, with line breaks", maxLength=1000),
-    "picture_url": field(URL, "the gateway's picture-hosts must name its host"),
-    "picture_text": field(TEXT, "what the picture shows, for those who cannot see it", maxLength=120),
-    "logo_url": field(URL, "stands in place of the shop's name; picture-hosts must name its host"),
+    "picture_url": field(URL, "its host must be listed in the gateway's picture-hosts"),
+    "picture_text": field(TEXT, "the picture's alternative text", maxLength=120),
+    "logo_url": field(URL, "shown instead of the shop's name; its host must be listed in picture-hosts"),
     "accent": field(TEXT, "the shop's colour, such as #7a1f5c", maxLength=7),
-    "home_url": field(URL, "the logo leads there, and the button after paying"),
+    "home_url": field(URL, "the target of the logo and of the button shown after payment"),
     "help_url": URL,
     "returns_url": URL,
     "terms_url": URL,
     "privacy_url": URL,
     "imprint_url": URL,
-    "price_note": field(TEXT, "stands at the price, such as: VAT included, plus delivery", maxLength=120),
-    "language": field(TEXT, "for browsers that ask for none that there is, and for previews of links; absent: en", maxLength=8),
+    "price_note": field(TEXT, "shown next to the price, such as: VAT included, plus delivery", maxLength=120),
+    "language": field(TEXT, "for link previews and browsers that request no supported language; default: en", maxLength=8),
     "robots": field(one_of("index", "noindex"), "whether search engines may list the page; absent: noindex"),
 }
-PAGE_OWN: Fields = {"own": field(list_of(TEXT), "to callers with an API key: the fields that are set for this sale, not for all")}
+PAGE_OWN: Fields = {"own": field(list_of(TEXT), "with an API key: the fields that this sale overrides")}
 
 # ---- payments ----
 
 TEXT_OR_INT: Schema = {"type": ["string", "integer", "null"]}
 PAYMENT_EVENT: Fields = {
-    "payment_id": field(TEXT_OR_INT, "the payment platform's id of this movement of money; without it the event's webhook-id "
-                        "stands for it"),
+    "payment_id": field(TEXT_OR_INT, "the platform's id of this payment; default: the event's webhook-id"),
     "order_id": "OrderId",
-    "reference": field(TEXT, "instead of order_id: the shop's own name for the order", type=["string", "null"], maxLength=64),
+    "reference": field(TEXT, "the order's reference, as an alternative to order_id", type=["string", "null"], maxLength=64),
     "amount": field(INT, "minor units of the currency", minimum=0),
     "currency": field(TEXT, "ISO 4217, in any case"),
-    "paid_at": field(TEXT_OR_INT, "when the money was sent (a number: in seconds since 1970): in time is in time, however late "
-                     "the report", format="date-time"),
-    "refunded_amount": field(INT, "of payment.refunded: what went back of the payment until now, in all, in minor units",
+    "paid_at": field(TEXT_OR_INT, "when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as "
+                     "on time even if it is reported late", format="date-time"),
+    "refunded_amount": field(INT, "for payment.refunded: the total refunded from this payment so far, in minor units",
                              minimum=0),
-    "as_of": field(TEXT_OR_INT, "of payment.refunded: when refunded_amount was so (RFC 3339, or seconds since 1970). With it a "
-                   "later amount may be smaller: a refund failed, or a dispute was won"),
-    "reason": field(TEXT, "of payment.refunded: why, such as chargeback", type=["string", "null"]),
+    "as_of": field(TEXT_OR_INT, "for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in "
+                   "seconds); it lets a later event lower the total after a failed refund or a won dispute"),
+    "reason": field(TEXT, "for payment.refunded: the reason, such as chargeback", type=["string", "null"]),
 }
 PAYMENT_STATE = one_of("to_return", "returned")
 
@@ -183,18 +182,19 @@ DENIAL: Fields = {"user_id!": "Id", "denied!": FLAG, "reason": TEXT, "strikes": 
 
 SCHEMAS: dict[str, Schema] = {
     "Id": field(TEXT, minLength=1, maxLength=64, pattern="^\\S(.*\\S)?$"),
-    "UserName": field(TEXT, "the id of a user; one of more than 64 bytes has a short form, which answers show", minLength=1,
+    "UserName": field(TEXT, "a user id; responses show an id of more than 64 bytes as a hash", minLength=1,
                       maxLength=255, pattern="^\\S(.*\\S)?$"),
     "OrderId": field(TEXT, "13 digits of Crockford's base 32", pattern="^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{12}$"),
     "Currency": field(TEXT, pattern="^[A-Z]{3}$"),
-    "Reference": field(TEXT, "the shop's own name for an order, such as a cart's number: 1 to 64 bytes of visible text in UTF-8, "
-                       "without a blank at either end", minLength=1, maxLength=64),
+    "Reference": field(TEXT, "the shop's own id for an order, such as a cart number: 1 to 64 bytes of visible UTF-8 text without "
+                       "leading or trailing spaces", minLength=1, maxLength=64),
     "Empty": body({}),
 
     "Sku": record(SKU),
     "SkuPut": body({
         "title": field(TEXT, maxLength=120),
-        "low_units": field(UNITS, "with so many available, or fewer, stock.low is reported; 0: never; absent: as it is"),
+        "low_units": field(UNITS,
+                           "stock.low is emitted at or below this number of available units; 0: never; default: unchanged"),
     }, answer=SKU),
     "Written": record({"id!": "Id", "title": TEXT, "version!": INT}),
     "Adjustment": body({
@@ -204,29 +204,30 @@ SCHEMAS: dict[str, Schema] = {
     "Adjusted": record({"sku!": "Id", "delta!": INT, "reason": TEXT}),
     "Count": body({
         "counted!": UNITS,
-        "unshipped": field(UNITS, "sold units among them; default: all that are sold"),
+        "unshipped": field(UNITS, "how many of the counted units are sold; default: all sold units"),
         "reason": REASON,
     }),
-    "Counted": record({"sku!": TEXT, "counted!": INT, "change!": field(INT, "what it differed by"), "reason!": TEXT}),
+    "Counted": record({"sku!": TEXT, "counted!": INT, "change!": field(INT, "the resulting change of the total"),
+                       "reason!": TEXT}),
     "WriteOff": body({
-        "units!": field(UNITS, "that are gone, whether orders hold them or not", minimum=1),
+        "units!": field(UNITS, "lost units, whether or not orders hold them", minimum=1),
         "reason": REASON,
     }),
     "WrittenOff": record({
         "sku": TEXT,
         "units": INT,
         "reason": TEXT,
-        "missing": field(INT, "units of the SKU that orders hold, and that are gone"),
-        "orders": field(list_of("MissingOrder"), "those that cannot be served now"),
-        "more_orders": field(FLAG, "true: GET /v1/skus/{sku}/missing has all of them"),
+        "missing": field(INT, "lost units of the SKU that orders still hold"),
+        "orders": field(list_of("MissingOrder"), "the orders that cannot be fulfilled"),
+        "more_orders": field(FLAG, "true if the list is incomplete; see GET /v1/skus/{sku}/missing"),
     }),
-    "MissingOrder": record(MISSING_ORDER, "An order that cannot be served now."),
+    "MissingOrder": record(MISSING_ORDER, "An order that cannot be fulfilled."),
     "StockChange": record({
         "sequence!": INT,
         "kind!": one_of("adjustment", "count", "write_off", "refund"),
         "change!": INT,
         **UNIT_COUNTS,
-        "missing!": field(INT, "units that orders hold, and that were written off"),
+        "missing!": field(INT, "written-off units that orders still hold"),
         "order": "OrderId",
         "changed_at!": TIME,
         "by!": TEXT,
@@ -242,24 +243,24 @@ SCHEMAS: dict[str, Schema] = {
     "TokenClaim": record(TOKEN_CLAIM, TOKEN_CLAIM_ABOUT),
     "TokenClaimPut": body(TOKEN_CLAIM, TOKEN_CLAIM_ABOUT),
     "Sale": record(SALE),
-    "SalePut": body(SALE_PUT, "null stands for the default of an optional field. Fields that are only read are ignored.", SALE),
+    "SalePut": body(SALE_PUT, "null selects the default of an optional field. Read-only fields are ignored.", SALE),
     "SalePatch": patch(SALE_PUT, SALE, ", offers are replaced as a whole"),
-    "SaleReopen": body({"closes_at": field(TIME, "the new end; default: as it is", type=["string", "null"])}),
+    "SaleReopen": body({"closes_at": field(TIME, "the new closing time; default: unchanged", type=["string", "null"])}),
     "SaleControlled": record({"id!": "Id", "version!": INT, "phase!": TEXT}),
     "SaleChange": record({
         "sequence!": INT,
-        "version!": field(INT, "of the sale, right after it"),
+        "version!": field(INT, "the sale's version after the change"),
         "changed_at!": TIME,
         "by": field(TEXT, "name of the API key, or holdfastctl with the user"),
         "sku": "Id",
-        "fields": {"type": "object", "description": "what changed, by name; null where there was, or is, nothing",
+        "fields": {"type": "object", "description": "the changed fields by name; null means that there was or is no value",
                    "additionalProperties": record({"old": {}, "new": {}})},
         "log_index": INT,
-    }, "a change of the sale's own fields, or with sku of one offer"),
+    }, "a change of the sale's own fields or, with sku, of one offer"),
 
     "EligibilityPost": body({
         "user_id": "UserName",
-        "use_by": field(TIME, "backend only: until when the user must have ordered"),
+        "use_by": field(TIME, "back ends only: the deadline for ordering"),
     }),
     "EligibilityGranted": record({**WHOSE, "granted!": {"const": True}, "use_by": USE_BY}),
     "Eligibility": record({**WHOSE, "granted!": FLAG, "granted_at": TIME, "orders": INT, "units": INT, "use_by": USE_BY}),
@@ -284,10 +285,10 @@ SCHEMAS: dict[str, Schema] = {
     })), minItems=1, maxItems=1000)}),
     "OrdersPlaced": record({"results!": field(list_of(record({
         "key!": TEXT,
-        "status!": field(INT, "what POST /v1/orders would answer with"),
+        "status!": field(INT, "the status that POST /v1/orders would return"),
         "order": "OrderPlaced",
         "problem": "Problem",
-        "replayed": field(FLAG, "true: the key was known, and this is its answer"),
+        "replayed": field(FLAG, "true if this is the stored response for a known key"),
         "entry": "Entry",
     })), "in the order of the request")}),
     "Order": record({
@@ -299,10 +300,10 @@ SCHEMAS: dict[str, Schema] = {
             "sku": "Id",
             "quantity": INT,
             "unit_price": INT,
-            "refunded": field(INT, "of the quantity: units that were refunded"),
+            "refunded": field(INT, "the number of refunded units"),
         })),
         "amount!": INT,
-        "refunded_amount!": field(INT, "of the amount: what was given back"),
+        "refunded_amount!": field(INT, "the total of all refunds"),
         "currency!": "Currency",
         "created_at!": TIME,
         "pay_by": TIME,
@@ -310,15 +311,14 @@ SCHEMAS: dict[str, Schema] = {
         "created_index": INT,
         "changed_index": INT,
         **ORDER_TEXTS,
-        "rehearsal": field(FLAG, "true: it was placed in a rehearsal, do not ship it; absent otherwise"),
-        "from_line": field(FLAG, "true: it came from the line; absent otherwise"),
-        "replaces": field("OrderId", "the order in whose place this one came: one that was replaced, or cancelled in part; "
-                          "absent if there is none"),
-        "replaced_by": field("OrderId", "of a cancelled order: the one that came in its place; absent if there is none"),
+        "rehearsal": field(FLAG, "true for an order of a rehearsal, which must not be shipped; absent otherwise"),
+        "from_line": field(FLAG, "true if the order came from the waiting line; absent otherwise"),
+        "replaces": field("OrderId", "the replaced or partly cancelled order that this one succeeds, if any"),
+        "replaced_by": field("OrderId", "for a cancelled order: its replacement, if any"),
     }),
     "OrderChanged": record(ORDER_CHANGED),
     "OrderReplaced": record({**ORDER_CHANGED, "replaces": "OrderId", **MONEY, "pay_by": TIME}),
-    "OrderCancel": body({"lines": field(LINES, "take these units back only; the rest is a new order")}),
+    "OrderCancel": body({"lines": field(LINES, "cancel only these units; the rest becomes a new order")}),
     "OrderReplace": body({"lines!": LINES, **ORDER_TEXTS, "amount_max": AMOUNT_MAX}),
     "OrderRefund": body({
         "lines": field(LINES, "refund these units only"),
@@ -329,15 +329,15 @@ SCHEMAS: dict[str, Schema] = {
     "OrderRefunded": record({
         **ORDER_CHANGED,
         "currency": "Currency",
-        "refunded_now": field(INT, "what this refund gives back"),
-        "refunded_amount": field(INT, "what the order has given back in all"),
+        "refunded_now": field(INT, "the amount of this refund"),
+        "refunded_amount": field(INT, "the total of all refunds of the order"),
     }),
     "OrderExtend": body({
         "pay_by": field(TIME, "the new deadline, later than the present one and at most a year from now"),
-        "extend_ms": field(DURATION_MS, "by how much the deadline is later than the present one; needs an Idempotency-Key"),
-    }, "one of both", minProperties=1, maxProperties=1),
+        "extend_ms": field(DURATION_MS, "milliseconds to add to the deadline; requires an Idempotency-Key"),
+    }, "send exactly one of the two fields", minProperties=1, maxProperties=1),
     "OrderExtended": record({**ORDER_CHANGED, "pay_by!": TIME}),
-    "OrderPatch": body({name: {"anyOf": [schema_of(kind), {"type": "null"}], "description": "null takes it away"}
+    "OrderPatch": body({name: {"anyOf": [schema_of(kind), {"type": "null"}], "description": "null removes the value"}
                         for name, kind in ORDER_TEXTS.items()}, minProperties=1),
     "OrderPatched": record({"order_id!": "OrderId", "status": "OrderStatus", **ORDER_TEXTS}),
     "OrderRequest": record({
@@ -348,18 +348,18 @@ SCHEMAS: dict[str, Schema] = {
         "created_at": TIME,
         "pay_by": TIME,
         "user_id": "Id",
-        "status": field("OrderStatus", "of the order now"),
+        "status": field("OrderStatus", "the order's current status"),
         "problem": "Problem",
-        "until": field(TIME, "of a pending one: its outcome is certain by then"),
+        "until": field(TIME, "for a pending request: the time by which the outcome is known"),
         "entry_id": ENTRY_ID,
     }),
 
     "PaymentEvent": record({
-        "type!": field(TEXT, "payment.succeeded: money came; payment.refunded: some of it went back. Events of all other types "
-                       "are ignored"),
+        "type!": field(TEXT, "payment.succeeded: money was received; payment.refunded: some or all of it was refunded. Other "
+                       "types are ignored"),
         **PAYMENT_EVENT,
         "data": record(PAYMENT_EVENT, additionalProperties=True),
-    }, "The fields of a payment stand beside type, or within data. Fields that are not listed are ignored",
+    }, "The payment's fields can be at the top level or inside data. Unknown fields are ignored",
         additionalProperties=True),
     "PaymentOutcome": record({
         "outcome!": one_of("paid", "refund_due", "rejected", "unmatched", "ignored", "refunded"),
@@ -367,12 +367,13 @@ SCHEMAS: dict[str, Schema] = {
         "detail": TEXT,
         "order_id": "OrderId",
         "status": "OrderStatus",
-        "replaced_by": field("OrderId", "the order that took the place of this one: the payment can be reported for it"),
+        "replaced_by": field("OrderId", "the order that replaced this one; you can report the payment for it"),
         "order_amount": field(INT, "what the order costs, if the payment differs"),
         "order_currency": "Currency",
         "payment_id": TEXT,
-        "state": field(PAYMENT_STATE, "of a refunded payment that must go back as a whole"),
-        "refunded_amount": field(INT, "of a refund: what the order has given back, or what went back of a payment with state"),
+        "state": field(PAYMENT_STATE, "for a refund of a payment that must be refunded in full"),
+        "refunded_amount": field(INT,
+                                 "for a refund: the total refunded from the order or, if state is present, from the payment"),
         "currency": "Currency",
         "currency_decimals": DECIMALS,
     }),
@@ -382,12 +383,12 @@ SCHEMAS: dict[str, Schema] = {
         "reason": TEXT,
         **MONEY,
         "currency_decimals": DECIMALS,
-        "unreadable": field(TEXT, "fields that could not be read, as the platform wrote them; amount and currency are missing "
-                            "when they are among them"),
+        "unreadable": field(TEXT, "fields that could not be parsed, as the platform sent them; amount and currency are absent if "
+                            "they are among them"),
         "order_id": "OrderId",
         "received_at": TIME,
         "paid_at": TIME,
-        "refunded_amount": field(INT, "a part of amount that went back already; absent if there is none"),
+        "refunded_amount": field(INT, "the part of amount that is already refunded, if any"),
     }),
     "OrderPayments": record({
         "order_id!": "OrderId",
@@ -399,7 +400,7 @@ SCHEMAS: dict[str, Schema] = {
             "reason": field(TEXT, "why it was rejected"),
             "received_at!": TIME,
             "paid_at": TIME,
-            "refunded_amount": field(INT, "of a payment that must go back: so much did until now"),
+            "refunded_amount": field(INT, "for a payment to refund: the amount refunded so far"),
             "returned_at": TIME,
             "returned_by": TEXT,
         })),
@@ -410,7 +411,7 @@ SCHEMAS: dict[str, Schema] = {
             "currency_decimals": DECIMALS,
             "reason": TEXT,
             "lines!": field(list_of(record({"sku!": "Id", "quantity!": INT})),
-                            "units that were given back; empty if it was only money"),
+                            "the refunded units; empty if only money was refunded"),
             "restocked!": FLAG,
             "by": field(TEXT, "an API key's name, ctl for holdfastctl, platform for the payment platform"),
         })),
@@ -420,7 +421,7 @@ SCHEMAS: dict[str, Schema] = {
     "LeaseRenew": body({"owner!": "Id", "fencing_token!": field(INT, minimum=1), "ttl_ms!": DURATION_MS}),
     "Lease": record({"name!": "Id", "owner!": "Id", "fencing_token!": INT, "expires_at": TIME}),
 
-    "PageContent": record({**PAGE_CONTENT, **PAGE_OWN}, "what the shop has not set is absent"),
+    "PageContent": record({**PAGE_CONTENT, **PAGE_OWN}, "fields that the shop has not set are absent"),
     "PageContentPatch": patch(PAGE_CONTENT, PAGE_OWN),
 
     "Denial": record(DENIAL),
@@ -430,18 +431,18 @@ SCHEMAS: dict[str, Schema] = {
         "sale_id!": "Id",
         "state!": field(one_of("soon", "eligibility", "granted", "exhausted", "waiting", "open", "line", "draw", "not_drawn",
                                "turn", "pending", "paid", "sold_out", "expired", "denied", "paused", "closed"),
-                        "what the sale is for this buyer now"),
-        "until": field(TIME, "when the state changes by itself; absent: nobody knows"),
-        "next_ms!": field(INT, "in how many milliseconds to ask again"),
+                        "the buyer's current situation in this sale"),
+        "until": field(TIME, "when the state changes by itself; absent if unknown"),
+        "next_ms!": field(INT, "milliseconds to wait before polling again"),
         "time!": field(TIME, "the cluster's time"),
-        "can_enter": field(FLAG, "true: the buyer can enter the line or the draw; absent otherwise"),
-        "claim_needed": field(TEXT, "a claim that the user's token needs soon, to take part; null: none. Only for user tokens",
+        "can_enter": field(FLAG, "true if the buyer can enter the waiting line or draw; absent otherwise"),
+        "claim_needed": field(TEXT, "a claim that the user's token needs for the next step, or null; only for user tokens",
                               type=["string", "null"]),
         "eligibility": "Eligibility",
         "order": "Order",
-        "paid_order_id": field(TEXT, "another order than `order` that the buyer has paid in this sale; absent: none"),
-        "checkout_url": field(TEXT, "where the buyer pays the order: docs/guides/sale-page.md; absent: the gateway knows no checkout, "
-                              "or there is nothing to pay"),
+        "paid_order_id": field(TEXT, "a paid order of the buyer in this sale other than `order`, if any"),
+        "checkout_url": field(TEXT, "where the buyer pays the order (docs/guides/sale-page.md); absent if no checkout is "
+                              "configured or nothing is to be paid"),
         "denied": field(FLAG, "true: the buyer is on the denylist; absent otherwise"),
         "denied_until": field(TIME, "the buyer is on the denylist until then"),
         "sale!": "Sale",
@@ -450,7 +451,7 @@ SCHEMAS: dict[str, Schema] = {
     "EntryPost": body({
         "sku!": "Id",
         "quantity!": field(INT, minimum=1),
-        "user_id": field("UserName", "needed from back ends"),
+        "user_id": field("UserName", "required with an API key"),
     }),
     "Entry": record({
         "entry_id": ENTRY_ID,
@@ -461,11 +462,11 @@ SCHEMAS: dict[str, Schema] = {
         "entered_at": TIME,
         "people_ahead": field(INT, "absent before the draw"),
         "units_ahead": INT,
-        "units_left": field(INT, "that can still go to the line: free, or ordered and not paid"),
-        "outlook": field(one_of("likely", "possible", "unlikely"), "whether units reach this entry: enough are free; so many may "
-                         "come back from orders that are not paid; neither"),
-        "wait_ms": record({"from!": INT, "to!": INT}, "until the turn; absent when none is to be expected"),
-        "order_id": field("OrderId", "that the entry became"),
+        "units_left": field(INT, "units that the waiting line can still get: available, or in unpaid orders"),
+        "outlook": field(one_of("likely", "possible", "unlikely"),
+                         "likely: enough units are available; possible: enough may return from unpaid orders; unlikely: neither"),
+        "wait_ms": record({"from!": INT, "to!": INT}, "the estimated wait; absent if no turn is expected"),
+        "order_id": field("OrderId", "the order created from this entry"),
     }),
     "Draw": record({
         "sale_id!": "Id",
@@ -480,13 +481,13 @@ SCHEMAS: dict[str, Schema] = {
     "DrawMade": record({"sale_id!": "Id", "value!": TEXT}),
 
     "Cluster": record({
-        "status!": field(TEXT, "healthy, or what is wrong: as holdfastctl status says it"),
-        "takes_orders!": field(FLAG, "false: nobody can order now; problems begins with the reason"),
-        "problems!": field(list_of(TEXT), "what needs somebody, and what to do"),
-        "warnings": field(list_of(TEXT), "what will need somebody soon, such as a limit that is nearly reached, and what to do; "
-                          "status stays healthy"),
-        "limits": field(list_of(record({"name": TEXT, "used": INT, "max": INT})), "how full each limit of the cluster is"),
-        "leader_id": field(INT, "absent: none"),
+        "status!": field(TEXT, "healthy, or what is wrong, as in holdfastctl status"),
+        "takes_orders!": field(FLAG, "false if nobody can order; the first item of problems is the reason"),
+        "problems!": field(list_of(TEXT), "problems that need attention, and what to do"),
+        "warnings": field(list_of(TEXT),
+                          "upcoming problems, such as a nearly reached limit, and what to do; status stays healthy"),
+        "limits": field(list_of(record({"name": TEXT, "used": INT, "max": INT})), "the usage of each cluster limit"),
+        "leader_id": field(INT, "absent if there is no leader"),
         "time": TIME,
         "orders_in_memory": INT,
         "nodes!": list_of(record({
@@ -494,8 +495,8 @@ SCHEMAS: dict[str, Schema] = {
             "role!": one_of("leader", "follower", "candidate", "voter", "standby", "spare"),
             "answers!": FLAG,
             "ready": FLAG,
-            "entries_behind": field(INT, "log entries that the leader has committed and this node has not applied; without a "
-                                    "leader: that this node knows"),
+            "entries_behind": field(INT, "committed log entries that this node has not applied; without a leader, as far as this "
+                                    "node knows"),
             "disk_free_bytes": INT,
             "disk_low": FLAG,
             "clock_offset_ms": INT,
@@ -503,22 +504,23 @@ SCHEMAS: dict[str, Schema] = {
         })),
         "postgres!": record({
             "state!": field(one_of("none", "configured", "connected", "not connected"),
-                            "none: there is none, or there is no leader that tells (no leader_id)"),
+                            "none: the cluster has no PostgreSQL, or no leader to report it"),
             "events_pending!": INT,
             "lag_ms!": INT,
-            "servers!": list_of(record({"name!": TEXT, "connected!": FLAG, "shards!": field(INT, "whose orders lie there")})),
+            "servers!": list_of(record({"name!": TEXT, "connected!": FLAG,
+                                        "shards!": field(INT, "shards stored on this server")})),
         }),
         "orders!": record({
             "step_ms!": INT,
             **{name: list_of(INT) for name in ("placed!", "refused!", "p50_us!", "p99_us!")},
             "turned_away!": field(list_of(INT), "429 and 503"),
-            "leader_id!": field(list_of(INT), "the node that led when the step ended; 0: none that this gateway knew"),
+            "leader_id!": field(list_of(INT), "the leader at the end of each step; 0 if this gateway knew none"),
             "until": field(TIME, "when the last step ended, by the cluster's time"),
-        }, "of this gateway in the last ten minutes, a number for each step, oldest first"),
+        }, "this gateway's statistics for the last ten minutes: one value per step, oldest first"),
     }),
     "Leader": body({"node_id!": field(INT, minimum=1)}),
     "Caller": record({
-        "name!": field(TEXT, "of the API key"),
+        "name!": field(TEXT, "the name of the API key"),
         "role!": TEXT,
         "routes!": field(list_of(TEXT), "what the role allows on this listener, such as POST /v1/orders/{order}/refund"),
     }),
@@ -526,21 +528,21 @@ SCHEMAS: dict[str, Schema] = {
         "name!": TEXT,
         "kind!": one_of("webhook", "nats"),
         "state!": field(one_of("delivering", "refusing", "behind", "away", "disabled"),
-                        "away: it takes no events now; behind: by more than 30 s"),
+                        "away: the sink is unavailable; behind: it lags by more than 30 s"),
         "reason": field(TEXT, "why it is disabled or away, or its last refusal"),
-        "away_ms": field(INT, "since when it is away"),
-        "events_pending!": field(INT, "not sent yet, about"),
+        "away_ms": field(INT, "how long it has been unavailable"),
+        "events_pending!": field(INT, "approximate number of unsent events"),
         "lag_ms!": field(INT, "age of the oldest event that was not sent"),
-        "events_refused!": field(INT, "will be sent again"),
-        "events_waiting!": field(INT, "behind a refused one of the same order"),
-        "events_dead!": field(INT, "given up, until somebody retries or skips them"),
+        "events_refused!": field(INT, "refused events that will be retried"),
+        "events_waiting!": field(INT, "events waiting behind a refused event of the same order"),
+        "events_dead!": field(INT, "events given up on, until an administrator retries or skips them"),
     }),
     "SinkPage": record({"items!": list_of("Sink")}),
     "Version": record({
         "program!": TEXT,
         "version!": TEXT,
         "api!": TEXT,
-        "commit!": field(TEXT, "that it was built from; ends with +changes if its sources differed"),
+        "commit!": field(TEXT, "the source commit; ends with +changes if the sources were modified"),
     }),
     "Time": record({"time!": TIME}),
     "OpenApi": {"type": "object"},

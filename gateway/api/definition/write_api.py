@@ -152,11 +152,11 @@ def all_schemas() -> dict[str, Schema]:
     kinds = {problem.code: schema_of(problem_name(problem))["$ref"] for problem in PROBLEMS}
     problem = record({"type!": TEXT, "title!": TEXT, "status!": INT, "code!": TEXT,
                       "detail": TEXT, "field": TEXT, "retry_after_ms": INT},
-                     "RFC 9457. Each type has a schema of its own, by `code`; docs/reference/problems.md has causes and cures. Later "
-                     "releases may answer further types: take those for what `status` says.",
+                     "RFC 9457. Each `code` has its own schema; see docs/reference/problems.md. Later releases may add codes: "
+                     "handle those according to `status`.",
                      discriminator={"propertyName": "code", "mapping": kinds})
     return {
-        **{page: record({"items!": list_of(page.removesuffix("Page")), "next_cursor": field(TEXT, "absent at the end")})
+        **{page: record({"items!": list_of(page.removesuffix("Page")), "next_cursor": field(TEXT, "absent on the last page")})
            for page in sorted(pages)},
         **SCHEMAS,
         "Problem": problem,
@@ -181,7 +181,8 @@ def openapi(version: str) -> Schema:
                                            "description": "an API key or a user token (JWT)"}},
             "parameters": parameters(),
             "headers": {name.rstrip("!"): described(name, kind) for name, kind in HEADERS.items()},
-            "responses": {"Problem": response("a problem: docs/reference/problems.md", ["X-Request-Id", "Holdfast-Log-Index", *OF_PROBLEMS],
+            "responses": {"Problem": response("an error: docs/reference/problems.md",
+                                              ["X-Request-Id", "Holdfast-Log-Index", *OF_PROBLEMS],
                                               {"application/problem+json": schema_of("Problem")})},
             "schemas": all_schemas(),
         },
