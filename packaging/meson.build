@@ -9,6 +9,7 @@ doc_dir = datadir / 'doc/holdfast'
 install_subdir('../docs', install_dir: doc_dir, strip_directory: true)
 install_subdir('examples', install_dir: doc_dir)
 install_subdir('../examples/shop', install_dir: doc_dir / 'examples')
+install_subdir('../examples/payments', install_dir: doc_dir / 'examples', exclude_directories: '__pycache__')
 
 if prefix == '/usr'
   install_data('systemd/holdfastd.service', 'systemd/holdfast-gateway.service',

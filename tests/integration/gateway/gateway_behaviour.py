@@ -322,10 +322,11 @@ def free_port():
 
 
 def test_payment_adapter_of_the_page(stage):
-    """A platform of its own kind, its events through the adapter of docs/guides/payments.md."""
+    """A platform of its own kind, its events through the adapter that docs/guides/payments.md describes."""
     port = free_port()
+    program = pathlib.Path(__file__).resolve().parents[3] / "examples/payments/payment_adapter.py"
     adapter = subprocess.Popen(
-        [sys.executable, "-c", page_example("payment_adapter.py", "guides/payments.md"), str(port)], stderr=subprocess.DEVNULL,
+        [sys.executable, program, str(port)], stderr=subprocess.DEVNULL,
         env={**os.environ, "HOLDFAST_URL": f"http://127.0.0.1:{stage.ports['public']}", "PLATFORM_SECRET": "platform",
              "HOLDFAST_PAYMENT_SECRET_FILE": stage.path("payment.secret")})
 

@@ -8,7 +8,7 @@ test('payments', find_program('python3'), args: [files('payments.py'), meson.pro
 test('payment-refunds', find_program('python3'), args: [files('payment_refunds.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
-# What Stripe, Adyen and PayPal tell of a payment's life, through the module of docs/guides/payments.md.
+# What Stripe, Adyen and PayPal tell of a payment's life, through examples/payments/platforms.py.
 test('payment-platforms', find_program('python3'), args: [files('payment_platforms.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The module platforms.py of docs/guides/payments.md, with events as Stripe, Adyen and PayPal publish them: the life of a payment on
+"""examples/payments/platforms.py, with events as Stripe, Adyen and PayPal publish them: the life of a payment on
 each platform, and what holdfast makes of it.
 
 Usage: payment_platforms.py BUILD
@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import itertools
 import pathlib
-import re
 import tempfile
 import time
 from typing import Any
@@ -22,16 +21,15 @@ BEGUN = int(time.time())
 
 
 def read_module() -> dict[str, Any]:
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/guides/payments.md").read_text()
-    found = re.search(r"^```python\n(# platforms.py\n.*?)^```$", page, re.M | re.S)
-    assert found, "the page has no platforms.py"
+    """The module's own globals, so that a test can change its settings."""
+    path = pathlib.Path(__file__).resolve().parents[3] / "examples/payments/platforms.py"
     module: dict[str, Any] = {}
-    exec(compile(found[1], "platforms.py", "exec"), module)  # pylint: disable=exec-used
+    exec(compile(path.read_text(), path, "exec"), module)  # pylint: disable=exec-used
     return module
 
 
 def tell(body: Event) -> Event:
-    """As the adapter of the page does it."""
+    """As examples/payments/payment_adapter.py does it."""
     answer: Event = payments.report_body(f"event-{next(EVENTS)}", body)
     return answer
 
