@@ -441,7 +441,7 @@ SCHEMAS: dict[str, Schema] = {
         "eligibility": "Eligibility",
         "order": "Order",
         "paid_order_id": field(TEXT, "a paid order of the buyer in this sale other than `order`, if any"),
-        "checkout_url": field(TEXT, "where the buyer pays the order (docs/guides/sale-page.md); absent if no checkout is "
+        "checkout_url": field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is "
                               "configured or nothing is to be paid"),
         "denied": field(FLAG, "true: the buyer is on the denylist; absent otherwise"),
         "denied_until": field(TIME, "the buyer is on the denylist until then"),

@@ -401,7 +401,7 @@ def read_changes(server, url, slot, publication):
 def test_logical_replication():
     """What docs/guides/events.md says: a subscriber finds the outbox under its own name."""
     page = (harness.ROOT / "docs/guides/events.md").read_text(encoding="utf-8")
-    statements = page.partition("## From the outbox by logical replication")[2].partition("```sql\n")[2].partition("```")[0]
+    statements = page.partition("## Read events by logical replication")[2].partition("```sql\n")[2].partition("```")[0]
     with PrivatePostgres("wal_level=logical") as server:
         url = server.database("shop")
         ctl(url, "migrate", "up")

@@ -322,11 +322,11 @@ def draw():
     sale = ("sale", "put", "lots", "--offer", "lot=100", "--currency", "EUR", "--opens", "now", "--closes", "+2h", "--allocation",
             "draw", "--draw-source", "the number of Sunday", "--draws")
     assert "closed at 2024-11-22" in ctl(*sale, "2024-11-22T18:00:00Z", status=4)  # the year of an old example
-    ctl(*sale, "+1h")
+    page = pathlib.Path(__file__).resolve().parents[3].joinpath("docs/guides/waiting-line.md").read_text(encoding="utf-8")
+    ctl(*sale, re.search(r"--draws (\+\w+) ", page)[1])  # a relative time, which cannot pass
     users = {enter("lots", f"u{i}", "lot")["entry_id"]: f"u{i}" for i in range(20)}
     assert me("lots", "u0")["state"] == "draw" and me("lots", "late")["state"] == "open"
     assert (published()[1]["state"], published("/entries")[1]["code"]) == ("open", "NOT_DRAWN")
-    page = pathlib.Path(__file__).resolve().parents[3].joinpath("docs/guides/waiting-line.md").read_text(encoding="utf-8")
     program = re.search(r"```python\n(# verify_draw.py.*?)```", page, re.S)[1]
 
     def verify_too_early():

@@ -15,7 +15,7 @@ static void count_missing(void *ctx, const struct migrate_state *state)
     *(size_t *)ctx += state->applied ? 0 : 1;
 }
 
-/* The tables that a node could not write to: docs/reference/sql-schema.md, Rights. */
+/* The tables that a node could not write to: docs/reference/sql-schema.md, Privileges. */
 static void judge_rights(struct checkup *c, PGconn *connection)
 {
     static const char lacking[] =
@@ -26,11 +26,11 @@ static void judge_rights(struct checkup *c, PGconn *connection)
         " AND has_table_privilege(oid, 'INSERT') AND has_table_privilege(oid, 'UPDATE'))";
     char tables[256];
     if (postgres_value(connection, lacking, NULL, tables, sizeof tables) < 0) {
-        checkup_tell(c, VERDICT_WARNING, SUBJECT, "docs/reference/sql-schema.md, Rights",
+        checkup_tell(c, VERDICT_WARNING, SUBJECT, "docs/reference/sql-schema.md, Privileges",
                      "the rights of role %s could not be examined", PQuser(connection));
     } else if (tables[0] != '\0') {
         checkup_tell(c, VERDICT_WRONG, SUBJECT,
-                     "the GRANTs in docs/reference/sql-schema.md, Rights",
+                     "the GRANTs in docs/reference/sql-schema.md, Privileges",
                      "role %s may not write: %s", PQuser(connection), tables);
     } else {
         checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "role %s may do what a node does",

@@ -85,7 +85,7 @@ static enum ctl_exit explain(const struct ctl *ctl, const PGresult *result, cons
         {"42883", CTL_REFUSED, "holdfastctl migrate up"}, /* no such function */
         {"42P01", CTL_REFUSED, "holdfastctl migrate up"}, /* no such table */
         {"3F000", CTL_REFUSED, "holdfastctl migrate up"}, /* no such schema */
-        {"42501", CTL_REFUSED, "another role: docs/reference/sql-schema.md, Rights"},
+        {"42501", CTL_REFUSED, "another role: docs/reference/sql-schema.md, Privileges"},
         {"57014", CTL_UNREACHABLE, "the same command with a longer --timeout"},
     };
     state = state != NULL ? state : "";
