@@ -31,7 +31,8 @@ def says(says: Says, ctl: str, indent: str) -> Iterator[str]:
 
 
 def source() -> Iterator[str]:
-    yield '/* From proto/problem/refusals.py. */\n#include "proto/command/capacity.h"\n#include "proto/problem/problem.h"\n#include "proto/record/words.h"\n'
+    yield ('/* From proto/problem/refusals.py. */\n#include "proto/command/capacity.h"\n'
+           '#include "proto/problem/problem.h"\n#include "proto/record/words.h"\n')
     yield "const struct problem_info problem_table[PROBLEM_COUNT] = {"
     for p in PROBLEMS:
         yield f"    [PROBLEM_{p.code}] = {{{p.status}, {str(p.try_again).lower()}, {json.dumps(p.code)}, " \

@@ -1,4 +1,4 @@
-"""What a program written for 4bd068a can ask: every route of its docs/reference/http-api.md, every command of its docs/reference/cli.md that
+"""What a program written for 4bd068a can ask: every route of its docs/http-api.md, every command of its docs/cli.md that
 needs no second cluster, and the refusals that programs handle. programs.py plays it.
 
 `$name` is the id of the order that an earlier request of that name has placed. In commands {n} is 1 the first time

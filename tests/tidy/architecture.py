@@ -53,6 +53,7 @@ LIBRARY_HEADERS = {
     "openssl/ssl.h": {"net", "tests"},
     "uv.h": {"net", "raft", "storage", "server", "gateway", "tools", "tests"},
 }
+FOLDER_SOURCES_MAX = 40
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^">]+)[">]')
 HALF_MERGED = re.compile(r"<{7} |>{7} ")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
@@ -117,6 +118,13 @@ def readmes(root, files):
             yield f"{top}: no README.md"
 
 
+def folder_sizes(files):
+    sources = collections.Counter(p.parent for p in files if p.suffix in (".c", ".h", ".py", ".js", ".ts"))
+    for folder, count in sorted(sources.items()):
+        if count > FOLDER_SOURCES_MAX:
+            yield f"{folder}: {count} source files; split it so that no folder has more than {FOLDER_SOURCES_MAX}"
+
+
 def anchors(page):
     """What links can name behind # in a page: its headings, as hosts of repositories write them."""
     text = re.sub(r"^```.*?^```", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
@@ -172,7 +180,7 @@ def main():
     root = pathlib.Path(sys.argv[1]).resolve()
     files = tracked(root)
     findings = [*includes(root, files), *readmes(root, files), *links(root, files),
-                *named_functions(root, files), *half_merged(root, files), *prefetches(root, files)]
+                *named_functions(root, files), *half_merged(root, files), *prefetches(root, files), *folder_sizes(files)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
 

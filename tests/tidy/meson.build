@@ -14,6 +14,9 @@ test('python-finds', python, args: [files('test_python_source.py')], suite: 'tid
 # What the pages for operators name must exist.
 test('operations', python, args: [files('operations.py'), meson.project_source_root()], suite: 'tidy')
 test('operations-finds', python, args: [files('test_operations.py')], suite: 'tidy')
+# Paths, commands, counts and dates in the manual are up to date.
+test('manual', python, args: [files('manual.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
+test('manual-finds', python, args: [files('test_manual.py')], suite: 'tidy')
 # What is linked together has every name once.
 test('duplicate-symbols', python, args: [files('duplicate_symbols.py'), base_lib, proto_lib, proto_json_lib, net_lib, node_pb_lib, engine_lib,
   raft_lib, connect_lib, migrate_lib, storage_lib, server_lib, relay_sink_lib, relay_lib, sheet_lib, ctl_lib], suite: 'tidy', timeout: 300)

@@ -100,7 +100,8 @@ def sentences(root):
 
 
 def names(root):
-    pages = [p for p in [root / MATRIX, *sorted((root / "docs/operations").glob("*.md"))] if p.exists()]
+    pages = [p for p in [root / MATRIX, *sorted((root / "docs/operations").glob("*.md")), root / "docs/guides/events.md",
+                         root / "docs/reference/configuration.md"] if p.exists()]
     code = "\n".join(p.read_text() for top in SOURCES for p in sorted((root / top).rglob("*.[ch]")))
     cli = (root / "docs/reference/cli.md").read_text() if (root / "docs/reference/cli.md").exists() else ""
     for page in pages:
@@ -116,7 +117,7 @@ def names(root):
 
 
 def plain_urls(root):
-    for page in sorted((root / "docs/operations").glob("*.md")):
+    for page in sorted([*root.glob("docs/operations/*.md"), *root.glob("docs/guides/*.md"), *root.glob("docs/reference/configuration.md")]):
         text = page.read_text()
         for scheme, cure in (("postgresql", "sslmode=verify-full|postgresql.md#encrypted-connections"), ("nats", "tls://")):
             if re.search(rf"{scheme}://(?!127\.|localhost|USER)[\w@.]", text) and not re.search(cure, text):
@@ -151,7 +152,7 @@ def alerts(root):
         known = set().union(*(rules.get(name, set()) for name in names))
         for value in sorted(numbers(when) - known) if names else []:
             yield f"{ALERTS}:{number}: {value:g} is not in the rules of {', '.join(names)}"
-    for page in [root / MATRIX, *sorted((root / "docs/operations").glob("*.md"))]:
+    for page in [root / MATRIX, *sorted([*root.glob("docs/operations/*.md"), *root.glob("docs/guides/*.md")])]:
         for name in ALERT.findall(page.read_text()) if page.exists() else []:
             if name not in rules:
                 yield f"{page.relative_to(root)}: {RULES} has no alert {name}"

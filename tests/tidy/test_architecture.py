@@ -27,6 +27,8 @@ CASES = [
     ("named", {"docs/internals/order-path.md": "`order_place` in engine/a.c\n", "engine/a.c": "int order_place(void)\n"}, None),
     ("unnamed", {"docs/internals/order-path.md": "`order_place`\n", "engine/a.c": "    order_place();\n"}, "no function order_place"),
     ("no file", {"docs/internals/order-path.md": "in engine/b.c\n", "engine/a.c": ""}, "no file engine/b.c"),
+    ("network", {"engine/a.c": '#include "net/link/link.h"\n'}, "engine/ may not include net/link/link.h"),
+    ("large folder", {f"engine/a{n}.c": "" for n in range(41)}, "engine: 41 source files"),
     ("prefetch", {"engine/a.c": "    __builtin_prefetch(p);\n"}, "use base/prefetch.h"),
     ("exception", {"tools/a.c": '#include "storage/postgres/schema/migrate.h"\n'}, None),
 ]

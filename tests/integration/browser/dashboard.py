@@ -25,7 +25,8 @@ sys.path.append(str(harness.ROOT / "gateway/api/definition"))
 import routes  # noqa: E402
 
 PAGES = harness.ROOT / "gateway/pages"
-POLICY = "".join(re.findall(r'"(.*?)"', (PAGES / "server/pages.c").read_text().partition("#define POLICY")[2].partition("\n\n")[0]))
+PAGES_C = (PAGES / "server/pages.c").read_text()
+POLICY = "".join(re.findall(r'"(.*?)"', PAGES_C.partition("#define POLICY")[2].partition("\n\n")[0]))
 PAGE_SALES = 500
 STEPS = 120
 ERROR = "cannot connect to database shop: 10.0.0.7 port 5432: Connection refused (is PostgreSQL running there?)"

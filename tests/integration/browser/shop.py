@@ -22,11 +22,12 @@ from selenium.webdriver.common.keys import Keys
 import harness
 import demo_cluster
 import first_format
-sys.path.append(str(harness.ROOT / "tests/integration/shop"))
-import payments
 from gateway_harness import base64url
 from relay_stage import sign
 from buyers import PATIENCE_S, Buyer, browser
+
+sys.path.append(str(harness.ROOT / "tests/integration/shop"))
+import payments  # noqa: E402
 
 
 def eventually(condition, what):

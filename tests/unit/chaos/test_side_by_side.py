@@ -79,7 +79,7 @@ class Ports(unittest.TestCase):
     def test_no_two_processes_get_one(self):
         """While they last; and whoever it is for can listen there."""
         text = "import sys, processes; print(*[processes.free_port() for _ in range(400)], flush=True); sys.stdin.read()"
-        children = [subprocess.Popen([sys.executable, "-c", text], cwd=ROOT / "tools/chaos", text=True,
+        children = [subprocess.Popen([sys.executable, "-c", text], cwd=ROOT / "tools/local", text=True,
                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE) for _ in range(3)]
         try:
             ports = [int(word) for c in children for word in c.stdout.readline().split()]

@@ -252,7 +252,7 @@ static char *read_doc(const char *name)
 
 static void test_routes_are_documented(void **state)
 {
-    char *text = read_doc("http-api.md");
+    char *text = read_doc("reference/http-api.md");
     (void)state;
     for (size_t i = 0; i < routes_count; i++) {
         char line[128];

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Checks what can go stale in the manual: paths, commands and their flags, counts, and dates in examples.
+
+Usage: manual.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
+"""
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+
+from architecture import anchors, tracked
+
+# These hold what earlier releases wrote, or made-up trees for the tests of these checks. The text of the SQL functions is
+# compared with that in every database, so their comments name ADRs by the path that they had when they were released.
+FROZEN = re.compile(r"tests/(golden/(migrations/|format\d|programs_script)|fuzz/corpus/|tidy/test_)|CHANGELOG\.md|"
+                    r"storage/postgres/schema/functions/")
+# A page named in a message, a unit, a comment or the OpenAPI document. Packages install docs/ in /usr/share/doc/holdfast.
+PAGE = re.compile(r"(?:(?<![\w/.-])docs|/usr/share/doc/holdfast)/([\w/-]+\.md)(?:#([\w-]+))?")
+SOURCE_FILE = re.compile(r"(?<![\w/.$-])((?:base|proto|net|engine|raft|storage|server|gateway|relay|tools|tests|"
+                         r"examples|packaging)/[a-z0-9_/-]+\.(?:c|h|py|js|sql|md|proto))(?![\w.]\w|\w)")
+GENERATED = {"proto/refusals.h", "proto/refusals.c", "gateway/api/definition/route_handlers.h"}
+COMMAND = re.compile(r"(?<![\w/-])holdfastctl ((?:(?!holdfastctl)[^`|;&#)\n])*)")
+OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
+COUNTS = {"planted bugs": "tests/planted/*/*.patch", "fuzz targets": "tests/fuzz/fuzz_*.c"}
+# A sale whose example has a fixed date stops working on that day.
+FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['\"]?20\d\d-")
+
+Line = tuple[str, str]  # The place as path:line, and the text.
+
+
+def lines_of(root: pathlib.Path, files: list[pathlib.Path]) -> Iterator[Line]:
+    for path in files:
+        if not FROZEN.match(path.as_posix()):
+            for number, line in enumerate((root / path).read_text(errors="replace").splitlines(), 1):
+                yield f"{path}:{number}", line
+
+
+def named_pages(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
+    for place, line in lines:
+        for name, anchor in PAGE.findall(line):
+            page = root / "docs" / name
+            if not page.exists():
+                yield f"{place}: there is no page docs/{name}"
+            elif anchor and anchor not in anchors(page):
+                yield f"{place}: docs/{name} has no heading #{anchor}"
+
+
+def named_sources(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
+    for place, line in lines:
+        for name in SOURCE_FILE.findall(line):
+            if name not in GENERATED and not (root / name).exists():
+                yield f"{place}: there is no file {name}"
+
+
+def options_by_command(reference: str) -> dict[str, set[str]]:
+    """From the generated reference of holdfastctl. The options that every command takes have the key ""."""
+    general, *sections = re.split(r"^#+ (?=`?holdfastctl )", reference, flags=re.MULTILINE)
+    found = {"": set(OPTION.findall(general))}
+    for section in sections:
+        found[section.partition("\n")[0].strip("`").removeprefix("holdfastctl ")] = set(OPTION.findall(section))
+    return found
+
+
+def commands(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
+    """Checks commands in code spans and code blocks. A sentence may also start with the name of the program."""
+    known = options_by_command((root / "docs/reference/cli.md").read_text())
+    in_block = False
+    for place, line in lines:
+        in_block ^= line.lstrip().startswith("```")
+        for code in [line] if in_block or line.startswith("    ") else line.split("`")[1::2]:
+            for typed in COMMAND.findall(code):
+                words = re.match(r"(?:[a-z][a-z-]*(?: |$))*", typed)[0].split()
+                names = [" ".join(words[:count]) for count in range(len(words), 0, -1)]
+                name = next((name for name in names if name in known), None)
+                if name is not None:
+                    for option in sorted(set(OPTION.findall(typed)) - known[name] - known[""]):
+                        yield f"{place}: holdfastctl {name} has no option {option}"
+                elif words and words[0] != "help" and not any(command.startswith(names[0] + " ") for command in known):
+                    yield f"{place}: there is no command holdfastctl {names[0]}"
+
+
+def counts(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
+    for what, pattern in COUNTS.items():
+        real = len(list(root.glob(pattern)))
+        for place, line in lines:
+            for stated in re.findall(rf"(\d+) {what}", line):
+                if int(stated) != real:
+                    yield f"{place}: there are {real} {what}, not {stated}"
+
+
+def fixed_dates(lines: list[Line]) -> Iterator[str]:
+    return (f"{place}: this example has a date that will pass" for place, line in lines if FIXED_DATE.search(line))
+
+
+def main() -> int:
+    root = pathlib.Path(sys.argv[1]).resolve()
+    files = tracked(root)
+    pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
+    findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(root, pages), *commands(root, pages),
+                *counts(root, pages), *fixed_dates(pages)]
+    print("\n".join(findings) or f"{len(files)} files, no finding")
+    return 1 if findings else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
