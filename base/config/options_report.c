@@ -148,8 +148,8 @@ void options_print_help(const struct options *o)
     if (o->examples != NULL) {
         printf("\nExamples:\n%s", o->examples);
     }
-    printf("\nOptions (flags over environment over file over default; HOLDFAST_NAME in the "
-           "environment):\n");
+    printf("\nOptions (precedence: flag, environment variable HOLDFAST_OPTION_NAME, file, "
+           "default):\n");
     for (size_t i = 0; i < o->count; i++) {
         const struct option *option = &o->table[i];
         char left[80];
@@ -168,7 +168,7 @@ void options_print_help(const struct options *o)
     }
     printf("  %-34s %s\n", "--config FILE", "read options from an INI file");
     if (o->checkable) {
-        printf("  %-34s %s\n", "--check-config", "print the configuration or its errors, and exit");
+        printf("  %-34s %s\n", "--check-config", "validate and print the configuration, then exit");
     }
-    printf("  %-34s %s\n", "--help, --version", "print and exit");
+    printf("  %-34s %s\n", "--help, --version", "print this help or the version, then exit");
 }

@@ -35,22 +35,26 @@ struct failover {
 static void failover_options(struct failover *f, int argc, char **argv)
 {
     const struct option own[] = {
-        {"cycles", 'n', OPTION_U64, &f->cycles, "20", "N", "how often the leader is killed", 1,
+        {"cycles", 'n', OPTION_U64, &f->cycles, "20", "N", "number of times to kill the leader", 1,
          CYCLES_MAX},
-        {"rate", 'r', OPTION_U64, &f->rate, "500", "N", "orders a second all the while", 1,
+        {"rate", 'r', OPTION_U64, &f->rate, "500", "N", "orders per second throughout the run", 1,
          1000000},
-        {"connections", 'c', OPTION_U64, &f->connections, "512", "N", "connections to the gateway",
-         1, HTTP_CONNECTIONS_MAX},
+        {"connections", 'c', OPTION_U64, &f->connections, "512", "N",
+         "number of connections to the gateway", 1, HTTP_CONNECTIONS_MAX},
         {"pause", 0, OPTION_DURATION, &f->pause_ms, "2s", "TIME",
-         "between all nodes ready and the next kill (up to half of it more)", 1, HOUR_MS},
-        {"seed", 0, OPTION_U64, &f->seed, "1", "N", "of the moments of killing", 0, 0},
-        {"ctl", 0, OPTION_TEXT, &f->ctl, NULL, "PATH", "holdfastctl, if not beside this program"},
+         "delay between all nodes being ready and the next kill; up to 50% is added at random", 1,
+         HOUR_MS},
+        {"seed", 0, OPTION_U64, &f->seed, "1", "N", "random seed for the timing of the kills", 0,
+         0},
+        {"ctl", 0, OPTION_TEXT, &f->ctl, NULL, "PATH",
+         "path of holdfastctl (default: next to this program)"},
         {"restart-command", 0, OPTION_TEXT, &f->restart_command, NULL, "COMMAND",
-         "brings the killed node back (holdfastctl demo up)"},
+         "command that restarts the killed node (default: holdfastctl demo up)"},
     };
     const struct options options = {
         .program = "holdfast-bench failover",
-        .summary = "kills the leader again and again: time to the first new acknowledgement",
+        .summary = "kills the leader repeatedly and measures the time until an order is "
+                   "acknowledged again",
         .examples = "  holdfast-bench failover --state .demo/demo.json --cycles 50\n",
         .table = own,
         .count = ARRAY_COUNT(own),

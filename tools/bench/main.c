@@ -11,24 +11,23 @@ static const struct {
     const char *name, *summary;
     int (*run)(int argc, char **argv);
 } commands[] = {
-    {"orders", "single orders: rate, latency, outcome", bench_orders},
-    {"failover", "kills the leader again and again: time to the first new answer", bench_failover},
-    {"sale", "a whole flash sale that checks itself", bench_sale},
-    {"draw", "a sale by draw that checks itself", bench_draw},
-    {"pages", "thousands of open sale pages, through the opening of a sale", bench_pages},
-    {"rush", "millions of people want a unit, and each must be treated rightly", bench_rush},
+    {"orders", "measure the rate and latency of single orders", bench_orders},
+    {"failover", "kill the leader repeatedly and measure the time to recover", bench_failover},
+    {"sale", "simulate a complete flash sale", bench_sale},
+    {"draw", "simulate a sale by draw", bench_draw},
+    {"pages", "simulate thousands of open sale pages while a sale opens", bench_pages},
+    {"rush", "simulate a sale with up to millions of buyers", bench_rush},
 };
 
 static void help_print(FILE *out)
 {
-    fprintf(out, "holdfast-bench: load over HTTP, with a check of the outcome\n\n"
+    fprintf(out, "holdfast-bench: generates HTTP load and verifies the outcome\n\n"
                  "usage: holdfast-bench COMMAND [options]\n\ncommands:\n");
     for (size_t i = 0; i < ARRAY_COUNT(commands); i++) {
         fprintf(out, "  %-10s %s\n", commands[i].name, commands[i].summary);
     }
-    fprintf(out, "\nholdfast-bench COMMAND --help tells the options. docs/reference/benchmarks.md "
-                 "tells how to\n"
-                 "measure.\n");
+    fprintf(out, "\nholdfast-bench COMMAND --help lists the options of a command.\n"
+                 "docs/reference/benchmarks.md explains how to measure.\n");
 }
 
 int main(int argc, char **argv)

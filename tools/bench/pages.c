@@ -14,32 +14,33 @@ static void read_options(struct pages *all, int argc, char **argv)
 {
     struct pages_options *o = &all->options;
     const struct option own[] = {
-        {"pages", 0, OPTION_U64, &o->pages, "10000", "N", "open pages, each with a user of its own",
-         1, HTTP_CONNECTIONS_MAX},
+        {"pages", 0, OPTION_U64, &o->pages, "10000", "N",
+         "number of open sale pages, each with its own user", 1, HTTP_CONNECTIONS_MAX},
         {"listeners", 0, OPTION_U64, &o->listeners, "200", "N",
-         "programs that listen to the sale's events", 0, 10000},
-        {"units", 0, OPTION_U64, &o->units, "1000", "N", "units in stock", 1, 100000},
+         "number of clients that subscribe to the sale's event stream", 0, 10000},
+        {"units", 0, OPTION_U64, &o->units, "1000", "N", "number of units in stock", 1, 100000},
         {"addresses", 0, OPTION_U64, &o->addresses, "0", "N",
-         "of this machine, from which the pages come (0: the kernel chooses)", 0, 60000},
+         "number of local source addresses from which the pages connect; 0 lets the kernel choose",
+         0, 60000},
         {"lead", 0, OPTION_DURATION, &o->lead_ms, "20s", "TIME",
-         "from the start to the opening; the pages open in its first half", 2000, 3600000},
+         "time from the start until the sale opens; the pages open during its first half", 2000,
+         3600000},
         {"rush", 0, OPTION_DURATION, &o->rush_ms, "3s", "TIME",
-         "after the opening, within which all press the button", 1, 600000},
+         "period after the opening in which all buyers press the button", 1, 600000},
         {"after", 0, OPTION_DURATION, &o->after_ms, "10s", "TIME",
          "how long the pages stay open after the rush", 0, 3600000},
         {"limit", 0, OPTION_DURATION, &o->limit_ms, "120s", "TIME",
-         "give up so long after the opening", 1000, 3600000},
-        {"seed", 0, OPTION_U64, &o->seed, "1", "N", "of the pages' moments", 0, 0},
+         "time limit, counted from the opening", 1000, 3600000},
+        {"seed", 0, OPTION_U64, &o->seed, "1", "N", "random seed for the buyers' timing", 0, 0},
         {"user-token-secret-file", 0, OPTION_TEXT, &o->user_token_secret_path, NULL, "FILE",
-         "secret of the users' tokens (HS256)"},
+         "file with the secret that signs user tokens (HS256)"},
         {"quiet", 0, OPTION_FLAG, &all->report.quiet, "false", NULL,
-         "do not tell the story on stderr"},
+         "do not print progress to standard error"},
     };
     const struct options options = {
         .program = "holdfast-bench pages",
-        .summary =
-            "thousands of open sale pages, through the opening of a sale for which all press "
-            "the button;\nexits 1 if a page would show an error, or a figure is wrong",
+        .summary = "simulates thousands of open sale pages while a sale opens and all buyers "
+                   "order;\nexits with 1 if a page would show an error or a check fails",
         .examples = "  holdfast-bench pages --state .demo/demo.json --addresses 500\n",
         .table = own,
         .count = ARRAY_COUNT(own),
