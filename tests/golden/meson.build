@@ -28,4 +28,8 @@ foreach data_format : ['1', '2', '3', '4']
     args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
     suite: 'main', timeout: 180, depends: [first_format, holdfast_gateway, holdfastctl])
 endforeach
+# What holdfastctl of that commit printed for programs.
+test('golden-cli-feda2b08', find_program('python3'),
+  args: [files('cli.py'), meson.project_build_root(), meson.current_source_dir() / 'cli-feda2b08'],
+  suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
 test('golden-columns', find_program('python3'), args: files('columns.py'), suite: 'tidy')
