@@ -32,6 +32,7 @@
 #include "gateway/pages/server/pages.h"
 #include "net/client/client.h"
 #include "net/link/address.h"
+#include "proto/format.h"
 
 #define HEAP_SIZE (16 << 20) /* for about a thousand requests at once */
 
@@ -191,6 +192,7 @@ static const struct options options = {
     .table = table,
     .count = ARRAY_COUNT(table),
     .checkable = true,
+    .format_newest = FORMAT_NEWEST,
 };
 
 static int read_networks(const char *option, const struct option_list *texts,

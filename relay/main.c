@@ -19,6 +19,7 @@
 #include "base/failpoint.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "proto/format.h"
 #include "relay/relay.h"
 #include "relay/status.h"
 #include "storage/postgres/connection/connect.h"
@@ -63,6 +64,7 @@ static const struct options options = {
     .table = table,
     .count = ARRAY_COUNT(table),
     .checkable = true,
+    .format_newest = FORMAT_NEWEST,
 };
 
 /* Each returns NULL, or what is wrong. */

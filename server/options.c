@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/str.h"
+#include "proto/format.h"
 #include "proto/limits.h"
 #include "storage/postgres/connection/connect.h"
 
@@ -148,6 +149,7 @@ static const struct options options = {
     .table = table,
     .count = ARRAY_COUNT(table),
     .checkable = true,
+    .format_newest = FORMAT_NEWEST,
 };
 
 static enum options_result invalid(const char *what, const char *value)

@@ -8,7 +8,6 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "base/commit.h"
 #include "base/log.h"
 #include "base/str.h"
 
@@ -339,7 +338,7 @@ static enum options_result read_flags(const struct options *o, int argc, char **
             return OPTIONS_HELP;
         }
         if (strcmp(a, "--version") == 0) {
-            printf("%s %s %s\n", o->program, HOLDFAST_VERSION, program_commit);
+            options_print_version(o);
             return OPTIONS_HELP;
         }
         const char *equals = strchr(a, '=');

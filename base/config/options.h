@@ -53,6 +53,7 @@ struct options {
     size_t count;
     bool checkable; /* understands --check-config: the program asks options_check_only */
     bool file_only; /* the environment gives none of them: for who must know what the file says */
+    unsigned format_newest; /* --version names this data format; 0 for none */
 };
 
 enum options_result {
@@ -73,6 +74,10 @@ bool options_check_only(void);
 
 /* Prints each value as a line of a file, with where it came from; passwords in URLs are left out. */
 void options_print_values(const struct options *o);
+
+/* Prints the line of --version: "PROGRAM VERSION COMMIT format N". Scripts read its words by position, so a
+ * new word goes at the end. */
+void options_print_version(const struct options *o);
 
 /* By flag, environment or file: it is not the default. */
 bool option_is_given(const struct options *o, const void *value);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/commit.h"
 #include "base/config/options_internal.h"
 #include "base/log.h"
 
@@ -140,6 +141,15 @@ void options_print_values(const struct options *o)
         print_value(option);
         printf(" ; %s\n", origin);
     }
+}
+
+void options_print_version(const struct options *o)
+{
+    printf("%s %s %s", o->program, HOLDFAST_VERSION, program_commit);
+    if (o->format_newest != 0) {
+        printf(" format %u", o->format_newest);
+    }
+    printf("\n");
 }
 
 void options_print_help(const struct options *o)

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/config/options.h"
 #include "base/log.h"
+#include "proto/format.h"
 #include "tools/bench/bench.h"
 
 static const struct {
@@ -44,7 +46,8 @@ int main(int argc, char **argv)
         }
     }
     if (strcmp(argv[1], "--version") == 0) {
-        printf("holdfast-bench %s\n", HOLDFAST_VERSION);
+        options_print_version(
+            &(struct options){.program = "holdfast-bench", .format_newest = FORMAT_NEWEST});
         return 0;
     }
     if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "help") == 0) {

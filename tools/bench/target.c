@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "proto/format.h"
 
 #define CALL_PATIENCE_MS 20000
 
@@ -50,6 +51,7 @@ void target_options_read(struct target *t, const struct options *own, int argc, 
     memcpy(table, common, sizeof common);
     memcpy(table + ARRAY_COUNT(common), own->table, own->count * sizeof table[0]);
     all.table = table;
+    all.format_newest = FORMAT_NEWEST;
     all.count = ARRAY_COUNT(common) + own->count;
     int operands;
     enum options_result result = options_parse(&all, argc, argv, &operands);

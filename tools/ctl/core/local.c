@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/commit.h"
+#include "proto/format.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/help/pages.h"
 
@@ -17,8 +18,9 @@ enum ctl_exit completion_print(struct ctl *ctl)
 
 enum ctl_exit version_print(struct ctl *ctl)
 {
-    ctl_print(ctl, "program, version, commit",
-              json_pack("{s:s, s:s, s:s}", "program", "holdfastctl", "version", HOLDFAST_VERSION,
-                        "commit", program_commit));
+    ctl_print(ctl, "program, version, commit, format_newest",
+              json_pack("{s:s, s:s, s:s, s:i}", "program", "holdfastctl", "version",
+                        HOLDFAST_VERSION, "commit", program_commit, "format_newest",
+                        (int)FORMAT_NEWEST));
     return CTL_OK;
 }
