@@ -22,7 +22,7 @@ PERTURB_PATTERN = "165"
 
 
 def call(*command: str, **environment: str) -> bool:
-    """When the runner is interrupted, it ends the command and waits for it, so that no server is left running."""
+    """When the runner is interrupted, it ends the command and waits for it."""
     with subprocess.Popen(command, env={**os.environ, **environment}, stdin=subprocess.DEVNULL) as child:
         try:
             return child.wait() == 0
