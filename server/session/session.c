@@ -276,6 +276,11 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
     Holdfast__Request *request = holdfast__request__unpack(&all->arena.allocator, size, data);
     if (request == NULL) {
         link_close(l);
+    } else if (request->body_case == HOLDFAST__REQUEST__BODY__NOT_SET && s->rights != 0 &&
+               s->rights != RIGHTS_ALL) {
+        /* A newer client sent it. It is not passed on: the leader would run it with this node's permissions. */
+        session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_UNSUPPORTED,
+                               "this version does not know the request");
     } else if (!rights_allow_request(s->rights, request->body_case)) {
         refuse_request(s, request);
     } else if (request->pass_on && s->node->pass_on != NULL &&
