@@ -1,4 +1,4 @@
-/* A link alone: frames of S bytes over loopback, both ends on one loop and so on one core. One line
+/* An encrypted link alone: frames of S bytes over loopback, both ends on one loop and so on one core. One line
  * of result. The sender fills its queue in each iteration, so frames are joined as they would be
  * under load.
  *
@@ -98,6 +98,8 @@ int main(int argc, char **argv)
     b.ends_ns = seconds * 1000000000u;
     CHECK(uv_loop_init(&b.loop) == 0);
     struct link_identity identity = {.service = LINK_SERVICE_NODE, .id = 1};
+    memset(identity.keys.roots.keys, 7, CREDENTIAL_KEY_SIZE);
+    credential_derive(&identity.keys.credential, &identity.keys.roots, STR_LITERAL("node/1"));
     const struct link_options options = {.frame_size_max = sizeof b.data,
                                          .output_size_max = 4 * sizeof b.data};
     const struct link_callbacks callbacks = {bench_open, bench_frame, bench_closed};

@@ -242,6 +242,9 @@ static void node_main(struct node *n)
                                     .start = REPLICA_NEW,
                                     .formats = {1, 1},
                                     .bootstrap_count = NODES};
+    char name[CREDENTIAL_NAME_SIZE];
+    credential_node_name(n->id, name);
+    credential_derive(&config.identity.keys.credential, &identity.keys.roots, str_from(name));
     for (size_t i = 0; i < NODES; i++) {
         config.bootstrap[i].id = nodes[i].id;
         config.bootstrap[i].role = REPLICA_VOTER;
@@ -394,7 +397,7 @@ int main(int argc, char **argv)
     CHECK(shared != MAP_FAILED);
     nodes = shared->nodes;
     CHECK(sodium_init() >= 0);
-    randombytes_buf(identity.keys.shared, sizeof identity.keys.shared);
+    randombytes_buf(identity.keys.roots.keys, CREDENTIAL_KEY_SIZE);
     randombytes_buf(identity.cluster_id, sizeof identity.cluster_id);
     data = malloc(size);
     CHECK(data != NULL);

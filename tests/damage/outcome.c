@@ -93,7 +93,7 @@ static void start(const struct template *t, const char *directory, struct belief
                     (char *)(uintptr_t)directory,
                     (char[]){"--cluster-id"},
                     cluster,
-                    (char[]){"--cluster-key-file"},
+                    (char[]){"--root-key-file"},
                     (char *)(uintptr_t)t->key_file,
                     (char[]){"--listen-raft"},
                     (char[]){"127.0.0.1:0"},

@@ -83,7 +83,7 @@ static void spawn(size_t i)
     snprintf(text[3], sizeof text[3], "%s/log%zu", dir, i + 1);
     const char *fixed[] = {binary,       "--id",
                            text[0],      "--data-dir",
-                           text[1],      "--cluster-key-file",
+                           text[1],      "--root-key-file",
                            text[2],      "--cluster-id",
                            CLUSTER,      "--users-max",
                            "100000",     "--orders-max",
@@ -574,7 +574,9 @@ static void open_client(void)
     int fd = open(path, O_WRONLY | O_CREAT, 0600);
     CHECK(write(fd, hex, 2 * LINK_KEY_SIZE) == 2 * LINK_KEY_SIZE);
     close(fd);
-    memcpy(config.keys.shared, key, sizeof key);
+    struct credential_roots roots = {0};
+    memcpy(roots.keys, key, sizeof key);
+    credential_derive(&config.keys.credential, &roots, STR_LITERAL("admin/test"));
     for (size_t i = 0; i < NODES; i++) {
         snprintf(endpoint[i], sizeof endpoint[i], "127.0.0.1:%u", nodes[i].node_port);
         endpoints[i] = endpoint[i];
