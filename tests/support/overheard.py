@@ -1,9 +1,23 @@
 """What processes say to each other over the network, as somebody hears it who listens in between. Needs root, and a network
 namespace in which nobody else talks."""
+import os
 import socket
+import subprocess
+import sys
 import time
 
 ETH_P_ALL = 3
+OWN_NETWORK = "HOLDFAST_TEST_OWN_NETWORK"
+
+
+def enter_network():
+    """If root runs this script, starts it again in a network namespace of its own. Returns whether it is in one."""
+    if os.environ.get(OWN_NETWORK):
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    elif os.geteuid() == 0:
+        os.environ[OWN_NETWORK] = "1"
+        os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
+    return OWN_NETWORK in os.environ
 
 
 def overheard(ports, seconds=1.0):

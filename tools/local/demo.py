@@ -21,8 +21,9 @@ wait until a leader takes commands and the gateways say they are ready → shop.
 that up may be run again after anything.
 
 Failure modes: a process that ends, or a cluster that is not ready in time: the tail of the log that matters is shown,
-what this run started is stopped, data stay.
+what this run started is stopped, data stay. A shop that never started is forgotten (demo_shop.py).
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -35,9 +36,10 @@ import typing
 
 import demo_gateways
 import demo_postgres
+import demo_shop
 import programs
 from demo_files import FAILURE, OK, POLL_S, REFUSED, SECOND, Directory, Failed, clean_environment, hint, say
-from processes import Child, release_ports, start_time
+from processes import Child, start_time
 
 GRACE_S = 15  # to end by itself
 # In the order in which they depend on each other, so that the last orders still reach the last webhook. PostgreSQL's word
@@ -104,7 +106,11 @@ class Demo(Directory):
         for prefix, number in STAGES:
             children = [c for c in (self.child(name) for name in names if name.startswith(prefix)) if c.poll() is None]
             for child in children:
-                child.send_signal(number)
+                if prefix == "shop":  # it may be a script that has started a server; it leads its process group
+                    with contextlib.suppress(ProcessLookupError):
+                        os.killpg(child.pid, number)
+                else:
+                    child.send_signal(number)
             give_up = time.monotonic() + GRACE_S
             for child in children:
                 try:
@@ -124,7 +130,7 @@ class Demo(Directory):
         names = [*(databases if self.state["postgres"]["mode"] == "private" else []),
                  *(f"node-{n['id']}" for n in self.state["nodes"]), *["relay", "relay-b"][:len(databases)],
                  *demo_gateways.names(self)]
-        return names + ["shop"] * ("shop" in self.state)
+        return names + ["shop"] * demo_shop.has_process(self)
 
     def program(self, name: str) -> str:
         """In --bin, beside holdfastctl, where the build puts it, where it is installed."""
@@ -158,20 +164,6 @@ class Demo(Directory):
             self.start(name, [self.program("holdfast-relay"), f"--listen=127.0.0.1:{self.port(name)}",
                               f"--postgres-url-file={file}", "--timeout=10s"])  # less than GRACE_S
 
-    def start_shop(self) -> None:
-        """A program in front of holdfast, in which people buy with a browser. It may call the cluster as it begins."""
-        if "shop" not in self.state:
-            return
-        # A proxy that this shell names could not reach this cluster, and would be sent its keys. It stays in use for what is
-        # outside.
-        environment = self.environment()
-        others = environment.get("no_proxy", environment.get("NO_PROXY", ""))
-        environment["no_proxy"] = others if others == "*" else ",".join(filter(None, ("127.0.0.1,localhost", others)))
-        release_ports()  # it may be a program that does not ask for SO_REUSEADDR
-        self.start("shop", ["/usr/bin/python3", self.state["shop"]], environment)
-        while not listens(self.port("shop-server")):
-            self.pause("shop", "does not listen in time")
-
     # ---- readiness ----
 
     def wait_from_now(self) -> None:
@@ -196,7 +188,10 @@ class Demo(Directory):
             self.pause(f"node-{silent}", "is not ready in time")
         while self.databases() and not (self.ctl("persist", "status", "--timeout", "1s") or {}).get("connected"):
             self.pause("node-1", "answers, but no persister reaches PostgreSQL")
-        for name in [n for n in self.wanted() if n.startswith(("gateway", "relay"))]:
+        self.wait_http_ready([n for n in self.wanted() if n.startswith(("gateway", "relay"))])
+
+    def wait_http_ready(self, names: list[str]) -> None:
+        for name in names:
             while not is_ready(self.state[name]["port"]):
                 self.pause(name, "is not ready in time")
 
@@ -228,9 +223,12 @@ class Demo(Directory):
                          f"holdfastctl demo down --wipe --dir {self.dir}, or another --dir", REFUSED)
 
     def up(self) -> dict[str, typing.Any]:
+        shop = demo_shop.parse(self.options["shop"]) if "shop" in self.options else None
         self.open(create=True)
         self.check_same()
         demo_gateways.choose(self)
+        was_running = [name for name in self.state["processes"] if self.is_up(name)]
+        demo_shop.choose(self, shop or self.state.get("shop"))
         self.wait_from_now()
         already = all(map(self.is_up, self.wanted()))
         # Those that an earlier start has left behind would count as ended while this one waits for PostgreSQL.
@@ -246,12 +244,13 @@ class Demo(Directory):
                 self.write_env()
             self.wait_ready()
             self.settle()
-            self.start_shop()
+            demo_shop.start(self)
         except (Failed, OSError) as e:
             (e if isinstance(e, Failed) else Failed(str(e))).tell()
             if self.started:
                 self.stop(self.started)
                 say(f"what was started is stopped again; data and logs are in {self.dir}")
+            demo_shop.forget_if_never_started(self, was_running)
             raise Failed("", status=e.status if isinstance(e, Failed) else FAILURE) from None
         say("it is up already" if already else "it is up")
         if self.link_keys().cluster_key:
@@ -308,11 +307,6 @@ class Demo(Directory):
         self.read_state()
         running = [str(self.child(name).pid) for name in demo_gateways.names(self) if self.is_up(name)]
         hint(f"kill -HUP {' '.join(running)}" if running else f"holdfastctl demo up --dir {self.dir}")
-
-
-def listens(port: int) -> bool:
-    with socket.socket() as s:
-        return s.connect_ex(("127.0.0.1", port)) == 0
 
 
 def is_ready(port: int) -> bool:

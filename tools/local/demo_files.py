@@ -130,7 +130,7 @@ class Directory:
 
     def keep_given(self) -> None:
         """What is given counts from now on, also when the cluster is started again without it."""
-        given = {name: os.path.realpath(self.options[name]) for name in ("bin", "node-config", "shop") if name in self.options}
+        given = {name: os.path.realpath(self.options[name]) for name in ("bin", "node-config") if name in self.options}
         if self.state["processes"] and not given.items() <= self.state.items():
             say("nodes that run already keep their programs and configuration until they are started again")
         self.state.update(given)

@@ -42,11 +42,9 @@ def start(demo: "Demo") -> None:
     s, more = demo.state, ["--drain-timeout=10s"]  # less than GRACE_S
     more += ["--picture-hosts=*", *([f"--words-dir={demo.path('words')}"] if os.path.isdir(demo.path("words")) else [])]
     if "shop" in s:
-        if "shop_url" not in s["addresses"]:
-            s["addresses"]["shop_url"] = f"http://127.0.0.1:{demo.port('shop-server')}"
-            demo.stop(names(demo))  # they must learn of the checkout
         url = s["addresses"]["shop_url"]
-        more += [f"--allow-origin={url}", f"--checkout-url={url}/checkout?order={{token}}",
+        origin = "/".join(url.split("/")[:3])
+        more += [f"--allow-origin={origin}", f"--checkout-url={url}/checkout?order={{token}}",
                  f"--checkout-secret-file={s['secrets']['checkout_secret_file']}"]
     files = [s["secrets"][f"{name}_file"] for name in ("api_keys", "user_token_secret", "payment_secret")]
     for number, name in enumerate(names(demo), 1):

@@ -15,18 +15,8 @@ import sys
 
 import harness  # noqa: F401
 from cluster import Cluster, Load
-from overheard import overheard
+from overheard import enter_network, overheard
 from processes import Process
-
-OWN_NETWORK = "HOLDFAST_TEST_OWN_NETWORK"
-
-
-def enter_network():
-    if os.environ.get(OWN_NETWORK):
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    elif os.geteuid() == 0:
-        os.environ[OWN_NETWORK] = "1"
-        os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
 
 
 def restart(c, node, *more, without_shared_key=False):
@@ -150,7 +140,7 @@ def check_changed(c):
 
 
 def main():
-    enter_network()
+    can_capture = enter_network()
     build = sys.argv[1]
     with Cluster(build, cluster_key=True) as c:
         c.ctl("cluster", "database", "none", "--yes")  # or nobody could read the audit log
@@ -161,7 +151,7 @@ def main():
         c.shop("S", "A", 100000)
         with Load(c, "S", "A", threads=4) as load:
             load.wait_for(200)
-            if OWN_NETWORK in os.environ:
+            if can_capture:
                 assert b"k:backend" in overheard(ports), "the test does not hear what it must not hear later"
             for node in c.nodes:
                 restart(c, node, "--root-key-file", root)
@@ -178,7 +168,7 @@ def main():
             for node in c.nodes:
                 restart(c, node, "--root-key-file", root, without_shared_key=True)
             load.wait_for(200)
-            if OWN_NETWORK in os.environ:
+            if can_capture:
                 heard = overheard(ports)
                 assert len(heard) > 10000 and b"k:backend" not in heard, "an order can be read"
         load.check()

@@ -8,6 +8,12 @@ foreach name : ['audit', 'counts', 'resources', 'nodes', 'demo', 'operator']
     depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
 endforeach
 
+# The demo's credentials and encrypted links; and what `demo up --shop` accepts.
+foreach name : ['links', 'shops']
+  test('demo-' + name, find_program('python3'), args: [files('demo_' + name + '.py'), holdfastctl],
+    depends: [holdfastd, holdfast_gateway], suite: 'cluster', timeout: 300)
+endforeach
+
 # holdfastctl webhook and outbox on tables alone, without a relay.
 test('ctl-outbox', find_program('python3'), args: [files('ctl_outbox.py'), holdfastctl],
   suite: 'cluster', timeout: 300)

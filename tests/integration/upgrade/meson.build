@@ -13,6 +13,11 @@ test('upgrade-6223a82', find_program('python3'),
   args: [files('upgrade_rolling.py'), '6223a82', meson.project_build_root(), '--seconds', '0', '--again', '2', '--raise'],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
+# A demo directory of the last release whose demo used the cluster key.
+test('upgrade-demo', find_program('python3'),
+  args: [files('upgrade_demo.py'), 'feda2b08', meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
 # With PostgreSQL, and payments of before, in between and after.
 test('upgrade-payments', find_program('python3'),
   args: [files('upgrade_payments.py'), '4bd068a', meson.project_build_root()],

@@ -124,9 +124,9 @@ static const struct ctl_command demo_commands[] = {
         "directory of the holdfast programs, if they are not found automatically"},
        {"node-config", CTL_FILE, "FILE",
         "additional node options, in the format of holdfastd --config"},
-       {"shop", CTL_FILE, "FILE",
-        "also run this shop, a Python program such as examples/shop/shop.py; its buyers pay "
-        "there"},
+       {"shop", CTL_FILE, "FILE|URL",
+        "the shop where buyers pay: an executable or a Python file to run, such as "
+        "examples/shop/shop.py, or the URL of a shop that you run yourself"},
        {"wait", CTL_DURATION, "TIME", "how long to wait for the cluster to become ready",
         .initial = "60s",
         .min = 1, .max = 3600000}),

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""The keys of `holdfastctl demo up`, and what can be read on its links. Arguments: see ctl_case.py.
+
+Run by root, the tests have a network namespace of their own, in which they capture the demo's traffic.
+"""
+import concurrent.futures
+import itertools
+import json
+import os
+import pathlib
+import urllib.request
+
+import harness  # noqa: F401
+from overheard import enter_network, overheard
+
+CAN_CAPTURE = enter_network()  # before ctl_case takes its argument
+
+from ctl_case import BASE, OK, Case, Demo, main, remove_all  # noqa: E402
+from link_keys import LinkKeys  # noqa: E402
+from programs import write_private  # noqa: E402
+
+BUYER = "buyer-4711"
+
+
+def tearDownModule():
+    remove_all()
+
+
+def place_order(demo, url, number):
+    key = pathlib.Path(demo.info["secrets"]["backend_key_file"]).read_text().strip()
+    body = {"sale_id": "S", "user_id": f"{BUYER}-{number}", "lines": [{"sku": "A", "quantity": 1}]}
+    headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json", "Idempotency-Key": f'"{number}"'}
+    request = urllib.request.Request(url + "/v1/orders", json.dumps(body).encode(), headers)
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as answer:
+        assert answer.status == 201
+
+
+class Links(Case):
+    def start(self, demo):
+        self.addCleanup(lambda: self.assertEqual(demo.down()[0], OK))
+        demo.up()
+        demo.json("sku", "put", "A")
+        demo.json("sku", "adjust", "A", "1000000")
+        demo.json("sale", "put", "S", "--currency", "EUR", "--offer", "A=100", "--opens", "-1m", "--closes", "+1h")
+        return demo
+
+    def capture(self, demo):
+        """Returns what was sent to the Raft ports and to the client ports of the nodes during 20 orders or more."""
+        if not CAN_CAPTURE:
+            self.skipTest("capturing packets needs root")
+        ports = [{node[kind] for node in demo.state()["nodes"]} for kind in ("raft_port", "node_port")]
+        urls, numbers, heard, placed = itertools.cycle(demo.info["urls"].split(",")), itertools.count(), [b"", b""], 0
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            while placed < 20 or min(map(len, heard)) < 10000:
+                captures = [pool.submit(overheard, some) for some in ports]
+                while not all(capture.done() for capture in captures):
+                    place_order(demo, next(urls), next(numbers))
+                    placed += 1
+                heard = [before + capture.result() for before, capture in zip(heard, captures)]
+                self.assertLess(placed, 100000, "nothing is captured")
+        return heard
+
+    def test_a_new_demo_is_encrypted(self):
+        demo = self.start(Demo("new", "--no-postgres", "--gateways", "2"))
+        credential = pathlib.Path(demo.info["secrets"]["cluster_key_file"])
+        self.assertIn(f"export HOLDFAST_CLUSTER_KEY_FILE={credential}\n", pathlib.Path(demo.info["env"]).read_text())
+        keys = LinkKeys.in_folder(os.path.join(demo.dir, "secrets"))
+        demo.json("credential", "create", "admin/local", os.path.join(BASE, "made"), "--root-key-file", keys.node_file)
+        self.assertEqual(credential.read_text(), pathlib.Path(BASE, "made").read_text())
+        for name, row in demo.state()["processes"].items():
+            words = pathlib.Path(f"/proc/{row['pid']}/cmdline").read_text().split("\0")
+            is_node = name.startswith("node-")
+            self.assertEqual((keys.node_file in words, "--cluster-key-file" in words), (is_node, not is_node), name)
+        for name, expected in (("gateway", "admin/gateway-1"), ("gateway-2", "gateway/gateway-2")):
+            self.assertIn(f"credential={expected}", pathlib.Path(demo.dir, f"log/{name}.log").read_text())
+        for heard in self.capture(demo):
+            self.assertFalse(BUYER.encode() in heard, "a buyer's id is in clear text")
+
+    def test_a_demo_with_a_cluster_key_keeps_it(self):
+        """It also shows that a capture finds the buyer on links that are not encrypted."""
+        demo = Demo("old", "--no-postgres")
+        key = os.path.join(demo.dir, "secrets/cluster-key")
+        os.makedirs(os.path.dirname(key), 0o700)
+        write_private(key, os.urandom(32).hex())
+        self.start(demo)
+        self.assertEqual(demo.info["secrets"]["cluster_key_file"], key)
+        self.assertIn("not encrypted", demo.run("demo", "up", "--dir", demo.dir)[2])
+        for heard in self.capture(demo):
+            self.assertTrue(BUYER.encode() in heard)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,102 @@
+#!/usr/bin/env python3
+"""`holdfastctl demo up --shop` with an executable, a Python file, a URL, and shops that fail. Arguments: see ctl_case.py."""
+import json
+import os
+import pathlib
+import urllib.request
+
+import harness  # noqa: F401
+from ctl_case import BASE, FAILURE, OK, USAGE, Case, Demo, main, remove_all, run
+from demo_shop import listens
+from processes import free_port, wait_until
+
+SERVER = """import http.server, os, urllib.parse
+own = urllib.parse.urlparse(os.environ["HOLDFAST_SHOP_URL"])
+http.server.HTTPServer((own.hostname, own.port), http.server.BaseHTTPRequestHandler).serve_forever()
+"""
+
+
+def tearDownModule():
+    remove_all()
+
+
+def write(name, text, mode=0o644):
+    path = pathlib.Path(BASE, name)
+    path.write_text(text)
+    path.chmod(mode)
+    return str(path)
+
+
+class Shops(Case):
+    def setUp(self):
+        self.demo = Demo(self._testMethodName, "--nodes", "1", "--no-postgres")
+        self.addCleanup(lambda: self.assertEqual(self.demo.down()[0], OK))
+        self.demo.up()
+
+    def up(self, shop, status=OK, says=""):
+        got, _, err = run("demo", "up", "--dir", self.demo.dir, "--shop", shop, "--wait", "120s")
+        self.assertEqual((got, says in err), (status, True), err)
+
+    def assert_running(self, *names):
+        """These processes run, and `demo up` without --shop has nothing to do."""
+        status, out, err = run("demo", "status", "--dir", self.demo.dir, "-o", "json")
+        self.assertEqual((status, sorted(p["name"] for p in json.loads(out))), (OK, sorted(["node-1", *names])), err)
+        self.assertTrue(self.demo.up().info["already_up"])
+        self.assertEqual(urllib.request.urlopen(self.demo.info["url"] + "/readyz", timeout=60).status, 200)
+
+    def gateway_options(self):
+        return pathlib.Path(f"/proc/{self.demo.pid('gateway')}/cmdline").read_text().split("\0")
+
+    def test_an_executable(self):
+        self.up(write("shop.sh", f"#!/bin/sh\n/usr/bin/python3 {write('server.py', SERVER)}\necho ended\n", 0o755))
+        self.assert_running("gateway", "shop")
+        port = int(self.demo.info["shop_url"].rpartition(":")[2])
+        self.assertTrue(listens(port))
+        self.assertEqual(run("demo", "down", "--dir", self.demo.dir)[0], OK)
+        self.assertTrue(wait_until(lambda: not listens(port)), "the server that the script started still runs")
+        self.demo.up()
+        self.assert_running("gateway", "shop")
+
+    def test_python_files(self):
+        for name, mode in (("plain.py", 0o644), ("executable.py", 0o755), ("no-suffix", 0o644), ("no-first-line", 0o755)):
+            path = write(name, SERVER, mode)
+            self.up(path)
+            self.assertIn(path, pathlib.Path(f"/proc/{self.demo.pid('shop')}/cmdline").read_text())
+        self.assert_running("gateway", "shop")
+
+    def test_a_url(self):
+        self.up(write("first.py", SERVER))
+        origin = f"http://127.0.0.1:{free_port()}"
+        self.up(origin + "/store/")
+        self.assert_running("gateway")
+        self.assertIn(f"--allow-origin={origin}", self.gateway_options())
+        self.assertIn(f"--checkout-url={origin}/store/checkout?order={{token}}", self.gateway_options())
+        self.assertIn(f"export HOLDFAST_SHOP_URL={origin}/store\n", pathlib.Path(self.demo.info["env"]).read_text())
+
+    def test_what_cannot_be_a_shop_changes_nothing(self):
+        before = self.demo.state()
+        self.up(write("shop.mjs", "import http from 'node:http';\n"), USAGE, "chmod +x")
+        for wrong in (os.path.join(BASE, "missing"), BASE, "127.0.0.1:3000"):
+            self.up(wrong, USAGE, "neither a file nor a URL")
+        for wrong in ("http://", "http://127.0.0.1:port", "http://127.0.0.1:3000/?a=b"):
+            self.up(wrong, USAGE, "must have the form")
+        self.assertEqual(self.demo.state(), before)
+        self.assert_running("gateway")
+
+    def test_a_shop_that_never_started_is_forgotten(self):
+        broken = write("broken", "#!/bin/sh\necho it will not sell >&2\nexit 1\n", 0o755)
+        self.up(broken, FAILURE, "it will not sell")
+        self.assert_running("gateway")
+        self.assertIsNone(self.demo.info["shop_url"])
+        self.assertFalse([word for word in self.gateway_options() if word.startswith("--checkout")])
+        self.assertIn("unset HOLDFAST_SHOP_URL", pathlib.Path(self.demo.info["env"]).read_text())
+
+        working = write("working.py", SERVER)
+        self.up(working)
+        self.up(broken, FAILURE, "does not keep it")
+        self.assert_running("gateway", "shop")
+        self.assertEqual(self.demo.state()["shop"], working)
+
+
+if __name__ == "__main__":
+    main()
