@@ -2,8 +2,10 @@
  *
  * A ring of the newest entries: PostgreSQL has all of them, if there is one. An entry's texts stand one behind the other,
  * for no command has long ones everywhere. Erasing a person leaves the entry. */
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
+#include "engine/audit_log.h"
+
+#include "engine/state/status.h"
+#include "engine/views.h"
 
 static struct str *text_of(struct audit_texts *t, int i)
 {

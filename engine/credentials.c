@@ -1,5 +1,8 @@
 /* Credentials that were revoked. Each can be made again from the root key, so its name is refused for ever. */
-#include "engine/parts.h"
+#include "engine/credentials.h"
+
+#include "engine/state/status.h"
+#include "engine/views.h"
 
 static struct str name_of(const struct revoked *x)
 {

@@ -7,15 +7,21 @@
  * A finished order stays while PostgreSQL lacks an event of it. Events are acknowledged from the front of the ring
  * only, so the retirement of orders waits at the first that is held: the others are no better
  * off. */
+#include "engine/deadline.h"
+
 #include "base/failpoint.h"
+#include "engine/cluster/database.h"
 #include "engine/event_queue.h"
+#include "engine/lease.h"
 #include "engine/orders/idempotency.h"
 #include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/sales/line.h"
-#include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/orders/order_settle.h"
+#include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
+#include "engine/sales/sale_retire.h"
+#include "engine/sales/stock_report.h"
+#include "engine/sales/turns.h"
+#include "engine/views.h"
 
 /* Thousands of rights may end at once, each with an event: they leave half of the backlog to orders, and wait
  * until PostgreSQL has caught up. Nobody can use them meanwhile. */

@@ -9,15 +9,39 @@
 #include <stdlib.h>
 
 #include "base/pages.h"
+#include "engine/audit_log.h"
+#include "engine/cluster/database.h"
+#include "engine/cluster/format.h"
+#include "engine/cluster/limits.h"
+#include "engine/credentials.h"
+#include "engine/deadline.h"
 #include "engine/event_queue.h"
+#include "engine/lease.h"
+#include "engine/orders/fingerprint.h"
 #include "engine/orders/idempotency.h"
-#include "engine/orders/order.h"
-#include "engine/parts.h"
+#include "engine/orders/order_place.h"
+#include "engine/orders/order_recall.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_replace.h"
+#include "engine/orders/order_update.h"
 #include "engine/payments/payment.h"
+#include "engine/payments/payment_refund.h"
+#include "engine/payments/payment_regain.h"
+#include "engine/payments/returnable.h"
+#include "engine/precondition.h"
+#include "engine/sales/denial.h"
+#include "engine/sales/draw.h"
+#include "engine/sales/eligibility.h"
 #include "engine/sales/line.h"
+#include "engine/sales/rehearsal.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/sale_command.h"
+#include "engine/sales/sale_page.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/sales/stock_change.h"
+#include "engine/sales/turns_run.h"
+#include "engine/state/derived.h"
+#include "engine/state/layout.h"
 #include "proto/command/batch.h"
 #include "proto/format.h"
 #include "proto/record/order_id.h"
@@ -43,6 +67,12 @@ void engine_destroy(struct engine *e)
     memory_release_retired(&e->retired_memory);
     memory_release(&e->root_memory);
     free(e);
+}
+
+void engine_make_room(struct engine *e, const struct command_limits *room)
+{
+    CHECK(e->memory.base == NULL);
+    e->room = *room;
 }
 
 void engine_populate(struct engine *e)
@@ -97,18 +127,6 @@ _Static_assert(TABLE_COUNT + 2 <= ENGINE_AHEAD_COUNT, "tables but the root, thre
 int engine_memory_warm(struct engine_memory part)
 {
     return pages_warm(part.at, part.size);
-}
-
-enum result refuse_not_found(struct reply *r, enum reply_subject subject)
-{
-    r->detail = subject;
-    return RESULT_NOT_FOUND;
-}
-
-enum result refuse_capacity(struct reply *r, enum engine_limit limit)
-{
-    r->detail = limit;
-    return RESULT_CAPACITY;
 }
 
 static enum result init(struct engine *e, const struct command *c, struct reply *r)
@@ -532,26 +550,6 @@ void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t si
     }
 }
 
-uint64_t engine_index(const struct engine *e)
-{
-    return e->root->index;
-}
-
-int64_t engine_time_ms(const struct engine *e)
-{
-    return e->root->time_ms;
-}
-
-bool engine_initialized(const struct engine *e)
-{
-    return e->root->initialized != 0;
-}
-
-uint32_t engine_shards(const struct engine *e)
-{
-    return e->root->shards;
-}
-
 uint64_t engine_digest(struct engine *e)
 {
     uint64_t digest = tables_digest(&e->tables);
@@ -576,46 +574,4 @@ enum engine_mark engine_get_mark(const struct engine *e, uint64_t index, uint64_
         }
     }
     return ENGINE_MARK_UNKNOWN;
-}
-
-void engine_get_stats(const struct engine *e, struct engine_stats *out)
-{
-    *out = e->stats;
-    out->skus = slab_live(e, TABLE_SKU);
-    out->sales = slab_live(e, TABLE_SALE);
-    out->users = slab_live(e, TABLE_USER);
-    out->eligibilities = slab_live(e, TABLE_MEMBER);
-    out->orders = slab_live(e, TABLE_ORDER);
-    out->orders_pending = e->root->orders_pending;
-    out->idempotency_keys = slab_live(e, TABLE_ANSWER);
-    out->leases = slab_live(e, TABLE_LEASE);
-    out->denials = e->denied_users;
-    out->events = e->root->event_next - e->root->event_first;
-}
-
-void engine_checkpoint_begin(struct engine *e, engine_block_cb put, void *ctx)
-{
-    tables_checkpoint_begin(&e->tables, put, ctx);
-}
-
-size_t engine_checkpoint_step(struct engine *e, size_t blocks_max)
-{
-    return tables_checkpoint_step(&e->tables, blocks_max);
-}
-
-uint64_t engine_checkpoint_digest(const struct engine *e)
-{
-    CHECK(e->tables.checkpointing);
-    CHECK(e->tables.frozen_left == 0);
-    return e->tables.frozen_digest;
-}
-
-void engine_checkpoint_end(struct engine *e, bool durable)
-{
-    tables_checkpoint_end(&e->tables, durable);
-}
-
-bool engine_checkpoint_ready(const struct engine *e)
-{
-    return !e->tables.returning;
 }

@@ -8,14 +8,17 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "engine/engine.h"
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
-#include "engine/sales/line.h"
+#include "engine/payments/payment_refund.h"
+#include "engine/payments/payment_regain.h"
+#include "engine/payments/returnable.h"
+#include "engine/sales/line_check.h"
 #include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/state/derived.h"
+#include "engine/state/index.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 
 struct audit {

@@ -4,22 +4,25 @@
 
 #include "engine/state/state.h"
 
-enum result persist_ack(struct engine *e, const struct command *c, struct reply *r);
+#define EVENTS_TRIM_MAX 4096 /* in one batch, and once more in each acknowledgement */
 
-/* Room of the ring beyond what the ends of pending orders have been promised. */
-int64_t event_room(const struct engine *e);
-/* Room for events that only follow a wish, not money: keeps a margin for those of payments. */
-bool event_room_for(const struct engine *e, int64_t events);
-struct event *event_add(struct engine *e, enum event_kind kind, uint32_t shard);
 /* The slot of an event, and of what stands beside it. */
 static inline uint32_t event_slot(const struct engine *e, uint64_t sequence)
 {
     return (uint32_t)(sequence % e->root->events_max);
 }
+
 static inline uint32_t event_newest(const struct engine *e)
 {
     return event_slot(e, e->root->event_next - 1);
 }
+
+enum result persist_ack(struct engine *e, const struct command *c, struct reply *r);
+/* Room of the ring beyond what the ends of pending orders have been promised. */
+int64_t event_room(const struct engine *e);
+/* Room for events that only follow a wish, not money: keeps a margin for those of payments. */
+bool event_room_for(const struct engine *e, int64_t events);
+struct event *event_add(struct engine *e, enum event_kind kind, uint32_t shard);
 /* Texts about payments, in a table of their own. 0 is "". */
 uint32_t payment_note_put(struct engine *e, struct str text);
 struct str payment_note_get(const struct engine *e, uint32_t note);
@@ -41,7 +44,5 @@ bool event_release(struct engine *e, uint64_t last);
 bool event_trimmable(const struct engine *e);
 /* There is so much to drop that a batch should be made for it. */
 bool event_trim_due(const struct engine *e);
-
-#define EVENTS_TRIM_MAX 4096 /* in one batch, and once more in each acknowledgement */
 
 #endif

@@ -4,12 +4,9 @@
  *
  * A lease that has expired does not exist, even when the bounded work of this batch has not removed
  * it yet. */
-#include "engine/parts.h"
+#include "engine/lease.h"
 
-struct str lease_name(const struct lease *l)
-{
-    return (struct str){l->name, l->name_size};
-}
+#include "engine/state/derived.h"
 
 void lease_end(struct engine *e, uint32_t slot)
 {

@@ -3,12 +3,14 @@
  *
  * Orders, SKUs and sales have a version. What has none is there or not. What has one and does not exist, or belongs to
  * somebody else, is left to the command: its own refusal says more. */
+#include "engine/precondition.h"
+
 #include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/sales/line.h"
+#include "engine/orders/order_settle.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/state/derived.h"
+#include "engine/views.h"
 
 static bool is_version(uint64_t version, const struct command *c, struct reply *r)
 {

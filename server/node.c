@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/engine.h"
 #include "net/status_http.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"

@@ -10,8 +10,7 @@
  *
  * A refusal may name a line, which may be another one in the repetition. So an answer keeps the place
  * that the line's SKU has among the sorted ones. */
-#include "engine/orders/idempotency.h"
-#include "engine/orders/order.h"
+#include "engine/orders/fingerprint.h"
 
 #include "base/bytes.h"
 
@@ -170,4 +169,15 @@ void fingerprint_tell_line(const struct intent *in, uint64_t kept, struct reply 
         sorted_lines(&in->command, &sorted);
         r->line = r->line <= sorted.count ? sorted.mention[r->line - 1] : 0;
     }
+}
+
+struct hash128 idempotency_key_hash(const struct engine *e, struct str scope, struct str key)
+{
+    uint8_t buffer[2 + SCOPE_SIZE_MAX + KEY_SIZE_MAX]; /* as it stands in an encoded command */
+    CHECK(scope.len <= SCOPE_SIZE_MAX && key.len <= KEY_SIZE_MAX);
+    buffer[0] = (uint8_t)scope.len;
+    memcpy(buffer + 1, scope.ptr, scope.len);
+    buffer[1 + scope.len] = (uint8_t)key.len;
+    memcpy(buffer + 2 + scope.len, key.ptr, key.len);
+    return hash_bytes128(&e->secret, buffer, 2 + scope.len + key.len);
 }

@@ -8,30 +8,14 @@
  * BACKLOG_FULL, CAPACITY and ARCHIVED mean "try again": they are never kept. When there is no room
  * to remember an answer, none is given but CAPACITY, and nothing has happened. */
 #include "engine/orders/idempotency.h"
+
+#include "engine/orders/fingerprint.h"
 #include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
+#include "engine/payments/returnable.h"
 #include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
-
+#include "engine/state/derived.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
-
-struct hash128 idempotency_key_hash(const struct engine *e, struct str scope, struct str key)
-{
-    uint8_t buffer[2 + SCOPE_SIZE_MAX + KEY_SIZE_MAX]; /* as it stands in an encoded command */
-    CHECK(scope.len <= SCOPE_SIZE_MAX && key.len <= KEY_SIZE_MAX);
-    buffer[0] = (uint8_t)scope.len;
-    memcpy(buffer + 1, scope.ptr, scope.len);
-    buffer[1 + scope.len] = (uint8_t)key.len;
-    memcpy(buffer + 2 + scope.len, key.ptr, key.len);
-    return hash_bytes128(&e->secret, buffer, 2 + scope.len + key.len);
-}
-
-struct hash128 idempotency_key_at(const struct engine *e, uint32_t value)
-{
-    uint32_t orders_max = e->layout.orders_max;
-    return value <= orders_max ? order_at(e, value)->key : answer_at(e, value - orders_max)->key;
-}
 
 /* 0, or the map value of what is known under the key. */
 static uint32_t key_find(const struct engine *e, struct hash128 key)
@@ -39,6 +23,26 @@ static uint32_t key_find(const struct engine *e, struct hash128 key)
     uint32_t value;
     MAP_FIND(value, &e->keys, key.low, hash128_equal(idempotency_key_at(e, value), key));
     return value;
+}
+
+/* The answer to this command is kept now. If it is about a buyer of a rehearsal, clearing frees its key. */
+static void rehearsal_note_answer(struct engine *e, const struct command *c, uint32_t answer)
+{
+    uint32_t sale = e->about.sale;
+    if (sale == 0 || sale_more_at(e, sale)->rehearsal == 0 || !format_in_force(e, 4)) {
+        return;
+    }
+    bool of_money = command_reports_payment(c) || c->kind == COMMAND_PAYMENT_REFUNDED;
+    if (!of_money && (command_order(c) != 0 || command_user(c).len > 0)) {
+        *answer_rehearsal_edit(e, answer) =
+            (struct answer_rehearsal){sale_rehearsal_at(e, sale)->clearings, sale};
+    }
+}
+
+static bool rehearsal_has_cleared(const struct engine *e, uint32_t answer)
+{
+    const struct answer_rehearsal *a = answer_rehearsal_at(e, answer);
+    return a->sale != 0 && a->clearings != sale_rehearsal_at(e, a->sale)->clearings;
 }
 
 /* Its key is free again. The record goes when the key comes, or when its time is up. */

@@ -1,17 +1,12 @@
 /* Order records: finding them, their lines, and their end in memory. What happens to an order is in
  * order_place.c, order_settle.c and order_refund.c. */
 #include "engine/orders/order.h"
-#include "engine/event_queue.h"
-#include "engine/orders/idempotency.h"
-#include "engine/sales/sale.h"
 
-uint64_t order_hash(const struct engine *e, uint64_t id)
-{
-    uint64_t position = id >> 10 & 7; /* the low bits of the position in its batch */
-    uint64_t hash = hash_pair(&e->secret, id >> 13, 0);
-    return ((hash >> 32) + position * e->orders.stride) << 32 |
-           (uint32_t)(hash + position * 0x9E3779B9u);
-}
+#include "engine/event_queue.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
+#include "engine/sales/sale.h"
+#include "engine/state/derived.h"
 
 uint32_t order_find(const struct engine *e, uint64_t id)
 {

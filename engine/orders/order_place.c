@@ -5,13 +5,21 @@
  * set.
  *
  * The key of a placed order is kept in the order itself; that of a refusal by idempotency.c. */
+#include "engine/orders/order_place.h"
+
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_details.h"
+#include "engine/orders/order_settle.h"
+#include "engine/orders/order_texts.h"
+#include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
 #include "engine/sales/line.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
+#include "engine/sales/turns.h"
 #include "engine/sales/user.h"
-
+#include "engine/state/derived.h"
 #include "proto/record/order_id.h"
 
 #define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */

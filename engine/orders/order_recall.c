@@ -25,56 +25,19 @@
  * that were placed before a log index stop coming back first: from then on, those that memory does not
  * have are PostgreSQL's alone. Only orders whose late payment must be returned still come back: their rows
  * are not deleted before that. */
+#include "engine/orders/order_recall.h"
+
 #include "engine/orders/order.h"
-#include "engine/payments/payment.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
+#include "engine/orders/order_texts.h"
+#include "engine/payments/returnable.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
 #include "proto/record/order_id.h"
-
-static uint32_t note_slot(uint64_t id)
-{
-    return (uint32_t)((id >> 22) + (id >> 10)) % RECALL_NOTES; /* index and position */
-}
-
-void recall_note_left(struct engine *e, uint64_t id)
-{
-    recall_note_edit(e, note_slot(id))->left_index = e->root->index;
-}
-
-/* Whether an earlier batch can have given this id to an order. */
-static bool can_exist(const struct engine *e, uint64_t id)
-{
-    return order_id_index(id) < e->root->index && order_id_shard(id) < e->root->shards;
-}
-
-/* An order leaves memory only after its events have left the queue: as long as it has all events
- * there ever were, every order is in memory. */
-static bool may_be_archived(const struct engine *e, uint64_t id)
-{
-    return format_in_force(e, 2) && has_database(e) && e->root->event_first > 1 &&
-           can_exist(e, id) && recall_note_at(e, note_slot(id))->absent != id;
-}
-
-enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r)
-{
-    if (!engine_may_have_forgotten(e, id) && engine_may_have_pruned(e, id)) {
-        return refuse_not_found(r, SUBJECT_PRUNED_ORDER);
-    }
-    return refuse_late_order(e, id, r);
-}
-
-enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r)
-{
-    if (engine_may_have_forgotten(e, id)) {
-        return refuse_not_found(r, SUBJECT_FORGOTTEN_ORDER);
-    }
-    if (!may_be_archived(e, id)) {
-        return refuse_not_found(r, SUBJECT_ORDER);
-    }
-    r->order = id;
-    return RESULT_ARCHIVED;
-}
 
 /* Finds the SKUs. Their paid units must be among those of orders that left, or the row was changed
  * by hand. */
@@ -200,12 +163,6 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     map_insert(&e->orders, order_hash(e, o->id), slot);
     due_heap_put(&e->retiring, slot, o->due_ms);
     return RESULT_OK;
-}
-
-bool engine_may_have_pruned(const struct engine *e, uint64_t order)
-{
-    return engine_initialized(e) && order_id_index(order) < scalars_at(e, 0)->pruned_before &&
-           order_id_shard(order) < e->root->shards;
 }
 
 enum result orders_prune(struct engine *e, const struct command *c, struct reply *r)

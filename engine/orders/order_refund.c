@@ -11,12 +11,18 @@
  *
  * Money can come again, too (order_regain): a refund failed at the payment platform, or a dispute was won. Its event
  * is that of a partial refund of less than nothing, so sums over refunds stay right. */
+#include "engine/orders/order_refund.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/idempotency.h"
+#include "engine/orders/fingerprint.h"
 #include "engine/orders/order.h"
-#include "engine/payments/payment.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
+#include "engine/orders/order_settle.h"
+#include "engine/payments/returnable.h"
+#include "engine/sales/eligibility.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/sales/stock_change.h"
 
 /* What goes back now. */
 struct plan {

@@ -11,12 +11,20 @@
  *
  * The old order is cancelled. The new one has an id of its own, which the answer names, and unless the
  * command brings others the texts of the old one. Each keeps the id of the other. */
+#include "engine/orders/order_replace.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/idempotency.h"
+#include "engine/orders/fingerprint.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
+#include "engine/orders/order_place.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_settle.h"
+#include "engine/orders/order_texts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/state/derived.h"
 
 /* Finds an order that this user may still give up. */
 static enum result find_unpaid(struct engine *e, uint64_t id, struct str user, uint32_t *slot,

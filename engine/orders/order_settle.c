@@ -13,11 +13,14 @@
  * A payment or a cancellation may reach an order whose deadline is over but which the bounded work
  * of this batch has not come to yet: it is expired first, so that expiry is exact in replicated
  * time. */
+#include "engine/orders/order_settle.h"
+
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
+#include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/user.h"
 
 void order_set_status(struct engine *e, uint32_t slot, enum order_status status)
 {

@@ -2,7 +2,10 @@
  * bytes, and so on to a number 0. So a new one needs no table of its own. Since format 3.
  *
  * An event keeps those that the order had then. */
-#include "engine/orders/order.h"
+#include "engine/orders/order_texts.h"
+
+#include "engine/orders/order_details.h"
+#include "engine/state/derived.h"
 
 #define PACKED_MAX(ID, name, size_max, format, by_buyers) +2 + (size_max)
 _Static_assert((0 ORDER_TEXTS(PACKED_MAX)) - 2 - REFERENCE_SIZE_MAX < sizeof(struct order_texts),

@@ -20,200 +20,19 @@
  * Under format 1 there is no list, no payment without an order, and no correction: events are all
  * that tells of money to return. */
 #include "engine/payments/payment.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/idempotency.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_settle.h"
+#include "engine/payments/payment_refund.h"
+#include "engine/payments/returnable.h"
+#include "engine/sales/denial.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/user.h"
-
 #include "proto/record/currency.h"
 #include "proto/record/shard.h"
-
-static bool is_listed(const struct engine *e)
-{
-    return format_in_force(e, 2);
-}
-
-/* ---- the list of payments to return ---- */
-
-/* Also one that paid an order after all. */
-static uint32_t record_find(const struct engine *e, struct hash128 key)
-{
-    uint32_t slot;
-    MAP_FIND(slot, &e->returns, key.low, hash128_equal(returnable_at(e, slot)->key, key));
-    return slot;
-}
-
-static bool is_spent(const struct engine *e, uint32_t slot)
-{
-    return slot != 0 && returnable_at(e, slot)->result == RETURNABLE_SPENT;
-}
-
-uint32_t payment_find(const struct engine *e, struct hash128 key)
-{
-    uint32_t slot = record_find(e, key);
-    return is_spent(e, slot) ? 0 : slot;
-}
-
-uint32_t returnable_find(const struct engine *e, struct hash128 key)
-{
-    uint32_t slot = payment_find(e, key);
-    return slot != 0 && returnable_at(e, slot)->returned == 0 ? slot : 0;
-}
-
-bool payment_list_is_full(const struct engine *e)
-{
-    return slab_live(e, TABLE_RETURNABLE) - e->returned.count == RETURNS_LIMIT(e->root);
-}
-
-static void payment_forget(struct engine *e, uint32_t slot)
-{
-    if (returnable_at(e, slot)->returned != 0) {
-        due_heap_remove(&e->returned, slot);
-    }
-    map_remove(&e->returns, slot);
-    slab_give(e, TABLE_RETURNABLE, slot);
-}
-
-/* It leaves the list: one event. total: what went back of it. */
-static void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t total)
-{
-    struct returnable *p = returnable_edit(e, slot);
-    struct event_payment *more = payment_event_add(e, EVENT_PAYMENT_RETURNED, slot);
-    if (p->refunded != 0 && format_in_force(e, 3)) {
-        event_set_returned(e, total - p->refunded, total);
-    }
-    more->note = payment_note_put(e, by);
-    more->unreadable = p->unreadable; /* the event has it from here on */
-    p->unreadable = 0;
-    p->returned = e->root->event_next - 1;
-    due_heap_put(&e->returned, slot, (int64_t)p->returned);
-}
-
-/* Lists the payment of this command, of which the newest event tells. What went back of it is
- * `refunded`: all of it, and it needs no attention any more. */
-static void returnable_add(struct engine *e, const struct intent *in, enum result why,
-                           int64_t refunded)
-{
-    const struct command *c = &in->command;
-    if (slab_full(e, TABLE_RETURNABLE)) {
-        payment_forget(e, due_heap_first(&e->returned));
-    }
-    uint32_t slot = slab_take(e, TABLE_RETURNABLE);
-    struct returnable *p = returnable_edit(e, slot);
-    p->key = in->key;
-    p->order = c->payment.order;
-    p->reported = e->root->event_next - 1;
-    p->amount = c->payment.amount;
-    p->received_ms = e->root->time_ms;
-    p->paid_ms = c->payment.paid_ms;
-    memcpy(p->currency, c->payment.currency, CURRENCY_SIZE);
-    p->shard = event_at(e, event_newest(e))->shard;
-    p->result = (uint8_t)why;
-    p->unreadable = payment_note_put(e, c->payment.unreadable);
-    p->id_size = (uint8_t)c->key.len;
-    memcpy(p->id, c->key.ptr, c->key.len);
-    map_insert(&e->returns, p->key.low, slot);
-    if (refunded == p->amount && refunded > 0) {
-        returnable_settle(e, slot, STR_LITERAL("platform"), refunded);
-        p->refunded = refunded;
-    } else if (refunded > 0) {
-        payment_part_returned(e, slot, refunded);
-    }
-}
-
-/* The payment is reported anew: the first report is over, and what went back of it counts for the new one.
- * paid: the order that it pays now, or 0. */
-static void returnable_correct(struct engine *e, uint32_t slot, uint64_t paid)
-{
-    returnable_settle(e, slot, STR_LITERAL("corrected"), 0);
-    if (paid != 0) {
-        returnable_edit(e, slot)->result = RETURNABLE_SPENT;
-        returnable_edit(e, slot)->order = paid;
-    } else {
-        payment_forget(e, slot);
-    }
-}
-
-uint64_t payment_corrected_order(const struct engine *e, struct hash128 key)
-{
-    uint32_t slot = record_find(e, key);
-    return is_spent(e, slot) ? returnable_at(e, slot)->order : 0;
-}
-
-static struct hash128 key_of_order(const struct engine *e, uint32_t slot)
-{
-    return order_payment_at(e, slot)->key;
-}
-
-void payment_recalled(struct engine *e, uint32_t order, struct str id)
-{
-    order_payment_edit(e, order)->key = payment_key(e, id);
-}
-
-uint32_t payment_to_return(const struct engine *e, uint32_t order)
-{
-    bool due = is_listed(e) && order_at(e, order)->status == ORDER_REFUND_DUE;
-    return due ? returnable_find(e, key_of_order(e, order)) : 0;
-}
-
-void payment_refunded(struct engine *e, uint32_t returnable, struct str by)
-{
-    if (returnable != 0) {
-        returnable_settle(e, returnable, by, returnable_at(e, returnable)->amount);
-    }
-}
-
-static void returned_reply(const struct returnable *p, struct reply *r)
-{
-    r->order = p->order;
-    r->amount = p->amount;
-    memcpy(r->currency, p->currency, sizeof r->currency);
-}
-
-enum result payment_find_late(struct engine *e, const struct returnable *p, uint32_t *order,
-                              struct reply *r)
-{
-    bool late = p->result == RESULT_OK;
-    *order = late ? order_settle(e, p->order) : 0;
-    return late && *order == 0 && refuse_late_order(e, p->order, r) == RESULT_ARCHIVED
-               ? RESULT_ARCHIVED
-               : RESULT_OK;
-}
-
-enum result payment_returned(struct engine *e, const struct command *c, struct reply *r)
-{
-    struct str id = c->payment_returned.payment;
-    uint32_t slot = payment_find(e, payment_key(e, id));
-    if (slot == 0) {
-        return refuse_not_found(r, SUBJECT_PAYMENT);
-    }
-    const struct returnable *p = returnable_at(e, slot);
-    if (p->returned != 0) { /* said again, because the answer was lost */
-        returned_reply(p, r);
-        r->flags |= REPLY_EXISTED;
-        return RESULT_OK;
-    }
-    uint32_t order;
-    if (payment_find_late(e, p, &order, r) == RESULT_ARCHIVED) {
-        return RESULT_ARCHIVED;
-    }
-    if (!event_room_for(e, order != 0 ? 2 : 1)) {
-        return RESULT_BACKLOG_FULL;
-    }
-
-    /* Must succeed from here. */
-    returned_reply(p, r);
-    if (order != 0) { /* the only thing that its order waited for */
-        order_refund_late(e, order, c);
-        r->order_status = ORDER_REFUNDED;
-    }
-    returnable_settle(e, slot, c->payment_returned.by, p->amount);
-    return RESULT_OK;
-}
-
-/* ---- reports ---- */
 
 /* What a payment's event tells besides the order. */
 static void describe_event(struct engine *e, struct event *v, const struct command *c,
@@ -328,35 +147,6 @@ bool payment_is_none(const struct engine *e, const struct intent *in, enum resul
 {
     return command_reports_payment(&in->command) && result != RESULT_OK &&
            is_nothing(e, &in->command);
-}
-
-uint8_t payment_flags(const struct engine *e, const struct intent *in)
-{
-    uint32_t slot =
-        command_reports_payment(&in->command) && is_listed(e) ? payment_find(e, in->key) : 0;
-    return slot != 0 && returnable_at(e, slot)->returned != 0 ? REPLY_RETURNED : 0;
-}
-
-static bool is_same_report(const struct returnable *p, const struct command *c)
-{
-    return p->order == c->payment.order && p->amount == c->payment.amount &&
-           memcmp(p->currency, c->payment.currency, CURRENCY_SIZE) == 0;
-}
-
-/* What came too late was in time, perhaps: now the report says when it was sent. */
-static bool is_timed_anew(const struct returnable *p, const struct command *c)
-{
-    return p->result == RESULT_OK && c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid_ms;
-}
-
-bool payment_is_corrected(const struct engine *e, const struct intent *in)
-{
-    uint32_t slot =
-        command_reports_payment(&in->command) && is_listed(e) ? returnable_find(e, in->key) : 0;
-    const struct returnable *p = returnable_at(e, slot);
-    return slot != 0 && (is_same_report(p, &in->command)
-                             ? is_timed_anew(p, &in->command)
-                             : p->result != RESULT_OK); /* else its order waits for the refund */
 }
 
 /* Money that no order is for. */

@@ -6,8 +6,9 @@
  *     the rest went back ────────> payment.returned
  *
  * Before format 3 only the list knew of parts. Of those that are in it when that format comes, events tell then. */
+#include "engine/payments/payment_part.h"
+
 #include "engine/event_queue.h"
-#include "engine/payments/payment.h"
 
 struct event_payment *payment_event_add(struct engine *e, enum event_kind kind, uint32_t slot)
 {

@@ -18,17 +18,18 @@
  *
  * A platform that other shops use, too, may tell of many payments that never come here: the newest
  * notes are kept. */
+#include "engine/payments/payment_refund.h"
+
 #include "engine/event_queue.h"
 #include "engine/orders/idempotency.h"
 #include "engine/orders/order.h"
-#include "engine/payments/payment.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_settle.h"
+#include "engine/payments/payment_part.h"
+#include "engine/payments/returnable.h"
 
 #define PLATFORM "platform" /* who refunds, where events and the ledger of stock name somebody */
-
-struct hash128 payment_key(const struct engine *e, struct str id)
-{
-    return idempotency_key_hash(e, STR_LITERAL("pay"), id);
-}
 
 /* ---- refunds of payments that are not known ---- */
 
@@ -199,6 +200,44 @@ static enum result refund_paid_anew(struct engine *e, const struct command *c, u
 
 /* ---- refunds of payments that must go back ---- */
 
+static void returned_reply(const struct returnable *p, struct reply *r)
+{
+    r->order = p->order;
+    r->amount = p->amount;
+    memcpy(r->currency, p->currency, sizeof r->currency);
+}
+
+enum result payment_returned(struct engine *e, const struct command *c, struct reply *r)
+{
+    struct str id = c->payment_returned.payment;
+    uint32_t slot = payment_find(e, payment_key(e, id));
+    if (slot == 0) {
+        return refuse_not_found(r, SUBJECT_PAYMENT);
+    }
+    const struct returnable *p = returnable_at(e, slot);
+    if (p->returned != 0) { /* said again, because the answer was lost */
+        returned_reply(p, r);
+        r->flags |= REPLY_EXISTED;
+        return RESULT_OK;
+    }
+    uint32_t order;
+    if (payment_find_late(e, p, &order, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    if (!event_room_for(e, order != 0 ? 2 : 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    returned_reply(p, r);
+    if (order != 0) { /* the only thing that its order waited for */
+        order_refund_late(e, order, c);
+        r->order_status = ORDER_REFUNDED;
+    }
+    returnable_settle(e, slot, c->payment_returned.by, p->amount);
+    return RESULT_OK;
+}
+
 /* A part, told also of the order that waits for the rest: else its refund would give back all. */
 static enum result refund_listed_part(struct engine *e, const struct command *c, uint32_t slot,
                                       struct reply *r)
@@ -322,12 +361,4 @@ enum result payment_refund_total(struct engine *e, const struct command *c, stru
         return RESULT_AMOUNT_MISMATCH;
     }
     return refund_up_to(e, money.order, c->payment_refunded.amount, c->payment_refunded.reason, r);
-}
-
-enum result payment_refund(struct engine *e, const struct command *c, struct reply *r)
-{
-    if (!format_in_force(e, 2)) {
-        return RESULT_INVALID;
-    }
-    return format_in_force(e, 3) ? payment_refund_dated(e, c, r) : payment_refund_total(e, c, r);
 }

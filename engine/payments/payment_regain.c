@@ -13,9 +13,14 @@
  * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
  * payment that is not among them changes nothing, like one without a time: the shop may have recorded
  * refunds that the platform does not know. */
+#include "engine/payments/payment_regain.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/order.h"
-#include "engine/payments/payment.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_settle.h"
+#include "engine/payments/payment_part.h"
+#include "engine/payments/payment_refund.h"
+#include "engine/payments/returnable.h"
 
 uint32_t refund_total_find(const struct engine *e, struct hash128 key)
 {
@@ -199,4 +204,12 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
         lower_note(e, key, total);
     }
     return result;
+}
+
+enum result payment_refund(struct engine *e, const struct command *c, struct reply *r)
+{
+    if (!format_in_force(e, 2)) {
+        return RESULT_INVALID;
+    }
+    return format_in_force(e, 3) ? payment_refund_dated(e, c, r) : payment_refund_total(e, c, r);
 }

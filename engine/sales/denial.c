@@ -6,6 +6,8 @@
  * count, those above denied_from up to there are behind the denial:
  *
  *     1 … denied_from │ … behind the denial … counted_from │ … user.strikes … last */
+#include "engine/sales/denial.h"
+
 #include "engine/sales/user.h"
 
 bool user_denied(const struct engine *e, const struct user *u)

@@ -5,32 +5,18 @@
  * Sealing and ranking take DRAW_STEP entries a batch, in the order of their ids. From draws_ms on the
  * tree of draws does not change: who leaves stays in it. Only clearing a rehearsal, and forgetting a
  * sale that is over, take entries out; then the list ends early, and nobody needs it. */
+#include "engine/sales/draw.h"
+
 #include <sodium.h>
 
-#include "engine/sales/line.h"
-#include "engine/sales/sale.h"
+#include "engine/sales/entry.h"
+#include "engine/sales/turns.h"
+#include "engine/state/derived.h"
 
 #define DRAW_STEP 512 /* entries */
 #define ID_LINE   17  /* bytes of an id in the list: 16 hex digits and a line feed */
 _Static_assert(DRAW_STEP *ID_LINE % 64 == 0, "SHA-256 has whole blocks only between two steps");
 _Static_assert(sizeof(crypto_hash_sha256_state) == DRAW_HASHING_SIZE, "kept between two steps");
-
-bool draw_is_closed(const struct engine *e, uint32_t sale)
-{
-    const struct sale_line *l = sale_line_at(e, sale);
-    return l->draws_ms != 0 && (l->stage != DRAW_OPEN || e->root->time_ms >= l->draws_ms);
-}
-
-bool draw_is_done(const struct engine *e, uint32_t sale)
-{
-    return sale_line_at(e, sale)->stage == DRAW_DONE;
-}
-
-int64_t draw_due_ms(const struct sale_line *l)
-{
-    bool waits = l->stage == DRAW_SEALED || l->stage == DRAW_DONE;
-    return waits ? 0 : l->draws_ms;
-}
 
 void draw_schedule(struct engine *e, uint32_t sale)
 {
@@ -155,38 +141,4 @@ void draw_reset(struct sale_line *l)
     memset(l->hashing, 0, sizeof l->hashing);
     memset(l->seal, 0, sizeof l->seal);
     memset(l->value, 0, sizeof l->value);
-}
-
-enum result sale_draw(struct engine *e, const struct command *c, struct reply *r)
-{
-    struct str value = c->sale_draw.value;
-    uint32_t sale = sale_find(e, c->sale_draw.sale);
-    if (sale == 0) {
-        return refuse_not_found(r, SUBJECT_SALE);
-    }
-    e->about.sale = sale;
-    const struct sale_line *l = sale_line_at(e, sale);
-    if (sale_at(e, sale)->allocation != ALLOCATION_DRAW) {
-        return refuse_not_found(r, SUBJECT_DRAW);
-    }
-    r->version = sale_at(e, sale)->version;
-    if (l->value_size > 0) {
-        bool same = str_equal(value, (struct str){l->value, l->value_size});
-        return same ? RESULT_OK : RESULT_DRAWN;
-    }
-    if (l->stage != DRAW_SEALED) {
-        r->opens_ms = l->draws_ms;
-        return RESULT_NOT_DRAWN;
-    }
-
-    /* Must succeed from here. */
-    struct sale_terms before;
-    sale_terms_read(e, sale, &before);
-    struct sale_line *next = sale_line_edit(e, sale);
-    next->value_size = (uint8_t)value.len;
-    memcpy(next->value, value.ptr, value.len);
-    next->stage = DRAW_RANKING;
-    sale_note_change(e, sale, &before, c, c->sale_draw.by);
-    r->version = sale_at(e, sale)->version;
-    return RESULT_OK;
 }

@@ -7,7 +7,10 @@
  *
  * A right can have an end (since format 2): from then on its user cannot order. If there is no order that
  * is live or paid, the right is taken away, and counts no longer: somebody else can have it. */
+#include "engine/sales/eligibility.h"
+
 #include "engine/event_queue.h"
+#include "engine/sales/denial.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
 

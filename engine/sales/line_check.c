@@ -1,5 +1,7 @@
 /* What must be true of lines and draws, by a full scan: a part of engine_check. */
-#include "engine/sales/line.h"
+#include "engine/sales/line_check.h"
+
+#include "engine/sales/turns.h"
 
 /* A node sums up its subtrees, and is where its key belongs. */
 static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t quantity)

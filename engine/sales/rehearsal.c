@@ -13,33 +13,20 @@
  * Since format 4 its keys are free again, for shops rehearse with those that they will use. Orders give theirs up here. Other
  * answers are not listed by sale: each knows how often its sale had been cleared, and counts no longer when that has changed.
  * Ids of payments stay known: the money was real, and a platform may report it again. */
+#include "engine/sales/rehearsal.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/order.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_settle.h"
 #include "engine/payments/payment.h"
-#include "engine/sales/line.h"
+#include "engine/sales/draw.h"
+#include "engine/sales/eligibility.h"
+#include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
-#include "engine/sales/user.h"
+#include "engine/sales/sale_command.h"
+#include "engine/state/derived.h"
 
 #define CLEAR_STEP 512 /* orders and members that one command looks at */
-
-void rehearsal_note_answer(struct engine *e, const struct command *c, uint32_t answer)
-{
-    uint32_t sale = e->about.sale;
-    if (sale == 0 || sale_more_at(e, sale)->rehearsal == 0 || !format_in_force(e, 4)) {
-        return;
-    }
-    bool of_money = command_reports_payment(c) || c->kind == COMMAND_PAYMENT_REFUNDED;
-    if (!of_money && (command_order(c) != 0 || command_user(c).len > 0)) {
-        *answer_rehearsal_edit(e, answer) =
-            (struct answer_rehearsal){sale_rehearsal_at(e, sale)->clearings, sale};
-    }
-}
-
-bool rehearsal_has_cleared(const struct engine *e, uint32_t answer)
-{
-    const struct answer_rehearsal *a = answer_rehearsal_at(e, answer);
-    return a->sale != 0 && a->clearings != sale_rehearsal_at(e, a->sale)->clearings;
-}
 
 static void free_key(struct engine *e, uint32_t slot)
 {

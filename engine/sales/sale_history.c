@@ -7,10 +7,10 @@
  * is refused. Pausing and closing never are: when nothing at all is left of the backlog, they are not told.
  *
  * A cluster without PostgreSQL keeps no history. */
-#include "engine/event_queue.h"
-#include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
+#include "engine/sales/sale_history.h"
 
+#include "engine/event_queue.h"
+#include "engine/state/derived.h"
 #include "proto/record/shard.h"
 
 void sale_terms_read(const struct engine *e, uint32_t slot, struct sale_terms *out)
@@ -190,23 +190,4 @@ void sale_history_add(struct engine *e, uint32_t slot, const struct sale_terms *
         list_offer_terms(before, c->before);
         list_offer_terms(after, c->after);
     }
-}
-
-void sale_change_read(const struct engine *e, uint32_t slot, struct event_view *out)
-{
-    const struct sale_change *c = sale_change_at(e, slot);
-    out->sale = sale_id(sale_at(e, c->sale));
-    out->by = (struct str){c->by, c->by_size};
-    out->version = c->version;
-    out->sale_change = (struct sale_change_view){
-        .sku = c->sku != 0 ? sku_id(sku_at(e, c->sku)) : (struct str){"", 0},
-        .existed = c->existed != 0,
-        .exists = c->exists != 0,
-        .title_before = {c->title_before, c->title_before_size},
-        .title_after = {c->title_after, c->title_after_size},
-        .before = c->before,
-        .after = c->after,
-        .claims_before = sale_claims_read(&claims_change_at(e, slot)->before),
-        .claims_after = sale_claims_read(&claims_change_at(e, slot)->after),
-    };
 }

@@ -2,9 +2,12 @@
  *
  * The page of the sale in slot n has the records from n × PAGE_PARTS on; slot 0 has what all sales show. Its texts stand one
  * behind the other, each behind its length in two bytes. So a new field needs no table of its own. */
+#include "engine/sales/sale_page.h"
+
 #include "base/bytes.h"
-#include "engine/parts.h"
 #include "engine/sales/sale.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 
 #define PAGE_SIZE (PAGE_PARTS * sizeof(struct page_part))
 _Static_assert(PAGE_TEXTS_SIZE_MAX + 2 * PAGE_FIELD_COUNT <= PAGE_SIZE, "all texts fit");

@@ -8,24 +8,16 @@
  * goes on sale. `missing` only tells this from overselling: no decision depends on it but what a refund
  * without restocking means. Everybody else is shown stock_available, which leaves it out. */
 #include "engine/sales/stock.h"
-#include "engine/sales/line.h"
 
-struct str sku_id(const struct sku *s)
-{
-    return (struct str){s->id, s->id_size};
-}
+#include "engine/sales/stock_report.h"
+#include "engine/sales/turns.h"
+#include "engine/state/derived.h"
 
 uint32_t sku_find(const struct engine *e, struct str id, uint64_t hash)
 {
     uint32_t slot;
     MAP_FIND(slot, &e->skus, hash, str_equal(sku_id(sku_at(e, slot)), id));
     return slot;
-}
-
-int64_t stock_available(const struct engine *e, uint32_t slot)
-{
-    int64_t available = sku_at(e, slot)->available;
-    return available >= 0 ? available : available + sku_more_at(e, slot)->missing;
 }
 
 /* Units come in, or are free again: as many are missing less. */

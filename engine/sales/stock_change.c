@@ -6,9 +6,11 @@
  *
  * An adjustment and a count are refused when they would take units that orders hold: it may be a slip,
  * or units that somebody wants for something else. A write-off says that they are gone. */
+#include "engine/sales/stock_change.h"
+
 #include "engine/event_queue.h"
 #include "engine/sales/stock.h"
-
+#include "engine/state/derived.h"
 #include "proto/record/shard.h"
 
 /* Scopes of API keys are "k:" and the key's name. */

@@ -11,9 +11,10 @@
  *
  * A level that lasted shorter than a batch is never reported. Events are made between the commands, when
  * a batch begins: none of them needs room for one more. Without room the report waits. */
-#include "engine/event_queue.h"
-#include "engine/sales/stock.h"
+#include "engine/sales/stock_report.h"
 
+#include "engine/event_queue.h"
+#include "engine/state/derived.h"
 #include "proto/record/shard.h"
 
 #define STOCK_BETTER_MS 10000

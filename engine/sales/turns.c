@@ -8,16 +8,14 @@
  *
  * Without room for the order and its events all turns wait: orders leave memory, and PostgreSQL catches
  * up, in batches that run turns again. */
-#include "engine/event_queue.h"
-#include "engine/orders/order.h"
-#include "engine/sales/line.h"
-#include "engine/sales/sale.h"
+#include "engine/sales/turns.h"
 
-#define TURNS_MAX 256 /* in one batch */
+#include "engine/event_queue.h"
+#include "engine/sales/sale.h"
 
 /* ---- which SKUs are due ---- */
 
-static void set_due(struct engine *e, uint32_t sku, int64_t at_ms)
+void turns_set_due(struct engine *e, uint32_t sku, int64_t at_ms)
 {
     const struct sku_more *old = sku_more_at(e, sku);
     if (old->has_turns == 0 || old->turns_ms != at_ms) {
@@ -31,7 +29,7 @@ static void set_due(struct engine *e, uint32_t sku, int64_t at_ms)
 void turns_look(struct engine *e, uint32_t sku)
 {
     if (sku_at(e, sku)->waited != 0) {
-        set_due(e, sku, e->root->time_ms);
+        turns_set_due(e, sku, e->root->time_ms);
     }
 }
 
@@ -42,6 +40,14 @@ void turns_wake(struct engine *e, uint32_t sku)
         sku_edit(e, sku)->waited = 1;
     }
     turns_look(e, sku);
+}
+
+void sale_look(struct engine *e, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        turns_wake(e, s->offer_skus[i]);
+    }
 }
 
 void turns_forget(struct engine *e, uint32_t sku)
@@ -87,9 +93,7 @@ static uint32_t first_of_sale(const struct engine *e, uint32_t sku, uint32_t sal
     return slot != 0 && key->sku == sku && key->sale == sale ? slot : 0;
 }
 
-/* change_ms: when one of these sales opens or closes next, if nobody has a turn before; INT64_MAX: all are
- * over. */
-static uint32_t find_turn(const struct engine *e, uint32_t sku, int64_t *change_ms)
+uint32_t turns_find(const struct engine *e, uint32_t sku, int64_t *change_ms)
 {
     *change_ms = INT64_MAX;
     for (uint32_t sale = next_sale(e, sku, 0); sale != 0; sale = next_sale(e, sku, sale)) {
@@ -115,51 +119,5 @@ static uint32_t find_turn(const struct engine *e, uint32_t sku, int64_t *change_
 bool turns_come_first(const struct engine *e, uint32_t sku)
 {
     int64_t change_ms;
-    return find_turn(e, sku, &change_ms) != 0;
-}
-
-/* The entry becomes an order, or is over. */
-static void take_turn(struct engine *e, uint32_t member)
-{
-    const struct line_entry *x = line_entry_at(e, member);
-    struct reply r = e->blank;
-    struct order_request q;
-    order_request_begin(&q);
-    q.sale = member_at(e, member)->sale;
-    q.user = member_at(e, member)->user;
-    q.member = member;
-    q.from_line = true;
-    const struct command_line wish = {.quantity = x->quantity};
-    enum result result = order_request_line(e, &wish, 0, x->sku, &q, &r);
-    if (result == RESULT_OK) {
-        result = order_request_check(e, &q, &r);
-    }
-    if (result != RESULT_OK) {
-        entry_end(e, member, ENTRY_OVER);
-        return;
-    }
-    entry_end(e, member, ENTRY_ORDERED);
-    order_request_place(e, &q, &r);
-    line_entry_edit(e, member)->order = r.order;
-}
-
-void turns_run(struct engine *e, uint32_t commands)
-{
-    uint32_t left = BATCH_COMMANDS_MAX - commands;
-    left = left < TURNS_MAX ? left : TURNS_MAX;
-    e->position = BATCH_COMMANDS_MAX - left; /* behind those of all commands */
-    while (left > 0 && turns_next_ms(e) <= e->root->time_ms) {
-        uint32_t sku = due_heap_first(&e->turns_due);
-        int64_t change_ms;
-        uint32_t member = find_turn(e, sku, &change_ms);
-        if (member != 0) {
-            take_turn(e, member);
-            e->position++;
-            left--;
-        } else if (change_ms != INT64_MAX) {
-            set_due(e, sku, change_ms);
-        } else {
-            turns_forget(e, sku);
-        }
-    }
+    return turns_find(e, sku, &change_ms) != 0;
 }

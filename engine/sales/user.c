@@ -1,15 +1,11 @@
 /* Users, and their membership in sales: one record per (sale, user) holds the eligibility and
  * counts what the user has ordered there. */
 #include "engine/sales/user.h"
-#include "engine/sales/line.h"
+
 #include "engine/sales/sale.h"
-
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
 #include "proto/record/shard.h"
-
-struct str user_id(const struct engine *e, const struct user *u)
-{
-    return u->id_size <= USER_ID_INLINE ? (struct str){u->id, u->id_size} : text_get(e, u->id_text);
-}
 
 uint32_t user_find(const struct engine *e, struct str id, uint64_t hash)
 {
@@ -86,25 +82,4 @@ uint32_t member_add(struct engine *e, uint32_t sale, uint32_t *known, struct str
     s->members = slot;
     map_insert(&e->members, hash_pair(&e->secret, sale, user), slot);
     return slot;
-}
-
-void member_remove(struct engine *e, uint32_t slot)
-{
-    const struct member *m = member_at(e, slot);
-    CHECK(m->newest_order == 0);
-    eligibility_forget(e, slot);
-    entry_forget(e, slot);
-    uint32_t user = m->user;
-    if (user_at(e, user)->members == slot) {
-        user_edit(e, user)->members = m->user_next;
-    } else {
-        uint32_t before = user_at(e, user)->members; /* as many as the user has sales */
-        while (member_at(e, before)->user_next != slot) {
-            before = member_at(e, before)->user_next;
-        }
-        member_edit(e, before)->user_next = m->user_next;
-    }
-    map_remove(&e->members, slot);
-    slab_give(e, TABLE_MEMBER, slot);
-    user_release(e, user);
 }

@@ -4,14 +4,9 @@
  *
  * In a row x is the record, and i its slot; `room` may read the limits in r. What came with a later format
  * is empty until that is in force, and has its memory apart, as tables have. */
-#include "engine/orders/idempotency.h"
-#include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
-#include "engine/sales/line.h"
-#include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
-#include "engine/sales/user.h"
+#include "engine/state/index.h"
+
+#include "engine/state/derived.h"
 
 /* clang-format off */
 #define STATE_MAPS(MAP) \
@@ -112,6 +107,19 @@ static void queue_fill(struct engine *e, struct due_heap *h, uint32_t last, unti
     }
 }
 
+void entry_place(struct engine *e, uint32_t member)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    uint32_t sale = member_at(e, member)->sale;
+    if ((x->trees & ENTRY_HAS_RANK) != 0) {
+        rank_tree_insert(&e->turns, (struct rank_key){x->sku, sale, x->rank, x->id, member},
+                         x->quantity);
+    }
+    if ((x->trees & ENTRY_IN_DRAW) != 0) {
+        rank_tree_insert(&e->draws, (struct rank_key){0, sale, x->id, x->id, member}, x->quantity);
+    }
+}
+
 /* Entries of lines and draws, and sums. */
 static void rebuild_rest(struct engine *e)
 {
@@ -133,7 +141,7 @@ static void rebuild_rest(struct engine *e)
 
 #define PART(name, ...) PART_##name,
 enum part { PART_KEYS, STATE_MAPS(PART) STATE_QUEUES(PART) PART_REST, PARTS };
-_Static_assert(PARTS == ENGINE_LOAD_PARTS, "as engine.h says");
+_Static_assert(PARTS == ENGINE_LOAD_PARTS, "as index.h says");
 
 #define MAP_FILL(name, record, has_it_if, hash, room, format)                                      \
     case PART_##name:                                                                              \

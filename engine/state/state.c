@@ -1,15 +1,5 @@
-/* Lays the state out and takes and gives records. */
+/* Takes and gives records. layout.c lays the tables out. */
 #include "engine/state/state.h"
-
-#include "base/pages.h"
-#include "engine/orders/idempotency.h"
-#include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
-#include "engine/sales/line.h"
-#include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
-#include "engine/sales/user.h"
 
 #define TEXT_SLOT_BITS 30
 
@@ -28,58 +18,6 @@ _Static_assert(KEY_SIZE_MAX + 1 <= sizeof(struct text_136) &&
 #define SIDE_ROW(id, NAME, record, per_block, BASE, since)                                         \
     [id] = {.use = TABLE_IS_SIDE, .format = (since), .base = TABLE_##BASE},
 const struct table_row table_rows[TABLE_COUNT] = {STATE_TABLES(KEPT_ROW, SLAB_ROW, SIDE_ROW)};
-
-/* The tables of format 1 and the later ones each have a reservation of their own, so that those
- * that are empty stay out of what is filled with memory ahead of time. */
-static void tables_place(struct engine *e, struct memory *first, struct memory *later)
-{
-    const struct root *r = &e->layout;
-    struct tables *ts = &e->tables;
-#define KEPT_PLACE(id, NAME, record, per_block, records, format)                                   \
-    if ((id) != TABLE_ROOT) {                                                                      \
-        table_place(ts, (format) == 1 ? first : later, id, sizeof(struct record), per_block,       \
-                    records);                                                                      \
-    }
-#define SLAB_PLACE(id, NAME, record, per_block, records, link, format)                             \
-    KEPT_PLACE(id, NAME, record, per_block, records, format)
-#define SIDE_PLACE(id, NAME, record, per_block, BASE, format)                                      \
-    table_place(ts, later, id, sizeof(struct record), per_block,                                   \
-                ts->table[TABLE_##BASE].records_max);
-    STATE_TABLES(KEPT_PLACE, SLAB_PLACE, SIDE_PLACE)
-}
-
-void state_place(struct engine *e)
-{
-    CHECK(e->memory.base == NULL);
-    limits_choose_layout(e);
-    tables_place(e, &e->memory, &e->later_memory);
-    indexes_place(e, &e->memory, &e->later_memory);
-    memory_reserve(&e->memory);
-    memory_reserve(&e->later_memory); /* now, so that raising the format cannot fail */
-    tables_place(e, &e->memory, &e->later_memory);
-    indexes_place(e, &e->memory, &e->later_memory);
-    hash_secret_init(&e->secret, e->root->hash_seed);
-    limits_put_in_force(e);
-}
-
-void state_place_again(struct engine *e)
-{
-    struct memory memory = e->memory, later_memory = e->later_memory;
-    struct table before[TABLE_COUNT];
-    uint64_t left_event = e->left_event;
-    memcpy(before, e->tables.table, sizeof before);
-    e->memory = e->later_memory = (struct memory){NULL, 0};
-    state_place(e);
-    for (unsigned id = TABLE_ROOT + 1; id < TABLE_COUNT; id++) {
-        table_take_over(&e->tables.table[id], &before[id]);
-    }
-    memory_retire(&memory, &e->retired_memory);
-    memory_retire(&later_memory, &e->retired_memory);
-    for (unsigned part = 0; part < ENGINE_LOAD_PARTS; part++) {
-        indexes_fill(e, part);
-    }
-    e->left_event = left_event;
-}
 
 /* ---- records ---- */
 
@@ -184,4 +122,16 @@ void text_drop(struct engine *e, uint32_t reference)
         slab_give(e, (enum table_id)(TABLE_TEXT + (reference >> TEXT_SLOT_BITS)),
                   reference & ((1u << TEXT_SLOT_BITS) - 1));
     }
+}
+
+enum result refuse_not_found(struct reply *r, enum reply_subject subject)
+{
+    r->detail = subject;
+    return RESULT_NOT_FOUND;
+}
+
+enum result refuse_capacity(struct reply *r, enum engine_limit limit)
+{
+    r->detail = limit;
+    return RESULT_CAPACITY;
 }

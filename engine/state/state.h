@@ -14,15 +14,18 @@
 #ifndef ENGINE_STATE_H
 #define ENGINE_STATE_H
 
-#include "engine/engine.h"
+#include "engine/state/event_kind.h"
+#include "engine/state/schema.h"
 #include "engine/state/stats.h"
 #include "engine/store/due_heap.h"
 #include "engine/store/hash.h"
 #include "engine/store/map.h"
+#include "engine/store/memory_part.h"
 #include "engine/store/rank_tree.h"
 #include "engine/store/table.h"
 #include "proto/command/command.h"
 #include "proto/credential.h"
+#include "proto/record/views.h"
 
 /* Free list and counts of a table whose records come and go. */
 struct slab {
@@ -57,6 +60,7 @@ struct root {
 };
 _Static_assert(sizeof(struct root) == 392, "no padding, and for ever the same");
 _Static_assert(TABLE_COUNT <= SLABS_MAX, "a slab for each table");
+_Static_assert(TABLE_COUNT <= TABLES_MAX, "the store has room for each table");
 
 /* One record: the scalars of later formats. A new one takes the place of a reserved one. */
 struct scalars {
@@ -94,6 +98,10 @@ struct sku {
     char title[TITLE_SIZE_MAX];
 };
 _Static_assert(sizeof(struct sku) == 240, "no padding");
+
+/* Storage values. The larger, the worse. */
+enum stock_level { STOCK_PLENTY = 0, STOCK_LOW = 1, STOCK_SOLD_OUT = 2 };
+enum stock_turn { STOCK_TURN_NONE = 0, STOCK_TURN_WORSE = 1, STOCK_TURN_BETTER = 2 };
 
 /* More of a SKU, in the slot of its record. */
 struct sku_more {
@@ -660,6 +668,11 @@ struct engine {
     struct intent window[WINDOW];
 };
 
+static inline uint32_t refund_ring_used(uint64_t made, uint32_t places)
+{
+    return made < places ? (uint32_t)made : places;
+}
+
 /* Records 1 to this one of a table may be in use; 0: none is. */
 uint32_t table_used(const struct engine *e, enum table_id id);
 
@@ -707,21 +720,7 @@ struct table_row {
 };
 extern const struct table_row table_rows[TABLE_COUNT];
 
-/* Lays out all tables, maps and queues for the limits in the root record, and at least for e->room. */
-void state_place(struct engine *e);
-/* The same again, with all that there is: when the limits in force have outgrown it. */
-void state_place_again(struct engine *e);
-
-/* ---- index.c ---- */
-
-/* Lays out maps and queues; later: for those of later formats. */
-void indexes_place(struct engine *e, struct memory *first, struct memory *later);
-/* Derives them from the records, a part of ENGINE_LOAD_PARTS: see engine_load_index. */
-void indexes_fill(struct engine *e, unsigned part);
-/* The first of them that is not what the records say; NULL: none. */
-const char *indexes_check(const struct engine *e);
-
-/* ---- state.c: records ---- */
+/* ---- records ---- */
 
 /* A zeroed record, in use from now on; the table must not be full. */
 uint32_t slab_take(struct engine *e, enum table_id id);

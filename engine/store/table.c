@@ -88,14 +88,16 @@ static uint8_t touched_mark(const struct tables *ts)
 
 static void turn_over(struct tables *ts)
 {
-    for (int i = 0; i < TABLE_COUNT; i++) {
+    for (unsigned i = 0; i < ts->count; i++) {
         ts->table[i].touched = touched_mark(ts);
     }
 }
 
-void table_place(struct tables *ts, struct memory *m, enum table_id id, uint32_t record_size,
+void table_place(struct tables *ts, struct memory *m, uint32_t id, uint32_t record_size,
                  uint32_t records_per_block, uint32_t records_max)
 {
+    CHECK(id < TABLES_MAX);
+    ts->count = id < ts->count ? ts->count : id + 1;
     struct table *t = &ts->table[id];
     CHECK(record_size % 8 == 0);
     CHECK(record_size * records_per_block <= ENGINE_BLOCK_SIZE_MAX);
@@ -204,7 +206,7 @@ void table_clear(struct table *t, uint32_t slot)
 static size_t fold_marked(struct tables *ts, size_t blocks_max)
 {
     unsigned turn = ts->stale_turn ^ 1;
-    while (ts->mark_table < TABLE_COUNT && blocks_max > 0) {
+    while (ts->mark_table < ts->count && blocks_max > 0) {
         struct table *t = &ts->table[ts->mark_table];
         struct block_list *list = &t->stale[turn];
         if (ts->mark_position == list->count) {
@@ -222,7 +224,7 @@ static size_t fold_marked(struct tables *ts, size_t blocks_max)
         ts->stale_count--;
         blocks_max--;
     }
-    ts->marking = ts->mark_table < TABLE_COUNT;
+    ts->marking = ts->mark_table < ts->count;
     return blocks_max;
 }
 
@@ -231,7 +233,7 @@ size_t tables_fold(struct tables *ts, size_t blocks_max)
     if (ts->marking) {
         blocks_max = fold_marked(ts, blocks_max);
     }
-    for (int i = 0; i < TABLE_COUNT; i++) {
+    for (unsigned i = 0; i < ts->count; i++) {
         struct table *t = &ts->table[i];
         struct block_list *list = &t->stale[ts->stale_turn];
         for (; list->count > 0 && blocks_max > 0; blocks_max--) {
@@ -288,11 +290,11 @@ void tables_checkpoint_begin(struct tables *ts, engine_block_cb put, void *ctx)
     ts->frozen_left = 0;
     ts->frozen_table = 0;
     ts->frozen_position = 0;
-    for (int i = 0; i < TABLE_COUNT; i++) {
+    for (unsigned i = 0; i < ts->count; i++) {
         ts->frozen_left += ts->table[i].dirty[ts->turn].count;
     }
     ts->turn ^= 1;
-    for (int i = 0; i < TABLE_COUNT; i++) {
+    for (unsigned i = 0; i < ts->count; i++) {
         CHECK(ts->table[i].dirty[ts->turn].count == 0);
     }
     turn_over(ts);
@@ -312,7 +314,7 @@ size_t tables_checkpoint_step(struct tables *ts, size_t blocks_max)
         if (ts->frozen_position == frozen->count) {
             ts->frozen_table++;
             ts->frozen_position = 0;
-            CHECK(ts->frozen_table < TABLE_COUNT);
+            CHECK(ts->frozen_table < ts->count);
             continue;
         }
         list_fetch(t, frozen, ts->frozen_position);
@@ -335,7 +337,7 @@ void tables_checkpoint_end(struct tables *ts, bool durable)
     ts->frozen_left = 0;
     ts->frozen_table = 0;
     ts->frozen_position = 0;
-    for (int i = 0; durable && i < TABLE_COUNT; i++) {
+    for (unsigned i = 0; durable && i < ts->count; i++) {
         ts->table[i].dirty[ts->turn ^ 1].count = 0;
     }
 }
@@ -343,7 +345,7 @@ void tables_checkpoint_end(struct tables *ts, bool durable)
 size_t tables_return(struct tables *ts, size_t blocks_max)
 {
     size_t left = 0;
-    for (int i = 0; ts->returning && i < TABLE_COUNT; i++) {
+    for (unsigned i = 0; ts->returning && i < ts->count; i++) {
         struct table *t = &ts->table[i];
         struct block_list *frozen = &t->dirty[ts->turn ^ 1];
         for (; frozen->count > 0 && blocks_max > 0; blocks_max--) {
@@ -362,7 +364,7 @@ size_t tables_return(struct tables *ts, size_t blocks_max)
 
 int tables_load(struct tables *ts, const struct engine_block *block)
 {
-    if (block->table >= TABLE_COUNT) {
+    if (block->table >= ts->count) {
         return -1;
     }
     struct table *t = &ts->table[block->table];

@@ -32,8 +32,7 @@
 
 #include "base/check.h"
 #include "base/prefetch.h"
-#include "engine/engine.h"
-#include "engine/state/schema.h"
+#include "engine/store/block.h"
 #include "engine/store/memory.h"
 
 /* What a block is marked with. Both have two bits that take turns. DIRTY: one gathers the blocks of
@@ -54,7 +53,7 @@ struct table {
     uint8_t shift;   /* log2 of records per block */
     uint32_t record_size;
     uint32_t records_max;     /* that there is room for, record 0 included */
-    uint32_t records_allowed; /* by the limits in force, likewise: see limits.c */
+    uint32_t records_allowed; /* by the limits in force, likewise: see state/layout.c */
     uint32_t blocks_max;
     uint32_t number;
     uint32_t blocks_live; /* that are not all zeros, as of the hashes */
@@ -64,8 +63,11 @@ struct table {
     struct tables *owner;
 };
 
+#define TABLES_MAX 64
+
 struct tables {
-    struct table table[TABLE_COUNT];
+    struct table table[TABLES_MAX];
+    unsigned count;      /* one more than the largest id that was placed */
     uint64_t digest;     /* over the cached hashes */
     unsigned stale_turn; /* which stale list gathers */
     size_t stale_count;  /* entries of both */
@@ -85,7 +87,7 @@ struct tables {
 };
 
 /* Lays one table out in m (see memory.h: called in both passes). */
-void table_place(struct tables *ts, struct memory *m, enum table_id id, uint32_t record_size,
+void table_place(struct tables *ts, struct memory *m, uint32_t id, uint32_t record_size,
                  uint32_t records_per_block, uint32_t records_max);
 
 /* Fills a table that was just placed with all that `from` has, which was placed with fewer records. Goes

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "storage/postgres/writer/audit_writer.h"
 
 struct audit_copy {

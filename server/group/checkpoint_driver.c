@@ -8,6 +8,9 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
 
 size_t position_encode(const struct replica_position *p,
                        uint8_t out[static CHECKPOINT_POSITION_SIZE_MAX])

@@ -12,10 +12,11 @@
 #ifndef SERVER_CHECKPOINT_DRIVER_H
 #define SERVER_CHECKPOINT_DRIVER_H
 
-#include "engine/engine.h"
 #include "raft/replica.h"
 #include "server/group/checkpoint_schedule.h"
 #include "storage/checkpoint/checkpoint.h"
+
+struct engine;
 
 #define CHECKPOINT_RETRY_MS     1000
 #define CHECKPOINT_RETRY_MAX_MS 64000

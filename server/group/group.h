@@ -14,7 +14,7 @@
 #define SERVER_GROUP_GROUP_H
 
 #include "base/histogram.h"
-#include "engine/engine.h"
+#include "engine/store/block.h"
 #include "proto/command/capacity.h"
 #include "raft/replica.h"
 #include "server/group/checkpoint_driver.h"
@@ -23,6 +23,8 @@
 #include "server/group/requester.h"
 #include "server/group/submit_queue.h"
 #include "server/group/warm_up.h"
+
+struct engine;
 
 /* Exit status when the log holds what only a newer version knows: to start again does not help. */
 #define GROUP_EXIT_OUTDATED 76 /* EX_PROTOCOL */

@@ -34,6 +34,9 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
+#include "engine/store/block.h"
 #include "net/client/client.h"
 
 #define CHUNK_SIZE        (1u << 20) /* asked for; the source gives what it likes */

@@ -8,6 +8,8 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 
 #define CONNECT_BACKOFF_MIN_MS 100

@@ -14,10 +14,11 @@
 #ifndef SERVER_PERSIST_DRIVER_H
 #define SERVER_PERSIST_DRIVER_H
 
-#include "engine/engine.h"
 #include "server/group/persist_loss.h"
 #include "storage/postgres/connection/servers.h"
 #include "storage/postgres/writer/persister.h"
+
+struct engine;
 
 #define PERSIST_OFFER_MAX    256 /* events handed over in one iteration */
 #define PERSIST_ACK_RETRY_MS 1000

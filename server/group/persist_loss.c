@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/log.h"
+#include "engine/state/status.h"
 #include "proto/command/command.h"
 
 #define ASK_AGAIN_MS 1000

@@ -12,7 +12,7 @@
 #ifndef SERVER_PERSIST_LOSS_H
 #define SERVER_PERSIST_LOSS_H
 
-#include "engine/engine.h"
+#include "engine/views.h"
 #include "storage/postgres/writer/persister.h"
 
 /* Proposes one command of the node itself; false: not now. */

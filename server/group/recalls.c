@@ -14,6 +14,8 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
 #include "storage/postgres/reader/archive.h"

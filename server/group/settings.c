@@ -20,6 +20,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "storage/postgres/schema/schema_look.h"

@@ -22,7 +22,6 @@
 #define SERVER_SUBMIT_QUEUE_H
 
 #include "base/histogram.h"
-#include "engine/engine.h"
 #include "proto/node.pb-c.h"
 #include "proto/node/submit_frame.h"
 #include "raft/replica.h"

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 #include "server/group/group.h"
 #include "server/health/peer_survey.h"

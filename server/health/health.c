@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "engine/state/status.h"
 #include "net/client/cluster_health.h"
 #include "net/status_http.h"
 #include "server/clock/clock.h"

@@ -7,7 +7,8 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "engine/state/limits.h"
+#include "engine/cluster/limits.h"
+#include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "server/group/group.h"
 #include "server/health/peer_survey.h"

@@ -6,7 +6,8 @@
 
 #include "base/check.h"
 #include "base/metrics.h"
-#include "engine/state/limits.h"
+#include "engine/cluster/limits.h"
+#include "engine/state/status.h"
 
 #define ADVICE_SIZE 256
 #define NAME_SIZE   32

@@ -1,5 +1,5 @@
 /* limits_report: how full the cluster's limits are, in words and figures. The list, and when a limit
- * counts as nearly reached, are those of engine/state/limits.h; what is written here is all that status,
+ * counts as nearly reached, are those of engine/cluster/limits.h; what is written here is all that status,
  * readiness, dashboard and alerts know of them. */
 #ifndef SERVER_LIMITS_REPORT_H
 #define SERVER_LIMITS_REPORT_H

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"
 #include "server/health/status.h"

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/log.h"
+#include "engine/state/status.h"
 #include "proto/command/reply.h"
 #include "proto/record/audit.h"
 #include "server/node_internal.h"

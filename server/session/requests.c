@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "engine/state/stats.h"
+#include "engine/views.h"
 #include "server/group/chunk_source.h"
 #include "server/group/members.h"
 #include "server/group/reads/read_requests.h"

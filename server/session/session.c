@@ -19,6 +19,8 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "net/client/client.h"
 #include "proto/command/command.h"
 #include "proto/format.h"

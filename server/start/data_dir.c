@@ -15,6 +15,8 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/str.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
 #include "raft/replica_verify.h"
 #include "server/group/checkpoint_driver.h"
 #include "server/options.h"

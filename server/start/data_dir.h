@@ -10,7 +10,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "engine/engine.h"
 #include "raft/replica.h"
 #include "server/start/identity.h"
 #include "storage/checkpoint/checkpoint.h"

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/engine.h"
 #include "server/options.h"
 #include "server/start/founding_peers.h"
 

@@ -27,7 +27,9 @@
 #include <uv.h>
 
 #include "base/text.h"
-#include "engine/engine.h"
+#include "engine/store/block.h"
+
+struct engine;
 
 #define CHECKPOINT_FORMAT_VERSION    1u
 #define CHECKPOINT_EXIT_CODE         74 /* EX_IOERR: the map cannot be read: checkpoint_guard.c */

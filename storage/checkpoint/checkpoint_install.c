@@ -29,6 +29,7 @@
 #include "base/crc32c.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 
 #define RECORD_MAGIC    0x534E4948u /* "HINS" */

@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 
 #include "base/bytes.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint.h"
 
 #define CHECKPOINT_NAME_SIZE     32 /* gen-00000001.tmp */

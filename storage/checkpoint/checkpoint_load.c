@@ -17,6 +17,7 @@
 #include "base/advice.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/checkpoint.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 
 #define LOAD_BATCHES      8u

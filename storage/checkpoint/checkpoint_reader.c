@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/log.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 
 static void pin_end(struct checkpoint_pin *p)

@@ -33,6 +33,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 
 #define PAGE_SIZE_MIN 512u

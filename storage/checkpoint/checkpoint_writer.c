@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 
 #define WRITER_NICE 5 /* a third of the weight of the loop's thread */

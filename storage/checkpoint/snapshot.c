@@ -9,7 +9,11 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
 #include "engine/state/stats.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "storage/checkpoint/snapshot_internal.h"
 

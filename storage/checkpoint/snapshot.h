@@ -23,6 +23,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "engine/engine.h" /* callers of snapshot_load read and destroy an engine */
+#include "engine/views.h"
 #include "proto/limits.h"
 #include "storage/checkpoint/checkpoint.h"
 

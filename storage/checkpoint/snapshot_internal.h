@@ -3,6 +3,7 @@
 #ifndef STORAGE_SNAPSHOT_INTERNAL_H
 #define STORAGE_SNAPSHOT_INTERNAL_H
 
+#include "engine/store/block.h"
 #include "storage/checkpoint/snapshot.h"
 
 #define SNAPSHOT_MAGIC       "HFSNAP\r\n" /* a transfer as text would change it */

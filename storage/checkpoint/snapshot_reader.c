@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "storage/checkpoint/snapshot_internal.h"
 

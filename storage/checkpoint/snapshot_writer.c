@@ -18,6 +18,7 @@
 #include "base/crc32c.h"
 #include "base/failpoint.h"
 #include "base/file.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "storage/checkpoint/snapshot_internal.h"
 

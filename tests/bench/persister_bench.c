@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "engine/views.h"
 #include "event_source.h"
 #include "pg_fixture.h"
 #include "proto/command/command.h"

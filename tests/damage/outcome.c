@@ -20,6 +20,8 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
 #include "raft/log/wal_inspect.h"
 #include "server/node_internal.h"
 #include "server/start/data_dir.h"

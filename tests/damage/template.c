@@ -11,7 +11,9 @@
 
 #include "base/check.h"
 #include "base/prng.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "raft/log/wal.h"

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "engine/engine.h"
+#include "engine/state/status.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"

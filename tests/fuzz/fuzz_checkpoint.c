@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/state.h"

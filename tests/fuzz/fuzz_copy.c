@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "engine/state/event_kind.h"
 #include "proto/record/order_id.h"
 #include "storage/postgres/writer/persister_escape.h"
 #include "storage/postgres/writer/persister_json.h"

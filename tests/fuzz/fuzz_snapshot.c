@@ -15,6 +15,9 @@
 #include <xxhash.h>
 
 #include "base/crc32c.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "storage/checkpoint/snapshot_internal.h"
 #include "tests/fuzz/fuzz.h"

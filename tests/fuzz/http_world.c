@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
 #include "gateway/api/gateway.h"
 #include "gateway/api/monitor/order_history.h"
 #include "gateway/api/sales/sale_events.h"

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
 #include "tests/fuzz/commands.h"
 #include "tests/unit/engine/apply.h"
 

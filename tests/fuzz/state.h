@@ -2,7 +2,11 @@
 #ifndef TESTS_FUZZ_STATE_H
 #define TESTS_FUZZ_STATE_H
 
-#include "engine/engine.h"
+#include <stddef.h>
+
+#include "engine/store/block.h"
+
+struct engine;
 
 #define STATE_BLOCKS_MAX 256
 

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "tests/golden/decisions.h"

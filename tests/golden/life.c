@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/views.h"
 #include "tests/golden/sales.h"
 #include "tests/unit/engine/apply.h"
 

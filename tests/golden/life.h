@@ -4,9 +4,10 @@
 #define TESTS_GOLDEN_LIFE_H
 
 #include "base/prng.h"
-#include "engine/engine.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
+
+struct engine;
 
 #define PAST 16
 

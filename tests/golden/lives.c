@@ -12,6 +12,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/engine.h"
+#include "engine/views.h"
 #include "proto/format.h"
 #include "proto/record/order_id.h"
 #include "tests/golden/life.h"

@@ -9,6 +9,8 @@
 
 #include "base/check.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
+#include "proto/limits.h"
 #include "tests/golden/decisions.h"
 
 #define STATE_EVERY 8 /* batches */

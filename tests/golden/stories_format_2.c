@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/views.h"
 #include "tests/golden/sales.h"
 
 static const char *const others[] = {"b", "c", "d"};

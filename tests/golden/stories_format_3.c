@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "engine/views.h"
 #include "tests/golden/sales.h"
 
 static uint64_t version_of(struct life *l, uint64_t order)

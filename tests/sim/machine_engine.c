@@ -7,8 +7,11 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "engine/checkpoint.h"
+#include "engine/cluster/limits.h"
 #include "engine/engine.h"
-#include "engine/state/limits.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"

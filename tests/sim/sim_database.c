@@ -17,6 +17,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "tests/sim/sim_shrink.h"
 
 #define OPERATOR_US     500000

@@ -1,6 +1,8 @@
 /* sim_database_faults: what goes wrong with the simulated database. See sim_database.h. */
 #include <inttypes.h>
 
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "tests/sim/sim_database.h"
 
 static struct sim_session *some_session(struct sim_database *db)

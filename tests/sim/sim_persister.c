@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "server/group/persist_driver.h"

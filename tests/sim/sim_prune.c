@@ -9,6 +9,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "tests/sim/sim_database.h"
 

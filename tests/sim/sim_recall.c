@@ -2,6 +2,8 @@
  * recalls that a leader makes of what it reads there (server/group/recalls.c). A recall goes its own way
  * afterwards: late, twice, or through another leader. Not of paid orders that are refunded in part:
  * the simulated lines do not tell of what. */
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 #include "tests/sim/sim_machine.h"
 #include "tests/sim/sim_rows.h"

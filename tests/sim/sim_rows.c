@@ -7,6 +7,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 
 #define EPOCH_2000_MS 946684800000ll

@@ -12,7 +12,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "engine/engine.h"
+#include "engine/state/event_kind.h"
+
+struct engine;
 
 #define SIM_SHARDS_MAX 32
 #define SIM_NAME_SIZE  48

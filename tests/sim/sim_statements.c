@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "engine/state/event_kind.h"
 #include "storage/postgres/schema/migrate.h"
 #include "tests/sim/sim_database.h"
 

@@ -4,7 +4,7 @@
 #ifndef TESTS_INTEGRATION_EVENT_SOURCE_H
 #define TESTS_INTEGRATION_EVENT_SOURCE_H
 
-#include "engine/engine.h"
+#include "engine/views.h"
 
 struct event_source {
     uint32_t shards;

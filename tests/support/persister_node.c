@@ -3,6 +3,7 @@
  * A failed assertion leaves its test by longjmp, and what was on its stack is gone. So the timer of the loop and the
  * list of persisters stand here, callbacks only note what is wrong, and clean_up ends what a test left behind. */
 #include "persister_node.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 
 struct pg_fixture server;

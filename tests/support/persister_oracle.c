@@ -1,5 +1,6 @@
 /* See persister_oracle.h. */
 #include "persister_oracle.h"
+#include "engine/views.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

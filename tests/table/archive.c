@@ -1,5 +1,7 @@
 /* Owns: what PostgreSQL would have of orders, taken from the events as the persister gets them, and
  * the recalls made of it. */
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "tests/table/scenario.h"
 
 #include <string.h>

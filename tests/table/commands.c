@@ -1,4 +1,6 @@
 /* Owns: what each verb means as a command, and what stands where nothing was said. */
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "tests/table/scenario.h"
 
 #include <inttypes.h>

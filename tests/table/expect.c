@@ -1,5 +1,7 @@
 /* Owns: the names that a table has for what can be seen of the state, and the comparison. */
+#include "engine/engine.h"
 #include "engine/state/stats.h"
+#include "engine/views.h"
 #include "tests/table/scenario.h"
 
 #include <inttypes.h>

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/engine.h"
+#include "engine/views.h"
 #include "tests/unit/engine/apply.h"
 
 #define LINE_SIZE 1024

@@ -5,10 +5,11 @@
 #ifndef TESTS_TABLE_SCENARIO_H
 #define TESTS_TABLE_SCENARIO_H
 
-#include "engine/engine.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
 #include "tests/unit/engine/block_store.h"
+
+struct engine;
 
 #define WORDS_MAX   96
 #define NAMES_MAX   64

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 #include "server/group/reads/order_read.h"

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "server/group/reads/order_read.h"
 #include "server/group/reads/views.h"
 

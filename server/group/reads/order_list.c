@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "engine/state/stats.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 #include "server/group/reads/views.h"

@@ -18,7 +18,7 @@
 #ifndef SERVER_GROUP_ORDER_LIST_H
 #define SERVER_GROUP_ORDER_LIST_H
 
-#include "engine/engine.h"
+#include "engine/views.h"
 #include "proto/node.pb-c.h"
 #include "proto/node/arena.h"
 #include "storage/postgres/reader/archive.h"

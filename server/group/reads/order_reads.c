@@ -10,6 +10,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 #include "server/group/reads/order_read.h"

@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/timer_heap.h"
+#include "engine/state/status.h"
 #include "server/group/reads/order_reads.h"
 #include "server/group/reads/views.h"
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
 #include "proto/command/reply.h"
 #include "proto/record/records.h"
 #include "proto/record/sale_page.h"

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "engine/engine.h"
+#include "engine/views.h"
 #include "proto/node.pb-c.h"
 #include "proto/node/arena.h"
 

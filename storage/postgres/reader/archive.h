@@ -22,7 +22,7 @@
 #include <uv.h>
 
 #include "base/text.h"
-#include "engine/engine.h"
+#include "engine/views.h"
 #include "proto/credential.h"
 #include "proto/node/arena.h"
 #include "storage/postgres/connection/servers.h"

@@ -11,6 +11,7 @@
 #include <libpq-fe.h>
 
 #include "base/text.h"
+#include "engine/views.h"
 #include "storage/postgres/reader/archive.h"
 
 /* Tells which shards a database has, summed up; archive_merge.c has the same. */

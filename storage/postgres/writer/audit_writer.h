@@ -12,7 +12,7 @@
 #ifndef STORAGE_AUDIT_WRITER_H
 #define STORAGE_AUDIT_WRITER_H
 
-#include "engine/engine.h"
+#include "engine/views.h"
 
 #define AUDIT_WRITER_ENTRIES_MAX 256 /* in one statement */
 

@@ -27,7 +27,7 @@
 #include <uv.h>
 
 #include "base/text.h"
-#include "engine/engine.h"
+#include "engine/views.h"
 
 #define PERSISTER_QUEUE_EVENTS_MAX 65536 /* offered and not yet committed */
 #define PERSISTER_BATCH_EVENTS_MAX 16384 /* transactions that are written side by side */

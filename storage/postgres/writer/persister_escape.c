@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/views.h"
 
 #define ESCAPE_SIZE 6 /* \uXXXX */
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/str.h"
-#include "engine/engine.h"
+#include "engine/views.h"
 
 struct persister_line {
     struct str sku;

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "storage/postgres/writer/sale_change_json.h"
 

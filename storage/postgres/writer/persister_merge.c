@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/state/event_kind.h"
 
 static struct merged *merge_order(struct persister_merge *m, const struct persister_event *e)
 {

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "engine/state/event_kind.h"
 #include "storage/postgres/connection/sql_literal.h"
 
 static void put_time(struct text *sql, int64_t ms)

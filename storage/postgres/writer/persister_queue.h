@@ -5,6 +5,7 @@
 #ifndef STORAGE_PERSISTER_QUEUE_H
 #define STORAGE_PERSISTER_QUEUE_H
 
+#include "engine/views.h"
 #include "storage/postgres/writer/persister_event.h"
 
 #define PERSISTER_QUEUE_SIZE ((size_t)32 << 20) /* bytes; events of the largest size: 8192 */

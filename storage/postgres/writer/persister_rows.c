@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/writer/persister.h"

@@ -27,6 +27,7 @@
 #ifndef STORAGE_PERSISTER_WORKER_H
 #define STORAGE_PERSISTER_WORKER_H
 
+#include "engine/views.h"
 #include "storage/postgres/writer/persister.h"
 
 #define PERSISTER_LANES         2    /* connections */

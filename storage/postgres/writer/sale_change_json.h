@@ -3,7 +3,7 @@
 #define STORAGE_SALE_CHANGE_JSON_H
 
 #include "base/text.h"
-#include "engine/engine.h"
+#include "engine/views.h"
 
 /* Appends {"closes_at":{"old":…,"new":…},…}: the fields that changed, named as in the API, with null
  * where there was, or is, nothing. */

@@ -13,6 +13,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "pg_fixture.h"
 #include "proto/format.h"
 #include "proto/record/audit.h"

@@ -2,6 +2,7 @@
  * database that cannot know.
  *
  * PERSISTER_SEED=N persister_archive [TEST] */
+#include "engine/views.h"
 #include "persister_node.h"
 #include "proto/record/shard.h"
 #include "storage/postgres/connection/connect.h"

@@ -2,6 +2,7 @@
  * with the oracle: every row exactly once, none that should not be there.
  *
  * PERSISTER_SEED=N persister_faults [TEST] */
+#include "engine/views.h"
 #include "persister_node.h"
 
 #include <netinet/in.h>

@@ -3,6 +3,7 @@
  *
  * PERSISTER_SEED=N persister_leaders [TEST] */
 #include "base/file.h"
+#include "engine/views.h"
 #include "persister_node.h"
 
 /* ---- leaders ---- */

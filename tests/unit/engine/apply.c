@@ -1,6 +1,7 @@
 #include "tests/unit/engine/apply.h"
 
 #include "base/check.h"
+#include "engine/engine.h"
 #include "proto/command/batch.h"
 
 static void keep_reply(void *ctx, uint32_t position, const struct reply *reply)

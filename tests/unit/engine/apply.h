@@ -2,9 +2,10 @@
 #ifndef TESTS_UNIT_ENGINE_APPLY_H
 #define TESTS_UNIT_ENGINE_APPLY_H
 
-#include "engine/engine.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
+
+struct engine;
 
 /* Applies a well-formed command at a log index and replicated time, and returns its reply. */
 struct reply apply_command(struct engine *e, uint64_t index, int64_t time_ms,

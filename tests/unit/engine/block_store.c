@@ -1,8 +1,11 @@
 #include "tests/unit/engine/block_store.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
 
 void block_store_clear(struct block_store *s)
 {

@@ -2,8 +2,10 @@
 #ifndef TESTS_UNIT_ENGINE_BLOCK_STORE_H
 #define TESTS_UNIT_ENGINE_BLOCK_STORE_H
 
-#include "engine/engine.h"
+#include "engine/store/block.h"
 #include "proto/command/capacity.h"
+
+struct engine;
 
 #define BLOCK_STORE_TABLES 64
 

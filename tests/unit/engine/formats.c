@@ -9,7 +9,9 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
 #include "proto/format.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "engine/engine.h"
+#include "engine/views.h"
 #include "tests/unit/engine/apply.h"
 
 #define EVENTS_MAX       700000

@@ -10,8 +10,9 @@
 #include <cmocka.h>
 
 #include "base/check.h"
+#include "engine/cluster/limits.h"
 #include "engine/engine.h"
-#include "engine/state/limits.h"
+#include "engine/views.h"
 #include "proto/format.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"

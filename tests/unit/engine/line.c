@@ -16,6 +16,7 @@ static unsigned long long visited; /* nodes */
 
 #include "base/prng.h"
 #include "engine/engine.h"
+#include "engine/views.h"
 #include "tests/unit/engine/apply.h"
 
 /* ---- the tree ---- */

@@ -7,7 +7,7 @@
 #ifndef TESTS_UNIT_ENGINE_MODEL_H
 #define TESTS_UNIT_ENGINE_MODEL_H
 
-#include "engine/engine.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
 #include "proto/credential.h"

@@ -1,4 +1,5 @@
 /* Commands that place, replace, cancel and extend orders, and give them references. */
+#include "engine/state/event_kind.h"
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"

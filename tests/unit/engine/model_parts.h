@@ -2,6 +2,7 @@
 #ifndef TESTS_UNIT_ENGINE_MODEL_PARTS_H
 #define TESTS_UNIT_ENGINE_MODEL_PARTS_H
 
+#include "engine/state/event_kind.h"
 #include "tests/unit/engine/model.h"
 
 uint32_t model_slot_take(struct model_slots *s);

@@ -1,4 +1,5 @@
 /* Refunds that begin at the payment platform. */
+#include "engine/views.h"
 #include "tests/unit/engine/model_commands.h"
 
 #include <stdio.h>

@@ -1,5 +1,6 @@
 /* Payments: what becomes of money, which of it must go back, and the strikes of those who did not pay.
  * Refunds of orders. */
+#include "engine/views.h"
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"

@@ -1,4 +1,5 @@
 /* Commands on sales, and on the right to order in them. */
+#include "engine/state/event_kind.h"
 #include "tests/unit/engine/model_commands.h"
 
 #include "proto/record/shard.h"

@@ -1,4 +1,5 @@
 /* Commands that create SKUs and change their units. */
+#include "engine/state/event_kind.h"
 #include "tests/unit/engine/model_commands.h"
 
 enum result model_sku_put(struct model *m, const struct command *c, struct reply *r)

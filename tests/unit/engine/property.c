@@ -15,7 +15,11 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
 #include "engine/state/stats.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/batch.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"

@@ -9,11 +9,10 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "engine/event_queue.h"
+#include "engine/engine.h"
 #include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
+#include "engine/state/state.h"
+#include "engine/views.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/block_store.h"
 

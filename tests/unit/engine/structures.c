@@ -7,7 +7,10 @@
 #include <cmocka.h>
 
 #include "base/prng.h"
+#include "engine/checkpoint.h"
+#include "engine/engine.h"
 #include "engine/state/state.h"
+#include "engine/state/status.h"
 #include "engine/store/due_heap.h"
 #include "engine/store/hash.h"
 #include "engine/store/map.h"

@@ -16,6 +16,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "net/link/link.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"

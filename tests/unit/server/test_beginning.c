@@ -12,6 +12,8 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/engine.h"
+#include "engine/state/status.h"
 #include "proto/format.h"
 #include "server/group/beginning.h"
 #include "storage/postgres/schema/schema_look.h"

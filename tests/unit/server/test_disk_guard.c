@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "engine/engine.h"
 #include "server/group/group.h"
 #include "server/health/disk_guard.h"
 #include "tests/unit/engine/apply.h"

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
+#include "engine/engine.h"
 #include "server/start/founding.h"
 #include "server/start/founding_peers.h"
 

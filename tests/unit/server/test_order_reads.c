@@ -11,6 +11,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
+#include "engine/engine.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 #include "server/group/reads/order_reads.h"

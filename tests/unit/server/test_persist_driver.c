@@ -9,6 +9,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
+#include "engine/engine.h"
+#include "engine/views.h"
 #include "server/group/persist_driver.h"
 #include "tests/unit/engine/apply.h"
 

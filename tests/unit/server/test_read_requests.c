@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/prng.h"
+#include "engine/state/status.h"
 #include "server/group/reads/order_reads.h"
 #include "server/group/reads/read_requests.h"
 #include "server/group/reads/views.h"

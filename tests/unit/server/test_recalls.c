@@ -10,6 +10,8 @@
 #include <cmocka.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
 #include "server/group/recalls.h"

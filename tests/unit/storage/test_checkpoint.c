@@ -23,6 +23,7 @@
 #include "base/crc32c.h"
 #include "base/log.h"
 #include "base/prng.h"
+#include "engine/store/block.h"
 #include "storage/checkpoint/checkpoint.h"
 #include "tests/unit/rounds.h"
 #include "tests/unit/scratch.h"

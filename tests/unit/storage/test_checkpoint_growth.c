@@ -17,8 +17,11 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
 #include "engine/state/stats.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "storage/checkpoint/checkpoint.h"

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
+#include "engine/views.h"
 #include "proto/limits.h"
 #include "storage/postgres/writer/persister_escape.h"
 

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/prng.h"
+#include "engine/views.h"
 #include "storage/postgres/writer/persister_queue.h"
 
 static const char letters[] =

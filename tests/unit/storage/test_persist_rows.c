@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "engine/views.h"
 #include "storage/postgres/writer/persister.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/persister_rows.h"

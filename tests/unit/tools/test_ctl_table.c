@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "engine/engine.h"
+#include "engine/state/event_kind.h"
 #include "tools/ctl/core/parse.h"
 #include "tools/ctl/help/pages.h"
 

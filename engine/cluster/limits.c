@@ -8,30 +8,11 @@
  *
  * A node without the room, for its configuration was changed back before its next checkpoint, makes it when it meets
  * the command: it alone waits. */
-#include "engine/state/limits.h"
+#include "engine/cluster/limits.h"
 
 #include "engine/event_queue.h"
 #include "engine/orders/idempotency.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
-
-/* The root has them as struct command_limits has. */
-#define CAPACITIES_SIZE (offsetof(struct command_limits, expiries_per_batch_max) + sizeof(uint32_t))
-_Static_assert(offsetof(struct root, expiries_per_batch_max) - offsetof(struct root, skus_max) ==
-                   offsetof(struct command_limits, expiries_per_batch_max),
-               "no other field between them");
-
-void limits_read(const struct root *r, struct command_limits *l)
-{
-    memcpy(l, (const char *)r + offsetof(struct root, skus_max), CAPACITIES_SIZE);
-    l->idempotency_retention_ms = r->idempotency_retention_ms;
-}
-
-void limits_write(struct root *r, const struct command_limits *l)
-{
-    memcpy((char *)r + offsetof(struct root, skus_max), l, CAPACITIES_SIZE);
-    r->idempotency_retention_ms = l->idempotency_retention_ms;
-}
+#include "engine/state/layout.h"
 
 void engine_get_limits(const struct engine *e, struct command_limits *limits)
 {
@@ -41,34 +22,6 @@ void engine_get_limits(const struct engine *e, struct command_limits *limits)
 void engine_get_room(const struct engine *e, struct command_limits *limits)
 {
     limits_read(&e->layout, limits);
-}
-
-void engine_make_room(struct engine *e, const struct command_limits *room)
-{
-    CHECK(e->memory.base == NULL);
-    e->room = *room;
-}
-
-void limits_choose_layout(struct engine *e)
-{
-    struct command_limits limits;
-    limits_read(e->root, &limits);
-    (void)command_limits_raise(&limits, &e->room);
-    e->layout = *e->root;
-    limits_write(&e->layout, &limits);
-}
-
-void limits_put_in_force(struct engine *e)
-{
-    const struct root *r = e->root;
-    struct table *tables = e->tables.table;
-#define KEPT_ALLOW(id, NAME, record, per_block, records, format)                                   \
-    tables[id].records_allowed = (records);
-#define SLAB_ALLOW(id, NAME, record, per_block, records, link, format)                             \
-    tables[id].records_allowed = (records);
-#define SIDE_ALLOW(id, NAME, record, per_block, BASE, format)                                      \
-    tables[id].records_allowed = tables[TABLE_##BASE].records_allowed;
-    STATE_TABLES(KEPT_ALLOW, SLAB_ALLOW, SIDE_ALLOW)
 }
 
 /* ---- raising them ---- */

@@ -1,11 +1,17 @@
 /* Reading: views of the state as it is between two applies. Nothing here changes anything. */
 #include "engine/event_queue.h"
+#include "engine/lease.h"
 #include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
+#include "engine/orders/order_texts.h"
+#include "engine/payments/returnable.h"
+#include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 
 static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out)
@@ -444,4 +450,19 @@ size_t engine_list_orders(const struct engine *e, struct str sale, struct str us
         }
     }
     return s.count;
+}
+
+void engine_get_stats(const struct engine *e, struct engine_stats *out)
+{
+    *out = e->stats;
+    out->skus = slab_live(e, TABLE_SKU);
+    out->sales = slab_live(e, TABLE_SALE);
+    out->users = slab_live(e, TABLE_USER);
+    out->eligibilities = slab_live(e, TABLE_MEMBER);
+    out->orders = slab_live(e, TABLE_ORDER);
+    out->orders_pending = e->root->orders_pending;
+    out->idempotency_keys = slab_live(e, TABLE_ANSWER);
+    out->leases = slab_live(e, TABLE_LEASE);
+    out->denials = e->denied_users;
+    out->events = e->root->event_next - e->root->event_first;
 }

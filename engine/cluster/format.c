@@ -1,9 +1,9 @@
-/* The format in force (proto/format.h): raising it, and telling which it is. Rules ask
- * format_in_force (state.h). */
-#include "proto/format.h"
+/* The format in force (proto/format.h): raising it. Rules ask format_in_force (state.h). */
+#include "engine/cluster/format.h"
+
 #include "engine/event_queue.h"
-#include "engine/parts.h"
-#include "engine/payments/payment.h"
+#include "engine/payments/payment_part.h"
+#include "proto/format.h"
 
 /* One entry, whatever the size of the state: the tables of the new format are there, and empty. Format 3 tells of
  * what older ones kept to themselves. */
@@ -32,22 +32,4 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
         payment_parts_tell(e);
     }
     return RESULT_OK;
-}
-
-uint64_t format_2_since(const struct engine *e)
-{
-    const struct scalars *s = scalars_at(e, 0);
-    return format_in_force(e, 3) ? s->format_2_index : s->format_index;
-}
-
-uint64_t engine_format(const struct engine *e)
-{
-    return e->root->format;
-}
-
-struct engine_raise engine_last_raise(const struct engine *e)
-{
-    const struct scalars *s = engine_initialized(e) ? scalars_at(e, 0) : NULL;
-    return s != NULL ? (struct engine_raise){s->format_index, s->format_ms}
-                     : (struct engine_raise){0, 0};
 }

@@ -4,6 +4,9 @@
  * without PostgreSQL ask that, which has the others. */
 #include "engine/orders/order.h"
 #include "engine/sales/stock.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
+#include "engine/views/order_find.h"
 
 /* Units of the SKU that the order still holds; 0: it is not one of those. */
 static uint32_t units_held(const struct engine *e, uint32_t slot, uint32_t sku,

@@ -8,33 +8,12 @@
  *
  * It is set before a database has taken anything, and taken back before anything was dropped. Else a
  * database would begin in the middle, with changes of orders that it does not have. */
+#include "engine/cluster/database.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/order.h"
-#include "engine/parts.h"
-#include "proto/record/order_id.h"
+#include "engine/state/status.h"
 
 #define ROOM_SHARE 16 /* of each table is kept free */
-
-bool engine_has_database(const struct engine *e)
-{
-    return !engine_initialized(e) || has_database(e);
-}
-
-bool engine_can_set_database(const struct engine *e, bool none)
-{
-    if (none != has_database(e)) {
-        return true; /* it is so */
-    }
-    if (!none) {
-        return e->root->event_first == 1;
-    }
-    for (uint32_t i = 0; i < e->root->shards; i++) {
-        if (watermark_at(e, i)->acked > 0) {
-            return false;
-        }
-    }
-    return true;
-}
 
 enum result database_set(struct engine *e, const struct command *c, struct reply *r)
 {
@@ -62,10 +41,4 @@ bool orders_may_retire(const struct engine *e)
 {
     return has_database(e) || nearly_full(e, TABLE_ORDER) || nearly_full(e, TABLE_USER) ||
            nearly_full(e, TABLE_MEMBER);
-}
-
-bool engine_may_have_forgotten(const struct engine *e, uint64_t order)
-{
-    return engine_initialized(e) && !has_database(e) && scalars_at(e, 0)->orders_forgotten > 0 &&
-           order_id_index(order) < e->root->index && order_id_shard(order) < e->root->shards;
 }

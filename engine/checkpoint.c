@@ -1,12 +1,46 @@
-/* Loading a checkpoint: its blocks, then one verification of all of it.
+/* Checkpoints. The tables do the work of saving one (store/table.c). Loading takes its blocks, then
+ * verifies all of it once.
  *
  * Where a block goes depends on the limits, which stand in the root block: that comes first. Failure
  * modes: a block of no table or of the wrong size, one before the root block, a digest or index that
  * differs. All mean the same to the caller: these blocks are no state, destroy the engine. */
+#include "engine/checkpoint.h"
+
 #include "base/bytes.h"
 #include "base/pages.h"
-#include "engine/parts.h"
+#include "engine/engine.h"
+#include "engine/state/index.h"
+#include "engine/state/layout.h"
 #include "proto/format.h"
+
+void engine_checkpoint_begin(struct engine *e, engine_block_cb put, void *ctx)
+{
+    tables_checkpoint_begin(&e->tables, put, ctx);
+}
+
+size_t engine_checkpoint_step(struct engine *e, size_t blocks_max)
+{
+    return tables_checkpoint_step(&e->tables, blocks_max);
+}
+
+uint64_t engine_checkpoint_digest(const struct engine *e)
+{
+    CHECK(e->tables.checkpointing);
+    CHECK(e->tables.frozen_left == 0);
+    return e->tables.frozen_digest;
+}
+
+void engine_checkpoint_end(struct engine *e, bool durable)
+{
+    tables_checkpoint_end(&e->tables, durable);
+}
+
+bool engine_checkpoint_ready(const struct engine *e)
+{
+    return !e->tables.returning;
+}
+
+/* ---- loading ---- */
 
 static bool limits_plausible(const struct root *r)
 {
@@ -141,9 +175,4 @@ void engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t toke
     const struct engine_block block = {
         .table = TABLE_ROOT, .number = 0, .data = root, .size = sizeof *root};
     put(ctx, &block);
-}
-
-const uint8_t *engine_cluster_id(const struct engine *e)
-{
-    return e->root->cluster_id;
 }

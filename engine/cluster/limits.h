@@ -4,8 +4,13 @@
 #ifndef ENGINE_LIMITS_H
 #define ENGINE_LIMITS_H
 
-#include "engine/engine.h"
 #include "proto/command/capacity.h"
+#include "proto/command/command.h"
+#include "proto/command/reply.h"
+
+struct engine;
+
+enum result limits_raise(struct engine *e, const struct command *c, struct reply *r);
 
 /* Only of an initialized engine. */
 void engine_get_limits(const struct engine *e, struct command_limits *limits);

@@ -4,10 +4,15 @@
  * A user has few orders, and they are chained. For every other list the queue of events tells what PostgreSQL does
  * not have yet, or has in an older state; it has the rest. Only without PostgreSQL all orders in memory are looked
  * at, a part at a time. */
+#include "engine/views/order_find.h"
+
 #include "engine/event_queue.h"
-#include "engine/orders/order.h"
+#include "engine/orders/order_details.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/record/order_id.h"
 
 #define EVENTS_LOOKED_MAX       16384 /* and the rest of the log entry */
@@ -108,12 +113,6 @@ bool order_filter_matches(const struct order_filter *f, const struct order_view 
            (f->user.len == 0 || str_equal(f->user, o->user)) &&
            (f->reference.len == 0 || str_equal(f->reference, o->reference)) &&
            state_matches(f, o->id, o->status, o->created_ms);
-}
-
-uint64_t sale_orders_left(const struct engine *e, uint32_t sale)
-{
-    const struct sale *s = sale_at(e, sale);
-    return s->orders_placed + sale_more_at(e, sale)->orders_cleared - s->orders_in_memory;
 }
 
 bool engine_has_all_orders(const struct engine *e, struct str sale)

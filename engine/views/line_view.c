@@ -1,8 +1,10 @@
 /* Reading the line of a sale: one entry, all by rank, the list of a draw. */
-#include "engine/sales/line.h"
+#include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
-#include "engine/sales/stock.h"
 #include "engine/sales/user.h"
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
+#include "engine/views.h"
 
 static void view_entry(const struct engine *e, uint32_t member, struct entry_view *out)
 {

@@ -1,0 +1,38 @@
+/* Orders that are not in memory: whether PostgreSQL may have one, and the refusal that says so.
+ * order_recall.c brings such an order back. */
+#include "engine/orders/order_archive.h"
+
+#include "engine/state/status.h"
+
+void recall_note_left(struct engine *e, uint64_t id)
+{
+    recall_note_edit(e, note_slot(id))->left_index = e->root->index;
+}
+
+/* An order leaves memory only after its events have left the queue: as long as it has all events
+ * there ever were, every order is in memory. */
+static bool may_be_archived(const struct engine *e, uint64_t id)
+{
+    return format_in_force(e, 2) && has_database(e) && e->root->event_first > 1 &&
+           can_exist(e, id) && recall_note_at(e, note_slot(id))->absent != id;
+}
+
+enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r)
+{
+    if (!engine_may_have_forgotten(e, id) && engine_may_have_pruned(e, id)) {
+        return refuse_not_found(r, SUBJECT_PRUNED_ORDER);
+    }
+    return refuse_late_order(e, id, r);
+}
+
+enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r)
+{
+    if (engine_may_have_forgotten(e, id)) {
+        return refuse_not_found(r, SUBJECT_FORGOTTEN_ORDER);
+    }
+    if (!may_be_archived(e, id)) {
+        return refuse_not_found(r, SUBJECT_ORDER);
+    }
+    r->order = id;
+    return RESULT_ARCHIVED;
+}

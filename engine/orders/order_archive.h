@@ -1,0 +1,28 @@
+/* order_archive: orders that are not in memory. */
+#ifndef ENGINE_ORDER_ARCHIVE_H
+#define ENGINE_ORDER_ARCHIVE_H
+
+#include "engine/state/state.h"
+
+#include "proto/record/order_id.h"
+
+static inline uint32_t note_slot(uint64_t id)
+{
+    return (uint32_t)((id >> 22) + (id >> 10)) % RECALL_NOTES; /* index and position */
+}
+
+/* Whether an earlier batch can have given this id to an order. */
+static inline bool can_exist(const struct engine *e, uint64_t id)
+{
+    return order_id_index(id) < e->root->index && order_id_shard(id) < e->root->shards;
+}
+
+/* What a command gets whose order is not in memory: NOT_FOUND, or ARCHIVED when PostgreSQL may have
+ * it. */
+enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r);
+/* The same for an order that waits until its late payment is returned: it comes back from the time of pruned ones, too. */
+enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r);
+/* An order without a key (order_has_key) leaves memory again. */
+void recall_note_left(struct engine *e, uint64_t id);
+
+#endif

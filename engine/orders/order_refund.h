@@ -1,0 +1,24 @@
+/* order_refund: refunds an order. */
+#ifndef ENGINE_ORDER_REFUND_H
+#define ENGINE_ORDER_REFUND_H
+
+#include "engine/state/state.h"
+
+enum result order_refund(struct engine *e, const struct command *c, struct reply *r);
+/* So much of what the order gave back is here again; at most all of that. The caller has made sure of room for an event.
+ * An order that was refunded is paid then, without its units: they stay where its refund left them. late: its payment came
+ * too late, so it waits for its refund again. */
+void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str reason, bool late);
+/* Since format 3: it cost nothing, so it was paid at once, and nothing has happened to it since.
+ * Programs that treat it like any new order still can: pay it, or cancel it. */
+bool order_is_gift(const struct engine *e, uint32_t slot);
+/* Cancels such an order. */
+void order_give_back(struct engine *e, uint32_t slot, const struct command *c);
+/* Everything that is left of a paid order, or one in refund_due, goes back, and its units on sale. */
+void order_refund_rest(struct engine *e, uint32_t slot, struct str scope, struct str reason);
+/* The money of an order that was paid too late went back. Its units were on sale again already. */
+void order_refund_late(struct engine *e, uint32_t slot, const struct command *c);
+/* The order_refund.amount of an order in refund_due went back, and it is not all: one event. */
+void order_refund_late_part(struct engine *e, uint32_t slot, const struct command *c);
+
+#endif

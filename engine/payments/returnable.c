@@ -1,0 +1,151 @@
+/* The list of payments that must be returned, or were. payment.c describes how a payment enters and
+ * leaves it. */
+#include "engine/payments/returnable.h"
+
+#include "engine/event_queue.h"
+#include "engine/orders/fingerprint.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_settle.h"
+#include "engine/payments/payment_part.h"
+
+struct hash128 payment_key(const struct engine *e, struct str id)
+{
+    return idempotency_key_hash(e, STR_LITERAL("pay"), id);
+}
+
+uint32_t payment_find(const struct engine *e, struct hash128 key)
+{
+    uint32_t slot = record_find(e, key);
+    return is_spent(e, slot) ? 0 : slot;
+}
+
+uint32_t returnable_find(const struct engine *e, struct hash128 key)
+{
+    uint32_t slot = payment_find(e, key);
+    return slot != 0 && returnable_at(e, slot)->returned == 0 ? slot : 0;
+}
+
+bool payment_list_is_full(const struct engine *e)
+{
+    return slab_live(e, TABLE_RETURNABLE) - e->returned.count == RETURNS_LIMIT(e->root);
+}
+
+static void payment_forget(struct engine *e, uint32_t slot)
+{
+    if (returnable_at(e, slot)->returned != 0) {
+        due_heap_remove(&e->returned, slot);
+    }
+    map_remove(&e->returns, slot);
+    slab_give(e, TABLE_RETURNABLE, slot);
+}
+
+void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t total)
+{
+    struct returnable *p = returnable_edit(e, slot);
+    struct event_payment *more = payment_event_add(e, EVENT_PAYMENT_RETURNED, slot);
+    if (p->refunded != 0 && format_in_force(e, 3)) {
+        event_set_returned(e, total - p->refunded, total);
+    }
+    more->note = payment_note_put(e, by);
+    more->unreadable = p->unreadable; /* the event has it from here on */
+    p->unreadable = 0;
+    p->returned = e->root->event_next - 1;
+    due_heap_put(&e->returned, slot, (int64_t)p->returned);
+}
+
+void returnable_add(struct engine *e, const struct intent *in, enum result why, int64_t refunded)
+{
+    const struct command *c = &in->command;
+    if (slab_full(e, TABLE_RETURNABLE)) {
+        payment_forget(e, due_heap_first(&e->returned));
+    }
+    uint32_t slot = slab_take(e, TABLE_RETURNABLE);
+    struct returnable *p = returnable_edit(e, slot);
+    p->key = in->key;
+    p->order = c->payment.order;
+    p->reported = e->root->event_next - 1;
+    p->amount = c->payment.amount;
+    p->received_ms = e->root->time_ms;
+    p->paid_ms = c->payment.paid_ms;
+    memcpy(p->currency, c->payment.currency, CURRENCY_SIZE);
+    p->shard = event_at(e, event_newest(e))->shard;
+    p->result = (uint8_t)why;
+    p->unreadable = payment_note_put(e, c->payment.unreadable);
+    p->id_size = (uint8_t)c->key.len;
+    memcpy(p->id, c->key.ptr, c->key.len);
+    map_insert(&e->returns, p->key.low, slot);
+    if (refunded == p->amount && refunded > 0) {
+        returnable_settle(e, slot, STR_LITERAL("platform"), refunded);
+        p->refunded = refunded;
+    } else if (refunded > 0) {
+        payment_part_returned(e, slot, refunded);
+    }
+}
+
+void returnable_correct(struct engine *e, uint32_t slot, uint64_t paid)
+{
+    returnable_settle(e, slot, STR_LITERAL("corrected"), 0);
+    if (paid != 0) {
+        returnable_edit(e, slot)->result = RETURNABLE_SPENT;
+        returnable_edit(e, slot)->order = paid;
+    } else {
+        payment_forget(e, slot);
+    }
+}
+
+uint64_t payment_corrected_order(const struct engine *e, struct hash128 key)
+{
+    uint32_t slot = record_find(e, key);
+    return is_spent(e, slot) ? returnable_at(e, slot)->order : 0;
+}
+
+void payment_recalled(struct engine *e, uint32_t order, struct str id)
+{
+    order_payment_edit(e, order)->key = payment_key(e, id);
+}
+
+uint32_t payment_to_return(const struct engine *e, uint32_t order)
+{
+    bool due = is_listed(e) && order_at(e, order)->status == ORDER_REFUND_DUE;
+    return due ? returnable_find(e, key_of_order(e, order)) : 0;
+}
+
+void payment_refunded(struct engine *e, uint32_t returnable, struct str by)
+{
+    if (returnable != 0) {
+        returnable_settle(e, returnable, by, returnable_at(e, returnable)->amount);
+    }
+}
+
+enum result payment_find_late(struct engine *e, const struct returnable *p, uint32_t *order,
+                              struct reply *r)
+{
+    bool late = p->result == RESULT_OK;
+    *order = late ? order_settle(e, p->order) : 0;
+    return late && *order == 0 && refuse_late_order(e, p->order, r) == RESULT_ARCHIVED
+               ? RESULT_ARCHIVED
+               : RESULT_OK;
+}
+
+uint8_t payment_flags(const struct engine *e, const struct intent *in)
+{
+    uint32_t slot =
+        command_reports_payment(&in->command) && is_listed(e) ? payment_find(e, in->key) : 0;
+    return slot != 0 && returnable_at(e, slot)->returned != 0 ? REPLY_RETURNED : 0;
+}
+
+/* What came too late was in time, perhaps: now the report says when it was sent. */
+static bool is_timed_anew(const struct returnable *p, const struct command *c)
+{
+    return p->result == RESULT_OK && c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid_ms;
+}
+
+bool payment_is_corrected(const struct engine *e, const struct intent *in)
+{
+    uint32_t slot =
+        command_reports_payment(&in->command) && is_listed(e) ? returnable_find(e, in->key) : 0;
+    const struct returnable *p = returnable_at(e, slot);
+    return slot != 0 && (is_same_report(p, &in->command)
+                             ? is_timed_anew(p, &in->command)
+                             : p->result != RESULT_OK); /* else its order waits for the refund */
+}

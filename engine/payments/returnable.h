@@ -1,0 +1,78 @@
+/* returnable: the list of payments to return. */
+#ifndef ENGINE_RETURNABLE_H
+#define ENGINE_RETURNABLE_H
+
+#include "engine/state/state.h"
+
+static inline bool command_reports_payment(const struct command *c)
+{
+    return c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
+}
+
+/* Why a payment is to be returned: "LATE", or a refusal's code. */
+static inline struct str returnable_reason(uint8_t result)
+{
+    return result == RESULT_OK ? STR_LITERAL("LATE") : str_from(result_code((enum result)result));
+}
+
+static inline bool is_listed(const struct engine *e)
+{
+    return format_in_force(e, 2);
+}
+
+/* Also one that paid an order after all. */
+static inline uint32_t record_find(const struct engine *e, struct hash128 key)
+{
+    uint32_t slot;
+    MAP_FIND(slot, &e->returns, key.low, hash128_equal(returnable_at(e, slot)->key, key));
+    return slot;
+}
+
+static inline bool is_spent(const struct engine *e, uint32_t slot)
+{
+    return slot != 0 && returnable_at(e, slot)->result == RETURNABLE_SPENT;
+}
+
+static inline struct hash128 key_of_order(const struct engine *e, uint32_t slot)
+{
+    return order_payment_at(e, slot)->key;
+}
+
+static inline bool is_same_report(const struct returnable *p, const struct command *c)
+{
+    return p->order == c->payment.order && p->amount == c->payment.amount &&
+           memcmp(p->currency, c->payment.currency, CURRENCY_SIZE) == 0;
+}
+
+/* The payment with this key that is to be returned, or was; 0: none. */
+uint32_t payment_find(const struct engine *e, struct hash128 key);
+/* Only one that is still to be returned. */
+uint32_t returnable_find(const struct engine *e, struct hash128 key);
+/* REPLY_RETURNED, if the command reports a payment whose money was returned. */
+uint8_t payment_flags(const struct engine *e, const struct intent *in);
+/* The command reports a payment, which is still to be returned, with another order, amount or
+ * currency than before: it is judged anew. */
+bool payment_is_corrected(const struct engine *e, const struct intent *in);
+/* The order that the payment paid after its report had been corrected; 0: none, or not known. */
+uint64_t payment_corrected_order(const struct engine *e, struct hash128 key);
+/* That of an order that is to be refunded. Once the order is: payment_refunded, one event more. */
+uint32_t payment_to_return(const struct engine *e, uint32_t order);
+void payment_refunded(struct engine *e, uint32_t returnable, struct str by);
+/* The order that waits for the refund of this payment because it came too late, or did; 0: none. RESULT_OK, or RESULT_ARCHIVED
+ * if it can come back into memory. */
+enum result payment_find_late(struct engine *e, const struct returnable *p, uint32_t *order,
+                              struct reply *r);
+bool payment_list_is_full(const struct engine *e);
+/* An order that came back had this payment. */
+void payment_recalled(struct engine *e, uint32_t order, struct str id);
+struct hash128 payment_key(const struct engine *e, struct str id);
+/* It leaves the list: one event. total: what went back of it. */
+void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t total);
+/* Lists the payment of this command, of which the newest event tells. What went back of it is
+ * `refunded`: all of it, and it needs no attention any more. */
+void returnable_add(struct engine *e, const struct intent *in, enum result why, int64_t refunded);
+/* The payment is reported anew: the first report is over, and what went back of it counts for the new one.
+ * paid: the order that it pays now, or 0. */
+void returnable_correct(struct engine *e, uint32_t slot, uint64_t paid);
+
+#endif

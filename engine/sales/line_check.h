@@ -1,0 +1,10 @@
+/* line_check: the invariants of waiting lines and draws. */
+#ifndef ENGINE_LINE_CHECK_H
+#define ENGINE_LINE_CHECK_H
+
+#include "engine/state/state.h"
+
+/* The first thing that is wrong with lines and draws; NULL: nothing. */
+const char *line_check(const struct engine *e);
+
+#endif

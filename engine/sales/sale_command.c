@@ -1,0 +1,333 @@
+/* The commands that define, pause, resume and close a sale, and give its draw a value.
+ *
+ * A sale is named by admins and stays. A closed one can go on as long as nothing was forgotten after
+ * its end (before format 2: never). Replacing the definition concerns what comes after it: placed
+ * orders keep their units, prices and deadlines, even of a SKU that is no longer on offer. */
+#include "engine/sales/sale_command.h"
+
+#include "engine/sales/draw.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/sale_history.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/stock_change.h"
+#include "engine/sales/turns.h"
+
+/* How it gives out its units. A draw that is another one begins anew. */
+static void define_line(struct sale_terms *t, const struct command_sale *d)
+{
+    struct sale_line *l = &t->line;
+    struct str source = {l->source, l->source_size};
+    if (l->draws_ms != d->draws_ms || !str_equal(source, d->draw_source)) {
+        draw_reset(l);
+        memset(l->source, 0, sizeof l->source);
+        memcpy(l->source, d->draw_source.ptr, d->draw_source.len);
+        l->source_size = (uint8_t)d->draw_source.len;
+        l->draws_ms = d->draws_ms;
+    }
+    l->payment_timeout_ms = d->line_payment_timeout_ms;
+    t->sale.allocation = d->allocation;
+}
+
+/* Claims that differ get the version that the sale will have: what was checked before does not count. */
+static void define_claims(struct sale_terms *t, const struct command_claims *claims)
+{
+    struct sale_claims next;
+    memset(&next, 0, sizeof next);
+    for (uint32_t i = 0; i < claims->count; i++) {
+        next.items[i].max_age_ms = claims->items[i].max_age_ms;
+        next.items[i].name_size = (uint8_t)claims->items[i].name.len;
+        memcpy(next.items[i].name, claims->items[i].name.ptr, claims->items[i].name.len);
+    }
+    if (memcmp(&next, &t->claims, sizeof next) != 0) {
+        uint32_t version = (uint32_t)(t->sale.version + 1);
+        t->sale.claims_version = claims->count == 0 ? 0 : version != 0 ? version : 1;
+        t->claims = next;
+    }
+}
+
+/* Whether nobody could enter a new draw. One that is there may be closed early, or have been made. */
+static bool begins_closed_draw(const struct engine *e, uint32_t sale, const struct command_sale *d)
+{
+    bool draws = sale != 0 && sale_at(e, sale)->allocation == ALLOCATION_DRAW;
+    return d->allocation == ALLOCATION_DRAW && !draws && d->draws_ms <= e->root->time_ms;
+}
+
+/* Whether the change would take the draw away from those who take part in it. */
+static bool spoils_draw(const struct engine *e, uint32_t sale, const struct sale_terms *old,
+                        const struct sale_terms *next)
+{
+    bool draws = old->sale.allocation == ALLOCATION_DRAW;
+    bool will_draw = next->sale.allocation == ALLOCATION_DRAW;
+    if (!draws || !will_draw) {
+        return draws != will_draw && (old->line.waiting > 0 || draw_size(e, sale) > 0);
+    }
+    bool other = old->line.draws_ms != next->line.draws_ms ||
+                 memcmp(old->line.source, next->line.source, sizeof old->line.source) != 0;
+    return other && draw_is_closed(e, sale) && draw_size(e, sale) > 0;
+}
+
+/* What the sale will be: the definition of the command over what it is now. */
+static void define(struct sale_terms *t, const struct command_sale *d,
+                   const uint32_t skus[static SALE_OFFERS_MAX])
+{
+    struct sale *s = &t->sale;
+    s->opens_ms = d->opens_ms;
+    s->closes_ms = d->closes_ms;
+    s->eligibility_opens_ms = d->eligibility_opens_ms;
+    s->eligibility_closes_ms = d->eligibility_closes_ms;
+    s->payment_timeout_ms = d->payment_timeout_ms;
+    s->denial_ms = d->denial_ms;
+    s->eligibility_limit = d->eligibility_limit;
+    s->orders_per_user_max = d->orders_per_user_max;
+    s->units_per_user_max = d->units_per_user_max;
+    s->eligibility_ratio_permille = d->eligibility_ratio_permille;
+    s->strikes_max = d->strikes_max;
+    s->late_payment = d->late_payment;
+    s->eligibility_required = d->eligibility_required ? 1 : 0;
+    s->closed = 0; /* else it would have been refused */
+    s->offers_count = d->offers_count;
+    memset(s->currency, 0, sizeof s->currency);
+    memcpy(s->currency, d->currency, CURRENCY_SIZE);
+    s->id_size = (uint8_t)d->id.len;
+    memcpy(s->id, d->id.ptr, d->id.len);
+    s->title_size = (uint8_t)d->title.len;
+    memset(s->title, 0, sizeof s->title);
+    memcpy(s->title, d->title.ptr, d->title.len);
+    memcpy(s->offer_skus, skus, sizeof s->offer_skus);
+    t->more.draft = d->draft ? 1 : 0;
+    t->more.figures_hidden = d->figures_hidden ? 1 : 0;
+    t->more.rehearsal = d->rehearsal ? 1 : 0;
+    t->more.open_to_all_ms = d->open_to_all_ms;
+    /* What holds anyway is not named: so what was read can be written back without a change. */
+    bool anyway = d->granted_by == granted_by_of(GRANTED_BY_UNNAMED, d->open_to_all_ms);
+    t->more.granted_by = anyway ? GRANTED_BY_UNNAMED : d->granted_by;
+    define_line(t, d);
+    define_claims(t, &d->claims);
+    memset(t->offers, 0, sizeof t->offers);
+    for (uint32_t i = 0; i < d->offers_count; i++) {
+        t->offers[i] = (struct offer){.unit_price = d->offers[i].unit_price,
+                                      .units_per_order_max = d->offers[i].units_per_order_max,
+                                      .oversell_allowance = d->offers[i].oversell_allowance};
+    }
+}
+
+/* Writes what differs. */
+static void write_terms(struct engine *e, uint32_t slot, const struct sale_terms *old,
+                        const struct sale_terms *next)
+{
+    *sale_edit(e, slot) = next->sale;
+    if (memcmp(&old->more, &next->more, sizeof next->more) != 0) { /* never before format 2 */
+        *sale_more_edit(e, slot) = next->more;
+    }
+    if (memcmp(&old->line, &next->line, sizeof next->line) != 0) { /* likewise */
+        *sale_line_edit(e, slot) = next->line;
+    }
+    if (memcmp(&old->claims, &next->claims, sizeof next->claims) != 0) { /* likewise */
+        *sale_claims_edit(e, slot) = next->claims;
+    }
+    for (uint32_t i = 0; i < SALE_OFFERS_MAX; i++) {
+        const struct offer *o = &next->offers[i];
+        if (memcmp(o, &old->offers[i], sizeof *o) != 0) {
+            *offer_edit(e, slot * SALE_OFFERS_MAX + i) = *o;
+        }
+        uint32_t sku = next->sale.offer_skus[i];
+        if (sku != 0 && o->oversell_allowance > sku_at(e, sku)->oversell_allowance) {
+            sku_edit(e, sku)->oversell_allowance = o->oversell_allowance;
+        }
+    }
+}
+
+/* Finds the SKUs of all offers; returns the position of the first that is unknown, or the count. */
+static uint32_t resolve_offers(const struct engine *e, const struct command_sale *d,
+                               uint32_t skus[static SALE_OFFERS_MAX])
+{
+    memset(skus, 0, SALE_OFFERS_MAX * sizeof *skus);
+    for (uint32_t i = 0; i < d->offers_count; i++) {
+        skus[i] = sku_find(e, d->offers[i].sku, hash_str(&e->secret, d->offers[i].sku));
+        if (skus[i] == 0) {
+            return i;
+        }
+    }
+    return d->offers_count;
+}
+
+void sale_note_change(struct engine *e, uint32_t sale, const struct sale_terms *old,
+                      const struct command *c, struct str by)
+{
+    sale_edit(e, sale)->version++;
+    if (format_in_force(e, 2)) {
+        struct sale_more *more = sale_more_edit(e, sale);
+        struct str name = by.len > 0 ? by : c->scope;
+        more->cleared = 0; /* it may have sold again: clearing begins anew */
+        more->changed_ms = e->root->time_ms;
+        more->by_size = (uint8_t)name.len;
+        memset(more->by, 0, sizeof more->by);
+        memcpy(more->by, name.ptr, name.len);
+        sale_history_add(e, sale, old, stock_changed_by(c, by));
+        sale_look(e, sale);
+        draw_schedule(e, sale);
+    }
+}
+
+/* Whether a closed sale may go on: its members are all remembered, with what they have ordered. One
+ * that was closed by hand only opens when that is asked for. */
+static bool may_go_on(const struct engine *e, const struct sale *s, const struct command_sale *d)
+{
+    return format_in_force(e, 2) && s->due_ms > e->root->time_ms && s->due_ms < SALE_PARKED &&
+           (s->closed == 0 || d->reopen);
+}
+
+static void sale_reply(const struct engine *e, const struct sale *s, struct reply *r)
+{
+    r->version = s->version;
+    r->sale_phase = (uint8_t)sale_phase_at(s, e->root->time_ms);
+    r->opens_ms = s->opens_ms;
+}
+
+enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
+{
+    const struct command_sale *d = &c->sale_put;
+    uint32_t slot = sale_find(e, d->id);
+    e->about.sale = slot;
+    uint64_t expected = d->expected_version;
+    if (slot == 0 && expected != 0 && expected != COMMAND_VERSION_ANY) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+    uint32_t skus[SALE_OFFERS_MAX];
+    uint32_t unknown = resolve_offers(e, d, skus);
+    if (unknown < d->offers_count) {
+        r->line = unknown + 1;
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    if (slot != 0 && expected != COMMAND_VERSION_ANY && expected != sale_at(e, slot)->version) {
+        r->version = sale_at(e, slot)->version;
+        return RESULT_STALE_VERSION;
+    }
+    bool closed = slot != 0 && sale_phase_at(sale_at(e, slot), e->root->time_ms) == SALE_CLOSED &&
+                  !may_go_on(e, sale_at(e, slot), d);
+    if (closed || d->closes_ms <= e->root->time_ms) {
+        r->sale_phase = SALE_CLOSED;
+        return RESULT_SALE_CLOSED;
+    }
+    if (begins_closed_draw(e, slot, d)) {
+        r->expires_ms = d->draws_ms;
+        return RESULT_LINE_CLOSED;
+    }
+    if (slot == 0 && slab_full(e, TABLE_SALE)) {
+        return refuse_capacity(r, LIMIT_SALES);
+    }
+    struct sale_terms old, next;
+    sale_terms_read(e, slot, &old); /* record 0 is empty: a new sale */
+    next = old;
+    define(&next, d, skus);
+    bool changed = memcmp(&old, &next, sizeof next) != 0;
+    if (old.more.rehearsal != next.more.rehearsal &&
+        (old.sale.orders_placed > 0 || old.sale.eligibilities_granted > 0)) {
+        return RESULT_SALE_IN_USE;
+    }
+    if (spoils_draw(e, slot, &old, &next)) {
+        r->detail = 1;
+        return RESULT_SALE_IN_USE;
+    }
+    if (!sale_history_has_room(e, &old, &next)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    if (slot == 0) {
+        slot = slab_take(e, TABLE_SALE);
+        map_insert(&e->sales, hash_str(&e->secret, d->id), slot);
+        e->about.sale = slot;
+    }
+    write_terms(e, slot, &old, &next);
+    if (changed) {
+        struct sale *s = sale_edit(e, slot);
+        s->due_ms = sale_retention_end(e, slot, 0);
+        due_heap_put(&e->sale_ends, slot, s->due_ms);
+        sale_note_change(e, slot, &old, c, d->by);
+    }
+    sale_reply(e, sale_at(e, slot), r);
+    return RESULT_OK;
+}
+
+static void stop_or_go(struct engine *e, uint32_t slot, uint8_t paused, bool closed,
+                       const struct command *c)
+{
+    struct sale_terms before;
+    sale_terms_read(e, slot, &before);
+    struct sale *s = sale_edit(e, slot);
+    s->paused = paused;
+    s->closed = closed ? 1 : 0;
+    sale_note_change(e, slot, &before, c, c->sale_control.by);
+}
+
+void sale_hold(struct engine *e, uint32_t sale, const struct command *c)
+{
+    stop_or_go(e, sale, 1, false, c);
+}
+
+enum result sale_control(struct engine *e, const struct command *c, struct reply *r)
+{
+    uint32_t slot = sale_find(e, c->sale_control.sale);
+    if (slot == 0) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+    e->about.sale = slot;
+    const struct sale *old = sale_at(e, slot);
+    uint64_t expected = c->sale_control.expected_version;
+    if (expected != COMMAND_VERSION_ANY && expected != old->version) {
+        r->version = old->version;
+        return RESULT_STALE_VERSION;
+    }
+    bool closed = sale_phase_at(old, e->root->time_ms) == SALE_CLOSED;
+    if (closed && c->kind != COMMAND_SALE_CLOSE) {
+        r->sale_phase = SALE_CLOSED;
+        return RESULT_SALE_CLOSED;
+    }
+
+    bool closes = c->kind == COMMAND_SALE_CLOSE;
+    uint8_t paused = closes ? old->paused : c->kind == COMMAND_SALE_PAUSE ? 1 : 0;
+    if (closes ? closed : old->paused == paused) { /* it is already */
+        sale_reply(e, old, r);
+        return RESULT_OK;
+    }
+
+    /* Must succeed from here. */
+    stop_or_go(e, slot, paused, closes, c);
+    sale_reply(e, sale_at(e, slot), r);
+    return RESULT_OK;
+}
+
+enum result sale_draw(struct engine *e, const struct command *c, struct reply *r)
+{
+    struct str value = c->sale_draw.value;
+    uint32_t sale = sale_find(e, c->sale_draw.sale);
+    if (sale == 0) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+    e->about.sale = sale;
+    const struct sale_line *l = sale_line_at(e, sale);
+    if (sale_at(e, sale)->allocation != ALLOCATION_DRAW) {
+        return refuse_not_found(r, SUBJECT_DRAW);
+    }
+    r->version = sale_at(e, sale)->version;
+    if (l->value_size > 0) {
+        bool same = str_equal(value, (struct str){l->value, l->value_size});
+        return same ? RESULT_OK : RESULT_DRAWN;
+    }
+    if (l->stage != DRAW_SEALED) {
+        r->opens_ms = l->draws_ms;
+        return RESULT_NOT_DRAWN;
+    }
+
+    /* Must succeed from here. */
+    struct sale_terms before;
+    sale_terms_read(e, sale, &before);
+    struct sale_line *next = sale_line_edit(e, sale);
+    next->value_size = (uint8_t)value.len;
+    memcpy(next->value, value.ptr, value.len);
+    next->stage = DRAW_RANKING;
+    sale_note_change(e, sale, &before, c, c->sale_draw.by);
+    r->version = sale_at(e, sale)->version;
+    return RESULT_OK;
+}

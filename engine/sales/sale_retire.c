@@ -1,0 +1,58 @@
+/* Retires the members of a sale, one at a time, when closes_ms and the retention period have passed. */
+#include "engine/sales/sale_retire.h"
+
+#include "engine/event_queue.h"
+#include "engine/sales/eligibility.h"
+#include "engine/sales/entry.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/user.h"
+
+void member_remove(struct engine *e, uint32_t slot)
+{
+    const struct member *m = member_at(e, slot);
+    CHECK(m->newest_order == 0);
+    eligibility_forget(e, slot);
+    entry_forget(e, slot);
+    uint32_t user = m->user;
+    if (user_at(e, user)->members == slot) {
+        user_edit(e, user)->members = m->user_next;
+    } else {
+        uint32_t before = user_at(e, user)->members; /* as many as the user has sales */
+        while (member_at(e, before)->user_next != slot) {
+            before = member_at(e, before)->user_next;
+        }
+        member_edit(e, before)->user_next = m->user_next;
+    }
+    map_remove(&e->members, slot);
+    slab_give(e, TABLE_MEMBER, slot);
+    user_release(e, user);
+}
+
+static void set_due(struct engine *e, uint32_t slot, int64_t due_ms)
+{
+    sale_edit(e, slot)->due_ms = due_ms;
+    if (due_ms < SALE_PARKED) {
+        due_heap_put(&e->sale_ends, slot, due_ms);
+    } else {
+        due_heap_remove(&e->sale_ends, slot);
+    }
+}
+
+void sale_retire_step(struct engine *e, uint32_t slot)
+{
+    const struct sale *s = sale_at(e, slot);
+    if (members_needed(e, s)) {
+        set_due(e, slot, SALE_PARKED);
+        return;
+    }
+    uint32_t member = s->members;
+    if (member == 0) {
+        set_due(e, slot, SALE_RETIRED);
+        return;
+    }
+    if (!event_release(e, s->last_event)) {
+        return; /* it goes on with the next step */
+    }
+    sale_edit(e, slot)->members = member_at(e, member)->sale_next;
+    member_remove(e, member);
+}

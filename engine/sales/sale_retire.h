@@ -1,0 +1,12 @@
+/* sale_retire: forgets the members of an ended sale. */
+#ifndef ENGINE_SALE_RETIRE_H
+#define ENGINE_SALE_RETIRE_H
+
+#include "engine/state/state.h"
+
+/* Retires one member of an ended sale, or parks the sale until nothing needs its members. */
+void sale_retire_step(struct engine *e, uint32_t sale);
+/* The member must have no orders; the caller takes it out of the sale's chain. */
+void member_remove(struct engine *e, uint32_t member);
+
+#endif

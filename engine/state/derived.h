@@ -1,0 +1,101 @@
+/* derived: values that follow from the records alone, such as the keys and due times of the indexes.
+ * Both index.c and the rules use them. They are inline because an order needs several of them. */
+#ifndef ENGINE_DERIVED_H
+#define ENGINE_DERIVED_H
+
+#include "engine/state/state.h"
+
+static inline struct str sku_id(const struct sku *s)
+{
+    return (struct str){s->id, s->id_size};
+}
+
+/* Units that are free, as everybody is told: below zero only as far as offers may oversell. */
+static inline int64_t stock_available(const struct engine *e, uint32_t slot)
+{
+    int64_t available = sku_at(e, slot)->available;
+    return available >= 0 ? available : available + sku_more_at(e, slot)->missing;
+}
+
+static inline struct str sale_id(const struct sale *s)
+{
+    return (struct str){s->id, s->id_size};
+}
+
+/* Orders of the sale that are not in memory any more. */
+static inline uint64_t sale_orders_left(const struct engine *e, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    return s->orders_placed + sale_more_at(e, sale)->orders_cleared - s->orders_in_memory;
+}
+
+/* When a draw goes on by itself; 0: it does not. */
+static inline int64_t draw_due_ms(const struct sale_line *l)
+{
+    bool waits = l->stage == DRAW_SEALED || l->stage == DRAW_DONE;
+    return waits ? 0 : l->draws_ms;
+}
+
+static inline struct str user_id(const struct engine *e, const struct user *u)
+{
+    return u->id_size <= USER_ID_INLINE ? (struct str){u->id, u->id_size} : text_get(e, u->id_text);
+}
+
+static inline struct str lease_name(const struct lease *l)
+{
+    return (struct str){l->name, l->name_size};
+}
+
+/* Keyed, and so that orders of one batch stand near each other in their map: eight that follow each
+ * other go into neighbouring entries. */
+static inline uint64_t order_hash(const struct engine *e, uint64_t id)
+{
+    uint64_t position = id >> 10 & 7; /* the low bits of the position in its batch */
+    uint64_t hash = hash_pair(&e->secret, id >> 13, 0);
+    return ((hash >> 32) + position * e->orders.stride) << 32 |
+           (uint32_t)(hash + position * 0x9E3779B9u);
+}
+
+/* Empty: the order has none. */
+static inline struct str order_reference(const struct engine *e, uint32_t slot)
+{
+    if ((order_at(e, slot)->marks & ORDER_HAS_DETAILS) == 0) {
+        return (struct str){"", 0};
+    }
+    const struct order_details *d = order_details_at(e, slot);
+    return (struct str){d->reference, d->reference_size};
+}
+
+/* It has a reference, and no newer order has the same. */
+static inline bool order_leads_reference(const struct engine *e, uint32_t slot)
+{
+    return order_reference(e, slot).len > 0 && order_details_at(e, slot)->newer == 0;
+}
+
+/* The map of keys has the slots of orders, and behind them those of answers. */
+static inline struct hash128 idempotency_key_at(const struct engine *e, uint32_t value)
+{
+    uint32_t orders_max = e->layout.orders_max;
+    return value <= orders_max ? order_at(e, value)->key : answer_at(e, value - orders_max)->key;
+}
+
+/* False of an order that came back from PostgreSQL, where its key is not; of one that replaced
+ * another: the answer to that command has the key; and of one of a rehearsal that was cleared. */
+static inline bool order_has_key(const struct order *o)
+{
+    return o->key.low != 0 || o->key.high != 0 || o->fingerprint != 0;
+}
+
+static inline uint32_t answer_value(const struct engine *e, uint32_t slot)
+{
+    return e->layout.orders_max + slot;
+}
+
+/* The log index since which the rules of format 2 are in force; 0: they are not. */
+static inline uint64_t format_2_since(const struct engine *e)
+{
+    const struct scalars *s = scalars_at(e, 0);
+    return format_in_force(e, 3) ? s->format_2_index : s->format_index;
+}
+
+#endif

@@ -1,0 +1,78 @@
+/* event_kind: the kinds of events, and the terms of a sale that an event can report. */
+#ifndef ENGINE_EVENT_KIND_H
+#define ENGINE_EVENT_KIND_H
+
+#include <stdbool.h>
+
+/* Storage values: only ever add. */
+enum event_kind {
+    EVENT_ORDER_PLACED = 1,
+    EVENT_ORDER_PAID = 2, /* also a late payment that found its units still free */
+    EVENT_ORDER_CANCELLED = 3,
+    EVENT_ORDER_EXPIRED = 4,
+    EVENT_ORDER_REFUND_DUE = 5, /* a late payment that cannot be honoured */
+    EVENT_ORDER_REFUNDED = 6,
+    EVENT_ELIGIBILITY_GRANTED = 7,
+    EVENT_ELIGIBILITY_REVOKED = 8,
+    EVENT_PAYMENT_REJECTED = 9, /* money came for an order that cannot take it: to be paid back */
+    EVENT_STOCK_CHANGED = 10,   /* units came, went or were counted */
+    EVENT_ORDER_PARTIALLY_REFUNDED = 11,   /* it stays paid, or refund_due */
+    EVENT_PAYMENT_UNMATCHED = 12,          /* money came, and no order it is for: to be paid back */
+    EVENT_PAYMENT_RETURNED = 13,           /* money that was to be paid back has been */
+    EVENT_ORDER_UPDATED = 14,              /* another deadline or reference; its status stays */
+    EVENT_STOCK_SOLD_OUT = 15,             /* no unit is free any more */
+    EVENT_STOCK_AVAILABLE = 16,            /* units are free again */
+    EVENT_STOCK_LOW = 17,                  /* few are left */
+    EVENT_SALE_CHANGED = 18,               /* somebody changed a sale, or one of its offers */
+    EVENT_PAYMENT_PARTIALLY_RETURNED = 19, /* a part of money that is to be paid back has been */
+};
+#define EVENT_KIND_MAX 19
+const char *event_kind_name(enum event_kind k); /* "order.placed": the CloudEvents type's tail */
+
+static inline bool event_is_about_stock(enum event_kind k)
+{
+    return k == EVENT_STOCK_CHANGED || (k >= EVENT_STOCK_SOLD_OUT && k <= EVENT_STOCK_LOW);
+}
+
+/* And about no order that is in memory. */
+static inline bool event_is_about_payment(enum event_kind k)
+{
+    return k == EVENT_PAYMENT_UNMATCHED || k == EVENT_PAYMENT_RETURNED ||
+           k == EVENT_PAYMENT_PARTIALLY_RETURNED;
+}
+
+/* What is kept of a sale's definition in its history; those from TERM_UNIT_PRICE on are an offer's.
+ * Storage values: only ever add. */
+enum sale_term {
+    TERM_CURRENCY = 0, /* three bytes */
+    TERM_ELIGIBILITY_OPENS = 1,
+    TERM_ELIGIBILITY_CLOSES = 2,
+    TERM_OPENS = 3,
+    TERM_CLOSES = 4,
+    TERM_PAYMENT_TIMEOUT = 5,
+    TERM_LATE_PAYMENT = 6,
+    TERM_ELIGIBILITY_REQUIRED = 7,
+    TERM_ORDERS_PER_USER = 8,
+    TERM_UNITS_PER_USER = 9,
+    TERM_ELIGIBILITY_LIMIT = 10,
+    TERM_ELIGIBILITY_RATIO = 11,
+    TERM_STRIKES = 12,
+    TERM_DENIAL = 13,
+    TERM_DRAFT = 14,
+    TERM_FIGURES_HIDDEN = 15,
+    TERM_PAUSED = 16,
+    TERM_CLOSED = 17,
+    TERM_OPEN_TO_ALL = 18,
+    TERM_REHEARSAL = 19,
+    TERM_ALLOCATION = 20,
+    TERM_LINE_PAYMENT_TIMEOUT = 21,
+    TERM_DRAWS = 22,
+    TERM_DRAWN = 23,
+    TERM_GRANTED_BY = 24,
+    TERM_UNIT_PRICE = 28,
+    TERM_UNITS_PER_ORDER = 29,
+    TERM_OVERSELL = 30,
+};
+#define SALE_TERMS_MAX 32
+
+#endif

@@ -1,0 +1,75 @@
+/* The position, format and settings of the state. */
+#include "engine/state/status.h"
+
+#include "engine/state/state.h"
+#include "proto/record/order_id.h"
+
+uint64_t engine_index(const struct engine *e)
+{
+    return e->root->index;
+}
+
+int64_t engine_time_ms(const struct engine *e)
+{
+    return e->root->time_ms;
+}
+
+bool engine_initialized(const struct engine *e)
+{
+    return e->root->initialized != 0;
+}
+
+uint64_t engine_format(const struct engine *e)
+{
+    return e->root->format;
+}
+
+struct engine_raise engine_last_raise(const struct engine *e)
+{
+    const struct scalars *s = engine_initialized(e) ? scalars_at(e, 0) : NULL;
+    return s != NULL ? (struct engine_raise){s->format_index, s->format_ms}
+                     : (struct engine_raise){0, 0};
+}
+
+uint32_t engine_shards(const struct engine *e)
+{
+    return e->root->shards;
+}
+
+bool engine_has_database(const struct engine *e)
+{
+    return !engine_initialized(e) || has_database(e);
+}
+
+bool engine_can_set_database(const struct engine *e, bool none)
+{
+    if (none != has_database(e)) {
+        return true; /* it is so */
+    }
+    if (!none) {
+        return e->root->event_first == 1;
+    }
+    for (uint32_t i = 0; i < e->root->shards; i++) {
+        if (watermark_at(e, i)->acked > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool engine_may_have_forgotten(const struct engine *e, uint64_t order)
+{
+    return engine_initialized(e) && !has_database(e) && scalars_at(e, 0)->orders_forgotten > 0 &&
+           order_id_index(order) < e->root->index && order_id_shard(order) < e->root->shards;
+}
+
+bool engine_may_have_pruned(const struct engine *e, uint64_t order)
+{
+    return engine_initialized(e) && order_id_index(order) < scalars_at(e, 0)->pruned_before &&
+           order_id_shard(order) < e->root->shards;
+}
+
+const uint8_t *engine_cluster_id(const struct engine *e)
+{
+    return e->root->cluster_id;
+}

@@ -1,0 +1,36 @@
+/* status: the position, format and settings of the state. These functions can be called at any time
+ * between two applies. */
+#ifndef ENGINE_STATUS_H
+#define ENGINE_STATUS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct engine;
+
+uint64_t engine_index(const struct engine *e);   /* last applied; 0: none */
+int64_t engine_time_ms(const struct engine *e);  /* replicated time */
+bool engine_initialized(const struct engine *e); /* COMMAND_INIT was applied */
+/* The format in force (proto/format.h), part of the replicated state; 0 before COMMAND_INIT. */
+uint64_t engine_format(const struct engine *e);
+/* Which log entry raised it last, and when, in replicated time; 0, 0: it is the one that
+ * COMMAND_INIT made. */
+struct engine_raise {
+    uint64_t index;
+    int64_t time_ms;
+};
+struct engine_raise engine_last_raise(const struct engine *e);
+uint32_t engine_shards(const struct engine *e);
+/* False: the cluster was told that it has no PostgreSQL. No events are kept for one, and orders are
+ * forgotten for good when newer ones need their room. */
+bool engine_has_database(const struct engine *e);
+/* Whether COMMAND_DATABASE_SET can still say so; none false: take it back. */
+bool engine_can_set_database(const struct engine *e, bool none);
+/* An order that is not here may have been forgotten in such a cluster: nobody can tell. */
+bool engine_may_have_forgotten(const struct engine *e, uint64_t order);
+/* An order that is not here is as old as orders that were pruned from PostgreSQL: it may have been one. */
+bool engine_may_have_pruned(const struct engine *e, uint64_t order);
+/* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */
+const uint8_t *engine_cluster_id(const struct engine *e);
+
+#endif

@@ -1,0 +1,250 @@
+/* views: reads the state between two applies. No function here changes it. */
+#ifndef ENGINE_VIEWS_H
+#define ENGINE_VIEWS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/str.h"
+#include "engine/state/event_kind.h"
+#include "proto/record/views.h"
+
+struct engine;
+struct reply;
+
+/* When the next reservation, lease or denial ends, or record retires, in replicated ms; INT64_MAX:
+ * nothing waits. At or below engine_time_ms: more is due than one batch may end; submit another.
+ * The leader submits an empty batch when this is reached and nothing else comes. */
+int64_t engine_next_due_ms(const struct engine *e);
+
+/* ---- reading (any time between two applies; texts borrow until the next apply) ---- */
+
+/* Each returns false when there is no such thing. */
+bool engine_get_sku(const struct engine *e, struct str id, struct sku_view *out);
+bool engine_get_sale(const struct engine *e, struct str id, struct sale_view *out);
+bool engine_has_sale(const struct engine *e, struct str id);
+bool engine_get_order(const struct engine *e, uint64_t id, struct order_view *out);
+bool engine_get_eligibility(const struct engine *e, struct str sale, struct str user,
+                            struct eligibility_view *out);
+/* False also when the user never entered the line. */
+bool engine_get_entry(const struct engine *e, struct str sale, struct str user,
+                      struct entry_view *out);
+bool engine_get_lease(const struct engine *e, struct str name, struct lease_view *out);
+bool engine_get_denial(const struct engine *e, struct str user, struct denial_view *out);
+/* What became of the order request with this key, placed or refused, as a replay would tell it; false:
+ * nothing is stored. */
+bool engine_get_placed(const struct engine *e, struct str scope, struct str key, struct reply *out);
+/* Whether a command with this key, of any kind, was answered: repeated, it changes nothing. */
+bool engine_knows_key(const struct engine *e, struct str scope, struct str key);
+
+/* Lists, in a stable order. *cursor: 0 to begin, then what the last call left; 0 again at the end.
+ * Each call looks at no more than a bounded number of records, so it may find fewer than max, even
+ * none, before the end. Returns how many were written. Empty filters match all. */
+size_t engine_list_skus(const struct engine *e, uint64_t *cursor, struct sku_view *out, size_t max);
+size_t engine_list_sales(const struct engine *e, uint64_t *cursor, struct sale_view *out,
+                         size_t max);
+size_t engine_list_orders(const struct engine *e, struct str sale, struct str user,
+                          uint64_t *cursor, struct order_view *out, size_t max);
+size_t engine_list_eligibilities(const struct engine *e, struct str sale, uint64_t *cursor,
+                                 struct eligibility_view *out, size_t max);
+size_t engine_list_leases(const struct engine *e, uint64_t *cursor, struct lease_view *out,
+                          size_t max);
+size_t engine_list_denials(const struct engine *e, uint64_t *cursor, struct denial_view *out,
+                           size_t max);
+size_t engine_list_returns(const struct engine *e, uint64_t *cursor, struct return_view *out,
+                           size_t max);
+
+/* Who waits in the line of a sale: SKU by SKU in the order of its offers, by rank; before a draw, by id.
+ * Somebody who leaves meanwhile makes the next page begin one later. While a draw is being made, a call
+ * may find none and still have a cursor to go on with. */
+size_t engine_list_entries(const struct engine *e, struct str sale, uint64_t *cursor,
+                           struct entry_view *out, size_t max);
+/* Ids of all who take part in the draw of a sale, ascending: once it is sealed, those of the seal. */
+size_t engine_list_draw(const struct engine *e, struct str sale, uint64_t *cursor, uint64_t *ids,
+                        size_t max);
+
+/* ---- lists of orders, newest first: memory has a part of them, PostgreSQL the rest ---- */
+
+/* Which orders a list has. What is empty or 0 matches all. */
+struct order_filter {
+    struct str sale, user, reference;
+    uint32_t statuses;      /* a bit, 1 << enum order_status, for each that is wanted */
+    int64_t from_ms, to_ms; /* created at or after from, before to */
+    uint64_t before;        /* ids below this one */
+};
+bool order_filter_matches(const struct order_filter *f, const struct order_view *o);
+/* What an order matches by may change. */
+static inline bool order_filter_changes(const struct order_filter *f)
+{
+    return f->statuses != 0 || f->reference.len > 0;
+}
+
+/* No order of this sale has left memory. */
+bool engine_has_all_orders(const struct engine *e, struct str sale);
+/* … of any sale: what is not here does not exist. */
+bool engine_has_every_order(const struct engine *e);
+/* Ids of the orders of f->user in memory that match, the largest first. SIZE_MAX: the user has more than max
+ * orders in memory. */
+size_t engine_find_user_orders(const struct engine *e, const struct order_filter *f, uint64_t *ids,
+                               size_t max);
+/* The same for the orders with f->reference. */
+size_t engine_find_referring_orders(const struct engine *e, const struct order_filter *f,
+                                    uint64_t *ids, size_t max);
+
+/* How much an order matters to its buyer: one to be paid most, then one that is paid, then money to get back. */
+static inline unsigned order_weight(enum order_status s)
+{
+    return s == ORDER_PENDING_PAYMENT ? 3 : s == ORDER_PAID ? 2 : s == ORDER_REFUND_DUE ? 1 : 0;
+}
+/* Id of the order of this user in this sale that matters most to them, of several the newest. 0: memory has none. */
+uint64_t engine_find_buyer_order(const struct engine *e, struct str sale, struct str user);
+
+enum fresh_orders {
+    FRESH_ALL,      /* these are all that differ: PostgreSQL has the rest as it is */
+    FRESH_SOME,     /* the newest of them: all that match from `complete_from` on */
+    FRESH_TOO_MANY, /* more have changed than can be looked at: PostgreSQL is far behind */
+};
+/* Ids of orders that match and were placed after event `persisted`, or if order_filter_changes also those that
+ * changed after it: the largest first, at most max. Looks at a bounded number of events. *complete_from: no
+ * order with this id or a larger one was placed before event `persisted`. */
+enum fresh_orders engine_find_fresh_orders(const struct engine *e, const struct order_filter *f,
+                                           uint64_t persisted, uint64_t *ids, size_t max,
+                                           size_t *count, uint64_t *complete_from);
+
+/* Looks at a part of all orders in memory and keeps the ids of the newest `max` that match. Begin with *cursor and
+ * *count 0; when *cursor is 0 again, all were looked at, and ids are sorted, the largest first. Between the calls
+ * orders may come and go. */
+void engine_scan_orders(const struct engine *e, const struct order_filter *f, uint64_t *cursor,
+                        uint64_t *ids, size_t *count, size_t max);
+/* The newest event of all orders that have left memory; 0: none has. A database that lacks events before it may lack
+ * such an order, or have an older state of it. Derived: after a start it can be a later event. */
+uint64_t engine_left_event(const struct engine *e);
+
+/* Ids of orders in memory that hold units of this SKU, with f->statuses and f->before: the largest first, at
+ * most max. Looks at all unpaid orders, or when others are asked for at all orders. */
+size_t engine_find_holders(const struct engine *e, struct str sku, const struct order_filter *f,
+                           uint64_t *ids, size_t max);
+
+/* ---- events: what PostgreSQL and the outbox must learn ---- */
+
+/* An entry of the ledger. Of the other events about stock: the SKU, and its units right after it. */
+struct stock_change_view {
+    struct str sku, by, reason;
+    enum stock_change_kind kind;
+    int64_t change; /* of received */
+    int64_t received, available, reserved, sold, missing;
+    uint64_t order; /* that was refunded; 0: none */
+};
+
+/* An entry of the history of a sale: of its own fields, or of one offer. */
+struct sale_change_view {
+    struct str sku;       /* of the offer; empty: the sale's own fields */
+    bool existed, exists; /* the sale, or the offer, before and after it */
+    struct str title_before, title_after;
+    const int64_t *before, *after;                     /* SALE_TERMS_MAX each: enum sale_term */
+    struct command_claims claims_before, claims_after; /* both empty: the same as before */
+};
+
+/* What one refund gives back, and all of the order up to it; lines as in the order. */
+struct refund_view {
+    int64_t amount, total_amount;
+    uint32_t quantity[ORDER_LINES_MAX], total_quantity[ORDER_LINES_MAX];
+};
+
+struct event_view {
+    uint64_t sequence; /* 1, 2, … without holes over the whole group */
+    uint64_t index;    /* log index of the batch that caused it */
+    int64_t time_ms;
+    enum event_kind kind;
+    uint32_t shard;           /* of the user */
+    enum order_status status; /* of the order right after this event (the view below is of now) */
+    uint64_t version;         /* of the order right after this event */
+    struct order_view order;  /* kinds 1-6, 9 and 11 */
+    struct str sale, user;    /* all kinds but those about stock, 12, 13 and 19 */
+    struct str payment;       /* its id: kinds 2, 5, 9, 12, 13, 19 */
+    int64_t amount;           /* paid: kinds 2, 5, 9, 12, 13, 19 */
+    char currency[4];
+    int64_t use_by_ms; /* kind 7: until when the right must be used; 0: no end */
+    bool rehearsal;    /* kinds with an order or a right: it belongs to one */
+    bool lapsed;       /* kind 8: it was not used in time */
+    bool has_texts;    /* the order has, or had, more texts than its reference */
+    bool restocked;    /* kinds 6, 11 */
+    struct str reason; /* kinds 6, 9, 11-13, 19: refusal code, LATE, or the caller's reason */
+    struct str by;     /* kinds 3, 6, 11: whose API key; empty: the user, or not known */
+    struct stock_change_view stock; /* kinds about stock */
+    struct sale_change_view
+        sale_change;           /* of EVENT_SALE_CHANGED, with sale, by and version (the sale's) */
+    struct refund_view refund; /* kinds 6, 11; 19, and 13 after a 19, without quantities */
+    int64_t paid_ms; /* when the money was sent: kinds 2, 5, 9, 12, 13, 19; 0: not known */
+    /* kinds 2, 5, 9, 12: id of the platform's event, if it is not that of the payment; 13: who
+     * returned it */
+    struct str note;
+    struct str unreadable;  /* kinds 9, 12, 13: what the platform wrote and nobody can read */
+    uint64_t payment_order; /* kinds 12, 13, 19: the order that the platform named; 0: none */
+    uint64_t reported;      /* kinds 13, 19: sequence of the event that told of the payment */
+};
+
+/* Not yet acknowledged by every shard they concern: [first, next). */
+uint64_t engine_events_first(const struct engine *e);
+uint64_t engine_events_next(const struct engine *e);
+/* Acknowledged ones are kept for a while, from this one on: should PostgreSQL lose them, an acknowledgement of less
+ * than before makes them unacknowledged again. */
+uint64_t engine_events_oldest(const struct engine *e);
+uint64_t engine_events_acked(const struct engine *e, uint32_t shard); /* watermark of a shard */
+/* Copies views of events from `sequence` on; returns how many (0: none that new). */
+size_t engine_read_events(const struct engine *e, uint64_t sequence, struct event_view *out,
+                          size_t max);
+
+/* ---- the audit log: who did what ---- */
+
+struct audit_texts {
+    struct str credential; /* that was proved; empty: the cluster's key alone */
+    struct str person;     /* empty: nobody was named */
+    struct str from;       /* address */
+    struct str about;      /* a SKU, a sale, a node and so on; empty: order or user say it all */
+    struct str user;       /* a buyer */
+    struct str reason;     /* or a title */
+};
+
+struct audit_view {
+    uint64_t id;     /* rises; 0: none */
+    uint64_t number; /* 1, 2, … without holes */
+    int64_t time_ms;
+    uint8_t action, outcome; /* proto/record/audit.h */
+    uint64_t order;          /* 0: none */
+    int64_t amount;          /* units, or minor units of money; 0: it does not say */
+    char currency[4];        /* empty: units */
+    struct audit_texts texts;
+};
+
+/* Copies views of the entries before this id, the newest first; 0: of all. Texts borrow from the engine. Only the newest
+ * are here. */
+size_t engine_read_audit_log(const struct engine *e, uint64_t before, struct audit_view *out,
+                             size_t max);
+/* The same for those after this id, the oldest first. */
+size_t engine_read_audit_log_after(const struct engine *e, uint64_t after, struct audit_view *out,
+                                   size_t max);
+
+/* ---- what the pages of sales show ---- */
+
+/* Of a sale, with what all show where it says nothing itself; sale empty: what all show. False: there is no such sale. Texts
+ * borrow from the engine. */
+struct sale_page;
+bool engine_get_page(const struct engine *e, struct str sale, struct sale_page *out);
+
+/* ---- credentials that are refused ---- */
+
+/* Changes when there is another one. */
+uint64_t engine_revocations(const struct engine *e);
+bool engine_is_revoked(const struct engine *e, struct str credential);
+/* Begin with *cursor 0; 0 again: that was all. */
+size_t engine_list_revoked(const struct engine *e, uint64_t *cursor, struct revoked_view *out,
+                           size_t max);
+
+/* ---- figures for metrics and audit ---- */
+
+struct engine_stats; /* engine/state/stats.h */
+void engine_get_stats(const struct engine *e, struct engine_stats *out);
+
+#endif

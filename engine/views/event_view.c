@@ -1,0 +1,166 @@
+/* Reading events: turns the records in the ring (event_queue.c) into views. */
+#include "engine/event_queue.h"
+#include "engine/orders/order_texts.h"
+#include "engine/payments/returnable.h"
+#include "engine/sales/sale.h"
+#include "engine/state/derived.h"
+#include "engine/views.h"
+
+static void sale_change_read(const struct engine *e, uint32_t slot, struct event_view *out)
+{
+    const struct sale_change *c = sale_change_at(e, slot);
+    out->sale = sale_id(sale_at(e, c->sale));
+    out->by = (struct str){c->by, c->by_size};
+    out->version = c->version;
+    out->sale_change = (struct sale_change_view){
+        .sku = c->sku != 0 ? sku_id(sku_at(e, c->sku)) : (struct str){"", 0},
+        .existed = c->existed != 0,
+        .exists = c->exists != 0,
+        .title_before = {c->title_before, c->title_before_size},
+        .title_after = {c->title_after, c->title_after_size},
+        .before = c->before,
+        .after = c->after,
+        .claims_before = sale_claims_read(&claims_change_at(e, slot)->before),
+        .claims_after = sale_claims_read(&claims_change_at(e, slot)->after),
+    };
+}
+
+static void view_stock_change(const struct engine *e, const struct event_stock *v,
+                              struct stock_change_view *out)
+{
+    *out = (struct stock_change_view){
+        .sku = sku_id(sku_at(e, v->sku)),
+        .by = {v->by, v->by_size},
+        .reason = {v->reason, v->reason_size},
+        .kind = (enum stock_change_kind)v->kind,
+        .change = v->change,
+        .received = v->available + v->reserved + v->sold - v->missing,
+        .available = v->available,
+        .reserved = v->reserved,
+        .sold = v->sold,
+        .missing = v->missing,
+        .order = v->order,
+    };
+}
+
+static bool is_refund(enum event_kind kind)
+{
+    return kind == EVENT_ORDER_REFUNDED || kind == EVENT_ORDER_PARTIALLY_REFUNDED;
+}
+
+static void view_refund(const struct engine *e, uint64_t sequence, struct event_view *out)
+{
+    struct refund_view *to = &out->refund;
+    const struct event_refund *v = event_refund_at(e, event_slot(e, sequence));
+    bool all = !format_in_force(e, 2) || v->lines_count == 0;
+    to->amount = all ? out->order.amount : v->amount;
+    to->total_amount = all ? out->order.amount : v->total_amount;
+    for (uint32_t i = 0; i < out->order.lines_count; i++) {
+        to->quantity[i] = all ? out->order.lines[i].quantity : v->line[i].quantity;
+        to->total_quantity[i] = all ? out->order.lines[i].quantity : v->line[i].total_quantity;
+    }
+}
+
+static void view_payment(const struct engine *e, uint64_t sequence, struct event_view *out)
+{
+    const struct event_payment *p = event_payment_at(e, event_slot(e, sequence));
+    out->payment_order = p->order;
+    out->reported = p->reported;
+    out->paid_ms = p->paid_ms;
+    out->note = payment_note_get(e, p->note);
+    out->unreadable = payment_note_get(e, p->unreadable);
+}
+
+/* Puts back what the order had right after the event. */
+static void view_details(const struct engine *e, uint64_t sequence, struct order_view *out)
+{
+    const struct event *v = event_at(e, event_slot(e, sequence));
+    if ((v->marks & EVENT_HAS_DETAILS) != 0) {
+        const struct event_details *d = event_details_at(e, event_slot(e, sequence));
+        out->pay_by_ms = d->pay_by_ms;
+        out->replaces = d->replaces;
+        out->replaced_by = d->replaced_by;
+        out->reference = (struct str){d->reference, d->reference_size};
+        return;
+    }
+    int64_t placed_ms = order_details_at(e, v->order)->placed_pay_by_ms;
+    out->pay_by_ms = placed_ms != 0 ? placed_ms : out->pay_by_ms;
+    out->reference = (struct str){"", 0};
+    out->replaces = out->replaced_by = 0;
+}
+
+static void view_event(const struct engine *e, uint64_t sequence, struct event_view *out)
+{
+    const struct event *v = event_at(e, event_slot(e, sequence));
+    memset(out, 0, sizeof *out);
+    out->sequence = sequence;
+    out->index = v->index;
+    out->time_ms = v->time_ms;
+    out->kind = (enum event_kind)v->kind;
+    out->shard = v->shard;
+    out->status = (enum order_status)v->status;
+    out->version =
+        (uint64_t)event_more_at(e, event_slot(e, sequence))->version_high << 8 | v->version;
+    out->amount = v->amount;
+    memcpy(out->currency, v->currency, sizeof out->currency);
+    out->restocked = v->restocked != 0;
+    out->rehearsal = (v->marks & EVENT_REHEARSED) != 0;
+    if (event_is_about_stock(out->kind)) {
+        view_stock_change(e, event_stock_at(e, event_slot(e, sequence)), &out->stock);
+        return;
+    }
+    if (out->kind == EVENT_SALE_CHANGED) {
+        sale_change_read(e, event_more_at(e, event_slot(e, sequence))->sale_change, out);
+        return;
+    }
+    if (v->member != 0) {
+        const struct member *m = member_at(e, v->member);
+        out->sale = sale_id(sale_at(e, m->sale));
+        out->user = user_id(e, user_at(e, m->user));
+        out->use_by_ms = out->amount; /* the record has no other place for it */
+        out->amount = 0;
+        out->lapsed = v->result != 0;
+        return;
+    }
+    view_payment(e, sequence, out);
+    if (v->order == 0) {
+        const struct event_refund *part = event_refund_at(e, event_slot(e, sequence));
+        out->payment = text_get(e, v->text);
+        out->reason = returnable_reason(v->result);
+        out->refund.amount = part->amount;
+        out->refund.total_amount = part->total_amount;
+        return;
+    }
+    CHECK(engine_get_order(e, order_at(e, v->order)->id, &out->order));
+    if ((order_at(e, v->order)->marks & ORDER_HAS_DETAILS) != 0) {
+        view_details(e, sequence, &out->order);
+    }
+    event_texts_get(e, event_slot(e, sequence), out->order.texts);
+    out->has_texts = (v->marks & EVENT_HAS_TEXTS) != 0;
+    out->sale = out->order.sale;
+    out->user = out->order.user;
+    const struct event_by *by = event_by_at(e, event_slot(e, sequence));
+    out->by = (struct str){by->name, by->size};
+    if (is_refund(out->kind)) {
+        out->reason = text_get(e, v->text);
+        view_refund(e, sequence, out);
+    } else {
+        out->payment = text_get(e, v->text);
+    }
+    if (out->kind == EVENT_PAYMENT_REJECTED) {
+        out->reason = returnable_reason(v->result);
+    }
+}
+
+size_t engine_read_events(const struct engine *e, uint64_t sequence, struct event_view *out,
+                          size_t max)
+{
+    if (sequence < e->root->event_first) {
+        sequence = e->root->event_first;
+    }
+    size_t count = 0;
+    for (; count < max && sequence < e->root->event_next; count++, sequence++) {
+        view_event(e, sequence, &out[count]);
+    }
+    return count;
+}
