@@ -17,6 +17,10 @@ test('operations-finds', python, args: [files('test_operations.py')], suite: 'ti
 # Paths, commands, counts and dates in the manual are up to date.
 test('manual', python, args: [files('manual.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 test('manual-finds', python, args: [files('test_manual.py')], suite: 'tidy')
+# The engine has layers, only small cycles, and needs no network or database library.
+test('engine-cycles', python, suite: 'tidy',
+  args: [files('engine_cycles.py'), meson.project_source_root(), engine_lib, proto_lib, node_pb_lib, base_lib])
+test('engine-cycles-finds', python, args: [files('test_engine_cycles.py')], suite: 'tidy', timeout: 300)
 # What is linked together has every name once.
 test('duplicate-symbols', python, args: [files('duplicate_symbols.py'), base_lib, proto_lib, proto_json_lib, net_lib, node_pb_lib, engine_lib,
   raft_lib, connect_lib, migrate_lib, storage_lib, server_lib, relay_sink_lib, relay_lib, sheet_lib, ctl_lib], suite: 'tidy', timeout: 300)
