@@ -359,7 +359,7 @@ static void code_credential(struct codec *c, struct str *name)
     code_rule(c, c->wrong || credential_name_is_valid(text));
 }
 
-/* Whoever adds a field at the end of a body: docs/internals/adr/0035-room-to-grow.md. */
+/* Whoever adds a field at the end of a body: docs/internals/adr/0019-versions-and-upgrades.md. */
 static void code_body(struct codec *c, struct command *p)
 {
     bool denies = p->kind == COMMAND_DENY_PUT;

@@ -169,7 +169,7 @@ CREATE TABLE IF NOT EXISTS holdfast.sale_changes (
 );
 CREATE INDEX IF NOT EXISTS sale_changes_time ON holdfast.sale_changes (changed_at);
 
--- Who did what to the cluster and its sales, and what was refused (docs/internals/adr/0065-audit-log.md). On the first server.
+-- Who did what to the cluster and its sales, and what was refused (docs/internals/adr/0005-authentication-and-audit.md). On the first server.
 CREATE TABLE IF NOT EXISTS holdfast.audit_log (
     id          bigint PRIMARY KEY, -- rises with time
     number      bigint NOT NULL,    -- 1, 2, ...: what is missing was lost before it came here

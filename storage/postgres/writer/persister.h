@@ -36,7 +36,7 @@
 
 #define SHARD_ELSEWHERE UINT64_MAX /* as a watermark: nothing of the shard is to be written here */
 
-/* Which of the cluster's PostgreSQL servers it is (docs/internals/adr/0047-several-postgresql-servers.md). */
+/* Which of the cluster's PostgreSQL servers it is (docs/internals/adr/0006-persister.md). */
 enum persister_place {
     PERSISTER_ONLY,    /* all shards lie there */
     PERSISTER_FIRST,   /* those that were not moved */

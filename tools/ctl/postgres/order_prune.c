@@ -1,7 +1,7 @@
 /* order prune: deletes old orders from PostgreSQL.
  *
  * What it owns: the order of the steps, by which no order is deleted that the cluster may still change
- * (docs/internals/adr/0052-orders-are-pruned.md). The rows are deleted by functions of the schema
+ * (docs/internals/adr/0040-orders-are-recalled.md). The rows are deleted by functions of the schema
  * (storage/postgres/schema/functions/prune.sql), a batch in each transaction.
  *
  * Happy path: which orders are old enough, and how many can go → the cluster no longer recalls orders of
