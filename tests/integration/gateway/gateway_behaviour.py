@@ -244,32 +244,34 @@ def test_refused_orders_of_many(stage):
     assert batch(stage, [batch_order("late", "late-1")]).json["results"][0]["status"] == 201
 
 
-def page_example(name, page="reference/http-api.md"):
+def page_example(name, page):
     """The Python program of this name in that page of docs/."""
     page = pathlib.Path(__file__).resolve().parents[3] / "docs" / page
     return re.search(rf"^```python\n(# {re.escape(name)} .*?)^```$", page.read_text(), re.M | re.S)[1]
 
 
 def test_examples_of_the_page(stage):
-    def example(name, *arguments, wrong=None):
-        program = page_example(name, "guides/ordering.md" if name == "user_token.py" else "reference/http-api.md")
-        return subprocess.run([sys.executable, "-c", program, *arguments], check=True, text=True, timeout=60,
+    user_token = ["-c", page_example("user_token.py", "guides/ordering.md")]
+    report_payment = ["-B", pathlib.Path(__file__).resolve().parents[3] / "examples/payments/report_payment.py"]
+
+    def example(program, *arguments, wrong=None):
+        return subprocess.run([sys.executable, *program, *arguments], check=True, text=True, timeout=60,
                               capture_output=True, env={
                                   **os.environ, "HOLDFAST_URL": f"http://127.0.0.1:{stage.ports['public']}",
                                   "HOLDFAST_USER_TOKEN_SECRET_FILE": stage.path("user.secret"),
                                   "HOLDFAST_PAYMENT_SECRET_FILE": stage.path("payment.secret"),
                                   **(wrong or {})}).stdout.strip()
 
-    user = {"Authorization": "Bearer " + example("user_token.py", "paula")}
+    user = {"Authorization": "Bearer " + example(user_token, "paula")}
     placed = stage.expect(201, "POST", "/v1/orders", order_body("paula"), key="page-1", headers=user)
     order = placed.json["order_id"]
-    paid = json.loads(example("payment_event.py", "page-evt-1", order, str(placed.json["amount"]), "EUR"))
+    paid = json.loads(example(report_payment, "page-evt-1", order, str(placed.json["amount"]), "EUR"))
     assert paid == {"outcome": "paid", "order_id": order, "status": "paid"}, paid
     assert [o["status"] for o in stage.expect(200, "GET", "/v1/orders", headers=user).json["items"]] == ["paid"]
     try:
-        example("payment_event.py", "page-evt-2", "none", "250", "EUR", wrong={"HOLDFAST_PAYMENT_SECRET_FILE": "/dev/null"})
+        example(report_payment, "page-evt-2", "none", "250", "EUR", wrong={"HOLDFAST_PAYMENT_SECRET_FILE": "/dev/null"})
     except subprocess.CalledProcessError as ended:
-        assert json.loads(ended.stderr)["code"] == "INVALID_SIGNATURE", ended.stderr
+        assert json.loads(ended.stdout)["code"] == "INVALID_SIGNATURE", ended.stdout
     else:
         raise AssertionError("a wrong signature was taken")
 
