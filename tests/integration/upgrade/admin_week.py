@@ -72,7 +72,7 @@ class Shop(Stage):
     """Buyers and the shop's back end, behind a load balancer."""
 
     def __init__(self, folder):
-        super().__init__(None, None, folder=str(folder))
+        super().__init__(None, None, folder=str(folder), cluster_key=True)
         self.keys = {"backend": self.keys["backend"]}
         self.write_secrets()
         self.ports = {"public": 8080, "admin": 8081}
