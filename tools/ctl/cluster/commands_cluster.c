@@ -68,9 +68,10 @@ static const struct ctl_command rows[] = {
      "setting.\n"
      "\n"
      "The value none declares that the cluster will never have a database. Events are not\n"
-     "kept, so a full event queue cannot stop a sale. Finished orders stay in memory until the\n"
-     "limit orders_max is reached; the oldest are then discarded permanently. The change is\n"
-     "refused if PostgreSQL has already stored data from this cluster.\n"
+     "kept, so a full event queue cannot stop a sale. Finished orders stay in memory until\n"
+     "orders-max, users-max or eligibilities-max is nearly reached; the oldest are then\n"
+     "discarded permanently. The change is refused if the leader has a postgres-url, or if\n"
+     "PostgreSQL has already stored data from this cluster.\n"
      "\n"
      "The value postgresql restores the default. This is possible only if the cluster has not\n"
      "yet produced any events.",
@@ -140,7 +141,9 @@ static const struct ctl_command rows[] = {
     {"member remove", "remove a node from the cluster",
      "Removes a node from the cluster. The node stops and cannot be started with its data\n"
      "directory again. If it is the leader, it transfers leadership first. The request is\n"
-     "refused if too few of the remaining voters are connected and up to date.",
+     "refused if too few of the remaining voters are connected and up to date.\n"
+     "\n"
+     "A spare does not learn that it was removed, so you must stop it yourself.",
      "holdfastctl member remove 4 --confirm 4\n",
      OPERANDS(MEMBER_ID("ID", "node id")), .role = CTL_OPERATOR,
      .severe = true, .run = members_remove},
@@ -174,8 +177,8 @@ static const struct ctl_command rows[] = {
      .role = CTL_OPERATOR, .run = endpoint_hash},
 
     {"node drain", "prevent a node from being the leader",
-     "Prevents a node from becoming the leader until you run 'node undrain'. If the node is\n"
-     "the leader, it transfers leadership.",
+     "Prevents a node from leading while another node can, until you run 'node undrain' or\n"
+     "restart the node. If the node is the leader, it transfers leadership.",
      "holdfastctl node drain 2 --confirm 2\n",
      OPERANDS(MEMBER_ID("ID", "node id")), .role = CTL_OPERATOR, .severe = true, .run = node_drain_run},
     {"node undrain", "allow a drained node to be the leader again",

@@ -192,7 +192,7 @@ static const struct ctl_command general_commands[] = {
         "only entries at or after this time: YYYY-MM-DD, yesterday, -24h or RFC 3339",
         .flags = CTL_PAST},
        {"until", CTL_TIME, "TIME", "only entries before this time", .flags = CTL_PAST},
-       {"refused", CTL_FLAG, NULL, "only denied requests"},
+       {"refused", CTL_FLAG, NULL, "only entries with an outcome other than OK"},
        LIST_OPTIONS),
      .role = CTL_READER, .run = audit_log_run, .asks = HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG,
      .columns = "happened_at=TIME, who, address=FROM, action, subject=ABOUT, amount:money, currency, outcome,"

@@ -131,8 +131,8 @@ static const struct ctl_command rows[] = {
     {"credential revoke", "revoke a credential",
      "Makes all nodes reject the credential, including on open connections. The name is\n"
      "revoked permanently, because the same credential could be derived from the root key\n"
-     "again. Use a different name for its replacement. The credential of a node is revoked by\n"
-     "'member remove'.",
+     "again. Use a different name for its replacement. A node's credential cannot be revoked.\n"
+     "Use 'member remove' instead, and replace the root key if it may have leaked.",
      "holdfastctl credential revoke gateway/berlin-1 --confirm gateway/berlin-1\n",
      OPERANDS({"NAME", CTL_TEXT, NULL, "credential name, in the form kind/name", .flags = CTL_REQUIRED}),
      .role = CTL_WRITER, .severe = true, .run = credential_revoke_run},

@@ -153,8 +153,8 @@ static const struct ctl_command rows[] = {
      "deleted orders are kept as totals, which 'audit' includes. Afterwards, no order from\n"
      "that period can be changed.\n"
      "\n"
-     "Orders with a pending refund are kept. Orders whose events are still in the outbox are\n"
-     "also kept, so run 'outbox prune' first.\n"
+     "Orders with a payment to refund are kept. Orders whose events are still in the outbox\n"
+     "are also kept, so run 'outbox prune' first.\n"
      "\n"
      "The command works in small batches while the cluster accepts orders. If it is\n"
      "interrupted, run it again.",
