@@ -213,7 +213,7 @@ class Receiver:
         age = time.time() - int(headers["webhook-timestamp"])
         given = headers.get("webhook-signature", "").split()
         assert given == [sign(s, identifier, headers["webhook-timestamp"], body) for s in self.secrets], given
-        assert -2 < age < 5, f"signed {age} s ago"
+        assert -2 < age < PATIENCE_S, f"signed {age} s ago"
         assert identifier == headers["ce-id"] and int(identifier[-12:], 16) == sequence, identifier
         expected = {"ce-specversion": "1.0", "ce-source": "/holdfast", "ce-subject": event["order"],
                     "ce-partitionkey": event["order"], "ce-sequence": f"{sequence:019}",

@@ -32,7 +32,7 @@ class Terminal:
         self.seen += got
         return got
 
-    def wait_for(self, text, timeout=20):
+    def wait_for(self, text, timeout=60):
         """In what came since the last wait."""
         end = time.monotonic() + timeout
         while text not in self.seen and time.monotonic() < end:
@@ -45,7 +45,7 @@ class Terminal:
     def type(self, text):
         os.write(self.end, text.encode())
 
-    def finish(self, timeout=20):
+    def finish(self, timeout=60):
         """Returns the exit status and the rest that was printed. The terminal must be as it was."""
         end = time.monotonic() + timeout
         while self.process.poll() is None and time.monotonic() < end:

@@ -21,12 +21,12 @@ BOTH_GONE = {"offers": [{"sku": "A", "unit_price": 24900, "available": 0, "reser
                         {"sku": "B", "unit_price": 13900, "available": 0, "reserved": 3, "sold": 5, "title": "Red"}]}
 
 
-def tomorrow():
-    """The day on which a sale opens that opens in 25 hours."""
-    return (datetime.datetime.now() + datetime.timedelta(seconds=90000)).strftime("Opens on %A %-d %B")
+def opening_day(answer):
+    return datetime.datetime.fromisoformat(answer["sale"]["opens_at"]).astimezone().strftime("Opens on %A %-d %B")
 
 
-# The buyer's state, what else is different in the answer, and what the page must say: headline, and a part of the rest.
+# The buyer's state, what else is different in the answer, and what the page must say: headline, and a part of the rest
+# (or a function that derives it from the answer).
 TRUTHS = (
     ("expired", {"order": {"status": "refund_due"}}, "Your payment came too late", "You get €249.00 back"),
     ("sold_out", {"order": {"status": "refunded"}}, "Your money was sent back", "€249.00"),
@@ -48,7 +48,7 @@ TRUTHS = (
     ("line", {"entry": {"people_ahead": 0, "outlook": "likely"}}, "You are in line", "You are next"),
     ("line", {"entry": {"outlook": "unlikely"}}, "You are in line", "none for you"),
     ("line", {"entry": {"wait_ms": {"from": 900000, "to": 14400000}}}, "You are in line", "15 minutes–4 hours"),
-    ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", tomorrow()),
+    ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", opening_day),
     ("soon", {"sale": {**DRAW, "opens_at": -1}, "entry": None, "until": "2000-01-01T00:00:00Z"}, "Entries are closed",
      "What is left after it is shown here"),
     ("open", {"sale": SIZES}, "The sale is open", "Choose one first"),
@@ -157,7 +157,9 @@ def test_what_is_said_is_true(cluster, driver, shop):
     wrong = []
     with prepared_page(cluster, driver) as show:
         for state, changes, head, more in TRUTHS:
-            buyer = show(changed(state, changes))
+            answer = changed(state, changes)
+            more = more(answer) if callable(more) else more
+            buyer = show(answer)
             seen = buyer.run("return $('.sale').innerText")
             heard = buyer.text("[role=status]") + buyer.text("[role=alert]")
             if head not in seen.split("\n") or more not in seen:
@@ -199,7 +201,7 @@ def test_visitors_know_when(cluster, driver, shop):
              r"The sale is open \(invited customers only\)", {"Open to everybody": later, "Sale ends": end}),
             ({**members, "open_to_all_at": after}, r"The sale is open \(invited customers only\)", {"Sale ends": end}),
             ({**members, "open_to_all_at": at(-5)}, "The sale is open", {"Sale ends": end}),
-            ({**members, "opens_at": later, "eligibility_opens_at": at(60), "eligibility_closes_at": soon},
+            ({**members, "opens_at": later, "eligibility_opens_at": at(1800), "eligibility_closes_at": soon},
              r"The sale opens .* \(only with the right to buy\)",
              {"Rights to buy": soon, "Sale opens": later, "Sale ends": end}))):
         put_sale(cluster, f"when-{i}", **fields)
@@ -212,7 +214,8 @@ def test_visitors_know_when(cluster, driver, shop):
         if not re.fullmatch(head, buyer.text("h2")) or not fits or "Open to everybody" in set(seen) - set(facts):
             wrong.append(f"{fields}: expected {head!r}, {facts}, and the page says {buyer.text('h2')!r}, {seen}")
     assert not wrong, "\n".join(wrong)
-    put_sale(cluster, "too-late", allocation="draw", draws_at=at(1), draw_source="x", opens_at=later)
+    put_sale(cluster, "too-late", allocation="draw", draws_at=soon, draw_source="x", opens_at=later)
+    cluster.stage.expect(200, "PATCH", "/v1/sales/too-late", {"draws_at": at(-1)}, who="admin", listener="admin")
     buyer.open("too-late")
     cluster.wait("the entries are closed", lambda: buyer.text("h2") == "Entries are closed")
 

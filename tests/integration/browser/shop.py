@@ -80,7 +80,7 @@ def check_refused(url):
     """What is not signed is not believed."""
     for path, body in (("/events", b"{}"), ("/pay", b"order=a.b.c&how=once")):
         try:
-            urllib.request.urlopen(url + path, body, timeout=10)
+            urllib.request.urlopen(url + path, body, timeout=PATIENCE_S)
             raise AssertionError(path + " was taken")
         except urllib.error.HTTPError as refusal:
             assert refusal.code == 400, (path, refusal.code)
@@ -196,7 +196,7 @@ def main():
         check_dashboard(driver, base)
         check_no_answer(url)
     try:
-        urllib.request.urlopen(url, timeout=10)
+        urllib.request.urlopen(url, timeout=PATIENCE_S)
         raise AssertionError("the shop still runs")
     except urllib.error.URLError:
         print("ok")

@@ -20,10 +20,12 @@ import urllib.request
 import harness
 import collect
 import failpoints
+import failpoints_build
 import faults
 import leftovers
 from cluster import Load
 from faults import needs
+from skips import skip_all, skip_part
 from stand import Interrupted, Stand
 
 TESTS = {}  # kind -> (part, function)
@@ -38,7 +40,7 @@ def of(part, *kinds):
 
 
 def seen(stand, what, condition):
-    return stand.wait(what, condition, 30)
+    return stand.wait(what, condition, 60)
 
 
 def another_leader(stand, old):
@@ -68,7 +70,7 @@ def kill(stand, load):
     load.wait_for(10)
     with faults.make(stand, "kill").on("gateway") as f:
         assert not stand.parts(f.victims)[0].running()
-    with urllib.request.urlopen(stand.parts(f.victims)[0].url() + "/livez", timeout=10) as answer:
+    with urllib.request.urlopen(stand.parts(f.victims)[0].url() + "/livez", timeout=60) as answer:
         assert answer.status == 200
 
 
@@ -86,7 +88,7 @@ def pause(stand, load):
             raise AssertionError("a paused gateway answers")
         except OSError:
             pass
-    with urllib.request.urlopen(stand.gateways[1].url() + "/livez", timeout=10) as answer:
+    with urllib.request.urlopen(stand.gateways[1].url() + "/livez", timeout=60) as answer:
         assert answer.status == 200
 
 
@@ -552,7 +554,7 @@ def front(stand):
     """With namespaces, too, gateways are reached from outside."""
     if stand.network_kind == "namespaces":
         url = stand.gateways[0].url() + "/livez"
-        program = f"import urllib.request; print(urllib.request.urlopen({url!r}, timeout=10).status)"
+        program = f"import urllib.request; print(urllib.request.urlopen({url!r}, timeout=60).status)"
         stand.links.leave()
         try:
             done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
@@ -595,7 +597,7 @@ PARTS = {
 OPTIONS = ["--log-write-deadline", "4s", "--checkpoint-interval", "300ms", "--checkpoint-entries", "50"]
 
 
-def run_part(build, part, only):
+def run_part(build, part, only, is_only_part):
     alone = {"stands": (refusals, shapes, lives_on), "leftovers": (killed_up, leaves_nothing)}
     if part in alone:
         with own_home() if part == "leftovers" else contextlib.nullcontext():
@@ -604,11 +606,13 @@ def run_part(build, part, only):
         return
     needed = {"packets": ["namespaces"], "kernel-disk": ["own-disk"]}.get(part, [])
     if needs.missing(needed, None):
-        print(f"left out: {part}: {needs.missing(needed, None)}", flush=True)
+        if is_only_part:
+            skip_all(needs.missing(needed, None))
+        skip_part(part, needs.missing(needed, None))
         return
     if part == "failpoints" and not failpoints.of_program(build + "/server/holdfastd"):
-        print("left out: failpoints: these programs have none", flush=True)
-        return
+        build += "-failpoints"
+        failpoints_build.make(pathlib.Path(build))
     with Stand(build, nodes=3, node_options=OPTIONS, **PARTS[part]) as stand:
         stand.shop("S", "A", units=1000000)
         front(stand)
@@ -631,8 +635,9 @@ def main():
     untested = set(faults.KINDS) - set(TESTS)
     assert not untested, f"kinds without a test: {untested}"
     assert set(a.parts) <= set(PARTS), a.parts
-    for part in a.parts or ([TESTS[a.kind][0]] if a.kind else PARTS):
-        run_part(str(pathlib.Path(a.build).resolve()), part, a.kind)
+    parts = a.parts or ([TESTS[a.kind][0]] if a.kind else PARTS)
+    for part in parts:
+        run_part(str(pathlib.Path(a.build).resolve()), part, a.kind, len(parts) == 1)
     return 0
 
 

@@ -3,11 +3,10 @@
 
 Usage: chaos_sample.py BUILD [--count N] [--time TIME] [--seed N] [--out DIR]
 
-The seed is the day of the year unless it is given, so that CI sees all combinations in time; it is printed, and the
-directory of a bad run is kept and named.
+The seed selects the combinations. Its default is fixed, so that a commit gets the same sample on every day. The seed is
+printed, and the directory of a bad run is kept and named.
 """
 import argparse
-import datetime
 import json
 import pathlib
 import shutil
@@ -23,7 +22,7 @@ def main():
     parser.add_argument("build")
     parser.add_argument("--count", default="8")
     parser.add_argument("--time", default="8s")
-    parser.add_argument("--seed", default=str(datetime.date.today().timetuple().tm_yday))
+    parser.add_argument("--seed", default="1")
     parser.add_argument("--out")
     options = parser.parse_args()
     out = pathlib.Path(options.out or tempfile.mkdtemp(prefix="holdfast-sample-")) / "matrix"

@@ -31,13 +31,13 @@ import threading
 import time
 import uuid
 
-import harness
+import harness  # noqa: F401
 import failpoints
 from cluster import Cluster
+from failpoints_build import PROGRAMS, make
 from private_pg import PrivatePostgres
 from relay_stage import SECRET, Receiver, Relay
 
-PROGRAMS = ("server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl")
 NODE_OPTIONS = ["--segment-size", "1MiB", "--checkpoint-entries", "100", "--checkpoint-interval", "500ms",
                 "--trailing-entries", "512", "--shards", "8"]
 FIRE_S = 45            # for a point to fire
@@ -88,8 +88,8 @@ def fired_lines(process, name="", seen=0):
 class Load:
     """Callers that place orders and pay, cancel or forget them; each asks again until it has an answer."""
 
-    def __init__(self, cluster, sale, sku, threads=3):
-        self.cluster, self.sale, self.sku = cluster, sale, sku
+    def __init__(self, cluster, sale, sku, seed, threads=3):
+        self.cluster, self.sale, self.sku, self.seed = cluster, sale, sku, seed
         self.lock = threading.Lock()
         self.stopping = threading.Event()
         self.placed, self.settled = {}, {}  # key -> order id; order id -> status, as acknowledged
@@ -126,13 +126,14 @@ class Load:
             time.sleep(0.03)
 
     def _run(self, number):
+        chance = random.Random(f"{self.seed}/{self.sale}/{number}")
         try:
             while not self.stopping.is_set():
-                self._order(f"user-{number}")
+                self._order(f"user-{number}", chance)
         except Exception as e:  # told to whoever waits for us
             self.failed.append(f"caller {number}: {e!r}")
 
-    def _order(self, user):
+    def _order(self, user, chance):
         stage, key = self.cluster.stage, uuid.uuid4().hex
         answer = self._ask(lambda: stage.place(self.sale, user, key, sku=self.sku))
         if answer.status != 201:
@@ -141,7 +142,7 @@ class Load:
         with self.lock:
             self.placed[key] = order
             self.answers += 1
-        what = random.random()
+        what = chance.random()
         if what < 0.5:
             answer = self._ask(lambda: stage.pay(order, f"pay-{key}", 250))
         elif what < 0.7:
@@ -182,7 +183,8 @@ class Load:
 
 
 class Campaign:
-    def __init__(self, cluster, postgres, chance):
+    def __init__(self, cluster, postgres, seed):
+        self.seed, chance = seed, random.Random(seed)
         self.cluster, self.postgres, self.random = cluster, postgres, chance
         self.sales = 0
         self.load = None
@@ -197,7 +199,7 @@ class Campaign:
         self.sales += 1
         sale, sku = f"S{self.sales}", f"A{self.sales}"
         self.cluster.shop(sale, sku, 1000000, payment_timeout_ms=PAYMENT_TIMEOUT_MS, late_payment="refund")
-        self.load = Load(self.cluster, sale, sku)
+        self.load = Load(self.cluster, sale, sku, self.seed)
         self.load.wait_for(5)
 
     def close_sale(self):
@@ -213,7 +215,7 @@ class Campaign:
 
     def check_ended(self, process):
         """A process that is gone must have had a reason that we gave."""
-        process.reader.join(10)
+        process.reader.join(60)
         if not fired_lines(process):
             raise AssertionError(f"{process.name} ended with {process.child.returncode}:\n" + "\n".join(process.lines[-20:]))
 
@@ -455,7 +457,7 @@ class Campaign:
             if fired_lines(process, name, seen):
                 return True
             if process.child.poll() is not None:
-                process.reader.join(10)
+                process.reader.join(60)
                 return bool(fired_lines(process, name, seen))
             time.sleep(0.02)
         return False
@@ -513,15 +515,6 @@ def actions_of(point):
     return [wanted[a] for a in point.actions if a in wanted]
 
 
-def make(build):
-    """What a run needs, and no more. Files without a failpoint come from ccache if the build has the options and the depth
-    of the one that was made before."""
-    if not (build / "build.ninja").exists():
-        subprocess.run(["meson", "setup", str(build), str(harness.ROOT), "-Dfailpoints=true"], check=True,
-                       stdout=subprocess.DEVNULL)
-    subprocess.run(["ninja", "-C", str(build), *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
-
-
 def plan(arguments, build):
     points = {}
     for program in PROGRAMS:
@@ -549,7 +542,7 @@ def campaign(arguments, build):
             node.options += ["--failpoint-socket", cluster.path(f"n{node.id}.fp")]
         cluster.ctl("migrate", "up", "--postgres-url", postgres.url)
         with cluster:
-            c = Campaign(cluster, postgres, random.Random(arguments.seed))
+            c = Campaign(cluster, postgres, arguments.seed)
             for number, (name, action) in enumerate(runs):
                 if number % RUNS_PER_SALE == 0:
                     c.close_sale()

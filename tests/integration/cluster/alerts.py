@@ -18,6 +18,7 @@ import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
 from processes import Process, free_port
+from skips import skip_part
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 RULES = ROOT / "packaging/examples/prometheus/holdfast.rules.yml"
@@ -30,7 +31,7 @@ def fetch(address, path, method="GET"):
     """(status, headers, body)"""
     request = urllib.request.Request(f"http://{address}{path}", method=method)
     try:
-        with urllib.request.urlopen(request, timeout=10) as answer:
+        with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
             return answer.status, answer.headers, answer.read().decode()
     except urllib.error.HTTPError as e:
         return e.code, e.headers, e.read().decode()
@@ -131,6 +132,7 @@ class Monitored(unittest.TestCase):
     def test_postgres_is_away(self):
         with PrivatePostgres() as server:
             if server.url is None:
+                skip_part(self.id(), "PostgreSQL is not installed")
                 self.skipTest("PostgreSQL is not installed")
             url = server.database("shop")
             subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", url], check=True,

@@ -23,6 +23,7 @@ import harness
 from cluster import Cluster, Load
 from faultio import Faults
 from private_pg import PrivatePostgres
+from skips import skip_part
 
 OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
 
@@ -112,13 +113,14 @@ def kill_the_giver(old, rounds):
     """A node that dies while it gives its snapshot: FILE is whole, or is not there and it was said."""
     victim = next(n for n in old.nodes if n is not old.leader())
     environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+    chance = random.Random(1)
     for i in range(rounds):
         path = old.path(f"killed-{i}.snapshot")
         child = subprocess.Popen([str(old.holdfastctl), "snapshot", "save", path, "--node", str(victim.id),
                                   "--timeout", "2s", "--endpoints", victim.address,
                                   "--cluster-key-file", old.link_keys.credential("operator/backup")],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment)
-        time.sleep(random.uniform(0, 0.04))
+        time.sleep(chance.uniform(0, 0.04))
         victim.signal(signal.SIGSTOP)
         time.sleep(0.05)
         victim.kill()
@@ -301,7 +303,7 @@ def adopt(build):
     """A restored cluster and the database of the old one, which has seen more than the backup."""
     with PrivatePostgres() as database:
         if database.url is None:
-            progress("no PostgreSQL here: adopting is left out")
+            skip_part("adopting a database", "PostgreSQL is not installed")
         else:
             take_over(build, database)
 

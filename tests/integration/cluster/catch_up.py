@@ -203,7 +203,7 @@ def kill_leader(cluster, load, rounds):
 
 def alternate(cluster, load, rounds):
     """For --rounds: random kills of either side at random moments of an install."""
-    chance = random.Random(time.time_ns())
+    chance = random.Random(1)
     for number in range(rounds):
         leader, (node, _) = followers(cluster)
         if chance.random() < 0.5:

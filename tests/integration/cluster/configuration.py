@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import resource
+import select
 import signal
 import socket
 import subprocess
@@ -18,6 +19,7 @@ import uuid
 import harness  # noqa: F401
 import gateway_harness
 from processes import PATIENCE_S, Process, free_port
+from timing import attempts, in_time
 
 GATEWAY, NODE, CTL = sys.argv[1:4]
 
@@ -98,16 +100,43 @@ def test_nodes_reload(stage):
     stage.ports = kept
 
 
+def forward_connection(listener, port):
+    """Accepts one connection and forwards it to the port, until one side closes it."""
+    with listener.accept()[0] as client, socket.create_connection(("127.0.0.1", port), PATIENCE_S) as server:
+        while True:
+            readable = select.select([client, server], [], [], PATIENCE_S)[0]
+            assert readable, "neither side closes the connection"
+            data = readable[0].recv(65536)
+            if not data:
+                return
+            (server if readable[0] is client else client).sendall(data)
+
+
 def test_wrong_cluster_key(stage):
     """Said once on each side, however often it is tried."""
     stage._write("other.key", "ab" * 32 + "\n")
+    for attempt in attempts():
+        with attempt, socket.create_server(("127.0.0.1", 0)) as listener:
+            connect_with_wrong_key(stage, listener)
+
+
+def connect_with_wrong_key(stage, listener):
+    listener.settimeout(PATIENCE_S)
     gateway = Process("gateway with the wrong key", [
-        GATEWAY, "--listen", "127.0.0.1:0", "--listen-admin", "127.0.0.1:0", "--nodes", f"127.0.0.1:{stage.node_port}",
+        GATEWAY, "--listen", "127.0.0.1:0", "--listen-admin", "127.0.0.1:0", "--nodes", f"127.0.0.1:{listener.getsockname()[1]}",
         "--cluster-key-file", stage.path("other.key")])
     stage.processes.append(gateway)
-    gateway.wait_for(r"no connection to node 127.0.0.1:\d+: peer does not hold the cluster key; trying again")
+    end = time.monotonic() + PATIENCE_S
+    while not count(gateway, "no connection to node") and time.monotonic() < end:
+        forward_connection(listener, stage.node_port)
+    for _ in range(3):  # further attempts, which must not be logged
+        forward_connection(listener, stage.node_port)
+    reason = gateway.wait_for(r"no connection to node 127.0.0.1:\d+: (.*); trying again")[1]
+    gateway.stop()
+    in_time("timed out" not in reason, reason)
+    assert reason == "peer does not hold the cluster key", reason
     stage.node.wait_for(r"refused a connection from 127.0.0.1: it closed the connection after checking this node's cluster key")
-    time.sleep(2)
+    reload(stage.node)  # all earlier lines of its log have been read after this
     assert count(gateway, "no connection to node") == 1, gateway.lines
     assert count(stage.node, "refused a connection from") == 1, stage.node.lines
 

@@ -23,6 +23,7 @@ import time
 import harness  # noqa: F401
 from cluster import Cluster, Load
 from faultio import Faults
+from skips import skip_part
 
 EXIT_LOG = 74
 # Documented: served again within 5 s. Asserted with slack for a machine that is busy with other things.
@@ -38,6 +39,7 @@ class Trouble:
         self.cluster = Cluster(build, nodes=3, node_options=options)
         self.faults = {}
         self.threads = threads
+        self.chance = random.Random(1)
         for node in self.cluster.nodes:
             self.faults[node.id] = Faults(pathlib.Path(build) / "tests/faults/libfaultio.so",
                                           self.cluster.path("."), f"faults-{node.id}")
@@ -67,7 +69,7 @@ class Trouble:
 
     def pick(self, role):
         leader = self.leader()
-        return leader if role == "leader" else random.choice([n for n in self.cluster.nodes if n is not leader])
+        return leader if role == "leader" else self.chance.choice([n for n in self.cluster.nodes if n is not leader])
 
     def break_disk(self, node, *rules):
         self.begun = time.monotonic()
@@ -421,7 +423,7 @@ def full_file_system(t, role):
     if done.returncode != 0:
         done = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=400m", "tmpfs", place], capture_output=True, text=True)
     if done.returncode != 0:
-        print(f"full file system: skipped: a file system of its own needs root ({done.stderr.strip()})")
+        skip_part("a full file system", f"mounting one needs root ({done.stderr.strip()})")
         node.start()
         t.cluster.wait_ready()
         return

@@ -4,7 +4,6 @@
 Usage: failures.py BUILD [NAME …]      NAME: of a test, e.g. test_leader_cut_off
 """
 import concurrent.futures
-import datetime
 import hashlib
 import json
 import pathlib
@@ -190,7 +189,11 @@ def back_up_what_it_lacks(c, node, placed):
     path = c.path("behind.snapshot")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         saving = pool.submit(c.ctl, "snapshot", "save", path, "--node", node.id, timeout=120)
-        time.sleep(2)  # it would be done
+        # A backup that did not wait would end before these, which start later and do the same work three times.
+        other = next(n for n in c.nodes if n is not node)
+        for number in range(3):
+            c.ctl("snapshot", "save", c.path(f"marker-{number}.snapshot"), "--node", other.id, timeout=120)
+        assert not saving.done(), f"the backup did not wait: {saving.result()}"
         c.network.heal()
         saving.result()
     saved = json.loads(c.ctl("snapshot", "verify", path, "-o", "json").stdout)
@@ -238,9 +241,7 @@ def test_draw_without_a_follower():
         enter("early")
         c.network.isolate(next(n for n in c.nodes if n is not c.leader()).id)
         enter("late")
-        soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=2)
-        stage.expect(200, "PATCH", "/v1/sales/lots", {"draws_at": soon.strftime("%Y-%m-%dT%H:%M:%SZ")}, who="admin",
-                     listener="admin")
+        stage.expect(200, "PATCH", "/v1/sales/lots", {"draws_at": "2020-01-02T00:00:00Z"}, who="admin", listener="admin")
         seal = c.wait("the seal", lambda: stage.call("GET", "/v1/sales/lots/draw?consistency=strong").json.get("seal"))
         stage.gateway.stop()
         c.start_gateway()  # it does not know yet which node is behind

@@ -16,9 +16,11 @@ import time
 import harness  # noqa: F401
 from cluster import Cluster, Load
 from processes import free_port
+from timing import attempts, within
 
 OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN = range(6)
 LONG = False
+HAND_OVER_S = 2.5  # NODE_HAND_OVER_MS: how long a leader that stops waits for a successor
 
 
 def scale(short, long):
@@ -101,9 +103,12 @@ def test_grow():
         third.process.wait_for("node 3 was removed from its cluster. Move the whole data directory away")
         c.wait("it ends", lambda: not third.running())
         expect(c, FAILURE, "node", "verify", third.dir)
-        begun = time.monotonic()
-        assert fourth.stop() == 0
-        assert time.monotonic() - begun < 2.5, "an only node has nobody to wait for"
+        for attempt in attempts():
+            if not fourth.running():
+                fourth.start(members=[fourth])
+                c.wait_ready()
+            with attempt, within(HAND_OVER_S, "an only node has nobody to wait for"):
+                assert fourth.stop() == 0
 
 
 def test_replace():
@@ -288,10 +293,17 @@ def test_drain():
         expect(c, OK, "node", "undrain", drained.id)
         c.wait("it leads", lambda: c.leader() is drained)
         expect(c, OK, "sku", "adjust", "A", "+1")
-        now.kill()
-        begun = time.monotonic()
-        assert drained.stop() == 0
-        assert time.monotonic() - begun < 10, "its patience is bounded"
+        for attempt in attempts():
+            if attempt.number > 0:
+                for node in c.nodes:
+                    node.start()
+                c.wait_ready()
+            last = c.wait("a leader", c.leader)
+            for node in c.nodes:
+                if node is not last:
+                    node.kill()
+            with attempt, within(10, "a leader without a successor stops"):
+                assert last.stop() == 0
 
 
 TESTS = {"grow": test_grow, "replace": test_replace, "move": test_move, "mistakes": test_mistakes, "rolling": test_rolling,

@@ -51,8 +51,7 @@ def waits(cluster, node, phrase):
 
 
 def nobody_leads(cluster):
-    end = time.monotonic() + QUIET_S
-    while time.monotonic() < end:
+    for _ in range(QUIET_S * 5):  # counted, so that a stall of the machine does not use up the time
         assert cluster.leader() is None
         time.sleep(0.2)
 

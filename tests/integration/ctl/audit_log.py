@@ -13,6 +13,7 @@ import unittest
 import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
+from skips import require_postgres
 
 BUILD = pathlib.Path(".")
 PATIENCE_S = 90  # on a busy machine
@@ -24,8 +25,6 @@ class AuditLog(unittest.TestCase):
 
     def start_with_database(self, nodes):
         self.server = self.enterContext(PrivatePostgres())
-        if self.server.url is None:
-            self.skipTest("PostgreSQL is not installed")
         self.url = self.server.database("shop")
         subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
                        stdout=subprocess.DEVNULL)
@@ -272,5 +271,6 @@ class AuditLog(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    require_postgres()
     BUILD = pathlib.Path(sys.argv[1]).resolve()
     unittest.main(argv=sys.argv[:1] + [f"AuditLog.{name}" for name in sys.argv[2:]])

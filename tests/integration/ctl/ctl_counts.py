@@ -26,6 +26,14 @@ def write(name, text, encoding="utf-8"):
     return path
 
 
+def log_entries():
+    return max(node["applied_index"] for node in CLUSTER.json("endpoint", "status"))
+
+
+def children_cpu_s():
+    return os.times().children_user + os.times().children_system
+
+
 class Counts(Case):
     def sell(self, sale, sku, users):
         for user in users:
@@ -55,9 +63,10 @@ class Counts(Case):
             return write("inventory.csv", SHOPIFY + "".join(rows))
 
         first = shop(20, 4)  # the shop has 4 orders of its own
-        begin = time.monotonic()
+        entries, cpu_s = log_entries(), children_cpu_s()
         self.assertEqual(self.add(first), (25 * 5000 - 4, 0))
-        self.assertLess(time.monotonic() - begin, 20)  # it takes about one
+        self.assertLess(children_cpu_s() - cpu_s, 20)
+        self.assertLess(log_entries() - entries, 2500, "the rows are sent in batches, not one per round trip")
         self.assertEqual(self.add(first), (0, 0))
         self.assertEqual(CLUSTER.json("sku", "get", "lamp-1")["title"], "Lamp 1 - Red")
         self.open_sale("lamps", "lamp-0")

@@ -12,6 +12,7 @@ import harness  # noqa: F401
 import first_format
 from ctl_case import (BASE, BUILD, CLUSTER, FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Case, main, remove_all, run, start)
 from demo_options import SHARDS
+from skips import skip_part
 
 
 def setUpModule():
@@ -250,6 +251,8 @@ class Snapshots(Case):
         os.mkdir(owned, 0o700)
         if os.geteuid() == 0:  # as an administrator restores into the directory of the service's user
             os.chown(owned, 65534, 65534)
+        else:
+            skip_part("a restore into the directory of another user", "it needs root")
         e(OK, *restore[:4], owned, *restore[5:], *member, *new)
         made = [os.path.join(d, name) for d, folders, files in os.walk(owned) for name in folders + files]
         self.assertIn(os.path.join(owned, "lock"), made)

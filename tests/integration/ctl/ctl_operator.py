@@ -9,6 +9,7 @@ import time
 import harness  # noqa: F401
 from ctl_case import (BASE, CLUSTER, CTL, ENVIRONMENT, FAILURE, OK, Case, main, remove_all, run, start)
 from terminal import Terminal
+from timing import attempts, within
 
 
 def setUpModule():
@@ -106,7 +107,7 @@ class Top(Case):
         self.assertIn("leader", "".join(picture))
         for width, height in ((40, 8), (200, 60)):
             terminal.resize(width, height)
-            end = time.monotonic() + 20
+            end = time.monotonic() + 60
             while True:  # what is on its way is for the old size
                 try:
                     self.fits(terminal.wait_for("healthy") + terminal.wait_for("healthy") + terminal.wait_for("healthy"),
@@ -136,7 +137,7 @@ class Top(Case):
         with open(f"/proc/{terminal.process.pid}/task/{terminal.process.pid}/children", encoding="ascii") as file:
             asker = int(file.read())
         os.close(terminal.end)
-        self.assertNotEqual(terminal.process.wait(10), OK)
+        self.assertNotEqual(terminal.process.wait(60), OK)
         self.assertFalse(os.path.exists(f"/proc/{asker}"))
 
     def test_the_cluster_is_away(self):
@@ -163,11 +164,11 @@ class Top(Case):
         self.assertEqual(status, OK)
         self.assertNotIn("\x1b[?1049h", said)
         self.assertIn("concert", said)
-        before = time.monotonic()
         for i in range(3):
             CLUSTER.json("order", "place", "concert", "--user", f"user-{i}", "--line", "seat")
-        record = CLUSTER.json("top")
-        self.assertLess(time.monotonic() - before, 30)
+        for attempt in attempts():
+            with attempt, within(30, "top prints one record and ends"):
+                record = CLUSTER.json("top")
         sale = record["sales"][0]
         self.assertEqual((sale["available"], sale["reserved"], sale["sold"]), (97, 3, 0))
         self.assertEqual((record["status"], record["sales_running"], len(record["members"])), ("healthy", 1, 3))

@@ -329,7 +329,7 @@ class Sales(Case):
         CLUSTER.json("sku", "put", "u-sku")
         CLUSTER.json(*put, "--currency", "EUR", "--offer", "u-sku=1", "--opens", "now", "--closes", "+1h")
         for i in range(2, 22):
-            closes = f"2036-01-01T00:00:{i:02}.000Z"
+            closes = f"2120-01-01T00:00:{i:02}.000Z"
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 end = pool.submit(CLUSTER.json, *put, "--closes", closes, "--idempotency-key", f"u-{i}")
                 CLUSTER.json(*put, "--offer", f"u-sku={i}")
@@ -347,7 +347,7 @@ class Sales(Case):
     def test_a_sale_from_a_file(self):
         CLUSTER.json("sku", "put", "f-sku")
         definition = {"title": "From a file", "currency": "USD", "opens_at": "2026-01-01T00:00:00Z",
-                      "closes_at": "2036-01-01T00:00:00Z", "strikes_max": 3,
+                      "closes_at": "2120-01-01T00:00:00Z", "strikes_max": 3,
                       "offers": [{"sku": "f-sku", "unit_price": 500, "units_per_order_max": 1}]}
         path = os.path.join(BASE, "sale.json")
         with open(path, "w") as f:

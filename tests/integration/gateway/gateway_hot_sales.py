@@ -14,6 +14,7 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from gateway_harness import Wire
+from timing import attempts, in_time, within
 
 PATH = "/v1/sales/open"
 
@@ -23,12 +24,13 @@ def counts(stage):
     return [int(re.search(rf"^holdfast_hot_sale_{name}_total (\d+)", page, re.M)[1]) for name in ("answers", "renewals")]
 
 
-def storm(stage, seconds, path=PATH, **headers):
-    """Refreshes all the time; yields each answer."""
+def storm(stage, seconds, path=PATH, least=30, **headers):
+    """Refreshes for so many seconds, and at least `least` times; yields each answer."""
     wire = Wire(stage.ports["public"])
     request = stage.request_bytes("GET", path, None, headers)
     end = time.monotonic() + seconds
-    while time.monotonic() < end:
+    while least > 0 or time.monotonic() < end:
+        least -= 30
         wire.send(request * 30)
         for _ in range(30):
             yield wire.read()
@@ -36,6 +38,12 @@ def storm(stage, seconds, path=PATH, **headers):
 
 
 def test_nodes_hear_little(stage):
+    for attempt in attempts():
+        with attempt:
+            count_reads_at_nodes(stage)
+
+
+def count_reads_at_nodes(stage):
     before, asked, began = counts(stage), 0, time.monotonic()
     for answer in storm(stage, 1.5):
         assert answer.status == 200 and answer.json["id"] == "open"
@@ -43,23 +51,26 @@ def test_nodes_hear_little(stage):
         assert "holdfast-time" in answer.headers and "etag" in answer.headers
         asked += 1
     answers, renewals = (after - b for after, b in zip(counts(stage), before))
-    assert answers >= asked - 30, (asked, answers)
+    in_time(answers >= asked - 30, f"{answers} of {asked} answers came from the copy")  # a stall lets the sale cool down
     assert 0 < renewals <= 2 + (time.monotonic() - began) * 10, f"{renewals} reads at nodes"
 
 
 def test_a_change_is_seen(stage):
-    title, changed = "Second", None
-    for answer in storm(stage, 10):
-        if changed is None:
-            stage.expect(200, "PATCH", PATH, {"title": title}, who="manager", listener="admin")
-            changed = time.monotonic()
-        if answer.json["title"] == title:
-            break
-    assert answer.json["title"] == title, "the crowd never sees the change"
+    list(storm(stage, 0.3))
+    stage.expect(200, "PATCH", PATH, {"title": "Second"}, who="manager", listener="admin")
+    if not any(answer.json["title"] == "Second" for answer in storm(stage, 10)):
+        assert next(storm(stage, 0)).json["title"] == "Second", "the crowd never sees the change"
 
 
 def test_bytes_are_the_same_compressed_or_not(stage):
-    list(storm(stage, 0.3))
+    for attempt in attempts():
+        list(storm(stage, 0.3))
+        with attempt, within(0.5, "the sale stays hot"):
+            list(storm(stage, 0, least=60))
+            compare_encodings(stage)
+
+
+def compare_encodings(stage):
     plain = next(storm(stage, 1))
     packed = next(storm(stage, 1, **{"Accept-Encoding": "br, gzip;q=0.9"}))
     assert "content-encoding" not in plain.headers and packed.headers["content-encoding"] == "gzip"
@@ -80,7 +91,7 @@ def test_the_opening_is_seen_in_time(stage):
     text = datetime.datetime.fromtimestamp(opens, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
     stage.put_sale("soon", ["A"], opens_at=text)
     late = None
-    for answer in storm(stage, 30, "/v1/sales/soon"):
+    for answer in storm(stage, gateway_harness.PATIENCE_S, "/v1/sales/soon"):
         shown = datetime.datetime.fromisoformat(answer.headers["holdfast-time"].replace("Z", "+00:00")).timestamp()
         if answer.json["phase"] == "open":
             late = shown - opens
@@ -96,7 +107,7 @@ def test_figures_are_as_new_as_the_log_index(stage):
     placed, shown = {}, 0
     for path in ("/v1/sales/counted/me", "/v1/sales/counted"):
         who = "user:looks" if path.endswith("me") else None
-        for number, answer in enumerate(storm(stage, 1.5, path, **stage.authorization(who))):
+        for number, answer in enumerate(storm(stage, 1.5, path, least=600, **stage.authorization(who))):
             sale = answer.json.get("sale", answer.json)
             index = int(answer.headers["holdfast-log-index"])
             assert sale["orders_placed"] >= sum(at <= index for at in placed), (placed, index, sale)
@@ -128,10 +139,10 @@ def test_a_crowd_of_buyers(stage):
         assert answer.status == 200 and answer.json["state"] == "open", answer.body
         assert answer.json["sale"]["id"] == "open" and 1000 <= answer.json["next_ms"] <= 60000, answer.body
     before = counts(stage)
-    asked = sum(1 for _ in storm(stage, 1, PATH + "/me", **stage.authorization("user:crowd")))
+    asked = sum(1 for _ in storm(stage, 1, PATH + "/me", least=60, **stage.authorization("user:crowd")))
     assert counts(stage)[1] - before[1] <= 40 < asked, "the sale is not taken from the copy"
     ordered = None
-    for answer in storm(stage, 3, PATH + "/me", **stage.authorization("user:buys")):
+    for answer in storm(stage, 3, PATH + "/me", least=60, **stage.authorization("user:buys")):
         if ordered is None:
             ordered = stage.place("open", "buys", "buys-1").json["order_id"]
             answers = 30  # that were on their way before

@@ -5,7 +5,6 @@
 import json
 import pathlib
 import sys
-import time
 
 import harness  # noqa: F401
 from cluster import Cluster
@@ -25,7 +24,7 @@ def main(build: str) -> None:
             c.ctl("cluster", "format", "raise", "--to", 4, "--yes")
         c.ctl("cluster", "database", "none", "--yes")
         c.wait("the gateway knows the format", lambda: stage.call(
-            "GET", "/v1/orders", who="operator").status == 403 and entries(c), 20)
+            "GET", "/v1/orders", who="operator").status == 403 and entries(c))
         assert entries(c) == [["operator", "http", "GET /v1/orders", "FORBIDDEN", "key operator, operator"]], entries(c)
 
         stage.expect(201, "PUT", "/v1/skus/A", {}, who="manager", listener="admin", headers={"If-None-Match": "*"})
@@ -38,8 +37,11 @@ def main(build: str) -> None:
         stage.expect(200, "POST", f"/v1/orders/{placed}/cancel", who="support")
         stage.expect(202, "PUT", "/v1/cluster/leader", {"node_id": 1}, who="operator", listener="admin")  # it leads already
         stage.expect(403, "GET", "/v1/sales/S", who="warehouse")
-        c.wait("the refusal is noted", lambda: entries(c)[-1][1] == "http", 10)
-        time.sleep(1)  # whatever else would come
+        c.wait("the refusal is noted", lambda: entries(c)[-1][1] == "http")
+        # Entries come through the gateway's queue, as that refusal did, or through the node's, as this backup does.
+        c.ctl("snapshot", "save", c.path("marker.snapshot"))
+        c.wait("the backup is noted", lambda: any(
+            e["action"].startswith("snapshot") for e in json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)))
         assert entries(c)[1:] == [
             ["manager", "sku.put", "A", "OK", None],
             ["warehouse", "stock.adjust", "A", "OK", "delivery"],

@@ -20,7 +20,8 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from gateway_harness import PATIENCE_S, Wire
-from processes import Process, free_port
+from processes import Process, free_port, wait_until
+from skips import skip_all
 
 ENTERED = "HOLDFAST_TEST_OWN_NETWORK"
 PROXY = "127.0.0.2"  # the address from which connections begin with a header
@@ -34,7 +35,7 @@ def enter():
         pathlib.Path("/proc/sys/net/ipv4/tcp_migrate_req").write_text("1")
         return
     if os.geteuid() != 0:
-        sys.exit(77)
+        skip_all("a network namespace needs root")
     os.environ[ENTERED] = "1"
     os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
 
@@ -116,16 +117,19 @@ def test_restarts_lose_no_answer(stage):
                 connection.close()
                 connection = None
 
+    def wait_for_orders(count):
+        target = len(placed) + count
+        assert wait_until(lambda: len(placed) >= target), [buyer.exception() for buyer in buyers if buyer.done()]
+
     before = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         buyers = [pool.submit(buy, i) for i in range(16)]
         try:
-            time.sleep(0.5)
-            assert all(gateway.orders() > 0 for gateway in gateways), "the kernel spreads connections"
+            assert wait_until(lambda: all(gateway.orders() > 0 for gateway in gateways)), "the kernel spreads connections"
             for gateway in gateways * 3:
-                time.sleep(0.2)
+                wait_for_orders(50)
                 gateway.restart()
-            time.sleep(0.2)
+            wait_for_orders(50)
         finally:
             over.set()
         for buyer in buyers:
@@ -236,6 +240,12 @@ def test_wrong_headers_end_the_connection(stage):
     wire.close()
 
 
+def connections_closed(stage, wire):
+    wire.send(stage.request_bytes("GET", "/metrics"))
+    return sum(int(line.rpartition(" ")[2]) for line in wire.read().body.decode().splitlines()
+               if line.startswith("holdfast_http_connections_closed_total{"))
+
+
 def test_haproxy(stage):
     """A real one, with both versions, and its checks of the gateway."""
     log = stage.path("haproxy.log")
@@ -261,7 +271,12 @@ def test_haproxy(stage):
                     assert time.monotonic() < end, haproxy.lines[-5:]
                     time.sleep(0.05)
             assert clients_in(log, option) == ["127.0.0.7"], option
-        time.sleep(0.5)
+        wire = stage.connect("admin")  # kept open, so that only the checks of HAProxy are counted
+        before = connections_closed(stage, wire)
+        assert wait_until(lambda: connections_closed(stage, wire) >= before + 6), "HAProxy does not check the gateway"
+        wire.close()
+        stage.gateway.child.send_signal(signal.SIGHUP)
+        stage.gateway.wait_for("reloaded")  # all earlier lines of the log have been read
         assert not any("must begin with" in line for line in stage.gateway.lines), "its checks are no fault"
     finally:
         haproxy.stop()

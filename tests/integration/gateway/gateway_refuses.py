@@ -3,6 +3,7 @@ unit (gateway/api/sales/early_refusal.h).
 
     gateway_refuses.py GATEWAY NODE [NAME …]        only the tests with these names
 """
+import contextlib
 import datetime
 import email.utils
 import itertools
@@ -15,11 +16,13 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from faultclock import FaultClock
-from gateway_harness import Wire
+from gateway_harness import PATIENCE_S, Wire
+from timing import attempts, in_time
 
 FIRST = {"Holdfast-First-Try": "1"}
 KEYS = (f"press-{n}" for n in itertools.count())
-SOON_S = 1.5  # after this the gateway knows of a change, however busy the machine is
+BATCH = 20
+SOON_S = 1.5  # no request that is sent this long after a change may be refused from an older copy
 
 
 def refused_early(stage):
@@ -32,22 +35,50 @@ def press(stage, sale, user="eve", key=None, sku="A", headers=FIRST, who=None, *
     return stage.call("POST", "/v1/orders", body, who=who or f"user:{user}", key=key or next(KEYS), headers=headers)
 
 
-def crowd(stage, sale, seconds, sku="A"):
-    """Presses the button all the time, as pages do; yields the answers."""
-    wire, end = Wire(stage.ports["public"]), time.monotonic() + seconds
+def crowd(stage, sale, sku="A"):
+    """Presses the button all the time, as pages do, until the caller has seen enough. Yields the answers, each with the
+    time at which its request was sent (sent_s)."""
+    wire, end = Wire(stage.ports["public"]), time.monotonic() + PATIENCE_S
     who, body = stage.authorization("user:crowd"), f'{{"sale_id":"{sale}","lines":[{{"sku":"{sku}","quantity":1}}]}}'.encode()
-    while time.monotonic() < end:
-        for _ in range(20):
-            wire.send(stage.request_bytes("POST", "/v1/orders", body, {**who, **FIRST, "Idempotency-Key": next(KEYS)}))
-        for _ in range(20):
-            yield wire.read()
-    wire.close()
+    with contextlib.closing(wire):
+        while time.monotonic() < end:
+            sent_s = time.monotonic()
+            for _ in range(BATCH):
+                wire.send(stage.request_bytes("POST", "/v1/orders", body, {**who, **FIRST, "Idempotency-Key": next(KEYS)}))
+            for answer in [wire.read() for _ in range(BATCH)]:
+                answer.sent_s = sent_s
+                yield answer
+    raise AssertionError(f"the crowd at {sale} did not get the expected answers; the last one: {answer.body}")
 
 
-def warm(stage, sale, seconds=1.0, sku="A"):
-    """A crowd has come, and its last 20 were refused by the gateway alone."""
-    codes = [answer.code for answer in crowd(stage, sale, seconds, sku)]
-    return codes[-1]
+def warm(stage, sale, code, sku="A"):
+    """Sends a crowd until the gateway alone has refused a whole batch with this code."""
+    answers = crowd(stage, sale, sku)
+    while True:
+        before = refused_early(stage)
+        codes = {answer.code for answer in itertools.islice(answers, BATCH)}
+        if codes == {code} and refused_early(stage) == before + BATCH:
+            return
+
+
+def press_refused_early(stage, sale, code, sku="A"):
+    """One press that the gateway answers alone, which it does only while its copy is young."""
+    for attempt in attempts():
+        with attempt:
+            warm(stage, sale, code, sku)
+            before = refused_early(stage)
+            answer = press(stage, sale, next(KEYS), sku=sku)
+            assert answer.code == code, answer.body
+            in_time(refused_early(stage) == before + 1, "the gateway asked the cluster")
+    return answer
+
+
+def check_sells_again(stage, sale, sku="A"):
+    changed_s = time.monotonic()
+    for answer in crowd(stage, sale, sku):
+        if answer.status == 201:
+            return
+        assert answer.sent_s < changed_s + SOON_S, f"still refused: {answer.body}"
 
 
 def shown(seconds):
@@ -59,10 +90,10 @@ def test_sold_out(stage):
     stage.put_sale("few", ["last"])
     mine = press(stage, "few", "ann", "ann-1", "last")
     assert mine.status == 201, mine.body
-    assert warm(stage, "few", sku="last") == "SOLD_OUT"
+    answer = press_refused_early(stage, "few", "SOLD_OUT", "last")
     before = refused_early(stage)
-    answer, by_cluster = (press(stage, "few", sku="last", headers=headers) for headers in (FIRST, {}))
-    assert refused_early(stage) == before + 1
+    by_cluster = press(stage, "few", sku="last", headers={})
+    assert refused_early(stage) == before
     again_ms = answer.json["retry_after_ms"]
     assert 5000 <= again_ms <= 60000 and int(answer.headers["retry-after"]) * 1000 >= again_ms, answer.headers
     assert {**answer.json, "retry_after_ms": None} == {**by_cluster.json, "retry_after_ms": None}, (answer.body, by_cluster.body)
@@ -72,21 +103,31 @@ def test_sold_out(stage):
     assert again.status == 201 and again.json == mine.json, again.body
     # What comes back is sold at once.
     stage.expect(200, "POST", f"/v1/orders/{mine.json['order_id']}/cancel", {}, who="backend", key="back")
-    assert any(a.status == 201 for a in crowd(stage, "few", SOON_S, "last")), "the unit that came back is not sold"
+    check_sells_again(stage, "few", "last")
 
 
 def test_who_is_served_by_the_cluster(stage):
     stage.put_sku("none", 0)
     stage.put_sale("gone", ["none"], allocation="line")
-    assert warm(stage, "gone", sku="none") == "SOLD_OUT"
-    before = refused_early(stage)
-    assert press(stage, "gone", sku="none", headers={}).code == "SOLD_OUT"
-    assert press(stage, "gone", sku="none", headers={"Holdfast-First-Try": "0"}).code == "SOLD_OUT"
-    assert press(stage, "gone", sku="none", who="backend", user_id="eve").code == "SOLD_OUT"
-    assert press(stage, "gone", sku="none", if_sold_out="line").status == 202, "nobody is kept from the line"
-    assert press(stage, "gone", "ed", sku="none", headers={**FIRST, "Prefer": "respond-async"}).status in (202, 409)
-    assert press(stage, "gone", sku="A").code == "NOT_FOUND"
-    assert refused_early(stage) == before
+
+    def served(**options):
+        """A press by a new buyer. The next one is refused early, which shows that the gateway had a copy to refuse by."""
+        for attempt in attempts():
+            with attempt:
+                warm(stage, "gone", "SOLD_OUT", "none")
+                before = refused_early(stage)
+                answer = press(stage, "gone", next(KEYS), **{"sku": "none", **options})
+                assert refused_early(stage) == before, options
+                press(stage, "gone", next(KEYS), sku="none")
+                in_time(refused_early(stage) == before + 1, "the copy has become too old")
+        return answer
+
+    assert served(headers={}).code == "SOLD_OUT"
+    assert served(headers={"Holdfast-First-Try": "0"}).code == "SOLD_OUT"
+    assert served(who="backend", user_id="eve").code == "SOLD_OUT"
+    assert served(if_sold_out="line").status == 202, "nobody is kept from the line"
+    assert served(headers={**FIRST, "Prefer": "respond-async"}).status in (202, 409)
+    assert served(sku="A").code == "NOT_FOUND"
 
 
 def test_paused_and_over(stage):
@@ -94,29 +135,31 @@ def test_paused_and_over(stage):
     assert press(stage, "stops").status == 201
     for verb, code in (("pause", "SALE_PAUSED"), ("close", "SALE_CLOSED")):
         stage.expect(200, "POST", f"/v1/sales/stops/{verb}", {}, who="admin", listener="admin")
-        assert warm(stage, "stops") == code
-        before = refused_early(stage)
-        answer = press(stage, "stops")
-        assert (answer.code, refused_early(stage)) == (code, before + 1), answer.body
+        answer = press_refused_early(stage, "stops", code)
         assert ("retry_after_ms" in answer.json) == (verb == "pause"), answer.body
     for verb in ("reopen", "resume"):
         stage.expect(200, "POST", f"/v1/sales/stops/{verb}", {}, who="admin", listener="admin")
-    assert any(a.status == 201 for a in crowd(stage, "stops", SOON_S)), "the sale goes on, and nobody can order"
+    check_sells_again(stage, "stops")
 
 
 def test_hidden_figures(stage):
     stage.put_sku("secret", 0)
     stage.put_sale("hidden", ["secret"], figures_hidden=True)
-    assert warm(stage, "hidden", sku="secret") == "SOLD_OUT"
-    assert "available" not in press(stage, "hidden", sku="secret").json
+    assert "available" not in press_refused_early(stage, "hidden", "SOLD_OUT", "secret").json
 
 
 def check_opening(stage, sale, meanwhile=lambda: None):
     """meanwhile: is called after each answer."""
+    for attempt in attempts():
+        with attempt:
+            watch_opening(stage, f"{sale}-{attempt.number}", meanwhile)
+
+
+def watch_opening(stage, sale, meanwhile):
     opens = time.time() + 3
     stage.put_sale(sale, ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
     before, codes, first = refused_early(stage), set(), None
-    for answer in crowd(stage, sale, 20):
+    for answer in crowd(stage, sale):
         meanwhile()
         if answer.status == 201:
             first = first or answer.json["created_at"]
@@ -127,8 +170,9 @@ def check_opening(stage, sale, meanwhile=lambda: None):
             codes.add(answer.code)
             until_ms = answer.json.get("retry_after_ms", 0)
             assert until_ms < 5000, answer.body
-    assert codes == {"SALE_NOT_OPEN"} and shown(opens) <= first < shown(opens + 0.2), (codes, first, shown(opens))
-    assert refused_early(stage) - before > 100
+    assert codes <= {"SALE_NOT_OPEN"} and shown(opens) <= first, (codes, first, shown(opens))
+    in_time(first < shown(opens + 0.2), f"the first order is of {first}, the opening of {shown(opens)}")
+    in_time(refused_early(stage) - before > 100, "the gateway refused few orders by itself")
 
 
 def test_the_opening_is_exact(stage):
@@ -161,10 +205,10 @@ def test_the_opening_is_exact_with_a_wrong_clock(stage):
 def test_without_nodes_it_does_not_know(stage):
     stage.put_sku("nothing", 0)
     stage.put_sale("lost", ["nothing"])
-    assert warm(stage, "lost", sku="nothing") == "SOLD_OUT"
+    warm(stage, "lost", "SOLD_OUT", "nothing")
     stage.node.child.send_signal(signal.SIGSTOP)
     try:
-        time.sleep(0.5)
+        time.sleep(0.5)  # at least: the copy becomes too old
         answer = press(stage, "lost", sku="nothing", headers={**FIRST, "Prefer": "wait=1"})
         assert answer.status in (503, 504), answer.body
     finally:

@@ -50,7 +50,7 @@ class Key:
         return {**numbers, "kid": self.kid, "use": "sig", "alg": self.alg}
 
     def token(self, user, **changes):
-        claims = {"iss": ISSUER, "aud": ["shop", "other"], "sub": user, "exp": time.time() + 60.5, **changes}
+        claims = {"iss": ISSUER, "aud": ["shop", "other"], "sub": user, "exp": time.time() + 3600.5, **changes}
         text = ".".join(gateway_harness.base64url(json.dumps(part).encode())
                         for part in ({"alg": self.alg, "typ": "at+jwt", "kid": self.kid, "x5t": "x"}, claims))
         signature = openssl("dgst", "-sha256", "-sign", self.file, data=text.encode())
@@ -86,14 +86,14 @@ def test_tokens_of_a_provider(stage):
             headers={"Authorization": "Bearer " + key.token(user)})
         assert answer.status == 201 and answer.json["user_id"] == user, answer.body
     for changes, reason in (({"aud": "another"}, "audience"), ({"iss": "https://evil.example/"}, "issuer"),
-                            ({"exp": time.time() - 10}, "expired"), ({"nbf": time.time() + 30}, "not valid yet")):
+                            ({"exp": time.time() - 10}, "expired"), ({"nbf": time.time() + 200}, "not valid yet")):
         status, detail = ask(stage, rsa.token("alice", **changes))
         assert status == 401 and reason in detail, detail
     assert stage.call("GET", "/v1/orders?sale_id=open", headers={  # of the shop itself, as before
         "Authorization": "Bearer " + stage.user_token("alice", iss=ISSUER, aud="shop")}).status == 200
-    start(stage, "--user-token-leeway", "40s")
+    start(stage, "--user-token-leeway", "5m")
     assert ask(stage, rsa.token("alice", exp=time.time() - 10)) == (200, "")
-    assert ask(stage, rsa.token("alice", nbf=time.time() + 30)) == (200, "")
+    assert ask(stage, rsa.token("alice", nbf=time.time() + 200)) == (200, "")
 
 
 def test_keys_change(stage):

@@ -19,7 +19,7 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from gateway_harness import PATIENCE_S
-from processes import Process, free_port
+from processes import Process, free_port, wait_until
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/nginx/holdfast.conf"
 
@@ -192,15 +192,20 @@ def test_restarts_lose_nothing(stage):
             else:
                 wrong.append((response.status, body[:200]))
 
+    def wait_for_answers(count):
+        target = len(placed) + len(wrong) + count
+        assert wait_until(lambda: len(placed) + len(wrong) >= target), [b.exception() for b in buyers if b.done()]
+
     before = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         buyers = [pool.submit(buy, i) for i in range(16)]
-        for _ in range(2):
-            for gateway in stage.behind:
-                time.sleep(0.3)
+        try:
+            for gateway in [*stage.behind] * 2:
+                wait_for_answers(100)
                 gateway.restart()
-        time.sleep(0.3)
-        over.set()
+            wait_for_answers(100)
+        finally:
+            over.set()
         for buyer in buyers:
             buyer.result()
     assert not wrong, f"{len(wrong)} of {len(wrong) + len(placed)} failed: {wrong[:3]}"

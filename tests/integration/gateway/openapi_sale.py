@@ -11,6 +11,7 @@ import harness  # noqa: F401
 import gateway_harness
 import openapi_client
 from gateway_harness import Wire
+from skips import skip_part
 
 
 def connect(stage, module, openapi, who):
@@ -44,6 +45,8 @@ def test_types(stage):
         done = subprocess.run([mypy, "--strict", "--disable-error-code", "import", "--cache-dir", stage.path("mypy"), path],
                               capture_output=True, text=True)
         assert done.returncode == 0, done.stdout
+    else:
+        skip_part("the type check of the generated client", "mypy is not installed")
 
 
 def test_a_whole_sale(stage):

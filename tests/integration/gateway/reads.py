@@ -4,7 +4,6 @@ and stopped again and again, while one client reads everything that changes.
 
 Usage: reads.py BUILD [NAME …]      NAME: of a test, e.g. test_nothing_goes_back
 """
-import datetime
 import signal
 import threading
 import time
@@ -49,9 +48,8 @@ class Shop:
         return placed.json["order_id"]
 
     def begin_draw(self):
-        soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=1)
-        text = soon.strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
-        self.stage.put_sale(f"draw-{self.draws + 1}", ["A"], allocation="draw", draws_at=text, draw_source="the news")
+        self.stage.put_sale(f"draw-{self.draws + 1}", ["A"], allocation="draw", draws_at="2110-01-01T00:00:00Z",
+                            draw_source="the news")
         self.draws += 1
 
     def step(self):
@@ -63,7 +61,10 @@ class Shop:
         if self.people:
             self.stage.expect(204, "DELETE", f"/v1/sales/line/entries/{self.people.pop()}", who="backend")
         draw = f"/v1/sales/draw-{self.draws}/draw"
-        if self.ask(200, "GET", draw + "?consistency=strong")["state"] == "sealed":
+        if n % 10 == 6:  # while a follower is away
+            self.ask(200, "PATCH", f"/v1/sales/draw-{self.draws}", {"draws_at": "2020-01-02T00:00:00Z"}, who="admin",
+                     listener="admin")
+        elif n % 10 == 9 and self.ask(200, "GET", draw + "?consistency=strong")["state"] == "sealed":
             self.ask(200, "POST", draw, {"value": f"news {n}"}, who="admin", listener="admin")
             self.begin_draw()
 

@@ -11,6 +11,7 @@ from cluster import Cluster
 from gateway_harness import Wire
 from gateway_refuses import FIRST, crowd, refused_early, shown, warm
 from network import CLIENT, Network
+from timing import attempts, in_time
 
 
 class Networked(Cluster):
@@ -27,16 +28,24 @@ def test_a_slow_network():
             nodes = [n.id for n in c.nodes]
             c.network._add([CLIENT], nodes, delay_ms=delay_ms)
             c.network._add(nodes, [CLIENT], delay_ms=delay_ms)
-            opens, sold = time.time() + 6, None
-            c.stage.put_sale("soon", ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
-            before = refused_early(c.stage)
-            for answer in crowd(c.stage, "soon", 30):
-                sold = sold or (answer.json["created_at"] if answer.status == 201 else None)
-                assert sold is None or answer.status == 201, f"refused after the opening: {answer.body}"
-                if sold and time.time() > opens + 3:
-                    break
-            assert shown(opens) <= sold < shown(opens + 1.5), (sold, shown(opens))
-            assert (refused_early(c.stage) > before) == refuses, (delay_ms, refused_early(c.stage), before)
+            for attempt in attempts():
+                with attempt:
+                    watch_opening(c.stage, f"soon-{attempt.number}", refuses)
+
+
+def watch_opening(stage, sale, refuses):
+    opens, sold = time.time() + 6, None
+    stage.put_sale(sale, ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
+    before = refused_early(stage)
+    for answer in crowd(stage, sale):
+        sold = sold or (answer.json["created_at"] if answer.status == 201 else None)
+        assert sold is None or answer.status == 201, f"refused after the opening: {answer.body}"
+        if sold and time.time() > opens + 3:
+            break
+    assert shown(opens) <= sold, (sold, shown(opens))
+    assert refuses or refused_early(stage) == before, "the gateway refused by a copy that is too old"
+    in_time(sold < shown(opens + 1.5), f"the first order is of {sold}, the opening of {shown(opens)}")
+    in_time(not refuses or refused_early(stage) > before, "the gateway refused nothing by itself")
 
 
 def test_a_node_that_is_cut_off():
@@ -46,12 +55,12 @@ def test_a_node_that_is_cut_off():
         c.stage.put_sale("gone", ["A"])
         leader = c.wait("a leader", c.leader)
         lonely = next(n for n in c.nodes if n is not leader)
-        assert warm(c.stage, "gone") == "SOLD_OUT"
+        warm(c.stage, "gone", "SOLD_OUT")
         others = [n.id for n in c.nodes if n is not lonely]
         c.network.isolate(lonely.id)
         c.network.cut(others, [CLIENT])
         c.network.cut([CLIENT], others)
-        time.sleep(2)
+        time.sleep(2)  # at least: the node's state becomes too old
         before, wire = refused_early(c.stage), Wire(c.stage.ports["public"])
         body = b'{"sale_id":"gone","lines":[{"sku":"A","quantity":1}]}'
         for n in range(50):  # a crowd

@@ -38,7 +38,7 @@ endforeach
 
 # Clusters without PostgreSQL. One test: tests/integration/postgres/no_database.py build test_refused_where_one_is_configured
 test('no-database', find_program('python3'), args: [files('no_database.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # The part of the above that ThreadSanitizer can check in reasonable time.
 if get_option('b_sanitize') == 'thread'

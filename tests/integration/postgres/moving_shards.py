@@ -20,6 +20,7 @@ import harness  # noqa: F401
 from cluster import Cluster, Load
 from private_pg import PrivatePostgres
 from processes import free_port
+from skips import require_postgres
 
 BUILD = pathlib.Path(".")
 SHARDS = 4
@@ -30,8 +31,6 @@ OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN = range(6)
 class MovingShards(unittest.TestCase):
     def start(self, nodes=1):
         self.servers = {name: self.enterContext(PrivatePostgres()) for name in ("main", "b")}
-        if self.servers["main"].url is None:
-            self.skipTest("PostgreSQL is not installed")
         self.urls = {name: server.database("shop") for name, server in self.servers.items()}
         self.cluster = Cluster(BUILD, nodes=nodes)
         file = pathlib.Path(self.cluster.path("postgres.servers"))
@@ -103,13 +102,13 @@ class MovingShards(unittest.TestCase):
         self.assertEqual(self.places(), dict.fromkeys(range(SHARDS), "main"))
         self.sinks_before_the_first_move()
         with Load(self.cluster, "launch", "A", threads=8, pause_s=0.1) as load:
-            time.sleep(1)
+            load.wait_for(60)
             moved = self.command(OK, "shard", "move", "2-3", "--to", "b")
             self.assertEqual([(m["shard"], m["server"]) for m in moved], [(2, "b"), (3, "b")])
-            time.sleep(1)
+            load.wait_for(60)
             self.command(OK, "shard", "move", "3", "0", "--to", "main")
             self.command(OK, "shard", "move", "1", "--to", "b")
-            time.sleep(1)
+            load.wait_for(60)
         self.assertEqual(self.places(), {0: "main", 1: "b", 2: "b", 3: "main"})
         self.check(load)
         self.assertEqual(self.pages(), sorted(load.placed.values(), reverse=True))  # from both servers, in one order
@@ -487,12 +486,13 @@ class MovingShards(unittest.TestCase):
                 mover.wait()
             self.cluster.wait("the killed one's sessions are gone", lambda: self.cluster.ctl(
                 "shard", "move", "0-3", "--to", "b", *self.databases, check=False).returncode == OK, PATIENCE_S)
-            time.sleep(1)
+            load.wait_for(60)
         self.assertEqual(self.places(), dict.fromkeys(range(SHARDS), "b"))
         self.check(load)
 
 
 if __name__ == "__main__":
+    require_postgres()
     BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
     sys.argv[1:] = [f"MovingShards.{word}" if word.startswith("test_") else word for word in sys.argv[1:]]
     unittest.main(verbosity=2)

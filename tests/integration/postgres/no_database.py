@@ -15,6 +15,8 @@ import harness  # noqa: F401
 import first_format
 from cluster import Cluster
 from private_pg import PrivatePostgres
+from skips import skip_part
+from time_jump import HOUR_MS, TimeJump
 
 BUILD = pathlib.Path(".")
 
@@ -51,7 +53,7 @@ class NoDatabase(unittest.TestCase):
         self.assertIn("data format 2", self.database("none", "--yes", status=4))
         self.cluster.ctl("cluster", "format", "raise", "--to", "3", "--yes")
         self.assertEqual(self.database(), "postgresql")
-        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=12)
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
         self.cluster.shop("old", "A", 1000, closes_at=end.isoformat(timespec="milliseconds"), payment_timeout_ms=1000)
         self.assertIn("this node has no postgres-url", self.sinks(503)["detail"])
         self.assertEqual(self.database("none", "--yes"), "none")
@@ -64,8 +66,8 @@ class NoDatabase(unittest.TestCase):
                 break
         else:
             self.fail("32 orders fit, not 100")
-        self.cluster.wait("the sale and its retention are over", lambda: datetime.datetime.now(
-            datetime.timezone.utc) > end + datetime.timedelta(seconds=2))
+        self.cluster.wait("all orders have expired", lambda: not self.orders("&status=pending_payment"))
+        TimeJump(BUILD, self.cluster).forward(2 * HOUR_MS)  # past the end of the sale and its retention
         self.cluster.stage.put_sale("new", ["A"], orders_per_user_max=100)
         for i in range(20):
             answer = self.place("new", i)
@@ -91,6 +93,7 @@ class NoDatabase(unittest.TestCase):
     def test_refused_where_one_is_configured(self):
         server = self.enterContext(PrivatePostgres())
         if server.url is None:
+            skip_part(self.id(), "PostgreSQL is not installed")
             self.skipTest("PostgreSQL is not installed")
         url = server.database("shop")
         subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", url], check=True,

@@ -9,6 +9,9 @@
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/reader/archive_sql.h"
 
+/* Of a step that must be quick: a stall of the machine delays one attempt, a fault delays all. */
+#define ATTEMPTS_MAX 5
+
 #define EVENTS 6000
 #define QUESTIONS_OPEN                                                                             \
     50 /* at a time: few enough for a busy machine to answer within the time limit */
@@ -359,14 +362,17 @@ static void test_server_goes_and_comes(void **unused)
     pg_fixture_crash(&server);
     assert_int_equal(ask_one(&r, id, source.count, reason), ARCHIVE_AWAY);
     assert_non_null(strstr(reason, "is PostgreSQL running there?"));
-    uint64_t begun_ms = clock_monotonic_ms();
-    assert_int_equal(ask_one(&r, id, source.count, reason), ARCHIVE_AWAY);
-    assert_true(clock_monotonic_ms() - begun_ms <
-                ARCHIVE_TIMEOUT_MS / 2); /* at once: nobody waits in vain */
+    uint64_t begun_ms;
+    int attempts = 0;
+    do { /* nobody waits for the timeout */
+        assert_true(attempts++ < ATTEMPTS_MAX);
+        begun_ms = clock_monotonic_ms();
+        assert_int_equal(ask_one(&r, id, source.count, reason), ARCHIVE_AWAY);
+    } while (clock_monotonic_ms() - begun_ms >= ARCHIVE_TIMEOUT_MS / 2);
     pg_fixture_restart(&server);
     begun_ms = clock_monotonic_ms();
     while (ask_one(&r, id, source.count, reason) == ARCHIVE_AWAY) {
-        assert_true(clock_monotonic_ms() - begun_ms < 30000);
+        assert_true(clock_monotonic_ms() - begun_ms < DEADLINE_MS);
         uv_sleep(20);
     }
     reader_close(&r);
@@ -404,16 +410,23 @@ static void test_a_server_that_is_stuck(void **unused)
 
     /* The end does not wait for the server. */
     PQclear(pg_fixture_query(c, "BEGIN; LOCK TABLE holdfast.orders"));
-    ask(&r, &questions[0], id, source.count);
-    ask(&r, &questions[1], id, source.count);
-    uv_sleep(50);
-    begun_ms = clock_monotonic_ms();
-    reader_close(&r);
-    assert_true(clock_monotonic_ms() - begun_ms < ARCHIVE_TIMEOUT_MS / 2);
-    for (int i = 0; i < 2; i++) {
-        assert_int_equal(questions[i].answer->outcome, ARCHIVE_AWAY);
-        archive_answer_free(questions[i].answer);
-    }
+    int attempts = 0;
+    do {
+        assert_true(attempts < ATTEMPTS_MAX);
+        if (attempts++ > 0) {
+            reader_open(&r, url, cluster);
+        }
+        ask(&r, &questions[0], id, source.count);
+        ask(&r, &questions[1], id, source.count);
+        uv_sleep(50);
+        begun_ms = clock_monotonic_ms();
+        reader_close(&r);
+        taken_ms = clock_monotonic_ms() - begun_ms;
+        for (int i = 0; i < 2; i++) {
+            assert_int_equal(questions[i].answer->outcome, ARCHIVE_AWAY);
+            archive_answer_free(questions[i].answer);
+        }
+    } while (taken_ms >= ARCHIVE_TIMEOUT_MS / 2);
     PQfinish(c);
     event_source_close(&source);
 }

@@ -186,9 +186,13 @@ static void terminate_backends(void *ctx)
         return;
     }
     m->next_ms = now_ms + 3 + prng_below(&m->prng, 60);
-    PGresult *r = pg_fixture_query(
-        m->admin, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
-                  "WHERE application_name = 'holdfast persister' ORDER BY random() LIMIT 1");
+    char query[256];
+    snprintf(query, sizeof query,
+             "SELECT pg_terminate_backend(pids[1 + %u %% cardinality(pids)]) FROM "
+             "(SELECT array_agg(pid ORDER BY backend_start) AS pids FROM pg_stat_activity "
+             "WHERE application_name = 'holdfast persister') s WHERE pids IS NOT NULL",
+             (unsigned)prng_below(&m->prng, 840));
+    PGresult *r = pg_fixture_query(m->admin, query);
     m->count += (uint64_t)PQntuples(r);
     PQclear(r);
     if (m->count == m->count_max) {

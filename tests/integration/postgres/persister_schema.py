@@ -11,6 +11,7 @@ import unittest
 
 import harness  # noqa: F401
 from private_pg import PrivatePostgres
+from skips import require_postgres
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 SHARDS = 4
@@ -19,8 +20,6 @@ SERVER = PrivatePostgres()
 
 def setUpModule():
     SERVER.__enter__()
-    if SERVER.url is None:
-        raise unittest.SkipTest("PostgreSQL is not installed")
     url = SERVER.database("migrated")
     SERVER.load(url, f"CREATE SCHEMA holdfast;\n\\i {SOURCE}/storage/postgres/schema/schema.sql\n".encode())
     SERVER.sql(f"INSERT INTO holdfast.cluster (cluster_id, shards) VALUES (gen_random_uuid(), {SHARDS});"
@@ -287,4 +286,5 @@ class Erased(Case):
 
 
 if __name__ == "__main__":
+    require_postgres()
     unittest.main()

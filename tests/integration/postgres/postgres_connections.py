@@ -8,6 +8,7 @@ import collections
 import json
 import os
 import pathlib
+import select
 import shutil
 import signal
 import socket
@@ -25,6 +26,7 @@ from postgres_servers import PgBouncer, Silent, Standby
 from private_pg import PrivatePostgres
 from processes import PATIENCE_S, Process
 from relay_stage import Certificate
+from skips import skip_all, skip_part
 
 ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
 BUILD = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "build").resolve()
@@ -153,7 +155,7 @@ def in_own_network(test):
         subprocess.run(["unshare", "--net", *unshare_mounts(), sys.executable, __file__, str(BUILD), test], check=True,
                        env={**os.environ, "OWN_NETWORK": "1"}, timeout=280)
     else:
-        print("skipped: only root can make a network")
+        skip_part(test, "a network namespace needs root")
     return False
 
 
@@ -200,15 +202,15 @@ def test_dead_name_server():
             open_shop(cluster)
             order(cluster, "ann")
             wait_persisted(cluster)
-            # A node that is told to stop does not wait for its resolver, which now takes half a minute.
+            # A node that is told to stop does not wait for its resolver, which now takes longer than stop() waits.
             cluster.node(1).kill()
-            resolver.write_text("nameserver 127.0.0.2\noptions timeout:30 attempts:1\n", encoding="ascii")
+            resolver.write_text("nameserver 127.0.0.2\noptions timeout:30 attempts:5\n", encoding="ascii")
+            while select.select([silent], [], [], 0)[0]:
+                silent.recv(512)
             cluster.node(1).start()
             cluster.node(1).process.wait_for("leading term")
-            time.sleep(1)
-            begun = time.monotonic()
-            assert cluster.node(1).stop() == 0
-            assert time.monotonic() - begun < 20, "it waited for the name server"
+            assert select.select([silent], [], [], PATIENCE_S)[0], "the node does not ask the name server"
+            assert cluster.node(1).stop() == 0, "it waited for the name server"
 
 
 # ---- encryption ----
@@ -298,12 +300,14 @@ def test_many_shards():
         with Cluster(BUILD, nodes=1, gateway=False, node_options=["--postgres-url", url, "--shards", "1024"]) as cluster:
             open_shop(cluster)
             order(cluster, "ann")
-            # Their 5,000 tables take a busy machine longer than one wait lasts: each step has its own.
-            for shards in range(256, 1025, 256):
-                cluster.wait(f"{shards} shards have their tables", lambda shards=shards: int(
-                    server.sql("SELECT count(*) FROM holdfast.watermark", url)) >= shards)
+
+            def shards():
+                return int(server.sql("SELECT count(*) FROM holdfast.watermark", url))
+            # Creating their 5,000 tables can take minutes, so only a lack of progress is a failure.
+            while (created := shards()) < 1024:
+                cluster.wait(f"more than {created} shards have their tables", lambda: shards() > created)
             wait_persisted(cluster)
-            assert cluster.ctl("audit", "--postgres-url", url).returncode == 0
+            assert cluster.ctl("audit", "--postgres-url", url, "--timeout", "60s", timeout=600).returncode == 0
 
 
 # ---- poolers ----
@@ -311,7 +315,7 @@ def test_many_shards():
 def test_poolers():
     """Transaction and statement mode are refused by whoever needs a session; session mode is not."""
     if not os.path.exists(PgBouncer.program):
-        print("skipped: no pgbouncer")
+        skip_part("test_poolers", "pgbouncer is not installed")
         return
     with PrivatePostgres() as server:
         server.database("shop")
@@ -434,7 +438,7 @@ def main(names=None):
     assert len(tests) >= max(len(wanted), 1), f"no such test: {wanted}"
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that everything is ended
     if not shutil.which("psql"):
-        return 77
+        skip_all("psql is not installed")
     failed = []
     for name, test in tests.items():
         begun = time.monotonic()

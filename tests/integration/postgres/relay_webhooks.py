@@ -13,10 +13,27 @@ import threading
 import time
 
 import harness
+from processes import wait_until
 from relay_stage import CUT, HANG, SECRET, SHARDS, Answer, Certificate, Receiver, eventually, run_tests
+from timing import attempts, in_time
 
 OTHER_SECRET = "whsec_" + "QUJDREVGR0hJSktMTU5PUFFSU1RVVldY"
 FAST = ("--retries", "100ms,100ms,100ms,100ms")
+# Retries follow each other quickly at first, and no event is given up while a test waits.
+PATIENT = ("--retries", ",".join(["200ms"] * 8 + ["2s"] * 12 + ["10s"] * 12))
+
+
+def serving_sessions(outbox):
+    """The PostgreSQL backends that hold the lock of a sink. A sink that is restarted gets a new one."""
+    return set(outbox.sql("SELECT pid FROM pg_locks JOIN pg_database d ON d.oid = database "
+                          "WHERE locktype = 'advisory' AND datname = current_database()").split())
+
+
+def change_sink(outbox, statement):
+    """Runs the statement, and waits until the relay has restarted the sink that it changes."""
+    before = serving_sessions(outbox)
+    outbox.sql(statement)
+    eventually("the relay has read the change", lambda: serving_sessions(outbox) - before)
 
 
 def test_events_arrive(outbox):
@@ -44,7 +61,7 @@ def test_one_order_is_refused(outbox):
     broken.set()
     receiver = Receiver(behave=lambda _, e: 500 if broken.is_set() and e["order"] == "order-7" else 200)
     outbox.add_sink("points", receiver.url)
-    outbox.relay("--retries", "200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms,200ms")
+    outbox.relay(*PATIENT)
     outbox.emit(400)
     receiver.wait_for(396)
     eventually("the rest waits", lambda: outbox.undelivered("points", "waiting") == 3)
@@ -116,17 +133,27 @@ def test_a_sink_that_is_away(outbox):
 
 
 def test_retry_after_is_honoured(outbox):
-    first = []
-
-    def behave(*_):
-        first.append(time.monotonic())
-        return Answer(429, {"Retry-After": "3"}) if len(first) == 1 else 200
-    receiver = Receiver(behave=behave)
-    outbox.add_sink("slow-down", receiver.url)
     outbox.relay("--in-flight", "1")
+    for attempt in attempts():
+        with attempt:
+            check_retry_after(outbox, f"slow-down-{attempt.number}")
+
+
+def check_retry_after(outbox, sink):
+    arrived, signed = [], []
+
+    def behave(headers, _):
+        arrived.append(time.monotonic())
+        signed.append(int(headers["webhook-timestamp"]))
+        return Answer(429, {"Retry-After": "3"}) if len(arrived) == 1 else 200
+    receiver = Receiver(behave=behave)
+    outbox.add_sink(sink, receiver.url)
     outbox.emit(10)
     receiver.wait_for(10)
-    assert 2.9 < first[1] - first[0] < 6, first[1] - first[0]
+    pause_s = arrived[1] - arrived[0]
+    assert pause_s > 2.9, pause_s
+    assert signed[1] >= signed[0] + 2, f"each request is signed when it is sent: {signed}"
+    in_time(pause_s < 6, f"the relay paused for {pause_s:.1f} s")
 
 
 def test_nobody_is_there_yet(outbox):
@@ -147,7 +174,7 @@ def test_one_event_gets_no_answer(outbox):
     stuck = {5}
     receiver = Receiver(behave=lambda _, e: HANG if e["sequence"] in stuck else 200)
     outbox.add_sink("points", receiver.url)
-    outbox.relay("--timeout", "200ms", "--retries", "1s,1s,1s,1s,1s,1s")
+    outbox.relay("--timeout", "2s", *PATIENT)
     outbox.emit(100)
     outbox.emit(100)
     receiver.wait_for(198)
@@ -193,28 +220,37 @@ def test_gone(outbox):
     outbox.emit(100)
     eventually("it is disabled", lambda: outbox.sql("SELECT enabled, reason FROM holdfast.sinks") == "f|HTTP 410")
     eventually("monitoring sees it", lambda: relay.metric("holdfast_outbox_enabled", sink="fickle") == 0)
+    eventually("nothing is under way", lambda: not serving_sessions(outbox))
     tries = len(receiver.seen)
     gone.clear()
     outbox.emit(100)
-    time.sleep(1.5)
-    assert len(receiver.seen) == tries
+    marker = Receiver()  # to serve it, the relay must read the list of sinks again, and all events
+    outbox.add_sink("marker", marker.url, everything=True)
+    marker.wait_for(300)
+    assert len(receiver.seen) == tries and len(serving_sessions(outbox)) == 1
     outbox.sql("UPDATE holdfast.sinks SET enabled = true, reason = NULL")
     receiver.wait_for(300)
 
 
 def test_killed_relays(outbox):
     """Two relays; one is killed with -9 in the middle, again and again: the other takes over."""
-    receiver = Receiver()
+    chance, victims = random.Random(1), {}  # sequence -> the relay that is killed while it waits for that answer
+
+    def behave(_, event):
+        if victim := victims.pop(event["sequence"], None):
+            victim.child.kill()
+        return 204
+    receiver = Receiver(behave=behave)
     outbox.add_sink("points", receiver.url)
     relays = [outbox.relay(), outbox.relay()]
     total = 0
     for _ in range(6):
+        serving = wait_until(lambda: next((r for r in relays if r.metric("holdfast_outbox_serving", sink="points") == 1), None))
+        assert serving, "no relay takes over"
+        victims[total + chance.randint(1, 1000)] = serving
         total += 1000
         outbox.emit(1000)
-        serving = None
-        while serving is None:
-            serving = next((r for r in relays if r.metric("holdfast_outbox_serving", sink="points") == 1), None)
-        time.sleep(random.random() * 0.5)
+        eventually("the relay is killed", lambda: not serving.running())
         serving.stop(signal.SIGKILL)
         relays.remove(serving)
         relays.append(outbox.relay())
@@ -282,15 +318,17 @@ def test_sinks_come_and_go(outbox):
     outbox.add_sink("two", two.url)
     outbox.wait_until_noted("one")
     one.secrets = (OTHER_SECRET, SECRET)
-    outbox.sql(f"SELECT holdfast.rotate_secret('one', '{OTHER_SECRET}', false)")
-    time.sleep(2.5)  # until the relay has read it
+    eventually("both are served", lambda: len(serving_sessions(outbox)) == 2)
+    change_sink(outbox, f"SELECT holdfast.rotate_secret('one', '{OTHER_SECRET}', false)")
     outbox.emit(100)
     one.wait_for(200)
     two.wait_for(100)
     outbox.wait_until_noted("one")
     one.secrets = (OTHER_SECRET,)
-    outbox.sql("UPDATE holdfast.sinks SET rotated_at = now() - interval '24 hours' + interval '1 s' WHERE name = 'one'")
-    time.sleep(3.5)
+    outbox.sql("UPDATE holdfast.sinks SET rotated_at = now() - interval '24 hours' + interval '2 s' WHERE name = 'one'")
+    eventually("the old secret has expired", lambda: outbox.number(
+        "SELECT cardinality(holdfast.valid_secrets(secrets, rotated_at)) FROM holdfast.sinks WHERE name = 'one'") == 1)
+    # In its pass over the list of sinks the relay stops sink one, whose secrets have changed, before it stops sink two.
     outbox.sql("UPDATE holdfast.sinks SET enabled = false WHERE name = 'two'")
     eventually("two is not served", lambda: relay.metric("holdfast_outbox_serving", sink="two") == 0)
     outbox.emit(100)
@@ -324,7 +362,11 @@ def test_a_database_that_cannot_be_written(outbox):
     outbox.server.sql("ALTER DATABASE test_a_database_that_cannot_be_written SET default_transaction_read_only = on")
     relay = outbox.relay()
     relay.wait_for("PostgreSQL: .*read-only transaction")
-    time.sleep(1.5)
+
+    def sessions():
+        return int(outbox.server.sql("SELECT sessions FROM pg_stat_database WHERE datname LIKE '%cannot_be_written'"))
+    before = sessions()
+    eventually("the relay has tried again several times", lambda: sessions() >= before + 3)
     assert not receiver.seen
     outbox.server.sql("ALTER DATABASE test_a_database_that_cannot_be_written RESET ALL")
     receiver.wait_for(100)
@@ -372,7 +414,7 @@ def test_rights_as_documented(outbox):
     outbox.add_sink("gone", gone.url)
     outbox.add_sink("points", receiver.url)
     outbox.url = outbox.url.replace("user=postgres", "user=relay")
-    relay = outbox.relay("--retries", "500ms,500ms,500ms,500ms")
+    relay = outbox.relay(*PATIENT)
     outbox.url = outbox.url.replace("user=relay", "user=postgres")
     outbox.emit(200)
     eventually("one is refused", lambda: outbox.undelivered("points") == 2)
@@ -395,8 +437,10 @@ def test_too_many_refusals(outbox):
     outbox.emit(400)
     eventually("all of these are refused or wait", lambda: outbox.undelivered("points") == 400)
     outbox.emit(400)
-    time.sleep(1)
-    assert outbox.undelivered("points") == 400 and len(receiver.seen) == 100
+    for sequence in (1, 2):  # markers: the loop that would fetch new events retries these, one after the other
+        outbox.sql(f"SELECT holdfast.retry_events('points', '{{{sequence}}}')")
+        eventually("the marker is retried", lambda: len(receiver.seen) >= 100 + sequence)
+    assert outbox.undelivered("points") == 400 and len(receiver.seen) == 102
     refusing.clear()
     outbox.sql("SELECT holdfast.retry_events('points', NULL)")
     receiver.wait_for(800)

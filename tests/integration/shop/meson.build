@@ -24,7 +24,7 @@ test('invitations', find_program('python3'), args: [files('invitations.py'), mes
 
 # Orders that have left memory. One test: tests/integration/shop/old_orders.py build test_one_order
 test('old-orders', find_program('python3'), args: [files('old_orders.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
 # A rush, returns, late money and a chargeback within a year of replicated time.
 test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson.project_build_root()],
@@ -32,7 +32,7 @@ test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson
 
 # Refunds and payments weeks later. One test: tests/integration/shop/recalled_orders.py build test_leader_killed_in_the_middle
 test('recalled-orders', find_program('python3'), args: [files('recalled_orders.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
 # Old rows go, and the audit stays green. One test: tests/integration/shop/retention.py build Retention.test_3_erase
 test('retention', find_program('python3'), args: [files('retention.py'), meson.project_build_root()],

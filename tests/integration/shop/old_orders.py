@@ -14,23 +14,21 @@ import unittest
 import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
+from skips import require_postgres
+from time_jump import DAY_MS, TimeJump
 
 BUILD = pathlib.Path(".")
-RETENTION_S = 5
-SALE_S = 20       # enough for its orders on a busy machine
 PATIENCE_S = 90  # on a busy machine
 
 
 class OldOrders(unittest.TestCase):
     def start(self, nodes=1):
         self.server = self.enterContext(PrivatePostgres())
-        if self.server.url is None:
-            self.skipTest("PostgreSQL is not installed")
         self.url = self.server.database("shop")
         subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
                        stdout=subprocess.DEVNULL)
         self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=[
-            "--postgres-url", self.url, "--shards", "4", "--idempotency-retention", f"{RETENTION_S}s"]))
+            "--postgres-url", self.url, "--shards", "4"]))
         self.stage = self.cluster.stage
 
     def order(self, sale, user, sku="A", quantity=1):
@@ -47,9 +45,14 @@ class OldOrders(unittest.TestCase):
         return leader.status()["orders"] if leader else None
 
     def short_sale(self, sale, sku):
-        """One that soon ends: its orders leave memory when the retention is over, too."""
-        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=SALE_S)
+        """A sale that is over after forget()."""
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
         self.cluster.shop(sale, sku, 1000, closes_at=end.isoformat(timespec="milliseconds"))
+
+    def forget(self, orders_left):
+        """Moves the time past the end of the short sale and past the retention, which is one day."""
+        TimeJump(BUILD, self.cluster).forward(2 * DAY_MS)
+        self.cluster.wait("the orders of the short sale have left memory", lambda: self.in_memory() == orders_left, PATIENCE_S)
 
     def test_one_order(self):
         self.start(nodes=3)
@@ -64,7 +67,7 @@ class OldOrders(unittest.TestCase):
         before = {o: self.get(o, query="?consistency=strong") for o in orders}
         self.assertEqual([before[o].json["status"] for o in orders], ["paid", "cancelled", "refunded"])
         printed = {o: self.cluster.ctl("order", "get", o, "-o", "json").stdout for o in orders}
-        self.cluster.wait("the orders have left memory", lambda: self.in_memory() == 0, PATIENCE_S)
+        self.forget(orders_left=0)
         self.cluster.wait_ready()
 
         for order in orders:
@@ -140,7 +143,7 @@ class OldOrders(unittest.TestCase):
         """Sales of which one is forgotten, one is in memory, and one begins when the database is away."""
         self.start()
         self.short_sale("old", "A")
-        self.cluster.shop("now", "B", 1000)
+        self.cluster.shop("now", "B", 1000, payment_timeout_ms=7 * DAY_MS)
         orders = {}  # in the order in which they are placed
         for i in range(40):
             sale, sku = (("old", "A"), ("now", "B"))[i % 2]
@@ -151,7 +154,7 @@ class OldOrders(unittest.TestCase):
             elif i % 4 == 2:
                 self.stage.expect(200, "POST", f"/v1/orders/{order}/cancel", who="backend", key=f"c{order}")
         bodies = {o: self.get(o, query="?consistency=strong").json for o in orders}
-        self.cluster.wait("one sale has left memory", lambda: self.in_memory() == 20, PATIENCE_S)
+        self.forget(orders_left=20)
         newest_first = [bodies[o] for o in reversed(orders)]
         placed = [o["created_at"] for o in reversed(newest_first)]
 
@@ -225,5 +228,6 @@ class OldOrders(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    require_postgres()
     BUILD = pathlib.Path(sys.argv[1]).resolve()
     unittest.main(argv=sys.argv[:1] + [f"OldOrders.{name}" if "." not in name else name for name in sys.argv[2:]])

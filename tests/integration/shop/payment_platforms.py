@@ -6,6 +6,7 @@ Usage: payment_platforms.py BUILD
 """
 from __future__ import annotations
 
+import datetime
 import itertools
 import pathlib
 import tempfile
@@ -119,8 +120,8 @@ def test_adyen(translate: Any, module: dict[str, Any]) -> None:
 def test_adyen_by_hand(translate: Any, module: dict[str, Any]) -> None:
     """The capture comes when the order has expired. The buyer had agreed in time, and refunds name the first payment."""
     module["CAPTURES_BY_HAND"] = True
-    order = payments.place("brief", "by-hand")["order_id"]
-    agreed = int(time.time()) - BEGUN
+    placed = payments.place("brief", "by-hand")
+    order, agreed = placed["order_id"], int(datetime.datetime.fromisoformat(placed["created_at"]).timestamp()) - BEGUN
     expect(tell(translate(adyen("AUTHORISATION", agreed, "PSP2", merchantReference=order))), outcome="ignored")
     payments.expired(order)
     expect(tell(translate(adyen("CANCELLATION", agreed + 50, "REST", "PSP2", merchantReference=order))), outcome="ignored")

@@ -5,7 +5,6 @@ Usage: payments.py BUILD
 """
 import base64
 import concurrent.futures
-import datetime
 import hashlib
 import hmac
 import json
@@ -95,7 +94,7 @@ def test_one_payment_in_one_place():
 def test_late():
     """The money was sent in time, and told of when the order had expired; or it was late indeed."""
     cid = place("brief", "cid")
-    sent = datetime.datetime.now(datetime.timezone.utc).isoformat()
+    sent = cid["created_at"]
     dan, dora = place("brief", "dan")["order_id"], place("brief", "dora")["order_id"]
     expired(cid["order_id"])
     expired(dan)
@@ -232,11 +231,16 @@ def test_a_day():
     shop.ctl("sku", "adjust", "shirt", "+200")
     shop.ctl("sale", "put", "day", "--offer", "shirt=1000", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
              "--payment-timeout", "2s", "--orders-per-user", "9")
+    # Orders that are cancelled must not expire first.
+    shop.ctl("sale", "put", "day-long", "--offer", "shirt=1000", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
+             "--orders-per-user", "9")
     ledger, events = {}, []
     for i in range(80):
-        basket = {"sale_id": "day", "user_id": f"day-{i % 20}", "lines": [{"sku": "shirt", "quantity": 1}]}
+        cancels = chance.random() < 0.1
+        basket = {"sale_id": "day-long" if cancels else "day", "user_id": f"day-{i % 20}",
+                  "lines": [{"sku": "shirt", "quantity": 1}]}
         order = shop.http("POST", "/v1/orders", basket, key=f"day-{i}", status=201)["order_id"]
-        if chance.random() < 0.1:
+        if cancels:
             shop.http("POST", f"/v1/orders/{order}/cancel")
         for payment in range(chance.choice((0, 1, 1, 1, 1, 2))):
             name = f"day-{i}-{payment}"

@@ -15,27 +15,26 @@ import unittest
 import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
+from skips import require_postgres
+from time_jump import DAY_MS, TimeJump
 
 BUILD = pathlib.Path(".")
-RETENTION_S = 5
-SALE_S = 15
 PATIENCE_S = 90  # on a busy machine
 
 
 class RecalledOrders(unittest.TestCase):
-    def start(self, nodes):
+    def start(self, nodes, *options):
         self.server = self.enterContext(PrivatePostgres())
-        if self.server.url is None:
-            self.skipTest("PostgreSQL is not installed")
         self.url = self.server.database("shop")
         subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
                        stdout=subprocess.DEVNULL)
         self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=[
-            "--postgres-url", self.url, "--shards", "4", "--idempotency-retention", f"{RETENTION_S}s"]))
+            "--postgres-url", self.url, "--shards", "4", *options]))
+        self.time = TimeJump(BUILD, self.cluster)
 
     def short_sale(self, units, **changes):
-        """One that soon ends, so that its orders leave memory."""
-        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=SALE_S)
+        """A sale that is over after forget()."""
+        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
         self.cluster.shop("old", "A", units, closes_at=end.isoformat(timespec="milliseconds"), **changes)
 
     def order(self, user, quantity=1):
@@ -55,7 +54,11 @@ class RecalledOrders(unittest.TestCase):
         return sku["available"], sku["reserved"], sku["sold"]
 
     def forget(self):
-        """Until all orders have left memory."""
+        """Moves the time past the end of the sale and past the retention, which is one day."""
+        self.time.forward(2 * DAY_MS)
+        self.wait_until_forgotten()
+
+    def wait_until_forgotten(self):
         def empty():
             leader = self.cluster.leader()
             return leader is not None and leader.status()["orders"] == 0
@@ -71,10 +74,12 @@ class RecalledOrders(unittest.TestCase):
 
     def test_refund_payment_and_a_database_that_is_away(self):
         self.start(nodes=1)
-        self.short_sale(100, payment_timeout_ms=6000, late_payment="accept_if_available")
+        self.short_sale(100, late_payment="accept_if_available")
         paid, late, third = (self.order(f"u{i}", quantity=2) for i in range(3))
         for order, event in ((paid, "evt-1"), (third, "evt-3")):
             self.assertEqual(self.cluster.stage.pay(order["order_id"], event, order["amount"]).status, 200)
+        self.time.forward(DAY_MS)
+        self.cluster.wait("the unpaid order has expired", lambda: self.stock() == (96, 0, 4))
         self.forget()
         self.assertEqual(self.stock(), (96, 0, 4))
 
@@ -113,10 +118,12 @@ class RecalledOrders(unittest.TestCase):
     def test_dispute_won_weeks_later(self):
         """A chargeback after the order has left memory, and its end after it has left once more. Its row in PostgreSQL is that
         of a paid order without a unit then."""
-        self.start(nodes=1)
+        self.start(1, "--idempotency-retention", "2s")  # no restart: one process recalls the order several times
         self.short_sale(100)
         order = self.order("u", quantity=2)
         order_id, amount = order["order_id"], order["amount"]
+        self.cluster.wait("the end of the sale is accepted", lambda: self.cluster.ctl(  # it is refused once it has passed
+            "sale", "put", "old", "--closes", "+1s", check=False).returncode == 0)
         self.assertEqual(self.cluster.stage.pay(order_id, "evt-1", amount).status, 200)
 
         def went_back(total, second):
@@ -129,7 +136,7 @@ class RecalledOrders(unittest.TestCase):
 
         for second, total, status in ((2, amount, "refunded"), (3, 0, "paid"), (4, 1, "paid"), (5, amount, "refunded"),
                                       (6, 1, "paid")):
-            self.forget()
+            self.wait_until_forgotten()
             self.assertEqual(went_back(total, second), (status, total))
             self.assertEqual(self.stock(), (98, 0, 0))
             self.audit()
@@ -167,5 +174,6 @@ class RecalledOrders(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    require_postgres()
     BUILD = pathlib.Path(sys.argv[1]).resolve()
     unittest.main(argv=sys.argv[:1] + [f"RecalledOrders.{name}" if "." not in name else name for name in sys.argv[2:]])

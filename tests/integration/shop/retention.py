@@ -16,6 +16,7 @@ import unittest
 import harness  # noqa: F401
 from demo_cluster import BUILD, ENVIRONMENT, demo
 from payments import report
+from timing import attempts, in_time
 
 CTL = BUILD + "/tools/ctl/holdfastctl"
 OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
@@ -69,6 +70,16 @@ def adopt(sequence):
             array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
         SELECT user_id, status, version FROM holdfast.orders ORDER BY user_id;
         SELECT user_id, granted FROM holdfast.eligibilities ORDER BY user_id; ROLLBACK""").splitlines()
+
+
+def close_soon(sale, closes="+1s"):
+    """An end that has passed when the command arrives is refused, so the command is repeated after a stall."""
+    for attempt in attempts():
+        with attempt:
+            done = subprocess.run([CTL, "sale", "put", sale, "--closes", closes], capture_output=True, text=True, timeout=300,
+                                  env=ENVIRONMENT)
+            in_time("SALE_CLOSED" not in done.stderr, done.stderr)
+            assert done.returncode == OK, done.stderr
 
 
 class Retention(unittest.TestCase):
@@ -162,7 +173,7 @@ class Retention(unittest.TestCase):
         self.assertIn("the sale summer, which closes at", err)
         self.assertIn("holdfastctl order list --sale summer", err)
         ctl("denylist", "add", "kim.miller", "--yes")
-        ctl("sale", "put", "summer", "--closes", "+1s")  # what ends from now on leaves memory soon
+        close_soon("summer")  # what ends from now on leaves memory soon
         ctl("order", "refund", order, "--reason", "kim.miller says it is too small")
         ctl("order", "cancel", other)
         deadline = time.monotonic() + 120
@@ -217,7 +228,7 @@ class Retention(unittest.TestCase):
         ctl("sale", "put", sale, "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
         orders = [place(user, 2, sale) for user in users]
         ctl("snapshot", "save", f"{self.base}/{sale}")  # all are in memory
-        ctl("sale", "put", sale, "--closes", "+10s")
+        close_soon(sale, "+10s")
         return orders
 
     def wait_for(self, what, condition):
@@ -248,7 +259,7 @@ class Retention(unittest.TestCase):
         order = place(user, 1, "late")
         self.wait_for("the order has expired", lambda: ctl("order", "get", order)["status"] == "expired")
         self.assertEqual(ctl("order", "pay", order, "--idempotency-key", "too-late")["status"], "refund_due")
-        ctl("sale", "put", "late", "--closes", "+1s")
+        close_soon("late")
         return order
 
     def test_4_orders_are_pruned(self):
@@ -384,7 +395,7 @@ class Retention(unittest.TestCase):
         """The purpose of a bank transfer names its sender: it goes with the person whose order the money paid."""
         ctl("sale", "put", "gifts", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
         mia, order = place("mia", 1, "gifts"), place("noa", 1, "gifts")
-        ctl("sale", "put", "gifts", "--closes", "+1s")  # what ends from now on leaves memory soon
+        close_soon("gifts")  # what ends from now on leaves memory soon
         self.assertEqual(report("b1", "for Mia Moss", "bank1", amount=900)["outcome"], "unmatched")
         self.assertEqual(report("b2", "for Noa Noon", "bank2", amount=900)["outcome"], "unmatched")
         self.assertEqual(report("b3", mia, "card3", amount="Mia Moss")["outcome"], "rejected")

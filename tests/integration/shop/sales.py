@@ -93,7 +93,8 @@ def goes_on():
     def order(user, status=0):
         return ctl("order", "place", "next", "--user", user, "--line", "thing", status=status)
 
-    change("next", closes_at=at(1))
+    wait_for("no end is accepted", lambda: http(  # one that has passed on the way is refused
+        "PATCH", "/v1/sales/next", {"closes_at": at(1)}, who="admin", admin=True)[0] == 200)
     end = time.monotonic() + 60
     while ctl("sale", "get", "next")["phase"] != "closed":
         assert time.monotonic() < end
@@ -126,7 +127,7 @@ def history():
     http("PATCH", "/v1/sales/next/offers/thing", {"unit_price": 90}, who="admin", admin=True)
     ctl("sale", "pause", "next")
     version = ctl("sale", "get", "next")["version"]
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 60
     while True:  # first from memory, then from PostgreSQL: the same
         status, page, _ = http("GET", "/v1/sales/next/changes?limit=3", who="backend")
         assert status == 200 and page["next_cursor"], page
@@ -154,8 +155,10 @@ def rights_end():
     status, body, _ = http("POST", "/v1/sales/first/eligibilities", {"user_id": "bob", "use_by": at(-9)}, who="backend")
     assert (status, body["field"]) == (400, "/use_by"), body
     assert "ELIGIBILITY_EXHAUSTED" in ctl("eligibility", "grant", "first", "bob", status=4)
-    assert ctl("eligibility", "grant", "first", "ann", "--use-by", "+1s")["existed"]  # the end can be moved
-    deadline = time.monotonic() + 30
+    assert ctl("eligibility", "grant", "first", "ann", "--use-by", "+30m")["existed"]  # the end can be moved
+    wait_for("no end is accepted", lambda: http(  # one that has passed on the way is refused
+        "POST", "/v1/sales/first/eligibilities", {"user_id": "ann", "use_by": at(1)}, who="backend")[0] == 200)
+    deadline = time.monotonic() + 60
     while ctl("eligibility", "get", "first", "ann")["granted"]:
         assert time.monotonic() < deadline, "the right does not end"
         time.sleep(0.1)
@@ -165,7 +168,7 @@ def rights_end():
     ctl("order", "place", "first", "--user", "bob", "--line", "thing")
     change("first", open_to_all_at=at(-1))
     ctl("order", "place", "first", "--user", "ann", "--line", "thing")
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 60
     while rows("SELECT payload ->> 'lapsed' FROM holdfast.outbox WHERE type = 'eligibility.revoked'") != ["true"]:
         assert time.monotonic() < deadline, "PostgreSQL does not learn it"
         time.sleep(0.1)
@@ -204,7 +207,7 @@ def rehearsal():
     time.sleep(2)
     assert http("GET", "/v1/order-requests/cart-1", who="backend")[1]["order_id"] == again["order_id"]
     assert "NOT_A_REHEARSAL" in ctl("sale", "clear", "dress", "--yes", status=4)
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 60
     while rows(f"SELECT count(*) FROM holdfast.outbox WHERE aggregateid = '{real}'") != ["1"]:
         assert time.monotonic() < deadline
         time.sleep(0.1)

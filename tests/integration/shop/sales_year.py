@@ -14,6 +14,7 @@ import harness  # noqa: F401
 from cluster import Cluster
 from faultclock import FaultClock
 from private_pg import PrivatePostgres
+from skips import require_postgres
 
 BUILD = pathlib.Path(sys.argv[1]).resolve()
 DAY_MS = 86400000
@@ -124,9 +125,8 @@ def play(year):
 
 
 def main():
+    require_postgres()
     with PrivatePostgres() as server:
-        if server.url is None:
-            return 77
         url = server.database("shop")
         subprocess.run([BUILD / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
                        stdout=subprocess.DEVNULL)

@@ -76,7 +76,7 @@ def read_ledger():
     status, page = http("/v1/skus/mug/changes?limit=2&cursor=" + page["next_cursor"])
     assert brief(page["items"]) == EXPECTED[2:] and "next_cursor" not in page, page
     assert http("/v1/skus/none/changes")[0] == 404
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 60
     while len(rows("SELECT 1 FROM holdfast.stock_changes")) < 3 and time.monotonic() < deadline:
         time.sleep(0.1)
     assert brief(ctl("sku", "changes", "mug")) == EXPECTED  # now all from there
@@ -161,7 +161,7 @@ def adopt():
 def without_postgres():
     with open(rows("SHOW data_directory")[0] + "/postmaster.pid") as file:
         os.kill(int(file.readline()), signal.SIGINT)
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 60
     while (answer := http("/v1/skus/mug/changes"))[0] == 200 and time.monotonic() < deadline:
         time.sleep(0.2)
     assert (answer[0], answer[1]["code"]) == (503, "ARCHIVE_AWAY"), answer

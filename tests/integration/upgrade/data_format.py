@@ -15,6 +15,7 @@ import first_format
 from cluster import Cluster
 from private_pg import PrivatePostgres
 from earlier_build import build_of
+from skips import skip_part
 
 OK, REFUSED = 0, 4
 NEWEST, NEEDED = 4, 31  # the newest format, and the last migration that it needs
@@ -230,7 +231,10 @@ def main() -> int:
             tests[name](build, server)
             print("ok", name, flush=True)
         except SystemExit as end:  # there is no older release here
-            failed.extend([] if end.code == SKIPPED else [name])
+            if end.code == SKIPPED:
+                skip_part(name, "the older release is not in the history of this clone")
+            else:
+                failed.append(name)
         except BaseException as wrong:  # the others go on
             failed.append(name)
             print(f"FAILED {name}: {type(wrong).__name__} {wrong}", flush=True)

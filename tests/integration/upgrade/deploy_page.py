@@ -25,6 +25,7 @@ import time
 
 import harness  # noqa: F401
 import hosts
+from skips import skip_part
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PAGE = ROOT / "docs/operations/deploy.md"
@@ -118,6 +119,8 @@ class Reader:
         if shutil.which("systemd-analyze"):
             self.do(one, "systemd-analyze verify --man=no /usr/lib/systemd/system/holdfast*.service")
             self.do(one, "systemd-analyze security --offline=true --threshold=19 /usr/lib/systemd/system/holdfast*.service")
+        else:
+            skip_part("the check of the systemd units", "systemd-analyze is not installed")
         self.do(one, "systemctl reload holdfastd holdfast-gateway; sleep 1; holdfastctl endpoint health; "
                      "curl -sSf http://10.0.0.1:8080/readyz")
         self.revoke_third_host()
@@ -162,6 +165,8 @@ class Reader:
                 until test -e {line[2]}; do sleep 0.1; done
                 curl -sSf http://10.0.0.1:8080/livez
                 until grep /livez {line[2]}; do sleep 0.1; done""")
+        else:
+            skip_part("the rotation of the access log", "logrotate is not installed")
         self.do(where, "systemctl stop holdfast-gateway")
 
     def last_output(self, shown: str) -> str:

@@ -24,7 +24,7 @@ def check_changes(stage: Stage) -> None:
                  listener="admin", headers={"X-Forwarded-For": "203.0.113.9, 2001:db8::7"})
     stage.node.wait_for("warehouse at 2001:db8::7: stock.adjust A delivery")
     stage.put_sale("S", ["A"])
-    for _ in range(200):  # until the gateway has heard the nodes
+    for _ in range(1200):  # until the gateway has heard the nodes
         if stage.call("PUT", "/v1/cluster/leader", {"node_id": 2}, who="operator", listener="admin").status != 400:
             break
         time.sleep(0.05)
@@ -56,7 +56,9 @@ def check_refusals(stage: Stage) -> None:
         stage.expect(403, "GET", "/v1/orders", who="operator")
         stage.expect(403, "GET", f"/v1/skus/s{i}", who="operator")
     stage.node.wait_for("operator at 127.0.0.1: http GET /v1/orders key operator, operator")
-    time.sleep(0.2)
+    # A marker: the node logs it after every note that the gateway submitted before.
+    stage.expect(201, "PUT", "/v1/skus/marker", {}, who="manager", listener="admin", headers={"If-None-Match": "*"})
+    stage.node.wait_for("manager at 127.0.0.1: sku.put marker")
     seconds, lines = time.monotonic() - begun, told(stage, ": http ")
     assert len(lines) <= 5 + seconds + 1, lines
     assert len(lines) > before and len([line for line in lines if "/v1/orders" in line]) == 1, lines

@@ -82,7 +82,8 @@ static void test_who_may_read(void **state)
     char directory[] = "/tmp/holdfast-key-XXXXXX", path[64], link[64];
     uint8_t key[LINK_KEYS_SIZE];
     if (geteuid() != 0) {
-        skip(); /* only root can make files of others */
+        print_message("SKIPPED: key files of other users: only root can create them\n");
+        skip();
     }
     assert_non_null(mkdtemp(directory));
     snprintf(path, sizeof path, "%s/..data", directory);

@@ -44,12 +44,13 @@ static void a_mark_is_lost(void **state)
     assert_int_equal(uv_loop_init(&loop), 0);
     struct wal_flight *f = wal_flight_create(&loop, file, landed_cb, &landed);
     if (f == NULL) {
-        skip(); /* no io_uring here */
+        print_message("SKIPPED: log writes through io_uring: the kernel does not offer it\n");
+        skip();
     }
     for (int i = 1; i <= 3; i++) {
         struct wal_write write = {.file = file, .data = block, .size = sizeof block};
         assert_int_equal(wal_flight_start(f, &write), 0);
-        for (int ms = 0; ms < 1000 && !wal_flight_is_over(f); ms++) {
+        for (int ms = 0; ms < 60000 && !wal_flight_is_over(f); ms++) {
             usleep(1000);
         }
         lose_marks();

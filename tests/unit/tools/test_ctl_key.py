@@ -87,6 +87,8 @@ with tempfile.TemporaryDirectory() as directory:
                               capture_output=True, umask=0o077).returncode == 0
         made = os.stat(fresh)
         assert (made.st_gid, made.st_mode & 0o777) == (54321, 0o640), made
+    else:
+        print("SKIPPED: the group of a new key file: a mount namespace needs root")
 
     # A key that nobody saw is no key.
     with open("/dev/full", "w", encoding="utf-8") as full_disk:

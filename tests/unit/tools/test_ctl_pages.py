@@ -59,6 +59,8 @@ class Completion(unittest.TestCase):
                     f.write(ctl("completion", shell))
                     f.flush()
                     subprocess.run([shell, "-n", f.name], check=True, timeout=60)
+            else:
+                print(f"\nSKIPPED: the syntax check of the completion script: {shell} is not installed")
 
     def test_what_shells_are_told(self):
         """Each word with what it is, for zsh and fish to show."""
@@ -76,6 +78,7 @@ class ManPages(unittest.TestCase):
             made = sorted(glob.glob(f"{man}/*.1"))
             self.assertLessEqual({f"{man}/holdfast{name}.1" for name in ("ctl", "ctl-sale", "ctl-audit", "-chaos")}, set(made))
             if not shutil.which("groff"):
+                print("\nSKIPPED: the check of the man pages: groff is not installed")
                 self.skipTest("no groff")
             for page in made:
                 done = subprocess.run(["groff", "-man", "-ww", "-z", "-Kutf8", page], capture_output=True, text=True,
