@@ -6,6 +6,8 @@ import subprocess
 import sys
 import time
 
+from skips import skip_part
+
 ETH_P_ALL = 3
 OWN_NETWORK = "HOLDFAST_TEST_OWN_NETWORK"
 
@@ -17,6 +19,8 @@ def enter_network():
     elif os.geteuid() == 0:
         os.environ[OWN_NETWORK] = "1"
         os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
+    else:
+        skip_part("the capture of network traffic", "a network namespace needs root")
     return OWN_NETWORK in os.environ
 
 
