@@ -147,11 +147,12 @@ def write_line(shop: Shop) -> None:
     shop.stage.expect(204, "DELETE", f"/v1/sales/{shop.name('line')}/entries/third", who="backend")
     shop.stage.put_sale(shop.name("full"), [sku])
     shop.order("behind", "full", lines=[{"sku": sku, "quantity": 3}], if_sold_out="line", status=202)
-    for sale, closes in (("drawn", at(3)), ("to-draw", "2110-01-01T00:00:00Z")):
-        shop.stage.put_sale(shop.name(sale), [shop.name("C")], allocation="draw", draws_at=closes,
+    for sale in ("drawn", "to-draw"):
+        shop.stage.put_sale(shop.name(sale), [shop.name("C")], allocation="draw", draws_at="2110-01-01T00:00:00Z",
                             draw_source="the number of Sunday", payment_timeout_ms=MONTH_MS)
         for n in range(5):
             shop.enter(sale, f"u{n}", shop.name("C"), 1)
+    shop.do("PATCH", f"/v1/sales/{shop.name('drawn')}", {"draws_at": at(0)})
     draw = f"/v1/sales/{shop.name('drawn')}/draw"
     shop.wait_for(draw, "state", "sealed")
     shop.do("POST", draw, {"value": "4711"})

@@ -8,8 +8,6 @@ import concurrent.futures
 import hashlib
 import hmac
 import json
-import os
-import pwd
 import random
 import subprocess
 import time
@@ -292,7 +290,7 @@ def test_sums():
 
 
 def test_postgresql():
-    by_ctl = "holdfastctl:" + pwd.getpwuid(os.geteuid()).pw_name
+    by_ctl = "local"  # the credential admin/local
     shop.audit()
     assert shop.rows("SELECT payment_id, event_id, outcome, returned_by FROM holdfast.payments ORDER BY sequence") == [
         "ch1|e1|paid|", "ch2|e3|rejected|admin", "ch3|e4|unmatched|corrected",
