@@ -55,8 +55,9 @@ def in_time(condition: object, what: object) -> None:
 
 
 @contextlib.contextmanager
-def within(limit_s: float, what: str) -> Iterator[None]:
-    """Raises TooSlow if the block takes limit_s or longer, whether its assertions held or not."""
+def within(limit_s: float, what: str, excuses_failure: bool = False) -> Iterator[None]:
+    """Raises TooSlow if the block takes limit_s or longer. A failed assertion in the block is final, unless the assertion
+    only holds within the limit: excuses_failure says so."""
     begun = time.monotonic()
 
     def check() -> None:
@@ -65,6 +66,7 @@ def within(limit_s: float, what: str) -> Iterator[None]:
     try:
         yield
     except AssertionError:
-        check()
+        if excuses_failure:
+            check()
         raise
     check()

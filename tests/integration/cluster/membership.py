@@ -106,7 +106,8 @@ def test_grow():
         for attempt in attempts():
             if not fourth.running():
                 fourth.start(members=[fourth])
-                c.wait_ready()
+                c.wait_ready([fourth])
+                leave(c, join(c))  # the process that stops must have known another voter
             with attempt, within(HAND_OVER_S, "an only node has nobody to wait for"):
                 assert fourth.stop() == 0
 
