@@ -1,5 +1,5 @@
 /* credential: who a process or a person is, and the key that proves it. The key is derived from the cluster's root key
- * and the name, so nodes, which alone have the root key, can check it without a list. docs/internals/adr/0064 */
+ * and the name, so nodes, which alone have the root key, can check it without a list. docs/internals/adr/0005 */
 #ifndef PROTO_CREDENTIAL_H
 #define PROTO_CREDENTIAL_H
 

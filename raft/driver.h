@@ -135,7 +135,7 @@ int driver_start(struct driver *d, uint64_t now_ms, uint64_t term, uint64_t vote
 /* A node that refills, has nothing, and that no leader has called: it may be of a new cluster. */
 bool driver_is_blank(const struct driver *d);
 /* A blank node begins a new cluster with these members, and votes from now on. The caller knows that
- * no member has data; term: the newest that any of them is in (docs/internals/adr/0039). */
+ * no member has data; term: the newest that any of them is in (docs/internals/adr/0010). */
 void driver_found(struct driver *d, uint64_t now_ms, uint64_t term,
                   const struct membership *bootstrap);
 

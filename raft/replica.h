@@ -69,7 +69,7 @@ struct replica_ticket {
     uint8_t data[REPLICA_TICKET_SIZE_MAX];
 };
 
-/* A node's clocks, read together (docs/internals/adr/0016). */
+/* A node's clocks, read together (docs/internals/adr/0008). */
 struct replica_clock {
     uint64_t monotonic_ns; /* > 0; 0 in a message: it carries no clocks */
     uint64_t wall_ms;
@@ -108,7 +108,7 @@ struct replica_hooks {
     void (*removed)(void *ctx);
     /* Twice a second each peer is asked for its clocks, over the link that entries take: clock_read
      * fills what this node answers, clock_sample gets what a peer did. The replica reads nothing
-     * out of them. NULL: no clocks are told, or none are wanted. docs/internals/adr/0016 */
+     * out of them. NULL: no clocks are told, or none are wanted. docs/internals/adr/0008 */
     void (*clock_read)(void *ctx, struct replica_clock *clock);
     void (*clock_sample)(void *ctx, uint64_t from_id, const struct replica_clock *clock,
                          uint64_t sent_ns, uint64_t received_ns);
@@ -166,7 +166,7 @@ bool replica_log_is_empty(const struct replica *r);
 bool replica_is_blank(const struct replica *r);
 /* A blank node begins a new cluster with these members, as each of them does with the same list.
  * Only when every member was heard and none has data; term: the newest that any of them is in
- * (docs/internals/adr/0039). hooks.settled follows. */
+ * (docs/internals/adr/0010). hooks.settled follows. */
 void replica_found(struct replica *r, const struct replica_member *members, size_t count,
                    uint64_t term);
 

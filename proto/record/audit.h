@@ -1,4 +1,4 @@
-/* audit: what the audit log says was done, and what came of it, with the names that people see. docs/internals/adr/0065 */
+/* audit: what the audit log says was done, and what came of it, with the names that people see. docs/internals/adr/0005 */
 #ifndef PROTO_AUDIT_H
 #define PROTO_AUDIT_H
 

@@ -1,5 +1,5 @@
 /* Changing a setting of the whole cluster, because an administrator asked for it: raising the format in
- * force (docs/internals/adr/0019), or saying that there is no PostgreSQL (docs/internals/adr/0041).
+ * force (docs/internals/adr/0019), or saying that there is no PostgreSQL (docs/internals/adr/0040).
  *
  * What it owns: the one request that is under way here, and the rules that need more than the state
  * machine knows: every member must have said that its program reads the new format, every database

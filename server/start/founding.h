@@ -1,4 +1,4 @@
-/* founding: how a cluster begins (docs/internals/adr/0039).
+/* founding: how a cluster begins (docs/internals/adr/0010).
  *
  * A node with an empty data directory does not know whether it is to begin a cluster, to join one,
  * or was a member and lost its disk. Until it does it *waits*: it refills as far as raft/ is

@@ -121,7 +121,7 @@ void checkpoint_flush(struct checkpoint *c);
 /* The digest, when begin could not know it yet; before end. */
 void checkpoint_set_digest(struct checkpoint *c, uint64_t digest);
 /* No more blocks: commit, or give up (blocks that still come are dropped). done follows. A commit
- * leaves the disk to others most of the time, for up to ten seconds (docs/internals/adr/0031), unless
+ * leaves the disk to others most of the time, for up to ten seconds (docs/internals/adr/0007), unless
  * somebody waits for it. */
 void checkpoint_end(struct checkpoint *c);
 void checkpoint_cancel(struct checkpoint *c);

@@ -2,7 +2,7 @@
  *
  * When a transaction is committed LMDB hands all its pages to the kernel, calls fdatasync, and
  * writes its root. That is hundreds of megabytes at once, and whoever else syncs on this disk, the
- * log above all, waits for a fifth of a second and more (docs/internals/adr/0031). LMDB has no hook there. So
+ * log above all, waits for a fifth of a second and more (docs/internals/adr/0007). LMDB has no hook there. So
  * this file takes the place of fdatasync for the whole program: on a thread that wants it the file
  * is first written in pieces, with a rest after each, so that little is left for the sync itself.
  * Elsewhere it is the one of the C library.

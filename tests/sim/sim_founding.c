@@ -1,4 +1,4 @@
-/* sim_founding: nodes begin as in production (docs/internals/adr/0039), with --founding. Every node has the flag
+/* sim_founding: nodes begin as in production (docs/internals/adr/0010), with --founding. Every node has the flag
  * --new-cluster for all of its life: it starts blank, asks the others, and founds when the rule of
  * server/start/founding_rule.h says so; one whose disk was lost is told to begin, too.
  *

@@ -1,4 +1,4 @@
-/* The two upper bounds of events that stay in memory after PostgreSQL has them (docs/internals/adr/0058): their number, and the
+/* The two upper bounds of events that stay in memory after PostgreSQL has them (docs/internals/adr/0006): their number, and the
  * changes of sales among them. What is within them can be written again; a shop can always change its sales. */
 #include <setjmp.h>
 #include <stdarg.h>

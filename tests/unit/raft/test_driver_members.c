@@ -539,7 +539,7 @@ static void test_new_log_settles_when_durable(void **state)
     world_destroy(w);
 }
 
-/* ---- a new cluster: docs/internals/adr/0039 ---- */
+/* ---- a new cluster: docs/internals/adr/0010 ---- */
 
 static void test_blank_node_founds(void **state)
 {

@@ -1,4 +1,4 @@
-/* When nodes without data may begin a cluster: docs/internals/adr/0039. */
+/* When nodes without data may begin a cluster: docs/internals/adr/0010. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

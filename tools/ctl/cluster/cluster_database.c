@@ -1,4 +1,4 @@
-/* cluster database: whether the cluster has PostgreSQL (docs/internals/adr/0041), and changing a setting of the
+/* cluster database: whether the cluster has PostgreSQL (docs/internals/adr/0040), and changing a setting of the
  * whole cluster. The leader decides (server/group/settings.c); what it refuses is printed in its words. */
 #include <inttypes.h>
 

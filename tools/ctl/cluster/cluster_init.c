@@ -1,4 +1,4 @@
-/* cluster init: begins a cluster, once (docs/internals/adr/0039).
+/* cluster init: begins a cluster, once (docs/internals/adr/0010).
  *
  *     ask any node for the list of members → look at each by itself → say what will be done, confirm
  *     → migrate its databases → tell a node to begin → wait until one leads and all are ready

@@ -1,4 +1,4 @@
-/* shard: one shard on its way from a PostgreSQL server to another (docs/internals/adr/0047). The steps are
+/* shard: one shard on its way from a PostgreSQL server to another (docs/internals/adr/0006). The steps are
  * functions of the schema (storage/postgres/schema/functions/move_shard.sql). */
 #ifndef TOOLS_CTL_SHARD_H
 #define TOOLS_CTL_SHARD_H
