@@ -41,6 +41,7 @@ from cluster import Cluster, Node
 from disks import Disk
 from faults import needs
 from gateway_harness import NODE_ENVIRONMENT
+from link_keys import needs_cluster_key
 from links import Links, Namespaces
 from postgres import Postgres
 from processes import PATIENCE_S, Found, Process, complaints, free_port, is_stopped, wait_until
@@ -292,8 +293,10 @@ class Stand(Cluster):
         self.logs = str(logs or self.directory / "logs")
         if _chosen is None:
             self._make_directory()
+        cluster_key = _chosen is None and needs_cluster_key(str(programs.path(self.build, "holdfastd")),
+                                                            map(str, [*node_options, *gateway_options]))
         super().__init__(build, nodes=0, folder=str(self.directory), gateway=False, gateway_options=gateway_options,
-                         secrets=self.chosen.get("secrets"))
+                         secrets=self.chosen.get("secrets"), cluster_key=cluster_key)
         self.once("secrets", self.stage.secrets)
         self.links = (Namespaces if self.network_kind == "namespaces" else Links)(self)
         self.nodes = [StandNode(self, i + 1) for i in range(nodes)]

@@ -23,7 +23,6 @@ that up may be run again after anything.
 Failure modes: a process that ends, or a cluster that is not ready in time: the tail of the log that matters is shown,
 what this run started is stopped, data stay. A shop that never started is forgotten (demo_shop.py).
 """
-import contextlib
 import json
 import os
 import pathlib
@@ -39,7 +38,8 @@ import demo_postgres
 import demo_shop
 import programs
 from demo_files import FAILURE, OK, POLL_S, REFUSED, SECOND, Directory, Failed, clean_environment, hint, say
-from processes import Child, start_time
+from link_keys import needs_cluster_key
+from processes import Child, Group, start_time
 
 GRACE_S = 15  # to end by itself
 # In the order in which they depend on each other, so that the last orders still reach the last webhook. PostgreSQL's word
@@ -105,12 +105,10 @@ class Demo(Directory):
         stopped, killed = 0, 0
         for prefix, number in STAGES:
             children = [c for c in (self.child(name) for name in names if name.startswith(prefix)) if c.poll() is None]
+            if prefix == "shop":  # it may be a script that has started a server; it leads its process group
+                children = [Group(child.pid, child.started) for child in children]
             for child in children:
-                if prefix == "shop":  # it may be a script that has started a server; it leads its process group
-                    with contextlib.suppress(ProcessLookupError):
-                        os.killpg(child.pid, number)
-                else:
-                    child.send_signal(number)
+                child.send_signal(number)
             give_up = time.monotonic() + GRACE_S
             for child in children:
                 try:
@@ -142,6 +140,19 @@ class Demo(Directory):
             if os.access(place, os.X_OK):
                 return str(place.resolve())
         raise Failed(f"no {name}: not at {', '.join(map(str, places))}", "ninja -C build, or holdfastctl demo up --bin DIR")
+
+    def choose_keys(self) -> None:
+        """Changes to the cluster key if --bin or --node-config requires it."""
+        if self.link_keys().cluster_key or not needs_cluster_key(self.program("holdfastd"), self.node_settings()):
+            return
+        if any(self.is_up(f"node-{n['id']}") for n in self.state["nodes"]):
+            say("the demo keeps its root key until all of its nodes are stopped")
+            return
+        users = ["shop", *demo_gateways.names(self)]  # the nodes will no longer accept their credentials
+        self.stop(users)
+        for name in users:
+            self.state["processes"].pop(name, None)
+        self.create_cluster_key()
 
     def start_nodes(self) -> None:
         s, program = self.state, self.program("holdfastd")
@@ -235,6 +246,7 @@ class Demo(Directory):
         self.state["processes"] = {name: of for name, of in self.state["processes"].items() if self.is_up(name)}
         try:
             if not already:
+                self.choose_keys()
                 self.write_secrets()
                 demo_postgres.up(self)
                 self.wait_from_now()  # new databases can take a minute
@@ -254,7 +266,7 @@ class Demo(Directory):
             raise Failed("", status=e.status if isinstance(e, Failed) else FAILURE) from None
         say("it is up already" if already else "it is up")
         if self.link_keys().cluster_key:
-            say("this demo uses the old cluster key, so its links are not encrypted; a new demo uses credentials")
+            say("this demo uses the old cluster key, and links that use it are not encrypted; the default is credentials")
         hint(f". {self.dir}/env, then: holdfastctl status")
         return {"dir": self.dir, **{key: self.state["addresses"].get(key) for key in ("url", "admin_url", "urls", "endpoints")},
                 "postgres_url": self.text("postgres", "url") or None, "env": self.path("env"),

@@ -21,6 +21,7 @@ KEYS = ("admin", "backend", "viewer", "payments")
 SECRETS = {"api_keys_file": "api-keys", **{f"{k}_key_file": f"{k}.key" for k in KEYS},
            "user_token_secret_file": "user-token", "payment_secret_file": "payment-webhook", "checkout_secret_file": "checkout",
            "shop_webhook_secret_file": "shop-webhook"}  # the last: of the sink that tools/demo adds
+CLUSTER_KEY = "secrets/cluster-key"  # a demo that has this file uses it instead of a root key
 # What shells and programs of the demo are told, and where the state has it.
 VARIABLES = {
     "HOLDFAST_ENDPOINTS": ("addresses", "endpoints"), "HOLDFAST_CLUSTER_KEY_FILE": ("secrets", "cluster_key_file"),
@@ -169,9 +170,21 @@ class Directory:
     # ---- secrets, environment ----
 
     def link_keys(self) -> LinkKeys:
-        """A demo that an earlier release created keeps its cluster key: shells and contexts may name that file."""
-        old = self.path("secrets/cluster-key")
+        """A demo that has a cluster key keeps it: shells and contexts may name that file."""
+        old = self.path(CLUSTER_KEY)
         return LinkKeys(old, cluster_key=True) if os.path.exists(old) else LinkKeys.in_folder(self.path("secrets"))
+
+    def node_settings(self) -> list[str]:
+        """Returns the lines of --node-config. If the file cannot be read, the nodes report that."""
+        try:
+            with open(self.state.get("node-config", os.devnull), encoding="utf-8-sig", errors="replace") as file:
+                return file.readlines()
+        except OSError:
+            return []
+
+    def create_cluster_key(self) -> None:
+        os.makedirs(self.path("secrets"), 0o700, exist_ok=True)
+        LinkKeys(self.path(CLUSTER_KEY), cluster_key=True).create()
 
     def write_secrets(self) -> None:
         for name in ("secrets", "log"):

@@ -1,7 +1,7 @@
 """The shop of a demo (`demo up --shop`): a program that the demo runs, or the URL of one that runs elsewhere.
 
-In the state, "shop" is the shop that this run uses, and "shop_started" is the last one with which the demo came up. A run
-that fails returns to that one, so a mistake in --shop does not outlast the command.
+In the state, "shop" is the shop that this run uses, and "shop_started" is the last one with which the demo came up, or
+null. A run that fails returns to that one, so a mistake in --shop does not outlast the command.
 """
 import ast
 import os
@@ -17,6 +17,7 @@ if typing.TYPE_CHECKING:
     from demo import Demo
 
 PYTHON = "/usr/bin/python3"
+DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
 def is_url(shop: str) -> bool:
@@ -57,14 +58,15 @@ def parse(option: str) -> str:
         valid = False
     if not valid:
         raise Failed(f"the shop's URL {option} must have the form http://HOST:PORT or http://HOST:PORT/PATH", status=USAGE)
+    if url.port == DEFAULT_PORTS[url.scheme]:  # browsers omit it from an origin, so the gateway refuses it
+        option = url._replace(netloc=url.netloc.rpartition(":")[0]).geturl()
     return option.rstrip("/")
 
 
 def choose(demo: "Demo", shop: str | None) -> None:
     """Makes this the demo's shop; None removes it. Stops the processes that were started for another one."""
     state = demo.state
-    if demo.is_up("shop") and "shop_started" not in state and "shop" not in demo.started:
-        state["shop_started"] = state["shop"]  # an earlier release did not record it
+    state.setdefault("shop_started", state.get("shop"))  # an earlier release did not record it
     if shop != state.get("shop"):
         demo.stop(["shop"])
         state["processes"].pop("shop", None)

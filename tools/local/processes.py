@@ -236,6 +236,28 @@ class Child:
             os.close(self.fd)
 
 
+class Group(Child):
+    """The process group that a running Child leads. It has ended when its last member has. Until then, the kernel gives
+    the leader's pid to no other process."""
+
+    def poll(self):
+        if self.returncode is None:
+            rows = (_stat(pid) for pid in os.listdir("/proc") if pid.isdigit())
+            if not any(row and row[0] not in ("Z", "X") and int(row[2]) == self.pid for row in rows):
+                self.returncode = UNKNOWN_STATUS
+        return self.returncode
+
+    def send_signal(self, number):
+        if self.poll() is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.pid, number)
+
+    def wait(self, timeout=PATIENCE_S):
+        if not wait_until(self.poll, timeout, every_s=0.05):
+            raise subprocess.TimeoutExpired(f"process group {self.pid}", timeout)
+        return self.returncode
+
+
 class Found(Process):
     """A process that an earlier command started with a log file."""
 

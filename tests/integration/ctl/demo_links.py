@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import pathlib
+import signal
 import urllib.request
 
 import harness  # noqa: F401
@@ -17,6 +18,7 @@ CAN_CAPTURE = enter_network()  # before ctl_case takes its argument
 
 from ctl_case import BASE, OK, Case, Demo, main, remove_all  # noqa: E402
 from link_keys import LinkKeys  # noqa: E402
+from processes import start_time, wait_until  # noqa: E402
 from programs import write_private  # noqa: E402
 
 BUYER = "buyer-4711"
@@ -33,6 +35,12 @@ def place_order(demo, url, number):
     request = urllib.request.Request(url + "/v1/orders", json.dumps(body).encode(), headers)
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as answer:
         assert answer.status == 201
+
+
+def kill(demo, name):
+    pid = demo.pid(name)
+    os.kill(pid, signal.SIGKILL)
+    assert wait_until(lambda: start_time(pid) is None)
 
 
 class Links(Case):
@@ -87,6 +95,26 @@ class Links(Case):
         self.assertIn("not encrypted", demo.run("demo", "up", "--dir", demo.dir)[2])
         for heard in self.capture(demo):
             self.assertTrue(BUYER.encode() in heard)
+
+    def test_a_root_key_in_the_node_configuration(self):
+        """It takes effect in a new demo, and in a demo that had its own root key and was stopped."""
+        root, config = os.path.join(BASE, "own.key"), os.path.join(BASE, "own.ini")
+        write_private(root, os.urandom(32).hex())
+        for name in ("own-new", "own-later"):
+            demo = Demo(name, "--no-postgres", "--nodes", "1", "--node-config", config)
+            self.addCleanup(demo.down)
+            if name == "own-later":
+                write_private(config, f"# root-key-file = {root}\n")
+                self.assertTrue(demo.up().info["secrets"]["cluster_key_file"].endswith(".credential"))
+                kill(demo, "node-1")
+            write_private(config, f"root-key-file = {root}\n")
+            demo.up()
+            credential = os.path.join(BASE, name + ".credential")
+            demo.json("credential", "create", "admin/own", credential, "--root-key-file", root)
+            os.replace(credential, demo.info["secrets"]["cluster_key_file"])
+            kill(demo, "gateway")
+            demo.up().json("sku", "put", "A")
+            self.assertIn("credential=admin/own", pathlib.Path(demo.dir, "log/gateway.log").read_text())
 
 
 if __name__ == "__main__":

@@ -57,6 +57,14 @@ class Shops(Case):
         self.demo.up()
         self.assert_running("gateway", "shop")
 
+    def test_a_server_that_ignores_sigterm(self):
+        ignore = "import signal\nsignal.signal(signal.SIGTERM, signal.SIG_IGN)\nsignal.alarm(200)\n"
+        server = write("stubborn.py", ignore + SERVER)
+        self.up(write("stubborn.sh", f"#!/bin/sh\n/usr/bin/python3 {server}\necho ended\n", 0o755))
+        status, _, err = run("demo", "down", "--dir", self.demo.dir)
+        self.assertEqual((status, "were killed" in err), (OK, True), err)
+        self.assertFalse(listens(self.demo.state()["shop-server"]["port"]))
+
     def test_python_files(self):
         for name, mode in (("plain.py", 0o644), ("executable.py", 0o755), ("no-suffix", 0o644), ("no-first-line", 0o755)):
             path = write(name, SERVER, mode)
@@ -72,6 +80,29 @@ class Shops(Case):
         self.assertIn(f"--allow-origin={origin}", self.gateway_options())
         self.assertIn(f"--checkout-url={origin}/store/checkout?order={{token}}", self.gateway_options())
         self.assertIn(f"export HOLDFAST_SHOP_URL={origin}/store\n", pathlib.Path(self.demo.info["env"]).read_text())
+
+    def test_a_url_with_a_default_port(self):
+        """Neither the demo nor the gateway connects to a shop's URL."""
+        for given, origin, path in (("http://localhost:80", "http://localhost", ""),
+                                    ("https://[::1]:443/store/", "https://[::1]", "/store"),
+                                    ("http://localhost:443", "http://localhost:443", "")):
+            self.up(given)
+            self.assertIn(f"--allow-origin={origin}", self.gateway_options())
+            self.assertIn(f"--checkout-url={origin}{path}/checkout?order={{token}}", self.gateway_options())
+
+    def test_the_shop_of_an_earlier_release_survives_a_failed_start(self):
+        working = write("earlier.py", SERVER)
+        self.up(working)
+        self.assertEqual(run("demo", "down", "--dir", self.demo.dir)[0], OK)
+        state = self.demo.state()
+        del state["shop_started"]
+        pathlib.Path(self.demo.dir, "demo.json").write_text(json.dumps(state))
+        config = write("node.ini", "no-such-option = 1\n")
+        self.assertEqual(run("demo", "up", "--dir", self.demo.dir, "--node-config", config)[0], FAILURE)
+        self.assertEqual(self.demo.state().get("shop"), working)
+        write("node.ini", "")
+        self.demo.up()
+        self.assert_running("gateway", "shop")
 
     def test_what_cannot_be_a_shop_changes_nothing(self):
         before = self.demo.state()

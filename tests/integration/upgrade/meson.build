@@ -18,6 +18,11 @@ test('upgrade-demo', find_program('python3'),
   args: [files('upgrade_demo.py'), 'feda2b08', meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
+# Today's demo and fault tool with the node of a release that has no root key.
+test('earlier-programs', find_program('python3'),
+  args: [files('earlier_programs.py'), '6223a82', meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
 # With PostgreSQL, and payments of before, in between and after.
 test('upgrade-payments', find_program('python3'),
   args: [files('upgrade_payments.py'), '4bd068a', meson.project_build_root()],
