@@ -9,6 +9,7 @@ import time
 
 import harness  # noqa: F401
 from ctl_case import BASE, CLUSTER, OK, REFUSED, USAGE, Case, main, remove_all, start
+from link_keys import LinkKeys
 
 
 def setUpModule():
@@ -201,6 +202,13 @@ class StockFiles(Case):
         self.expect(REFUSED, "sku", "import", "-", stdin=serials,
                     says=f"the file has 100001 new SKUs, and the cluster has room for {room} more")
         self.expect(REFUSED, "sku", "get", "serial-0")
+
+    def test_stock_staff_import_new_skus(self):
+        keys = LinkKeys.in_folder(os.path.join(CLUSTER.dir, "secrets"))
+        for kind in ("warehouse", "manager"):
+            as_staff = ("--cluster-key-file", keys.credential(f"{kind}/tom"))
+            self.expect(OK, "sku", "import", "-", *as_staff, stdin=f"sku,received\nnew-by-{kind},5\n")
+            self.assertEqual(CLUSTER.json("sku", "get", f"new-by-{kind}")["available"], 5)
 
     def test_a_reason_that_is_too_long(self):
         self.expect(USAGE, "sku", "import", "-", "--reason", "r" * 121, stdin="sku,received\nq-1,1\n",

@@ -316,18 +316,25 @@ static void refuse_alike_rows(struct import *m)
     free(rows);
 }
 
-static enum ctl_exit read_format(struct import *m)
+static enum ctl_exit read_status(struct import *m)
 {
     Holdfast__Response *response;
     enum ctl_exit rv = ctl_read_status(m->ctl, CLIENT_TARGET_LEADER, &response);
     if (rv == CTL_OK) {
-        m->format = response->node_status->format;
+        const Holdfast__NodeStatusResult *status = response->node_status;
+        m->format = status->format;
+        for (size_t i = 0; i < status->n_limits; i++) {
+            if (strcmp(status->limits[i]->name, "skus_max") == 0) {
+                m->skus_max = status->limits[i]->max;
+            }
+        }
         ctl_free(response);
     }
     return rv;
 }
 
-/* Only the leader's metrics have it. Those of an older release do not: 0 then. */
+/* For a leader of an earlier release, whose status lacks the limits. Its metrics may lack this one too: 0 then. Credentials
+ * for stock work may not read metrics, but such a leader knows no credentials. */
 static enum ctl_exit read_skus_max(struct import *m)
 {
     static const char name[] = "\nholdfast_skus_max ";
@@ -350,7 +357,7 @@ static enum ctl_exit refuse_too_many(struct import *m)
     for (size_t i = 0; i < m->count; i++) {
         created += m->changes[i].now == NULL ? 1 : 0;
     }
-    enum ctl_exit rv = created > 0 ? read_skus_max(m) : CTL_OK;
+    enum ctl_exit rv = created > 0 && m->skus_max == 0 ? read_skus_max(m) : CTL_OK;
     size_t free = m->skus_max > m->known.count ? m->skus_max - m->known.count : 0;
     if (rv == CTL_OK && m->skus_max != 0 && created > free) {
         stock_file_fault(&m->file, 0,
@@ -364,7 +371,7 @@ static enum ctl_exit refuse_too_many(struct import *m)
 
 enum ctl_exit import_plan(struct import *m)
 {
-    enum ctl_exit rv = read_format(m);
+    enum ctl_exit rv = read_status(m);
     rv = rv == CTL_OK ? known_skus_read(m->ctl, CLIENT_TARGET_LEADER, 0, &m->known) : rv;
     if (rv != CTL_OK) {
         return rv;
