@@ -1,7 +1,7 @@
 # Three real nodes: kills, a lost disk, a drain.
 test('cluster-smoke',
   executable('cluster_smoke', 'cluster_smoke.c', dependencies: [net, libsodium, libuv]), args: [holdfastd],
-  suite: ['cluster', 'threads'], timeout: 300)
+  suite: ['main', 'threads'], timeout: 300)
 
 # Health, alerts and figures agree with what is so. One test: tests/integration/cluster/alerts.py build Monitored.test_postgres_is_away
 test('alerts', find_program('python3'), args: [files('alerts.py'), meson.project_build_root()],
@@ -22,7 +22,7 @@ test('limits-raised', find_program('python3'), args: [files('limits.py'), meson.
 foreach part : ['cluster', 'database']
   test('backup-' + part, find_program('python3'),
     args: [files('backup.py'), meson.project_build_root(), '--only', part],
-    depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: 'cluster', timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: part == 'database' ? 'main' : 'cluster', timeout: 300)
 endforeach
 
 # Keys, names and limits of the host. One: tests/integration/cluster/configuration.py GATEWAY NODE HOLDFASTCTL NAME
@@ -52,7 +52,7 @@ endforeach
 foreach name : ['grow', 'replace', 'move', 'mistakes', 'rolling', 'guards', 'drain']
   test('membership-' + name, find_program('/usr/bin/python3'),
     args: [files('membership.py'), meson.project_build_root(), '--only', name],
-    depends: [holdfastd, holdfastctl, holdfast_gateway], suite: 'cluster', timeout: 300)
+    depends: [holdfastd, holdfastctl, holdfast_gateway], suite: name in ['grow', 'replace'] ? 'main' : 'cluster', timeout: 300)
 endforeach
 
 # Disks that fail, fill, hang or crawl. One case: tests/integration/cluster/disk_trouble.py BUILD log stuck
@@ -108,4 +108,4 @@ test('memcheck', find_program('python3'), args: [files('memcheck.py'), holdfast_
 
 # A cluster that sells changes over to credentials and encrypted links.
 test('credentials', find_program('python3'), args: [files('credentials.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

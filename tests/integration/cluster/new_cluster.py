@@ -51,9 +51,12 @@ def waits(cluster, node, phrase):
 
 
 def nobody_leads(cluster):
-    for _ in range(QUIET_S * 5):  # counted, so that a stall of the machine does not use up the time
+    quiet_s = 0.0
+    while quiet_s < QUIET_S:
+        begun = time.monotonic()
         assert cluster.leader() is None
         time.sleep(0.2)
+        quiet_s += min(time.monotonic() - begun, QUIET_S / 2)  # one stall of the machine does not use up the time
 
 
 def units(cluster):

@@ -1,5 +1,5 @@
 test('gateway_people', find_program('python3'), args: [files('gateway_people.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('ids', find_program('python3'), args: [files('ids.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
@@ -18,19 +18,19 @@ test('refusals', find_program('python3'), args: [files('refusals.py'), meson.pro
 # The gateway in front of a real node. Again, one of them: tests/integration/gateway/gateway_http.py GATEWAY NODE NAME
 foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_tokens', 'gateway_traces']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: ['cluster', 'threads'], timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
+    suite: ['main', 'threads'], timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
 endforeach
 
 # They measure memory and time, which thread sanitizers change.
 foreach name : ['gateway_shares', 'gateway_hot_sales', 'gateway_refuses']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, faultclock])
+    suite: name == 'gateway_refuses' ? 'main' : 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, faultclock])
 endforeach
 
 # Debian's Python has python3-jsonschema.
 test('openapi_sale', find_program('/usr/bin/python3'),
   args: [files('openapi_sale.py'), holdfast_gateway, holdfastd],
-  suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
 
 test('gateway_port', find_program('python3'), args: [files('gateway_port.py'), holdfast_gateway, holdfastd],
   suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
@@ -41,4 +41,4 @@ test('nginx_front', find_program('python3'), args: [files('nginx_front.py'), hol
 # The same arguments.
 test('token_claims', find_program('python3'),
   args: [files('token_claims.py'), holdfast_gateway, holdfastd, holdfastctl],
-  suite: 'cluster', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])
+  suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])

@@ -33,12 +33,12 @@ foreach name, tests : {
 }
   test('moving-shards-' + name, find_program('python3'),
     args: [files('moving_shards.py'), meson.project_build_root(), tests],
-    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: name == 'moves' ? 'main' : 'cluster', timeout: 300)
 endforeach
 
 # Clusters without PostgreSQL. One test: tests/integration/postgres/no_database.py build test_refused_where_one_is_configured
 test('no-database', find_program('python3'), args: [files('no_database.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
 
 # The part of the above that ThreadSanitizer can check in reasonable time.
 if get_option('b_sanitize') == 'thread'
@@ -83,8 +83,8 @@ foreach name, tests : {
               'test_a_database_that_cannot_be_written', 'test_new_shards'],
 }
   test('relay-' + name, find_program('python3'), args: [files('relay_webhooks.py'), meson.project_build_root(), tests],
-    depends: [holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
+    depends: [holdfast_relay, holdfastctl], suite: name == 'events' ? 'main' : 'cluster', timeout: 300)
 endforeach
 
 test('relay-nats', find_program('python3'), args: [files('relay_nats.py'), meson.project_build_root()],
-  depends: [holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfast_relay, holdfastctl], suite: 'main', timeout: 300)

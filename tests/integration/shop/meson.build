@@ -1,30 +1,30 @@
 test('order-changes', find_program('python3'), args: [files('order_changes.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('payments', find_program('python3'), args: [files('payments.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 # Refunds at the payment platform, and chargebacks.
 test('payment-refunds', find_program('python3'), args: [files('payment_refunds.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 # What Stripe, Adyen and PayPal tell of a payment's life, through examples/payments/platforms.py.
 test('payment-platforms', find_program('python3'), args: [files('payment_platforms.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('stock-ledger', find_program('python3'), args: [files('stock_ledger.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 # One sale from draft to reopening.
 test('sales', find_program('python3'), args: [files('sales.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('invitations', find_program('python3'), args: [files('invitations.py'), meson.project_build_root()],
-  depends: [first_format, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 120)
+  depends: [first_format, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
 
 # Orders that have left memory. One test: tests/integration/shop/old_orders.py build test_one_order
 test('old-orders', find_program('python3'), args: [files('old_orders.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 600)
 
 # A rush, returns, late money and a chargeback within a year of replicated time.
 test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson.project_build_root()],
@@ -36,11 +36,11 @@ test('recalled-orders', find_program('python3'), args: [files('recalled_orders.p
 
 # Old rows go, and the audit stays green. One test: tests/integration/shop/retention.py build Retention.test_3_erase
 test('retention', find_program('python3'), args: [files('retention.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', timeout: 600)
 
 # Real processes: what they are made of must be built, and holdfastctl finds the daemons beside itself.
 test('sale-kill', find_program('python3'), args: [files('sale_kill.py'), holdfastctl, holdfast_bench],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', timeout: 300)
 
 test('rush', find_program('python3'), args: [files('rush.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'cluster', timeout: 300)
