@@ -6,8 +6,6 @@ Usage: retention.py BUILD [Retention.test_3_erase]
 """
 import glob
 import json
-import os
-import pwd
 import subprocess
 import sys
 import time
@@ -359,21 +357,32 @@ class Retention(unittest.TestCase):
 
     def test_6_histories(self):
         """Who changed sales and stock: the name is erased, and old entries are pruned."""
-        name = pwd.getpwuid(os.geteuid()).pw_name
+        name = "local"  # the credential admin/local
         ctl("sku", "adjust", "red", "+1")
         ctl("sale", "pause", "spring")
         audit()
-        entries = {table: number(f"SELECT count(*) FROM holdfast.{table} WHERE changed_by = 'holdfastctl ({name})'")
-                   for table in ("sale_changes", "stock_changes")}
-        self.assertTrue(all(entries.values()), entries)
-        self.assertEqual(ctl("user", "erase", name, "--dry-run")["changes"], sum(entries.values()))
+        # With the cluster key, a name is recorded in another form. A cluster that changed over to credentials has both.
+        tables, forms = ("sale_changes", "stock_changes"), ("{}", "holdfastctl ({})")
+        for table in tables:
+            sql(f"UPDATE holdfast.{table} SET changed_by = 'holdfastctl ({name})' WHERE changed_by = '{name}'")
+        sql(f"UPDATE holdfast.outbox SET payload = payload || jsonb_build_object('by', 'holdfastctl ({name})') "
+            f"WHERE payload ->> 'by' = '{name}'")
+        ctl("sku", "adjust", "red", "+1")
+        ctl("sale", "resume", "spring")
+        ctl("sale", "pause", "spring")
+        audit()
+
+        def entries_of(person):
+            return [number(f"SELECT count(*) FROM holdfast.{table} WHERE changed_by = '{form.format(person)}'")
+                    for table in tables for form in forms]
+        entries = entries_of(name)
+        self.assertTrue(all(entries), entries)
+        self.assertEqual(ctl("user", "erase", name, "--dry-run")["changes"], sum(entries))
         done = ctl("user", "erase", name, "--yes")
-        self.assertEqual((done["changes"], done["orders"]), (sum(entries.values()), 0))
-        new_name = f"holdfastctl ({done['pseudonym']})"
-        for table, count in entries.items():
-            self.assertEqual(number(f"SELECT count(*) FROM holdfast.{table} WHERE changed_by = '{new_name}'"), count)
+        self.assertEqual((done["changes"], done["orders"]), (sum(entries), 0))
+        self.assertEqual(entries_of(done["pseudonym"]), entries)
         self.assertEqual(number(f"SELECT count(*) FROM holdfast.outbox WHERE type IN ('sale.changed', 'stock.changed') "
-                                f"AND payload ->> 'by' = 'holdfastctl ({name})'"), 0)
+                                f"AND payload ->> 'by' IN ('{name}', 'holdfastctl ({name})')"), 0)
         audit()
         self.assertEqual(number(f"SELECT count(*) FROM holdfast.audit_log WHERE person = '{name}' AND id <= "
                                 "(SELECT max(id) FROM holdfast.audit_log WHERE action = 'person.erase')"), 0)
