@@ -7,6 +7,7 @@ import dataclasses
 import os
 
 CORES = len(os.sched_getaffinity(0))
+UNITS = CORES + 1  # Some unit tests wait for timers.
 # A cluster test waits most of the time, so more of them than cores can run together.
 CLUSTERS = min(2 * CORES, 8)
 
@@ -62,15 +63,16 @@ def clusters(suite: str) -> Run:
 QUICK = Stage(GCC, (Run(("unit", "table"), perturb=True), Run(names=("sim chain seeds from 1",), perturb=True)))
 
 STAGES = {
-    "default": Stage(GCC, (Run(("unit", "table", "tidy", "fuzz-smoke", "sim"), perturb=True), clusters("main"))),
+    "default": Stage(GCC, (
+        Run(("unit", "table", "tidy", "fuzz-smoke", "sim"), jobs=UNITS, perturb=True), clusters("main"))),
     "cluster": Stage(GCC, (clusters("cluster"),)),
     "sanitizers": Stage(ASAN, (
-        Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once")),
+        Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
         Run(names=("gateway_http", "gateway_behaviour", "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, "4bd068a", "6223a82", "feda2b08"),)),
-    "faults": Stage(GCC, (clusters("faults"),), further_builds=(FAILPOINTS,)),
+    "faults": Stage(GCC, (Run(("sim-long",), perturb=True), clusters("faults")), further_builds=(FAILPOINTS,)),
     "lint": Stage(GCC, (Run(("lint",)),), setup="lint",
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "browser": Stage(GCC, (Run(("browser",)),)),

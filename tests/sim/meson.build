@@ -8,12 +8,14 @@ sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../
   'sim_trace.c', 'sim_shrink.c', sim_commit,
   dependencies: [raft_dep, engine_dep, engine_model_dep, migrate_dep, base, threads], include_directories: root_inc)
 
+# The suite sim is in the default stage, sim-long in the stage faults.
 # 1,600 seeds in slices that may run in parallel, about 2 minutes of processor time in all; every 25th is
 # run twice and compared. A kind of fault that never strikes in a slice fails it:
 # acknowledged events that the database loses while they are in memory are rare, so these slices were chosen.
 foreach machine, count : {'chain': '200', 'engine': '120'}
   foreach first : ['1', '201', '401', '801', '1001']
-    test('sim ' + machine + ' seeds from ' + first, sim, suite: 'sim', timeout: 1800,
+    test('sim ' + machine + ' seeds from ' + first, sim, timeout: 1800,
+      suite: first in ['1', '201'] ? 'sim' : 'sim-long', priority: 1,
       args: ['--machine', machine, '--seed', first, '--count', count, '--duration', '12',
         '--twice-every', '25', '--quiet'])
   endforeach
@@ -25,7 +27,7 @@ test('sim campaign', sim, suite: 'sim', timeout: 300,
 foreach guard : [['n1', 60, 1], ['n2', 60, 1], ['n6', 900, 200], ['n10', 150, 100], ['n12', 40, 1], ['refill', 60, 1],
                  ['noop', 5, 1], ['hold', 5, 1], ['same-write', 5, 1], ['snapshot-stored', 200, 1], ['install-busy', 60, 1],
                  ['n14', 120, 300]]
-  test('sim finds ' + guard[0], sim, suite: 'sim', timeout: 300,
+  test('sim finds ' + guard[0], sim, suite: guard[1] > 500 ? 'sim-long' : 'sim', timeout: 300,
     args: ['--disable-guard', guard[0], '--count', guard[1].to_string(), '--seed', guard[2].to_string(),
       '--expect-violation', '--quiet'])
 endforeach

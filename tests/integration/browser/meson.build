@@ -8,11 +8,11 @@ foreach name : ['page', 'looks', 'brand']
   test('sale-' + name, needs, args: [in_browser, files('sale_' + name + '.py'), meson.project_build_root()],
     suite: 'browser', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
-test('dashboard', needs, args: [in_browser, files('dashboard.py')], suite: 'main', timeout: 300)
+test('dashboard', needs, args: [in_browser, files('dashboard.py')], suite: 'main', priority: 1, timeout: 300)
 test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
   timeout: 300)
 test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],
-  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
+  suite: 'main', priority: 1, timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
 test('shop-6223a82', needs,
   args: [in_browser, files('shop.py'), meson.project_build_root(), files('../../golden/format2-6223a82/shop.py')],
   suite: 'browser', timeout: 300, depends: [holdfast_gateway, first_format, holdfast_relay, holdfastctl])

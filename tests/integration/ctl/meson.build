@@ -1,6 +1,6 @@
 # The same in a cluster. One test: tests/integration/ctl/audit_log.py build test_a_person_goes
 test('audit-log', find_program('python3'), args: [files('audit_log.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', priority: 1, timeout: 600)
 
 # holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
 foreach name : ['audit', 'counts', 'resources', 'nodes', 'demo', 'operator']

@@ -87,4 +87,4 @@ foreach name, tests : {
 endforeach
 
 test('relay-nats', find_program('python3'), args: [files('relay_nats.py'), meson.project_build_root()],
-  depends: [holdfast_relay, holdfastctl], suite: 'main', timeout: 300)
+  depends: [holdfast_relay, holdfastctl], suite: 'main', priority: 1, timeout: 300)

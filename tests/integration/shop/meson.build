@@ -36,11 +36,11 @@ test('recalled-orders', find_program('python3'), args: [files('recalled_orders.p
 
 # Old rows go, and the audit stays green. One test: tests/integration/shop/retention.py build Retention.test_3_erase
 test('retention', find_program('python3'), args: [files('retention.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', priority: 1, timeout: 600)
 
 # Real processes: what they are made of must be built, and holdfastctl finds the daemons beside itself.
 test('sale-kill', find_program('python3'), args: [files('sale_kill.py'), holdfastctl, holdfast_bench],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', priority: 1, timeout: 300)
 
 test('rush', find_program('python3'), args: [files('rush.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'cluster', timeout: 300)
