@@ -361,20 +361,37 @@ static uint64_t again_ms(const struct exchange *x, const struct reply *r)
                : 0;
 }
 
-void problem_send_reply(struct exchange *x, const struct reply *r)
+static void send_refusal(struct exchange *x, const struct reply *r, const char *detail,
+                         bool retry_same_key)
 {
     enum problem p = problem_of_result((enum result)r->result);
     uint64_t retry_after_ms = again_ms(x, r);
     if (retry_after_ms != 0) {
         put_retry_after(x, retry_after_ms);
     }
-    char text[PROBLEM_TEXT_SIZE];
-    const char *detail = request_detail(x, r, text);
-    struct json_writer w = problem_begin(
-        x, p, detail != NULL ? detail : problem_fill(r, problem_says_of(r).detail, text));
+    struct json_writer w = problem_begin(x, p, detail);
     put_fields(x, &w, r);
     if (retry_after_ms != 0 && !result_is_try_again(r->result)) { /* else it is one of the fields */
         json_put(&w, "retry_after_ms", uint, retry_after_ms);
     }
+    if (retry_same_key) {
+        json_put(&w, "retry_same_key", bool, true);
+    }
     problem_end(x, &w, p);
+}
+
+void problem_send_reply(struct exchange *x, const struct reply *r)
+{
+    char text[PROBLEM_TEXT_SIZE];
+    const char *detail = request_detail(x, r, text);
+    send_refusal(x, r, detail != NULL ? detail : problem_fill(r, problem_says_of(r).detail, text),
+                 false);
+}
+
+void problem_send_early(struct exchange *x, const struct reply *r)
+{
+    send_refusal(x, r,
+                 "This refusal is not stored. Use the same Idempotency-Key for the next attempt: "
+                 "if a proxy or browser sent this request twice, the order may exist.",
+                 true);
 }

@@ -34,6 +34,9 @@ void problem_end(struct exchange *x, struct json_writer *w, enum problem p);
 
 /* What the engine refused. A replay gives the same body, bit by bit. */
 void problem_send_reply(struct exchange *x, const struct reply *reply);
+/* A refusal that the gateway decided without looking up the key (early_refusal.h). It tells the
+ * caller to keep the key. */
+void problem_send_early(struct exchange *x, const struct reply *reply);
 /* The page of a buyer sends this key for the first time. Refusals then say when to ask again. */
 bool response_is_first_try(const struct exchange *x);
 /* The same object as a value within another answer. x: who gets it. */

@@ -43,8 +43,9 @@ HEADER_PARAMETERS: dict[str, Fields] = {
     "IdempotencyKey": {"Idempotency-Key!": KEY},
     "IdempotencyKeyOptional": {"Idempotency-Key": KEY},
     "Prefer": {"Prefer": field(TEXT, "respond-async, wait=SECONDS")},
-    "FirstTry": {"Holdfast-First-Try": field(TEXT, "1: this is the first use of the key, so the gateway may refuse a user's "
-                                             "order without contacting the cluster")},
+    "FirstTry": {"Holdfast-First-Try": field(TEXT, "1: the gateway may refuse a user's order without looking up the key. Such "
+                                             "a refusal has retry_same_key. Omit the header when you resend a request that "
+                                             "got no response")},
     "IfMatch": {"If-Match": field(TEXT, "the expected ETag, a comma-separated list, or *; changes caused by orders are ignored")},
     "IfExists": {"If-Match": field(TEXT, "*: only if the resource exists (it has no ETag)")},
     "IfNoneMatch": {"If-None-Match": field(TEXT, "*: only if the resource does not exist")},

@@ -151,7 +151,9 @@ def all_schemas() -> dict[str, Schema]:
     pages = {name for route in ROUTES for name in answers_of(route).values() if name.endswith("Page")}
     kinds = {problem.code: schema_of(problem_name(problem))["$ref"] for problem in PROBLEMS}
     problem = record({"type!": TEXT, "title!": TEXT, "status!": INT, "code!": TEXT,
-                      "detail": TEXT, "field": TEXT, "retry_after_ms": INT},
+                      "detail": TEXT, "field": TEXT, "retry_after_ms": INT,
+                      "retry_same_key": {"const": True, "description": "the gateway refused a first try without looking up "
+                                         "the Idempotency-Key; use the same key for the next attempt"}},
                      "RFC 9457. Each `code` has its own schema; see docs/reference/problems.md. Later releases may add codes: "
                      "handle those according to `status`.",
                      discriminator={"propertyName": "code", "mapping": kinds})

@@ -69,6 +69,6 @@ bool refuse_early(struct exchange *x, const struct command_order *o)
     g->orders[r.result]++;
     g->refused_early++;
     x->log_index = now.index;
-    problem_send_reply(x, &r);
+    problem_send_early(x, &r);
     return true;
 }

@@ -305,7 +305,7 @@ class HoldfastSale extends HTMLElement {
         if (code && !this.words.notes[code]) console.error(body.detail) /* for who made the page */
         /* Also where the shop hides what is left. */
         if (code === "SOLD_OUT") this.refused = run.intent.kept?.body?.lines?.[(body.line ?? 1) - 1]?.sku
-        run.intent.end(index, clock.now())
+        run.intent.end(index, clock.now(), body.retry_same_key)
         run.note = code
         run.notedIn = null
         run.busy = false
@@ -331,13 +331,14 @@ class HoldfastSale extends HTMLElement {
                 this.ask()
                 return
             }
-            if (!wanted || wanted.refused) intent.begin({ path, body, state, dismissed }, clock.now())
+            const shown = run.data.order?.order_id
+            if (!wanted || wanted.refused) intent.begin({ path, body, state, dismissed, shown }, clock.now())
             this.go(true)
             await pause(SEEN_MS)
         })
     }
 
-    /* Does what the buyer wants: now (first: under a new key), or after a reload, or with a new token. */
+    /* Does what the buyer wants: now (first: right after the press), or after a reload, or with a new token. */
     async go(first) {
         const { run, clock } = this, { intent } = run, wanted = intent.open(clock.now()), ordering = wanted.path === ORDERS
         run.over = ordering ? { state: "placing" } : { state: wanted.state, waits: true }
@@ -352,8 +353,9 @@ class HoldfastSale extends HTMLElement {
             return
         }
         const early_ms = answer.code === "SALE_NOT_OPEN" ? Date.parse(answer.body.opens_at) - clock.now() : Infinity
-        if (early_ms < 5000) { /* refused for good under this key, and wanted all the same */
-            if (intent.kept.key === wanted.key) intent.begin(wanted, clock.now()) /* another tab may have done it */
+        if (early_ms < 5000) { /* wanted all the same */
+            /* A stored refusal needs a new key, which another tab may have made already. */
+            if (!answer.body.retry_same_key && intent.kept.key === wanted.key) intent.begin(wanted, clock.now())
             await pause(Math.max(early_ms, 100))
             if (run === this.run) this.go()
             return

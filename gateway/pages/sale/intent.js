@@ -6,6 +6,9 @@
  * of the first one, or does it now. So nobody orders twice, and no order is lost. Another press of the button is another
  * intent only after the answer to this one is known.
  *
+ * A refusal with retry_same_key does not prove that there is no order: a proxy or the browser may have sent the request
+ * twice. The next press therefore reuses the key, unless the buyer has been shown another order since.
+ *
  * All tabs of a browser share it: a press in a second tab is the same intent. All times are the shop's. Another user of
  * the same browser has intents of their own. */
 const WANTED_MS = 15 * 60000 /* an older one is nobody's wish any more; whether it became an order is in the sale's state */
@@ -70,9 +73,11 @@ export class Intent {
         }
     }
 
-    /* what: {path, body, state: in which the page offers this, dismissed: the order that has ended before it}. */
+    /* what: {path, body, state: in which the page offers this, dismissed: the order that has ended before it,
+     * shown: the id of the buyer's order at the time of the press, if there is one}. */
     begin(what, now) {
-        this.write({ ...what, key: makeKey(), since: now })
+        const { spare } = this.kept ?? {}, reuses = spare && spare.path === what.path && spare.shown === what.shown
+        this.write({ ...what, key: reuses ? spare.key : makeKey(), since: now })
     }
 
     /* What is wanted, with its key, if its outcome is not known yet; else nothing. */
@@ -80,9 +85,11 @@ export class Intent {
         return this.kept?.key && now - this.kept.since < WANTED_MS ? this.kept : null
     }
 
-    /* The outcome is known. index: of the log, which what is read from now on must reflect. */
-    end(index, now) {
-        this.write({ index, since: now })
+    /* The outcome is known. index: of the log, which what is read from now on must reflect. keepsKey: the next press
+     * reuses the key. */
+    end(index, now, keepsKey) {
+        const { key, path, shown, spare } = this.kept ?? {}
+        this.write({ index, since: now, spare: key ? keepsKey && { key, path, shown } : spare })
     }
 
     /* The log index that an answer must reflect, or 0. */

@@ -12,6 +12,7 @@ import time
 import harness
 from buyers import (DESKTOP, PATIENCE_S, Buyer, at, check_both, check_log, come_back, leader_killed, open_both, open_soon,
                     orders_of, press_both, put_sale, run, two_buyers)
+from timing import attempts, in_time
 
 # The first order reaches the gateway, and its answer is lost. The buyer's state comes slowly.
 LOSE_ANSWER = """
@@ -23,6 +24,20 @@ window.fetch = async (url, options) => {
     const answer = await real(url, options)
     if (String(url).includes("/me")) await new Promise(done => setTimeout(done, 1500))
     if (String(url).endsWith("/v1/orders") && !window.lost++) throw new TypeError("network error")
+    return answer
+}"""
+
+# Notes each order's key and outcome. While `crowd` is a token, its user orders first, until the gateway refuses by itself.
+NOTE_ORDERS = """
+const real = window.fetch
+window.orders = []
+window.fetch = async (url, options) => {
+    if (!String(url).endsWith("/v1/orders")) return real(url, options)
+    const headers = { ...options.headers, Authorization: `Bearer ${window.crowd}` }
+    const other = () => real(url, { ...options, headers }).then(r => r.json())
+    while (window.crowd && !(await Promise.all(Array.from({ length: 20 }, other))).every(body => body.retry_same_key));
+    const answer = await real(url, options)
+    orders.push({ key: options.headers["Idempotency-Key"], ...await answer.clone().json() })
     return answer
 }"""
 
@@ -96,6 +111,48 @@ def test_answer_is_lost(cluster, driver, shop):
     buyer.press()
     buyer.wait("pending")
     assert sorted(o["status"] for o in orders_of(cluster, "tunnel", "eve")) == ["cancelled", "pending_payment"]
+
+
+def test_key_after_a_refusal(cluster, driver, shop):
+    """The press after a gateway's own refusal reuses the key. After a stored refusal, or once the buyer has seen a new order,
+    it takes a new one."""
+    stage, buyer = cluster.stage, Buyer(driver, cluster.stage)
+    control = functools.partial(stage.expect, 200, "POST", who="admin", listener="admin")
+
+    def press(*states):
+        time.sleep(0.6)  # a press right after a change of meaning is ignored
+        buyer.press()
+        buyer.wait(*states)
+        return driver.execute_script("return orders.at(-1)")
+
+    def press_in_a_pause(sale, crowd):
+        put_sale(cluster, sale)
+        buyer.open(sale, "eve")
+        buyer.wait("open")
+        buyer.rest()
+        driver.execute_script(NOTE_ORDERS + "\nwindow.crowd = arguments[0]", crowd and stage.user_token("crowd"))
+        control(f"/v1/sales/{sale}/pause")
+        refusal = press("paused")
+        driver.execute_script("window.crowd = null")
+        control(f"/v1/sales/{sale}/resume")
+        buyer.wait("open")
+        in_time(refusal.get("retry_same_key", False) == crowd, "the gateway asked the cluster")
+        return refusal["key"]
+
+    for case, crowd, reuses in (("stored", False, False), ("early", True, True), ("seen", True, False)):
+        for attempt in attempts():
+            with attempt:
+                sale = f"key-{case}-{attempt.number}"
+                key = press_in_a_pause(sale, crowd)
+        if case == "seen":  # a copy of the request has placed the order, and the buyer cancels it
+            stage.expect(201, "POST", "/v1/orders", {"sale_id": sale, "lines": [{"sku": "A", "quantity": 1}]}, who="user:eve",
+                         key=key)
+            come_back(buyer, "pending")
+            buyer.node(".more").click()
+            buyer.node("dialog .link").click()
+            buyer.wait("open")
+        assert (press("pending")["key"] == key) == reuses, case
+        assert [o["status"] for o in orders_of(cluster, sale, "eve")].count("pending_payment") == 1
 
 
 def test_left_behind(cluster, driver, shop):

@@ -70,6 +70,7 @@ def press_refused_early(stage, sale, code, sku="A"):
             answer = press(stage, sale, next(KEYS), sku=sku)
             assert answer.code == code, answer.body
             in_time(refused_early(stage) == before + 1, "the gateway asked the cluster")
+    assert answer.json["retry_same_key"] is True and "same Idempotency-Key" in answer.json["detail"], answer.body
     return answer
 
 
@@ -96,7 +97,8 @@ def test_sold_out(stage):
     assert refused_early(stage) == before
     again_ms = answer.json["retry_after_ms"]
     assert 5000 <= again_ms <= 60000 and int(answer.headers["retry-after"]) * 1000 >= again_ms, answer.headers
-    assert {**answer.json, "retry_after_ms": None} == {**by_cluster.json, "retry_after_ms": None}, (answer.body, by_cluster.body)
+    advice = dict.fromkeys(("detail", "retry_after_ms", "retry_same_key"))
+    assert answer.json | advice == by_cluster.json | advice, (answer.body, by_cluster.body)
     assert int(answer.headers["holdfast-log-index"]) > 0
     # Whoever lost an answer asks again without the mark, and finds the order.
     again = press(stage, "few", "ann", "ann-1", "last", headers={})
@@ -104,6 +106,32 @@ def test_sold_out(stage):
     # What comes back is sold at once.
     stage.expect(200, "POST", f"/v1/orders/{mine.json['order_id']}/cancel", {}, who="backend", key="back")
     check_sells_again(stage, "few", "last")
+
+
+def test_a_repeated_first_try_places_one_order(stage):
+    """A proxy repeats a first try that was placed, header included. A buyer who follows the advice gets that order."""
+    for attempt in attempts():
+        with attempt:
+            name = f"twice-{attempt.number}"
+            stage.put_sku(name, 1)
+            stage.put_sale(name, [name], orders_per_user_max=2)
+            lost = press(stage, name, "ann", name, name)
+            assert lost.status == 201, lost.body
+            warm(stage, name, "SOLD_OUT", name)
+            repeat = press(stage, name, "ann", name, name)
+            in_time(repeat.code == "SOLD_OUT", "the gateway asked the cluster")
+    stage.expect(201, "POST", f"/v1/skus/{name}/adjustments", {"delta": 1}, who="admin", key="one-more", listener="admin")
+    key = name if repeat.json.get("retry_same_key") else next(KEYS)
+    assert press(stage, name, "ann", key, name, headers={}).json == lost.json
+    assert len(stage.items(f"/v1/orders?sale_id={name}")) == 1
+
+
+def test_a_stored_refusal_needs_a_new_key(stage):
+    stage.put_sku("quiet", 0)
+    stage.put_sale("quiet", ["quiet"])
+    answer = press(stage, "quiet", sku="quiet")
+    assert answer.code == "SOLD_OUT" and "retry_same_key" not in answer.json, answer.body
+    assert "new Idempotency-Key" in answer.json["detail"], answer.body
 
 
 def test_who_is_served_by_the_cluster(stage):

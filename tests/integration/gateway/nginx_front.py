@@ -3,8 +3,10 @@
     nginx_front.py GATEWAY NODE [NAME …]        only the tests with these names
 """
 import concurrent.futures
+import contextlib
 import gzip
 import http.client
+import http.server
 import json
 import os
 import pathlib
@@ -19,6 +21,7 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from gateway_harness import PATIENCE_S
+from gateway_refuses import FIRST, warm
 from processes import Process, free_port, wait_until
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/nginx/holdfast.conf"
@@ -27,14 +30,15 @@ EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/ngin
 class Front:
     """nginx with the example, of which only names and addresses are changed, as its first lines ask for."""
 
-    def __init__(self, stage):
-        self.port, self.folder = free_port(), stage.path("nginx")
+    def __init__(self, stage, ports):
+        self.port = free_port()
+        self.folder = stage.path(f"nginx-{self.port}")
         os.makedirs(self.folder, 0o755)
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=localhost",
                         "-keyout", f"{self.folder}/key", "-out", f"{self.folder}/crt"], check=True, capture_output=True)
         text = EXAMPLE.read_text()
-        for old, new in (("10.0.0.1:8080", f"127.0.0.1:{stage.behind[0].port}"),
-                         ("10.0.0.2:8080", f"127.0.0.1:{stage.behind[1].port}"),
+        for old, new in (("10.0.0.1:8080", f"127.0.0.1:{ports[0]}"),
+                         ("10.0.0.2:8080", f"127.0.0.1:{ports[1]}"),
                          ("listen 443", f"listen 127.0.0.1:{self.port}"), ("/etc/nginx/tls/shop.example.crt", "crt"),
                          ("/etc/nginx/tls/shop.example.key", "key"), ("shop.example", "localhost")):
             assert old in text, f"the example has no {old}"
@@ -78,7 +82,7 @@ def front_of(stage):
     """Once for all tests: two gateways, and nginx before them."""
     if not hasattr(stage, "front"):
         stage.behind = [Gateway(stage), Gateway(stage)]
-        stage.front = Front(stage)
+        stage.front = Front(stage, [gateway.port for gateway in stage.behind])
     return stage.front
 
 
@@ -213,6 +217,55 @@ def test_restarts_lose_nothing(stage):
     eventually(lambda: stage.call("GET", "/readyz").status == 200)
     after = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
     assert after - before == len(placed), "an order was placed twice, or not at all"
+
+
+@contextlib.contextmanager
+def losing_first_response(stage, meanwhile):
+    """Two ports that lead to the stage's gateway. The first order is passed on, and after `meanwhile` its connection is
+    closed without a response, like that of a gateway that is killed. Yields the ports and each order's Holdfast-First-Try."""
+    marks = []
+
+    class Relay(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.respond(stage.call("GET", self.path))
+
+        def do_POST(self):
+            marks.append(self.headers["Holdfast-First-Try"])
+            del self.headers["Host"]
+            answer = stage.call("POST", self.path, self.rfile.read(int(self.headers["Content-Length"])), headers=self.headers)
+            if len(marks) == 1:
+                meanwhile()
+            else:
+                self.respond(answer)
+
+        def respond(self, answer):
+            self.send_response_only(answer.status)
+            self.end_headers()
+            self.wfile.write(answer.body)
+
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(http.server.HTTPServer(("127.0.0.1", 0), Relay)) for _ in range(2)]
+        for server in servers:
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            stack.callback(server.shutdown)
+        yield [server.server_port for server in servers], marks
+
+
+def test_a_retry_is_no_first_try(stage):
+    """The response to the order of the last unit is lost. nginx retries at a gateway that refuses first tries by now."""
+    stage.put_sku("last", 1)
+    stage.put_sale("last", ["last"], orders_per_user_max=2)
+    with losing_first_response(stage, lambda: warm(stage, "last", "SOLD_OUT", "last")) as (ports, marks):
+        connection = Front(stage, ports).connect()
+        connection.request("POST", "/v1/orders", json.dumps({"sale_id": "last", "lines": [{"sku": "last", "quantity": 1}]}),
+                           {"Content-Type": "application/json", "Idempotency-Key": "lost", **FIRST,
+                            **stage.authorization("user:ann")})
+        response = connection.getresponse()
+        body = json.load(response)
+        connection.close()
+    order, = stage.items("/v1/orders?sale_id=last")
+    assert response.status == 201 and body["order_id"] == order["order_id"], body
+    assert marks == ["1", None], marks
 
 
 def prepare(stage):

@@ -15,7 +15,7 @@ test('gateway-slow_reader', executable('test_gateway_slow_reader', 'test_slow_re
 # The node and the buyer's connection are played.
 test('gateway-early_refusal', executable('test_gateway_early_refusal', 'test_early_refusal.c',
   dependencies: [gateway_dep, cmocka],
-  link_args: ['-Wl,--wrap=upstream_ask_sale,--wrap=problem_send_reply,--wrap=client_time_ms',
+  link_args: ['-Wl,--wrap=upstream_ask_sale,--wrap=problem_send_early,--wrap=client_time_ms',
               '-Wl,--wrap=http_server_flush,--wrap=claims_learn']),
   suite: 'unit')
 

@@ -33,7 +33,7 @@ static struct {
 
 bool __wrap_upstream_ask_sale(struct gateway *g, struct client_call *call, char *sale,
                               client_call_cb done);
-void __wrap_problem_send_reply(struct exchange *x, const struct reply *r);
+void __wrap_problem_send_early(struct exchange *x, const struct reply *r);
 int64_t __wrap_client_time_ms(struct client *c);
 void __wrap_http_server_flush(struct http_server *s);
 void __wrap_claims_learn(struct gateway *g, const Holdfast__Sale *s);
@@ -49,7 +49,7 @@ bool __wrap_upstream_ask_sale(struct gateway *g, struct client_call *call, char 
     return true;
 }
 
-void __wrap_problem_send_reply(struct exchange *x, const struct reply *r)
+void __wrap_problem_send_early(struct exchange *x, const struct reply *r)
 {
     (void)x;
     w.sent = (enum result)r->result;
