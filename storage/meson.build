@@ -38,6 +38,10 @@ persister_sources = files(
   'postgres/writer/sale_change_json.c',
 )
 storage_lib = static_library('storage',
+  'backup/dump.c',
+  'backup/folder.c',
+  'backup/segment_reader.c',
+  'backup/segment_writer.c',
   'checkpoint/checkpoint.c',
   'checkpoint/checkpoint_env.c',
   'checkpoint/checkpoint_guard.c',

@@ -29,6 +29,7 @@ MAY_INCLUDE = {
 EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "storage/postgres/connection/connect.h"),
               ("tools", "storage/postgres/schema/migrate.h"), ("tools", "storage/postgres/connection/servers.h"),
               ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/start/restore.h"), ("tools", "server/start/data_dir.h"),
+              ("tools", "storage/backup/folder.h"), ("tools", "storage/backup/segment.h"), ("tools", "server/start/replay.h"),
               ("tools", "raft/log/wal_inspect.h"), ("tools", "relay/probe.h")}
 # Within a folder: a subfolder named here may include of its own folder only these subfolders, and what is below them.
 MAY_INCLUDE_INSIDE = {
@@ -38,6 +39,7 @@ MAY_INCLUDE_INSIDE = {
     "gateway/api": {"gateway/admission", "gateway/api", "gateway/auth", "gateway/http"},
     "gateway/pages": {"gateway/api", "gateway/http", "gateway/pages"},
     "server/group": {"server/group"},
+    "storage/backup": {"storage/backup", "storage/checkpoint"},
     "storage/checkpoint": {"storage/checkpoint"},
     "storage/postgres": {"storage/postgres"},
 }
