@@ -264,7 +264,8 @@ static void poll_response(struct client *c, struct client_node *n, uint64_t id, 
         n->revoked = false;
         learn_status(c, n, response->node_status);
     } else if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_FORBIDDEN &&
-               !client_renew_hear(c, n, response->status, str_from(response->message)) &&
+               !client_renew_hear(c, n, response->status, response->forbidden,
+                                  str_from(response->message)) &&
                c->leader == NULL) {
         client_set_leader(c, n); /* our credential was revoked: what waits is to hear it, too */
     }

@@ -192,7 +192,7 @@ void client_renew_closed(struct client *c, struct client_node *n, const struct l
 void client_renew_stop(struct client_node *n); /* closes both */
 /* Takes note if this answer says that the credential was revoked. True: that was an earlier credential, so the request
  * is to be sent again. */
-bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status,
+bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status, uint32_t forbidden,
                        struct str message);
 
 /* client_cluster.c */

@@ -285,7 +285,7 @@ void client_submit_response(struct client *c, struct client_node *node, uint64_t
     if (r.status == HOLDFAST__STATUS__STATUS_NOT_LEADER) {
         client_not_leader(c, node, r.leader_id);
     }
-    if (client_renew_hear(c, node, r.status, r.message)) {
+    if (client_renew_hear(c, node, r.status, r.forbidden, r.message)) {
         r.status = HOLDFAST__STATUS__STATUS_BUSY; /* nothing happened, and the next link will do */
     }
     bool forbidden = r.status == HOLDFAST__STATUS__STATUS_FORBIDDEN;

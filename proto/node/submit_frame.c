@@ -26,7 +26,8 @@ enum {
     RESPONSE_LEADER_ADDRESS = 7,
     RESPONSE_RETRY_AFTER_MS = 8,
     RESPONSE_SUBMIT = 10,
-    RESPONSE_TIMES = 11
+    RESPONSE_TIMES = 11,
+    RESPONSE_FORBIDDEN = 78
 };
 enum { RESULT_OUTCOMES = 1 };
 enum { OUTCOME_STATUS = 1, OUTCOME_REPLY = 2 };
@@ -304,8 +305,9 @@ int submit_response_open(struct submit_response *r, const void *data, size_t siz
     while ((more = read_field(&in, &f)) > 0) {
         bool bytes = f.number == RESPONSE_MESSAGE || f.number == RESPONSE_LEADER_ADDRESS ||
                      f.number == RESPONSE_SUBMIT || f.number == RESPONSE_TIMES;
-        if (f.number <= RESPONSE_TIMES && f.number != RESPONSE_SUBMIT - 1 &&
-            f.type != (bytes ? WIRE_BYTES : WIRE_VARINT)) {
+        bool known = (f.number <= RESPONSE_TIMES && f.number != RESPONSE_SUBMIT - 1) ||
+                     f.number == RESPONSE_FORBIDDEN;
+        if (known && f.type != (bytes ? WIRE_BYTES : WIRE_VARINT)) {
             return -1;
         }
         switch (f.number) {
@@ -326,6 +328,9 @@ int submit_response_open(struct submit_response *r, const void *data, size_t siz
             break;
         case RESPONSE_RETRY_AFTER_MS:
             r->retry_after_ms = (uint32_t)f.value;
+            break;
+        case RESPONSE_FORBIDDEN:
+            r->forbidden = (uint32_t)f.value;
             break;
         case RESPONSE_TIMES:
             r->times = (struct str){(const char *)f.bytes, (uint32_t)f.value};

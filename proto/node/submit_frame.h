@@ -74,7 +74,8 @@ size_t submit_response_write(uint8_t *out, uint64_t id, uint64_t index, int64_t 
 
 struct submit_response {
     uint64_t id;
-    uint32_t status; /* Holdfast__Status of the whole frame */
+    uint32_t status;    /* Holdfast__Status of the whole frame */
+    uint32_t forbidden; /* Holdfast__Forbidden */
     uint64_t leader_id;
     struct str leader_address, message;
     uint32_t retry_after_ms;

@@ -241,7 +241,12 @@ static void refuse_request(struct session *s, const Holdfast__Request *request)
     char text[160];
     snprintf(text, sizeof text, "the credential %s %s", link_peer_name(s->link),
              s->rights == 0 ? CLIENT_REVOKED_WORDS : "does not allow this");
-    session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_FORBIDDEN, text);
+    Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
+    response.status = HOLDFAST__STATUS__STATUS_FORBIDDEN;
+    response.forbidden = s->rights == 0 ? HOLDFAST__FORBIDDEN__FORBIDDEN_REVOKED
+                                        : HOLDFAST__FORBIDDEN__FORBIDDEN_NOT_PERMITTED;
+    response.message = text;
+    group_respond(s->node->group, &s->requester, request->id, &response);
     notes_refuse_request(s, request);
 }
 
@@ -287,9 +292,9 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         refuse_request(s, request);
     } else if (request->pass_on && s->node->pass_on != NULL &&
                s->node->group->role != REPLICA_LEADER) {
-        struct command_author author;
-        author_read(request->author, &author);
-        bool known = author_of(s, request->author != NULL ? &author : NULL, true, &author);
+        struct command_author given, author;
+        bool has_given = author_read(request->author, &given);
+        bool known = author_of(s, has_given ? &given : NULL, true, &author);
         pass_on_request(s->node->pass_on, &s->requester, request, known ? &author : NULL);
     } else {
         notes_begin(s, request);
