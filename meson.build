@@ -73,7 +73,8 @@ subdir('packaging')
 # A node fills its indexes with memory when it starts, and reads whole files of its log. Small ones do for tests, and save
 # half a second of processor time for each start.
 small_nodes = ['HOLDFAST_USERS_MAX=500000', 'HOLDFAST_ELIGIBILITIES_MAX=1000000', 'HOLDFAST_ORDERS_MAX=500000',
-  'HOLDFAST_IDEMPOTENCY_MAX=1000000', 'HOLDFAST_SEGMENT_SIZE=8MiB']
+  'HOLDFAST_IDEMPOTENCY_MAX=1000000', 'HOLDFAST_SEGMENT_SIZE=8MiB',
+  'SUDO_USER=']  # the audit log names the same persons when the tests run behind sudo
 # A machine may stand still for seconds, or be busy with something else: a time limit is there for what hangs.
 add_test_setup('normal', is_default: true, env: small_nodes, timeout_multiplier: 4)
 add_test_setup('asan', env: small_nodes + [

@@ -17,14 +17,13 @@
 #include "server/session/author.h"
 #include "server/session/pass_on.h"
 
-#define NOTES_MAX         1000 /* that wait; more are lost, and the log of the node says so */
-#define NOTE_AGAIN_MS     200
-#define NOTE_TIMEOUT_MS   5000
-#define REFUSALS_MAX      20  /* at once, */
-#define REFUSAL_EVERY_MS  500 /* and one more so often */
-#define READS_KNOWN       256
-#define READ_AGAIN_MS     86400000
-#define OUTCOME_NOT_KNOWN 253
+#define NOTES_MAX        1000 /* that wait; more are lost, and the log of the node says so */
+#define NOTE_AGAIN_MS    200
+#define NOTE_TIMEOUT_MS  5000
+#define REFUSALS_MAX     20  /* at once, */
+#define REFUSAL_EVERY_MS 500 /* and one more so often */
+#define READS_KNOWN      256
+#define READ_AGAIN_MS    86400000
 
 struct note {
     TAILQ_ENTRY(note) beside;
@@ -193,13 +192,13 @@ void notes_answer(struct session *s, const Holdfast__Response *r)
         }
         note->session = NULL;
         if (r == NULL) {
-            note->outcome = OUTCOME_NOT_KNOWN;
+            note->outcome = AUDIT_NOT_KNOWN;
         } else if (r->status == HOLDFAST__STATUS__STATUS_NOT_LEADER ||
                    r->status == HOLDFAST__STATUS__STATUS_BUSY) {
             drop(all, note); /* it is asked again */
         } else if (r->status != HOLDFAST__STATUS__STATUS_OK) {
             bool unknown = r->status == HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN;
-            note->outcome = unknown ? OUTCOME_NOT_KNOWN : AUDIT_REFUSED;
+            note->outcome = unknown ? AUDIT_NOT_KNOWN : AUDIT_REFUSED;
             set_reason(note, str_from(r->message));
         }
     }

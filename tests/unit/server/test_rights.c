@@ -81,7 +81,7 @@ static const struct row commands[] = {
     {"nag......", COMMAND_PAYMENT_REFUNDED},
     {"na.......", COMMAND_LIMITS_RAISE},
     {"nag.m.s..", COMMAND_ORDER_DESCRIBE},
-    {"nag......", COMMAND_NOTE},
+    {"nago.....", COMMAND_NOTE},
     {"na.......", COMMAND_CREDENTIAL_REVOKE},
     {"na.......", COMMAND_AUTHOR_ERASE},
 };

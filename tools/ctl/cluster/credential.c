@@ -11,6 +11,7 @@
 #include "proto/command/command.h"
 #include "proto/credential.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 
 static enum ctl_exit write_credential(const char *path, const struct credential *c)
 {
@@ -91,13 +92,15 @@ enum ctl_exit credential_create(struct ctl *ctl)
         ctl_say("the file has two root keys: this credential is of the first one");
     }
     enum ctl_exit rv = write_credential(ctl_text(ctl, "FILE"), &credential);
+    char root_id[CREDENTIAL_ROOT_SIZE];
+    memcpy(root_id, credential.root, sizeof root_id);
     sodium_memzero(&root, sizeof root);
     sodium_memzero(&credential, sizeof credential);
     if (rv == CTL_OK) {
         ctl_print(ctl, "name, file",
                   json_pack("{s:s, s:s}", "name", name.ptr, "file", ctl_text(ctl, "FILE")));
     }
-    return rv;
+    return ctl_note(ctl, rv, AUDIT_CREDENTIAL_CREATE, name.ptr, "root key %s", root_id);
 }
 
 /* Nodes know no list of credentials, so a mistyped name is revoked as well as any other, and the credential that was meant

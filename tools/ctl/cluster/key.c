@@ -22,6 +22,7 @@
 #include "proto/json/api_keys.h"
 #include "proto/limits.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/core/shell.h"
 
 #define KEY_LETTERS   40                 /* of 32: 200 bits */
@@ -176,6 +177,14 @@ static bool say_if_absent(const char *path)
 
 /* ---- commands ---- */
 
+/* The key's caller is named like a credential, "support/anna", so that 'user erase' finds the name. */
+static void note_key(struct ctl *ctl, enum audit_action action, const struct key_line *line)
+{
+    char about[sizeof line->role + sizeof line->name];
+    snprintf(about, sizeof about, "%s/%s", line->role, line->name);
+    (void)ctl_note(ctl, CTL_OK, action, about, "id %.*s", KEY_ID_SIZE - 1, line->digest);
+}
+
 static void make_key(char key[static KEY_LETTERS + 1], struct key_line *line)
 {
     uint8_t digest[crypto_hash_sha256_BYTES];
@@ -254,7 +263,10 @@ enum ctl_exit keys_add(struct ctl *ctl)
     rv = rv == CTL_OK ? check_caller(path, &file, line.name, line.role) : rv;
     rv = rv == CTL_OK ? append_key(path, &file, &line) : rv;
     rv = rv == CTL_OK ? write_keys(path, &file, size) : rv;
-    rv = rv == CTL_OK ? show_key(ctl, path, &line, key) : rv;
+    if (rv == CTL_OK) {
+        rv = show_key(ctl, path, &line, key);
+        note_key(ctl, AUDIT_KEY_ADD, &line);
+    }
     rv = rv == CTL_OK ? judge(path, text_cstring(&file)) : rv;
     text_close(&file);
     sodium_memzero(key, sizeof key);
@@ -297,7 +309,7 @@ enum ctl_exit keys_remove(struct ctl *ctl)
         return rv;
     }
     struct text after = TEXT_INIT;
-    struct key_line line;
+    struct key_line line, removed_line;
     struct str raw;
     json_t *removed = NULL;
     size_t size = before.len;
@@ -305,6 +317,7 @@ enum ctl_exit keys_remove(struct ctl *ctl)
         if (line.name[0] != '\0' && removed == NULL && strlen(id) >= KEY_ID_SIZE - 1 &&
             strncasecmp(line.digest, id, strlen(id)) == 0) {
             removed = record_of(&line);
+            removed_line = line;
         } else {
             text_append_str(&after, raw);
         }
@@ -319,6 +332,7 @@ enum ctl_exit keys_remove(struct ctl *ctl)
     } else if ((rv = write_keys(path, &after, size)) == CTL_OK) {
         ctl_print(ctl, "id, name, role", removed);
         hint_reload(path);
+        note_key(ctl, AUDIT_KEY_REMOVE, &removed_line);
         rv = judge(path, text_cstring(&after));
     } else {
         json_decref(removed);

@@ -9,6 +9,7 @@
 #include "raft/log/wal_inspect.h"
 #include "server/start/data_dir.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/core/shell.h"
 
 static enum ctl_exit in_use(const char *directory)
@@ -99,7 +100,7 @@ enum ctl_exit node_rebuild(struct ctl *ctl)
     ctl_hint(has_identity
                  ? "start the node; holdfast_refilling is 1 until it counts again"
                  : "start the node with its own --id and --cluster-id, without --new-cluster");
-    return CTL_OK;
+    return ctl_note(ctl, CTL_OK, AUDIT_NODE_REBUILD, directory, "moved to %s", moved_to);
 }
 
 /* ---- log inspect ---- */

@@ -35,6 +35,13 @@ enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys)
     return CTL_USAGE;
 }
 
+/* Who ran sudo, or NULL. */
+static const char *sudo_user(void)
+{
+    const char *name = getenv("SUDO_USER");
+    return name != NULL && name[0] != '\0' ? name : NULL;
+}
+
 enum ctl_exit ctl_open(struct ctl *ctl)
 {
     if (ctl->session != NULL) {
@@ -53,7 +60,9 @@ enum ctl_exit ctl_open(struct ctl *ctl)
         return CTL_USAGE;
     }
     ctl->credential_kind = credential_kind_of(config.keys.credential.name);
-    config.person = config.keys.credential.name[0] != '\0' ? "" : ctl_user();
+    /* A credential names its owner. Behind sudo it can be the host's, so the user of sudo is named instead; the nodes
+     * accept that name only from an admin credential. */
+    config.person = ctl->credential_kind == 0 || sudo_user() != NULL ? ctl_user() : "";
     char *list = check_strdup(ctl_text(ctl, "endpoints"));
     const char *endpoints[CLIENT_NODES_MAX];
     char *rest = list;
@@ -288,11 +297,9 @@ static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcom
 
 const char *ctl_user(void)
 {
-    const char *before = getuid() == 0 ? getenv("SUDO_USER") : NULL;
+    const char *before = sudo_user();
     const struct passwd *user = getpwuid(getuid());
-    const char *name = before != NULL && before[0] != '\0' ? before
-                       : user != NULL                      ? user->pw_name
-                                                           : "";
+    const char *name = before != NULL ? before : user != NULL ? user->pw_name : "";
     static char number[16]; /* of containers, whose users have no names */
     snprintf(number, sizeof number, "uid %u", (unsigned)getuid());
     return str_is_name(str_from(name), BY_SIZE_MAX) ? name : number;

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/servers.h"
 
 /* ---- list ---- */
@@ -268,8 +269,8 @@ static enum ctl_exit settle_on(struct ctl *ctl, struct ctl_servers *s, const cha
 }
 
 /* retry and skip. */
-static enum ctl_exit settle(struct ctl *ctl, const char *function, const char *settled,
-                            const char *warning)
+static enum ctl_exit settle(struct ctl *ctl, enum audit_action action, const char *function,
+                            const char *settled, const char *warning)
 {
     struct text list = TEXT_INIT;
     struct ctl_servers s;
@@ -286,18 +287,21 @@ static enum ctl_exit settle(struct ctl *ctl, const char *function, const char *s
         rv = rv == CTL_OK ? settle_on(ctl, &s, function, sink, events, settled) : rv;
         servers_release(&s);
     }
+    (void)ctl_note(ctl, rv, action, sink, "events %s", all ? "--all" : events);
     text_close(&list);
     return rv;
 }
 
 enum ctl_exit outbox_retry(struct ctl *ctl)
 {
-    return settle(ctl, "retry_events", "retried", "every event that it refused is sent again now");
+    return settle(ctl, AUDIT_OUTBOX_RETRY, "retry_events", "retried",
+                  "every event that it refused is sent again now");
 }
 
 enum ctl_exit outbox_skip(struct ctl *ctl)
 {
-    return settle(ctl, "skip_events", "skipped", "it will never get the events that are dead");
+    return settle(ctl, AUDIT_OUTBOX_SKIP, "skip_events", "skipped",
+                  "it will never get the events that are dead");
 }
 
 static enum ctl_exit replay_on(struct ctl *ctl, struct ctl_servers *s,
@@ -350,5 +354,6 @@ enum ctl_exit outbox_replay(struct ctl *ctl)
         rv = replay_on(ctl, &s, &statement, dry);
         servers_release(&s);
     }
-    return rv;
+    const char *start = since->given ? "since" : "from";
+    return ctl_note(ctl, rv, AUDIT_OUTBOX_REPLAY, sink, "--%s %s", start, ctl_text(ctl, start));
 }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "storage/postgres/schema/migrate.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/servers.h"
 
 /* How a node of any release begins the error that tells it (storage/postgres/writer/persister_start.c). */
@@ -113,13 +114,14 @@ enum ctl_exit persist_status(struct ctl *ctl)
 
 struct migration_rows {
     json_t *records;
-    size_t missing;
+    size_t missing, applied_now;
 };
 
 static void add_migration(void *ctx, const struct migrate_state *state)
 {
     struct migration_rows *rows = ctx;
     rows->missing += state->applied ? 0 : 1;
+    rows->applied_now += state->applied_now ? 1 : 0;
     json_array_append_new(rows->records,
                           json_pack("{s:i, s:s, s:s, s:b, s:b, s:s}", "version",
                                     (int)state->migration->version, "name", state->migration->name,
@@ -199,7 +201,7 @@ static enum ctl_exit migrate(struct ctl *ctl, bool up)
 {
     struct ctl_servers s;
     enum ctl_exit rv = servers_given(ctl, true, &s);
-    struct migration_rows rows = {json_array(), 0};
+    struct migration_rows rows = {.records = json_array()};
     rv = rv == CTL_OK && up ? check_moves(ctl, &s) : rv;
     for (size_t i = 0; i < s.known.count && (rv == CTL_OK || !up); i++) {
         enum ctl_exit one = migrate_server(ctl, &s.known.items[i], up, &rows);
@@ -207,6 +209,9 @@ static enum ctl_exit migrate(struct ctl *ctl, bool up)
             ctl_say("this was the PostgreSQL server '%s'", s.known.items[i].name);
         }
         rv = rv == CTL_OK ? one : rv;
+    }
+    if (rows.applied_now > 0) {
+        (void)ctl_note(ctl, CTL_OK, AUDIT_MIGRATE_UP, "", "%zu migrations", rows.applied_now);
     }
     if (rv != CTL_OK && (up || json_array_size(rows.records) == 0)) {
         json_decref(rows.records);

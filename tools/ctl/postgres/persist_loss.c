@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/lost_shards.h"
 #include "tools/ctl/postgres/persist_rewrite.h"
 
@@ -216,6 +217,9 @@ static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
     }
     if (rv == CTL_OK && !dry) {
         rv = go_on(ctl, s, &loss, &written);
+        /* A run that fails can have given up the events already. */
+        (void)ctl_note(ctl, rv == CTL_OK ? CTL_OK : CTL_UNKNOWN, AUDIT_PERSIST_ACCEPT_LOSS, "",
+                       "events %lld to %lld", (long long)loss.first, (long long)loss.last);
     }
     if (rv == CTL_OK) {
         print(ctl, &loss, &written, !dry);

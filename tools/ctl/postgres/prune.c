@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/prune.h"
 
 #define BATCH_EVENTS "20000"
@@ -163,7 +164,11 @@ enum ctl_exit outbox_prune(struct ctl *ctl)
         }
         json_array_append_new(totals, total);
     }
+    /* A run that fails can have deleted some batches. */
+    bool finished = json_array_size(totals) == s.known.count;
     print_totals(ctl, &s, totals);
     servers_release(&s);
+    (void)ctl_note(ctl, finished ? CTL_OK : CTL_UNKNOWN, AUDIT_OUTBOX_PRUNE, "", "before %s",
+                   moment);
     return rv;
 }

@@ -4,6 +4,7 @@
  * (storage/postgres/schema/functions/prune.sql), a batch in each transaction. If it was interrupted, the
  * next run goes on from there. */
 #include "base/check.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/prune.h"
 
 #define BATCH_CHANGES "10000"
@@ -51,5 +52,7 @@ enum ctl_exit sale_prune(struct ctl *ctl)
                             (int)!dry));
     }
     servers_release(&s);
+    (void)ctl_note(ctl, changes > 0 ? CTL_OK : rv, AUDIT_SALE_PRUNE, "", "%lld changes before %s",
+                   (long long)changes, moment);
     return rv;
 }

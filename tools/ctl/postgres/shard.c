@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "storage/postgres/schema/migrate.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/interrupt.h"
 
 /* Ours among all users of advisory locks: one move at a time. */
@@ -307,6 +308,9 @@ static enum ctl_exit move_all(struct ctl *ctl, struct ctl_servers *s, int target
     for (size_t i = 0; i < given->items_count && rv == CTL_OK; i++) {
         (void)read_range(given->items[i], shards, &first, &last);
         rv = move_range(ctl, s, first, last, target, records);
+        /* A move that fails can have moved some shards of the range. */
+        (void)ctl_note(ctl, rv == CTL_OK ? CTL_OK : CTL_UNKNOWN, AUDIT_SHARD_MOVE, given->items[i],
+                       "to %s", s->known.items[target].name);
     }
     ctl_print(ctl, "shard, server, rows, paused_ms:time=EVENTS WAITED, duration_ms:time=DURATION",
               records);

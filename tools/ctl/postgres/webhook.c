@@ -12,6 +12,7 @@
 #include "net/webhook.h"
 #include "relay/probe.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/servers.h"
 
 #define HINT             "holdfastctl webhook list"
@@ -148,6 +149,13 @@ static enum ctl_exit say_secret(const struct ctl *ctl)
     return CTL_OK;
 }
 
+/* The length of scheme, host and port. A webhook's path and query can hold a secret. */
+static int origin_size(const char *url)
+{
+    const char *host = strstr(url, "://") + 3;
+    return (int)(is_webhook(url) ? (size_t)(host - url) + strcspn(host, "/?#") : strlen(url));
+}
+
 enum ctl_exit webhooks_add(struct ctl *ctl)
 {
     const char *name = ctl_text(ctl, "SINK"), *url = ctl_text(ctl, "URL");
@@ -196,6 +204,7 @@ enum ctl_exit webhooks_add(struct ctl *ctl)
     text_close(&unknown);
     text_close(&types);
     text_close(&whole);
+    (void)ctl_note(ctl, rv, AUDIT_WEBHOOK_ADD, name, "%.*s", origin_size(url), url);
     return rv == CTL_OK && is_webhook(url) ? say_secret(ctl) : rv;
 }
 
@@ -395,6 +404,8 @@ enum ctl_exit webhooks_rotate_secret(struct ctl *ctl)
                values, ARRAY_COUNT(values),
                "the same command again, for all servers: each run makes another secret",
                "name=SINK, secret, old_until=OLD ONE ENDS");
+    (void)ctl_note(ctl, rv, AUDIT_WEBHOOK_ROTATE_SECRET, values[0], "%s",
+                   ctl_given(ctl, "at-once") ? "--at-once" : "");
     return rv == CTL_OK ? say_secret(ctl) : rv;
 }
 
@@ -403,19 +414,23 @@ static const char switched[] = "name=SINK, enabled, reason";
 enum ctl_exit webhooks_enable(struct ctl *ctl)
 {
     const char *const values[] = {ctl_text(ctl, "SINK")};
-    return change(ctl,
-                  "UPDATE holdfast.sinks SET enabled = true, reason = NULL WHERE name = $1"
-                  " RETURNING name, enabled, reason",
-                  values, ARRAY_COUNT(values), NULL, switched);
+    enum ctl_exit rv =
+        change(ctl,
+               "UPDATE holdfast.sinks SET enabled = true, reason = NULL WHERE name = $1"
+               " RETURNING name, enabled, reason",
+               values, ARRAY_COUNT(values), NULL, switched);
+    return ctl_note(ctl, rv, AUDIT_WEBHOOK_ENABLE, values[0], "%s", "");
 }
 
 enum ctl_exit webhooks_disable(struct ctl *ctl)
 {
     const char *const values[] = {ctl_text(ctl, "SINK"), ctl_text(ctl, "reason")};
-    return change(ctl,
-                  "UPDATE holdfast.sinks SET enabled = false, reason = $2 WHERE name = $1"
-                  " RETURNING name, enabled, reason",
-                  values, ARRAY_COUNT(values), NULL, switched);
+    enum ctl_exit rv =
+        change(ctl,
+               "UPDATE holdfast.sinks SET enabled = false, reason = $2 WHERE name = $1"
+               " RETURNING name, enabled, reason",
+               values, ARRAY_COUNT(values), NULL, switched);
+    return ctl_note(ctl, rv, AUDIT_WEBHOOK_DISABLE, values[0], "%s", ctl_lend(values[1]));
 }
 
 enum ctl_exit webhooks_remove(struct ctl *ctl)
@@ -423,10 +438,10 @@ enum ctl_exit webhooks_remove(struct ctl *ctl)
     const char *const values[] = {ctl_text(ctl, "SINK")};
     enum ctl_exit rv = ctl_confirm(
         ctl, values[0], "%s gets no more events, and how far it was is forgotten", values[0]);
-    return rv != CTL_OK
-               ? rv
-               : change(
-                     ctl,
-                     "DELETE FROM holdfast.sinks WHERE name = $1 RETURNING name, true AS removed",
-                     values, ARRAY_COUNT(values), NULL, "name=SINK, removed");
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    rv = change(ctl, "DELETE FROM holdfast.sinks WHERE name = $1 RETURNING name, true AS removed",
+                values, ARRAY_COUNT(values), NULL, "name=SINK, removed");
+    return ctl_note(ctl, rv, AUDIT_WEBHOOK_REMOVE, values[0], "%s", "");
 }

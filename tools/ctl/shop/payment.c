@@ -1,5 +1,4 @@
 /* payment returned: money that must go back to the buyers. */
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,9 +29,8 @@ void ctl_put_money(json_t *record, int64_t amount, const char *currency)
 /* Who runs this: what the history shows. */
 static struct str who_am_i(char out[static KEY_SIZE_MAX + 1])
 {
-    const struct passwd *user = getpwuid(geteuid());
-    snprintf(out, KEY_SIZE_MAX + 1, "holdfastctl:%s", user != NULL ? user->pw_name : "");
-    if (user == NULL || !str_is_identifier(str_from(out), KEY_SIZE_MAX)) {
+    snprintf(out, KEY_SIZE_MAX + 1, "holdfastctl:%s", ctl_user());
+    if (!str_is_identifier(str_from(out), KEY_SIZE_MAX)) {
         snprintf(out, KEY_SIZE_MAX + 1, "holdfastctl:%lu", (unsigned long)geteuid());
     }
     return str_from(out);
