@@ -204,6 +204,13 @@ void driver_put_off_installs(struct driver *d, uint64_t now_ms, uint64_t for_ms)
 void driver_install_done(struct driver *d, uint64_t now_ms, const struct replica_position *position,
                          bool ok);
 
+/* ---- readers of the log ---- */
+
+/* The record at `index` if it is applied and still in the log, else NULL. Valid until the next event. */
+const struct record_header *driver_applied_record(const struct driver *d, uint64_t index);
+/* Checkpoints no longer trim the entries from `index` on, up to catch_up_log_size bytes. 0 ends the hold. */
+void driver_hold_log(struct driver *d, uint64_t index);
+
 /* ---- what is known ---- */
 
 struct driver_state {

@@ -83,21 +83,32 @@ static uint64_t larger(uint64_t a, uint64_t b)
 }
 
 /* How many entries behind a checkpoint at `index` stay: what may be in flight, what connected
- * laggards miss, what was promised with tickets. Each is bounded, because a peer that is slow for
- * ever must not keep the whole log in memory: laggards by a multiple of what stays anyway,
- * tickets by bytes. */
+ * laggards miss, what was promised with tickets, what a reader holds. Each is bounded, because a
+ * peer that is slow for ever must not keep the whole log in memory: laggards by a multiple of what
+ * stays anyway, tickets and the hold by bytes. */
 static uint64_t trailing_entries(const struct driver *d, uint64_t index)
 {
     uint64_t trailing = d->config.trailing_entries;
-    if (!d->leading) {
-        return trailing;
+    uint64_t laggard = 0, promised = d->held_index != 0 ? d->held_index : UINT64_MAX;
+    if (d->leading) {
+        laggard = smaller(entries_down_to(index, oldest_laggard(d)),
+                          trailing * DRIVER_TRAILING_FACTOR_MAX);
+        promised = smaller(promised, install_tickets_oldest(&d->tickets, match_of, d));
     }
-    uint64_t laggard =
-        smaller(entries_down_to(index, oldest_laggard(d)), trailing * DRIVER_TRAILING_FACTOR_MAX);
-    uint64_t promised = install_tickets_oldest(&d->tickets, match_of, d);
     uint64_t affordable = log_cache_index_within(&d->cache, d->config.catch_up_log_size);
     promised = larger(promised, affordable);
     return larger(trailing, larger(laggard, entries_down_to(index, promised)));
+}
+
+void driver_hold_log(struct driver *d, uint64_t index)
+{
+    d->held_index = index;
+}
+
+const struct record_header *driver_applied_record(const struct driver *d, uint64_t index)
+{
+    const struct log_cache_entry *entry = log_cache_get(&d->cache, index);
+    return entry != NULL && index <= d->applied_index ? entry->record : NULL;
 }
 
 /* Guard 7: the core hears of a checkpoint at A only when its own log is durable up to A and nothing

@@ -142,6 +142,7 @@ struct driver {
     struct replica_position published;
     struct install install;
     struct install_tickets tickets;
+    uint64_t held_index; /* driver_hold_log */
 
     struct refill refill;
     struct refill_answer refill_answers[REPLICA_MEMBERS_MAX];

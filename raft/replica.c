@@ -681,6 +681,18 @@ void replica_checkpoint_abandoned(struct replica *r)
     }
 }
 
+const struct record_header *replica_applied_record(const struct replica *r, uint64_t index)
+{
+    return r->closing ? NULL : driver_applied_record(r->driver, index);
+}
+
+void replica_hold_log(struct replica *r, uint64_t index)
+{
+    if (!r->closing) {
+        driver_hold_log(r->driver, index);
+    }
+}
+
 bool replica_installing(const struct replica *r)
 {
     return !r->closing && driver_installing(r->driver);

@@ -232,6 +232,13 @@ void replica_checkpoint_published(struct replica *r, const struct replica_positi
  * on). */
 void replica_checkpoint_abandoned(struct replica *r);
 
+/* The record at `index` (raft/record.h) if it is applied and still in the log, else NULL. Valid until
+ * the caller returns to the loop. */
+struct record_header;
+const struct record_header *replica_applied_record(const struct replica *r, uint64_t index);
+/* Keeps the entries from `index` on for a reader, up to catch_up_log_size bytes. 0 ends the hold. */
+void replica_hold_log(struct replica *r, uint64_t index);
+
 /* True while a checkpoint must not begin (an install is under way). */
 bool replica_installing(const struct replica *r);
 

@@ -20,6 +20,7 @@
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "server/group/audit_copy.h"
+#include "server/group/backup_source.h"
 #include "server/group/beginning.h"
 #include "server/group/chunk_source.h"
 #include "server/group/install.h"
@@ -376,6 +377,7 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
     checkpoint_expire_pins(g->store, now_ms);
     installs_tick(g->installs, now_ms);
     snapshots_tick(g->snapshots, now_ms);
+    backup_source_tick(g->backup, now_ms);
     read_requests_tick(g->reads, now_ms);
     order_reads_tick(g->order_reads, now_ms);
     members_tick(g->members, now_ms);
@@ -415,6 +417,7 @@ struct group *group_create(uv_loop_t *loop, const struct group_config *config,
     g->installs = installs_create(g);
     g->chunks = chunk_source_create(g);
     g->snapshots = snapshots_create(g);
+    g->backup = backup_source_create(g);
     g->reads = read_requests_create(g);
     g->order_reads = order_reads_create(g);
     g->members = members_create(g);
@@ -466,6 +469,7 @@ void group_end(struct group *g)
         read_requests_end(g->reads);
         order_reads_end(g->order_reads);
         snapshots_end(g->snapshots);
+        backup_source_end(g->backup);
         members_end(g->members);
         settings_end(g->settings);
         audit_copy_end(g->audit_copy);
@@ -494,6 +498,7 @@ static void handle_closed_cb(uv_handle_t *handle)
     chunk_source_destroy(g->chunks);
     installs_destroy(g->installs);
     snapshots_destroy(g->snapshots);
+    backup_source_destroy(g->backup);
     read_requests_destroy(g->reads);
     order_reads_destroy(g->order_reads);
     members_destroy(g->members);

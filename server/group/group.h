@@ -79,6 +79,7 @@ struct order_reads;
 struct recalls;
 struct read_requests;
 struct snapshots;
+struct backup_source;
 struct members;
 struct settings;
 struct beginning;
@@ -112,6 +113,7 @@ struct group {
     struct installs *installs;
     struct chunk_source *chunks;
     struct snapshots *snapshots;
+    struct backup_source *backup;
     struct read_requests *reads;
     struct order_reads *order_reads;
     struct members *members;
@@ -154,6 +156,7 @@ int group_join(struct group *g, struct group_state *state);
  *     persist_driver      starts once the number of shards is known
  *     installs            is the source of an install still there?
  *     snapshots           saves whose checkpoint is there
+ *     backup_source       log records for the continuous backup
  *     read_requests       reads whose time is over
  *     members             the change of the membership under way
  *     settings            the same for settings of the cluster

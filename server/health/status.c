@@ -15,6 +15,7 @@
 #include "proto/format.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"
+#include "server/group/backup_source.h"
 #include "server/group/chunk_source.h"
 #include "server/group/install.h"
 #include "server/group/reads/read_requests.h"
@@ -142,6 +143,8 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->format_raised_ms = engine_last_raise(g->engine).time_ms;
     limits_report_fill(g->engine, m, arena);
     founding_fill_status(n->founding, m, arena);
+    Holdfast__BackupState *backup = arena_alloc(arena, sizeof *backup);
+    m->backup = backup_source_get_state(g->backup, backup) ? backup : NULL;
     if (info.peers_count == 0) {
         put_options_members(n, m, arena);
         return;
@@ -417,6 +420,7 @@ void metrics_write(struct node *n, struct text *t)
     limits_report_write_metrics(n->group->engine, t);
     write_stock(n->group, t);
     write_checkpoints(n->group, t);
+    backup_source_write_metrics(n->group->backup, t);
     write_disk(n, t);
     metrics_single(t, "holdfast_persist_lag_seconds", "gauge",
                    "Age of the oldest event that is not yet in PostgreSQL.",

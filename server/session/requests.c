@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "engine/state/stats.h"
 #include "engine/views.h"
+#include "server/group/backup_source.h"
 #include "server/group/chunk_source.h"
 #include "server/group/members.h"
 #include "server/group/reads/read_requests.h"
@@ -214,6 +215,12 @@ void request_dispatch(struct session *s, const Holdfast__Request *request, const
         return;
     case HOLDFAST__REQUEST__BODY_SNAPSHOT_OPEN:
         snapshots_open(g->snapshots, &s->requester, request);
+        return;
+    case HOLDFAST__REQUEST__BODY_LOG_READ:
+        backup_source_read(g->backup, &s->requester, request);
+        return;
+    case HOLDFAST__REQUEST__BODY_BACKUP_REPORT:
+        backup_source_report(g->backup, &s->requester, request);
         return;
     default:
         session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_UNSUPPORTED,

@@ -126,6 +126,8 @@ static const struct row requests[] = {
     {"na.o.....", BODY(MEMBER_MOVE)},
     {"na.o.....", BODY(SNAPSHOT_OPEN)},
     {"na.o.....", BODY(SNAPSHOT_CHUNK)},
+    {"na.o.....", BODY(LOG_READ)},
+    {"na.o.....", BODY(BACKUP_REPORT)},
     {"na.o.....", BODY(CLUSTER_BEGIN)},
     {"na.o.....", BODY(FORMAT_RAISE)},
     {"na.o.....", BODY(DATABASE_SET)},

@@ -430,6 +430,7 @@ static const struct answer {
     {ANSWER(METRICS, METRICS)},
     {ANSWER(SNAPSHOT_OPEN, SNAPSHOT_OPEN)},
     {ANSWER(SNAPSHOT_CHUNK, SNAPSHOT_CHUNK)},
+    {ANSWER(LOG_READ, LOG_READ)},
 };
 
 /* NULL: a status alone. */
