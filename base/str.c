@@ -44,6 +44,15 @@ bool str_is_utf8(struct str s)
     return true;
 }
 
+struct str str_utf8_prefix(struct str s, uint32_t size_max)
+{
+    s.len = s.len < size_max ? s.len : size_max;
+    while (!str_is_utf8(s)) {
+        s.len--;
+    }
+    return s;
+}
+
 uint32_t str_mark_size(struct str s)
 {
     const uint32_t size = sizeof STR_MARK - 1;

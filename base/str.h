@@ -47,6 +47,9 @@ bool str_to_u64(struct str s, uint64_t *value);
 /* True iff the bytes are well-formed UTF-8 (RFC 3629: no surrogates, no overlong forms). */
 bool str_is_utf8(struct str s);
 
+/* The longest prefix of s that is well-formed UTF-8 and has at most size_max bytes. */
+struct str str_utf8_prefix(struct str s, uint32_t size_max);
+
 /* The byte-order mark of UTF-8, which some editors write in front of a file. */
 #define STR_MARK "\xEF\xBB\xBF"
 /* How many bytes the text's own mark has; 0: there is none. */

@@ -14,7 +14,7 @@ static struct str *text_of(struct audit_texts *t, int i)
     return all[i];
 }
 
-/* What does not fit is cut; of what commands have, all fits. */
+/* What does not fit is cut, even within a character. Only a note with long texts everywhere, or an erasure, gets that far. */
 static void write_texts(struct audit_entry *entry, struct audit_texts *t)
 {
     char texts[sizeof entry->texts] = {0};
@@ -123,6 +123,9 @@ static struct audit_view view_of(const struct engine *e, uint64_t number)
                            .amount = entry->amount,
                            .texts = read_texts(entry)};
     memcpy(v.currency, entry->currency, sizeof v.currency);
+    for (int i = 0; i < AUDIT_TEXTS; i++) { /* readers rely on UTF-8: see write_texts */
+        *text_of(&v.texts, i) = str_utf8_prefix(*text_of(&v.texts, i), UINT8_MAX);
+    }
     return v;
 }
 
@@ -152,8 +155,12 @@ size_t engine_read_audit_log_after(const struct engine *e, uint64_t after, struc
 
 /* ---- erasing a person ---- */
 
+/* A stored text has a one-byte size, and can grow by a pseudonym with each erasure. */
+#define RENAMED_SIZE_MAX (UINT8_MAX + BY_SIZE_MAX)
+
 /* "warehouse/tom" is Tom's. Returns what takes its place, in memory. */
-static struct str rename_owner(struct str credential, const struct command *c, char *memory)
+static struct str rename_owner(struct str credential, const struct command *c,
+                               char memory[static RENAMED_SIZE_MAX])
 {
     struct str person = c->author_erase.person, pseudonym = c->author_erase.pseudonym;
     uint32_t kind = credential.len > person.len ? credential.len - person.len : 0;
@@ -170,7 +177,7 @@ static struct str rename_owner(struct str credential, const struct command *c, c
 static bool erase_in_entry(struct engine *e, uint32_t slot, const struct command *c)
 {
     struct str person = c->author_erase.person, pseudonym = c->author_erase.pseudonym;
-    char memory[2][KEY_SIZE_MAX + BY_SIZE_MAX];
+    char memory[2][RENAMED_SIZE_MAX];
     const struct audit_texts before = read_texts(audit_entry_at(e, slot));
     struct audit_texts now = before;
     if ((c->author_erase.as & PERSON_STAFF) != 0) {

@@ -26,6 +26,11 @@ _Static_assert(FORMAT_OLDEST <= FORMAT_RELEASED && FORMAT_RELEASED <= FORMAT_NEW
 _Static_assert(FORMAT_OLDEST == FORMAT_INITIAL,
                "a program that drops format 1 must know what a new cluster begins with");
 
+static inline uint32_t format_max(uint32_t a, uint32_t b)
+{
+    return a > b ? a : b;
+}
+
 /* What a node can do: needs `oldest`, the format in force where it has a state; reads up to
  * `newest`. */
 struct format_range {

@@ -146,7 +146,7 @@ static uint32_t add(struct engine *e, uint32_t sale, struct str by)
     struct sale_change *c = sale_change_edit(e, slot);
     c->sale = sale;
     c->version = s->version;
-    CHECK(by.len <= sizeof c->by);
+    by = str_utf8_prefix(by, sizeof c->by); /* a scope can be longer */
     c->by_size = (uint8_t)by.len;
     memcpy(c->by, by.ptr, by.len);
     return slot;

@@ -31,9 +31,10 @@ void stock_add_entry(struct engine *e, uint32_t slot, const struct stock_entry *
     v->kind = (uint8_t)entry->kind;
     v->change = entry->change;
     v->order = entry->order;
-    CHECK(entry->by.len <= sizeof v->by && entry->reason.len <= sizeof v->reason);
-    v->by_size = (uint8_t)entry->by.len;
-    memcpy(v->by, entry->by.ptr, entry->by.len);
+    struct str by = str_utf8_prefix(entry->by, sizeof v->by); /* a scope can be longer */
+    CHECK(entry->reason.len <= sizeof v->reason);
+    v->by_size = (uint8_t)by.len;
+    memcpy(v->by, by.ptr, by.len);
     v->reason_size = (uint8_t)entry->reason.len;
     memcpy(v->reason, entry->reason.ptr, entry->reason.len);
 }

@@ -625,6 +625,19 @@ int command_decode(struct command *c, const void *data, size_t size)
     return r.failed || r.wrong || codec_left(&r) != 0 ? -1 : 0;
 }
 
+bool command_is_admissible(const struct command *c)
+{
+    if (c->kind ==
+        COMMAND_AUTHOR_ERASE) { /* with a slash, each erasure can lengthen the same text */
+        struct str pseudonym = c->author_erase.pseudonym;
+        if (memchr(pseudonym.ptr, '/', pseudonym.len) != NULL) {
+            return false;
+        }
+    }
+    /* The histories of sales and stock record the scope, less a prefix such as "k:", as who made a change. */
+    return c->scope.len <= BY_SIZE_MAX || c->scope.ptr[1] == ':';
+}
+
 bool command_is_newer(const void *data, size_t size)
 {
     /* Only written to. On the stack it would have to be cleared for the static analyser, which cannot see that. */
@@ -679,23 +692,39 @@ static bool regains_money(const struct command *c)
            (c->kind == COMMAND_ORDER_RECALL && command_recall_is_newer(&c->order_recall.order));
 }
 
+/* Of the texts of an order that the command carries or changes. */
 static uint32_t texts_format(const struct command *c)
 {
-    return c->kind == COMMAND_ORDER_PLACE     ? order_texts_format(c->order_place.texts)
-           : c->kind == COMMAND_ORDER_REPLACE ? order_texts_format(c->order_replace.texts)
-           : c->kind == COMMAND_ORDER_RECALL  ? order_texts_format(c->order_recall.order.texts)
-                                              : 1;
+    switch ((int)c->kind) { /* an int: the others have none */
+    case COMMAND_ORDER_PLACE:
+        return order_texts_format(c->order_place.texts);
+    case COMMAND_ORDER_REPLACE:
+        return order_texts_format(c->order_replace.texts);
+    case COMMAND_ORDER_RECALL:
+        return order_texts_format(c->order_recall.order.texts);
+    case COMMAND_ORDER_DESCRIBE:
+        return order_texts_given_format(c->order_describe.given);
+    default:
+        return FORMAT_INITIAL;
+    }
 }
 
 uint32_t command_format(const struct command *c)
 {
-    uint32_t kind = command_kind_format(c->kind);
-    uint32_t sale = c->kind == COMMAND_SALE_PUT ? command_sale_format(&c->sale_put) : 1;
-    if (kind > 3 || author_is_known(&c->author)) {
-        return 4;
+    /* A new field adds a line here, unless one of these parts has a table of its fields. */
+    const uint32_t parts[] = {
+        command_kind_format(c->kind),
+        texts_format(c),
+        c->kind == COMMAND_SALE_PUT ? command_sale_format(&c->sale_put) : FORMAT_INITIAL,
+        c->kind == COMMAND_PAGE_SET ? sale_page_format(&c->page_set.page) : FORMAT_INITIAL,
+        has_newer_field(c) ? 2 : FORMAT_INITIAL,
+        c->if_version != 0 || regains_money(c) ? 3 : FORMAT_INITIAL,
+        author_is_known(&c->author) ? 4 : FORMAT_INITIAL,
+    };
+    uint32_t format = FORMAT_INITIAL;
+    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
+        format = format_max(format, parts[i]);
     }
-    if (kind > 2 || sale > 2 || texts_format(c) > 2 || c->if_version != 0 || regains_money(c)) {
-        return 3;
-    }
-    return kind == 2 || sale == 2 || has_newer_field(c) || !command_has_plain_ids(c) ? 2 : 1;
+    /* Last, because it encodes the whole command. */
+    return format == FORMAT_INITIAL && !command_has_plain_ids(c) ? 2 : format;
 }

@@ -272,6 +272,11 @@ int command_decode(struct command *c, const void *data, size_t size);
 /* Whether command_decode would say COMMAND_NEWER, without its other checks. */
 bool command_is_newer(const void *data, size_t size);
 
+/* Whether a node accepts this well-formed command from a client. These rules are stricter than those of command_decode,
+ * which must go on accepting whatever a log may already contain. They keep commands out of the log that would crash a
+ * replica of release 0.2.0. */
+bool command_is_admissible(const struct command *c);
+
 /* The kind of an encoded command, known or not; 0: it is empty. */
 uint8_t command_kind_of(const void *data, size_t size);
 

@@ -6,6 +6,7 @@
  *     format 3   u8 0, u32 bits, and the fields likewise; only when one of format 3 is used */
 #include "proto/command/codec.h"
 #include "proto/command/command_internal.h"
+#include "proto/format.h"
 
 enum {
     SALE_BIT_DRAFT = 1,
@@ -20,6 +21,11 @@ enum {
     SALE_BIT_GRANTED_BY = 256, /* a byte follows, behind them */
     SALE_BITS_END = 512        /* a new bit takes its place */
 };
+
+/* The format that each bit came with, lowest bit first. */
+static const uint8_t bit_formats[] = {2, 2, 2, 2, 2, 2, 2, 2, 3};
+_Static_assert(1u << sizeof bit_formats == SALE_BITS_END, "each bit has a format");
+
 #define SALE_BITS_OF_FORMAT_2 UINT8_MAX
 
 /* Those that the sale uses. */
@@ -36,8 +42,13 @@ static uint32_t sale_bits(const struct command_sale *s)
 
 uint32_t command_sale_format(const struct command_sale *s)
 {
-    uint32_t bits = sale_bits(s);
-    return bits > SALE_BITS_OF_FORMAT_2 ? 3 : bits != 0 ? 2 : 1;
+    uint32_t bits = sale_bits(s), format = FORMAT_INITIAL;
+    for (size_t i = 0; i < sizeof bit_formats; i++) {
+        if ((bits >> i & 1) != 0) {
+            format = format_max(format, bit_formats[i]);
+        }
+    }
+    return format;
 }
 
 static uint32_t code_bits(struct codec *c, uint32_t bits)

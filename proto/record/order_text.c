@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "proto/format.h"
+
 #define RULE(ID, name, size_max, format, by_buyers) {#name, size_max, format, by_buyers},
 const struct order_text_rule order_text_rules[ORDER_TEXT_COUNT] = {ORDER_TEXTS(RULE)};
 #undef RULE
@@ -24,13 +26,22 @@ bool order_text_take(int i, struct str *s, char why[static ORDER_TEXT_WHY_SIZE])
     return false;
 }
 
-uint32_t order_texts_format(const struct str texts[static ORDER_TEXT_COUNT])
+uint32_t order_texts_given_format(uint32_t given)
 {
-    uint32_t format = 1;
+    uint32_t format = FORMAT_INITIAL;
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        if (texts[i].len > 0 && order_text_rules[i].format > format) {
-            format = order_text_rules[i].format;
+        if ((given >> i & 1) != 0) {
+            format = format_max(format, order_text_rules[i].format);
         }
     }
     return format;
+}
+
+uint32_t order_texts_format(const struct str texts[static ORDER_TEXT_COUNT])
+{
+    uint32_t given = 0;
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        given |= texts[i].len > 0 ? 1u << i : 0;
+    }
+    return order_texts_given_format(given);
 }

@@ -62,5 +62,7 @@ static inline bool order_texts_more(const struct str texts[static ORDER_TEXT_COU
 }
 /* The format that must be in force for those that are there; 1: there is none. */
 uint32_t order_texts_format(const struct str texts[static ORDER_TEXT_COUNT]);
+/* The same for a set of texts, as bits by enum order_text. */
+uint32_t order_texts_given_format(uint32_t given);
 
 #endif

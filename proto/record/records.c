@@ -110,8 +110,8 @@ static const struct record_field sale[] = {
 };
 ROWS(record_sale, holdfast__sale__descriptor, sale);
 
-#define PAGE(json, member)                    RECORD_FIELD(struct sale_page, Holdfast__Page, json, member, SHOW_FILLED)
-#define PAGE_TEXT(ID, name, syntax, size_max) {PAGE(#name, name)},
+#define PAGE(json, member)                            RECORD_FIELD(struct sale_page, Holdfast__Page, json, member, SHOW_FILLED)
+#define PAGE_TEXT(ID, name, syntax, size_max, format) {PAGE(#name, name)},
 static const struct record_field page[] = {PAGE_FIELDS(PAGE_TEXT){PAGE(NULL, named)}};
 ROWS(record_page, holdfast__page__descriptor, page);
 

@@ -5,10 +5,22 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "proto/format.h"
 
-#define RULE(ID, name, syntax, size_max) {#name, PAGE_IS_##syntax, size_max},
+#define RULE(ID, name, syntax, size_max, format) {#name, PAGE_IS_##syntax, size_max, format},
 const struct page_rule page_rules[PAGE_FIELD_COUNT] = {PAGE_FIELDS(RULE)};
 #undef RULE
+
+uint32_t sale_page_format(const struct sale_page *page)
+{
+    uint32_t format = FORMAT_INITIAL;
+    for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+        if ((page->named >> i & 1) != 0) {
+            format = format_max(format, page_rules[i].format);
+        }
+    }
+    return format;
+}
 
 static bool is_among(char c, const char *set)
 {

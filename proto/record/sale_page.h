@@ -22,34 +22,34 @@ enum page_syntax {
 
 /* clang-format off */
 #define PAGE_FIELDS(FIELD) \
-    /*    id            name          syntax    bytes at most */ \
-    FIELD(SHOP,         shop,         LINE,     TITLE_SIZE_MAX) \
-    FIELD(DESCRIPTION,  description,  PROSE,    DESCRIPTION_SIZE_MAX) \
-    FIELD(PICTURE_URL,  picture_url,  URL,      URL_SIZE_MAX) \
-    FIELD(PICTURE_TEXT, picture_text, LINE,     TITLE_SIZE_MAX) \
-    FIELD(LOGO_URL,     logo_url,     URL,      URL_SIZE_MAX) \
-    FIELD(ACCENT,       accent,       COLOUR,   7) \
-    FIELD(HOME_URL,     home_url,     URL,      URL_SIZE_MAX) \
-    FIELD(HELP_URL,     help_url,     URL,      URL_SIZE_MAX) \
-    FIELD(RETURNS_URL,  returns_url,  URL,      URL_SIZE_MAX) \
-    FIELD(TERMS_URL,    terms_url,    URL,      URL_SIZE_MAX) \
-    FIELD(PRIVACY_URL,  privacy_url,  URL,      URL_SIZE_MAX) \
-    FIELD(IMPRINT_URL,  imprint_url,  URL,      URL_SIZE_MAX) \
-    FIELD(PRICE_NOTE,   price_note,   LINE,     TITLE_SIZE_MAX) \
-    FIELD(LANGUAGE,     language,     LANGUAGE, LANGUAGE_SIZE_MAX) \
-    FIELD(ROBOTS,       robots,       ROBOTS,   7)
+    /*    id            name          syntax    bytes at most         since format */ \
+    FIELD(SHOP,         shop,         LINE,     TITLE_SIZE_MAX,       4) \
+    FIELD(DESCRIPTION,  description,  PROSE,    DESCRIPTION_SIZE_MAX, 4) \
+    FIELD(PICTURE_URL,  picture_url,  URL,      URL_SIZE_MAX,         4) \
+    FIELD(PICTURE_TEXT, picture_text, LINE,     TITLE_SIZE_MAX,       4) \
+    FIELD(LOGO_URL,     logo_url,     URL,      URL_SIZE_MAX,         4) \
+    FIELD(ACCENT,       accent,       COLOUR,   7,                    4) \
+    FIELD(HOME_URL,     home_url,     URL,      URL_SIZE_MAX,         4) \
+    FIELD(HELP_URL,     help_url,     URL,      URL_SIZE_MAX,         4) \
+    FIELD(RETURNS_URL,  returns_url,  URL,      URL_SIZE_MAX,         4) \
+    FIELD(TERMS_URL,    terms_url,    URL,      URL_SIZE_MAX,         4) \
+    FIELD(PRIVACY_URL,  privacy_url,  URL,      URL_SIZE_MAX,         4) \
+    FIELD(IMPRINT_URL,  imprint_url,  URL,      URL_SIZE_MAX,         4) \
+    FIELD(PRICE_NOTE,   price_note,   LINE,     TITLE_SIZE_MAX,       4) \
+    FIELD(LANGUAGE,     language,     LANGUAGE, LANGUAGE_SIZE_MAX,    4) \
+    FIELD(ROBOTS,       robots,       ROBOTS,   7,                    4)
 /* clang-format on */
 
-#define PAGE_FIELD_ID(ID, name, syntax, size_max) PAGE_##ID,
+#define PAGE_FIELD_ID(ID, name, syntax, size_max, format) PAGE_##ID,
 enum page_field { PAGE_FIELDS(PAGE_FIELD_ID) PAGE_FIELD_COUNT };
 #undef PAGE_FIELD_ID
 
 /* Of all together. */
-#define PAGE_FIELD_SIZE(ID, name, syntax, size_max) +(size_max)
-#define PAGE_TEXTS_SIZE_MAX                         (0 PAGE_FIELDS(PAGE_FIELD_SIZE))
+#define PAGE_FIELD_SIZE(ID, name, syntax, size_max, format) +(size_max)
+#define PAGE_TEXTS_SIZE_MAX                                 (0 PAGE_FIELDS(PAGE_FIELD_SIZE))
 
 /* By name and by number; empty: the shop has not said it. */
-#define PAGE_FIELD_MEMBER(ID, name, syntax, size_max) struct str name;
+#define PAGE_FIELD_MEMBER(ID, name, syntax, size_max, format) struct str name;
 struct sale_page {
     union {
         struct str texts[PAGE_FIELD_COUNT];
@@ -67,6 +67,7 @@ struct page_rule {
     const char *name;
     enum page_syntax syntax;
     uint32_t size_max;
+    uint32_t format;
 };
 extern const struct page_rule page_rules[PAGE_FIELD_COUNT];
 
@@ -75,6 +76,9 @@ extern const struct page_rule page_rules[PAGE_FIELD_COUNT];
 enum { PAGE_WHY_SIZE = 200 };
 bool sale_page_name(struct sale_page *page, enum page_field field, struct str text,
                     char why[static PAGE_WHY_SIZE]);
+
+/* The format that must be in force for the fields that the page names. */
+uint32_t sale_page_format(const struct sale_page *page);
 
 /* "https://shop.example:8443" of an address that the rules allow; empty: it is none. */
 struct str url_origin(struct str url);

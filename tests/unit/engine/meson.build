@@ -20,6 +20,9 @@ test('engine-line',
 test('engine-formats',
   executable('formats', 'formats.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 60)
+test('engine-long-texts',
+  executable('long_texts', 'long_texts.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
+  suite: 'unit', timeout: 60)
 test('engine-limits',
   executable('limits', 'limits.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 60)
