@@ -3,33 +3,9 @@
 
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/sale_outline.h"
 #include "proto/command/command.h"
 #include "proto/json/sale_document.h"
-
-static const Holdfast__Offer *find_offer(const Holdfast__Sale *s, struct str sku)
-{
-    for (size_t i = 0; i < s->n_offers; i++) {
-        if (str_equal(str_from(s->offers[i]->sku), sku)) {
-            return s->offers[i];
-        }
-    }
-    return NULL;
-}
-
-/* The first line of which there is no unit, as the engine names it; 0: there are some of each, or it is not in the copy. */
-static uint8_t find_sold_out(const Holdfast__Sale *s, const struct command_order *o)
-{
-    for (uint8_t i = 0; i < o->lines_count; i++) {
-        const Holdfast__Offer *offer = find_offer(s, o->lines[i].sku);
-        if (offer == NULL) {
-            return 0;
-        }
-        if (offer->available + offer->oversell_allowance <= 0) {
-            return (uint8_t)(i + 1);
-        }
-    }
-    return 0;
-}
 
 static bool is_drawing(const Holdfast__Sale *s)
 {
@@ -48,7 +24,7 @@ static bool judge(const struct sale_now *now, const struct command_order *o, str
         r->result = RESULT_SALE_NOT_OPEN;
         r->opens_ms = s->opens_ms;
     } else if (now->time_ms >= s->opens_ms && !is_drawing(s) &&
-               (r->line = find_sold_out(s, o)) != 0) {
+               (r->line = sale_outline_find_sold_out(s, o)) != 0) {
         r->result = RESULT_SOLD_OUT;
         r->flags = s->figures_hidden ? REPLY_AVAILABLE_HIDDEN : 0;
     } else {

@@ -5,7 +5,8 @@
  * that while the copy is younger than STALE_MS.
  *
  * Nobody is shown less than before (seen_by.h): a copy is not given to users who have seen the sale in a newer state,
- * and to nobody after a back end has; then it is renewed at once.
+ * and to nobody after a back end has; then it is renewed at once. No order is refused by a copy that a response of this
+ * gateway has contradicted, whoever got that response.
  *
  * Failure modes: a read fails → who waits for it asks a node itself, and is answered as that answers. Too
  * many sales at once → those without a place are not copied. */
@@ -19,6 +20,7 @@
 #include "gateway/api/handlers/handlers.h"
 #include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/sale_outline.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/reads.h"
 #include "gateway/api/upstream/upstream.h"
@@ -37,9 +39,13 @@
 /* By which the clocks of nodes may differ, and that of this gateway may go wrong in between. */
 #define CLOCKS_MS 1000
 
+/* In `contradicted`: units have returned to a SKU. The reply does not say which sales offer it. */
+#define ANY_SALE STR_LITERAL("")
+
 struct rendering {
     unsigned holders;
     Holdfast__Sale *sale;
+    bool has_sold_out;
     enum sale_phase phase; /* at which it was written */
     uint64_t index;        /* of the log */
     int64_t ahead_ms;      /* of the cluster's time, to the loop's */
@@ -62,6 +68,7 @@ struct sale_copy {
     uint64_t sent_ms;      /* … and for this one */
     uint64_t read_ms;      /* when the copy was taken; 0: there is none */
     uint64_t index;        /* of the log, then */
+    uint64_t shown_index;  /* the newest state of the sale that was shown since asked_ms */
     struct rendering *now; /* NULL: the public sees no such sale */
     struct waiters waiters;
 };
@@ -69,6 +76,7 @@ struct sale_copy {
 struct hot_sales {
     struct gateway *gateway;
     uint64_t answers, renewals;
+    struct seen_by contradicted; /* by sale: an older copy must not refuse orders */
     struct sale_copy copies[PLACES];
 };
 
@@ -108,6 +116,7 @@ static struct rendering *render(const Holdfast__Response *response, int64_t now_
     r->size = body.size;
     r->holders = 1;
     r->sale = copy_sale(s);
+    r->has_sold_out = sale_outline_has_sold_out(s);
     r->phase = sale_document_phase(s, now_ms);
     r->index = response->index;
     r->ahead_ms = (now_ms != 0 ? now_ms : response->time_ms) - (int64_t)loop_ms;
@@ -145,6 +154,18 @@ static bool is_good(const struct sale_copy *copy, uint64_t now_ms)
            seen_by_index(&g->sales_seen, str_from(copy->id), now_ms) <= copy->index;
 }
 
+static bool is_contradicted(const struct sale_copy *copy, uint64_t now_ms)
+{
+    const struct seen_by *s = &copy->owner->contradicted;
+    return seen_by_index(s, str_from(copy->id), now_ms) > copy->index ||
+           (copy->now->has_sold_out && seen_by_index(s, ANY_SALE, now_ms) > copy->index);
+}
+
+static bool has_outline(const struct sale_copy *copy, const Holdfast__Sale *s)
+{
+    return copy->now != NULL && sale_outline_equal(copy->now->sale, s);
+}
+
 static void read_cb(struct client_call *call, enum client_outcome outcome,
                     const Holdfast__Response *response)
 {
@@ -156,6 +177,10 @@ static void read_cb(struct client_call *call, enum client_outcome outcome,
     if (upstream_take_sale(outcome, response, &sale)) {
         if (sale != NULL) {
             claims_learn(g, sale);
+        }
+        /* What was shown in the meantime has only been compared with the previous copy. */
+        if (sale != NULL && !has_outline(copy, sale)) {
+            seen_by_note(&copy->owner->contradicted, str_from(copy->id), copy->shown_index, now_ms);
         }
         rendering_release(copy->now);
         copy->now = sale != NULL && !sale->draft
@@ -173,6 +198,7 @@ static void renew(struct sale_copy *copy)
 {
     struct gateway *g = copy->owner->gateway;
     copy->owner->renewals++;
+    copy->shown_index = 0; /* the client asks for a state with all that was shown */
     copy->asked_ms = uv_now(g->http.loop);
     copy->reading = upstream_ask_sale(g, &copy->call, copy->id, read_cb);
 }
@@ -300,10 +326,16 @@ bool hot_sales_peek(struct exchange *x, const Holdfast__Sale **sale)
 bool hot_sales_now(struct exchange *x, struct str sale, struct sale_now *out)
 {
     uint64_t now_ms = uv_now(x->gateway->http.loop);
-    const struct sale_copy *copy = ask(x->gateway->hot_sales, sale, now_ms);
+    struct sale_copy *copy = ask(x->gateway->hot_sales, sale, now_ms);
     if (copy == NULL || copy->now == NULL || copy->now->clock_ms == 0 ||
-        now_ms - copy->sent_ms >= REFUSE_MS ||
+        now_ms - copy->sent_ms >= REFUSE_MS || !is_good(copy, now_ms) ||
         seen_by_index(&x->gateway->changed_by, str_from(x->caller.name), now_ms) > copy->index) {
+        return false;
+    }
+    if (is_contradicted(copy, now_ms)) {
+        if (!copy->reading) {
+            renew(copy);
+        }
         return false;
     }
     const struct rendering *r = copy->now;
@@ -334,6 +366,72 @@ bool hot_sales_answer(struct exchange *x, void (*renewed)(struct exchange *x))
         return false;
     }
     return true;
+}
+
+/* ---- what responses have shown ---- */
+
+/* NULL: the sale has no place, and so its first copy will include what is shown now. */
+static struct sale_copy *find_existing(struct hot_sales *h, struct str id)
+{
+    struct sale_copy *copy = place_of(h, id);
+    return str_equal(str_from(copy->id), id) ? copy : NULL;
+}
+
+static void note_shown(struct sale_copy *copy, uint64_t index, bool agrees)
+{
+    struct hot_sales *h = copy->owner;
+    copy->shown_index = index > copy->shown_index ? index : copy->shown_index;
+    if (!agrees) {
+        seen_by_note(&h->contradicted, str_from(copy->id), index, uv_now(h->gateway->http.loop));
+    }
+}
+
+void hot_sales_note_read(struct hot_sales *h, const Holdfast__Sale *s, uint64_t index)
+{
+    struct sale_copy *copy = find_existing(h, str_from(s->id));
+    if (copy != NULL) {
+        note_shown(copy, index, has_outline(copy, s));
+    }
+}
+
+static void note_order(struct hot_sales *h, const struct command_order *o, uint64_t index)
+{
+    struct sale_copy *copy = find_existing(h, o->sale);
+    if (copy != NULL) {
+        const Holdfast__Sale *s = copy->now != NULL ? copy->now->sale : NULL;
+        note_shown(copy, index,
+                   s != NULL && s->phase == SALE_OPEN && sale_outline_find_sold_out(s, o) == 0);
+    }
+}
+
+static bool changes_sale(enum command_kind k)
+{
+    return k == COMMAND_SALE_PUT || k == COMMAND_SALE_PAUSE || k == COMMAND_SALE_RESUME ||
+           k == COMMAND_SALE_CLOSE || k == COMMAND_SALE_CLEAR || k == COMMAND_SALE_DRAW;
+}
+
+/* Successful payments are frequent in a rush, and they return nothing. */
+static bool may_return_units(const struct command *c, const struct reply *r)
+{
+    bool is_payment = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
+    return command_kind_is(c->kind, KIND_MOVES_STOCK) &&
+           !(is_payment && r->order_status == ORDER_PAID);
+}
+
+void hot_sales_note_write(struct hot_sales *h, const struct command *c, const struct reply *r)
+{
+    uint64_t now_ms = uv_now(h->gateway->http.loop);
+    uint64_t index = (r->flags & REPLY_REPLAYED) != 0 ? r->origin_index : r->index;
+    if (r->result != RESULT_OK || (r->flags & REPLY_ENTERED) != 0) {
+        return;
+    }
+    if (c->kind == COMMAND_ORDER_PLACE) {
+        note_order(h, &c->order_place, index);
+    } else if (changes_sale(c->kind)) {
+        seen_by_note(&h->gateway->sales_seen, command_about(c), index, now_ms);
+    } else if (may_return_units(c, r)) {
+        seen_by_note(&h->contradicted, ANY_SALE, index, now_ms);
+    }
 }
 
 void hot_sales_count(const struct hot_sales *h, uint64_t *answers, uint64_t *renewals)

@@ -13,6 +13,8 @@
 #include "gateway/api/exchange.h"
 #include "proto/record/words.h"
 
+struct command;
+struct reply;
 struct hot_sales;
 struct rendering; /* the bytes of an answer, shared by all who get them */
 
@@ -52,9 +54,14 @@ struct sale_now {
     int64_t now_ms, now_latest_ms; /* the cluster's time now, and no later than */
     uint64_t index;
 };
-/* Counts as a request for the sale, so that it becomes hot. False: there is no such copy, or the caller has changed something
- * since, perhaps given a unit back. */
+/* Counts as a request for the sale, so that it becomes hot. False: there is no such copy, the caller has changed something
+ * since, or a response of this gateway has contradicted it. */
 bool hot_sales_now(struct exchange *x, struct str sale, struct sale_now *out);
+
+/* These record what a response shows: a sale that a node had at this log index, or the outcome of a write. A copy that is
+ * older and disagrees no longer refuses orders. One that agrees still does, although the log moves on all the time. */
+void hot_sales_note_read(struct hot_sales *h, const Holdfast__Sale *s, uint64_t index);
+void hot_sales_note_write(struct hot_sales *h, const struct command *c, const struct reply *r);
 
 /* An exchange that got these bytes has ended. NULL is allowed. */
 void rendering_release(struct rendering *r);

@@ -15,6 +15,7 @@
 #include "base/failpoint.h"
 #include "gateway/api/monitor/trace.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/author.h"
 #include "proto/command/command.h"
 #include "proto/record/new_id.h"
@@ -145,6 +146,7 @@ void upstream_note_write(const struct exchange *x, const struct command *c, cons
     if (r->result == RESULT_OK && x->caller.role == ROLE_USER) {
         seen_by_note(&x->gateway->changed_by, str_from(x->caller.name), r->index, now_ms);
     }
+    hot_sales_note_write(x->gateway->hot_sales, c, r);
     client_show_index(x->gateway->client, r->index);
 }
 

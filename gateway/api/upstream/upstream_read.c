@@ -11,6 +11,7 @@
 
 #include "gateway/api/request/routes.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/record/order_id.h"
 
@@ -177,6 +178,7 @@ static void note_sale(struct exchange *x, const Holdfast__Sale *s, uint64_t inde
     struct gateway *g = x->gateway;
     if (x->caller.role == ROLE_USER) {
         seen_by_note(&g->seen_by, str_from(x->caller.name), index, uv_now(g->http.loop));
+        hot_sales_note_read(g->hot_sales, s, index);
     } else {
         seen_by_note(&g->sales_seen, str_from(s->id), index, uv_now(g->http.loop));
     }

@@ -170,6 +170,40 @@ def test_paused_and_over(stage):
     check_sells_again(stage, "stops")
 
 
+def test_no_refusal_after_a_newer_response(stage):
+    """Once a gateway has shown anybody that a sale sells again, it refuses no first try from its older copy."""
+    other = gateway_harness.Stage(stage.gateway_path, stage.node_path, folder=stage.folder, secrets=stage.secrets())
+    other.processes = stage.processes
+    other.start_gateway(nodes=[f"127.0.0.1:{stage.node_port}"])
+    other.wait_ready()
+
+    def pause(name):
+        stage.put_sale(name, ["A"])
+        stage.expect(200, "POST", f"/v1/sales/{name}/pause", {}, who="admin", listener="admin")
+        warm(stage, name, "SALE_PAUSED")
+        return "A", (200, "POST", f"/v1/sales/{name}/resume", {})
+
+    def sell_out(name):
+        stage.put_sku(name, 0)
+        stage.put_sale(name, [name])
+        warm(stage, name, "SOLD_OUT", name)
+        return name, (201, "POST", f"/v1/skus/{name}/adjustments", {"delta": 5})
+
+    for stop, shown_by in itertools.product((pause, sell_out), ("write", "me", "sale", "order")):
+        name = f"{stop.__name__}-{shown_by}"
+        sku, restart = stop(name)
+        (stage if shown_by == "write" else other).expect(*restart, who="admin", listener="admin", key=f"again-{name}")
+        if shown_by == "me":
+            assert stage.expect(200, "GET", f"/v1/sales/{name}/me?consistency=strong", who="user:ann").json["state"] == "open"
+        elif shown_by == "sale":
+            stage.expect(200, "GET", f"/v1/sales/{name}?consistency=strong", who="backend")
+        elif shown_by == "order":
+            assert stage.place(name, "ann", name, sku).status == 201
+        answer = press(stage, name, f"buyer-{name}", sku=sku)
+        assert answer.status == 201, (name, answer.body)
+    other.gateway.stop()
+
+
 def test_hidden_figures(stage):
     stage.put_sku("secret", 0)
     stage.put_sale("hidden", ["secret"], figures_hidden=True)

@@ -27,6 +27,7 @@ static struct {
     struct client_call *call; /* the gateway's question; NULL: none is under way */
     client_call_cb answered;
     enum result sent;
+    uint64_t index; /* of the node's log */
 } w;
 
 /* ---- what is played: ld --wrap ---- */
@@ -97,7 +98,7 @@ static void answer(int64_t time_ms, int64_t clock_ms)
     r.body_case = HOLDFAST__RESPONSE__BODY_SALES;
     r.sales = &sales;
     r.status = HOLDFAST__STATUS__STATUS_OK;
-    r.index = 100;
+    r.index = w.index;
     r.time_ms = time_ms;
     r.clock_ms = clock_ms;
     w.call = NULL;
@@ -135,6 +136,7 @@ static int setup(void **state)
 {
     (void)state;
     memset(&w, 0, sizeof w);
+    w.index = 100;
     w.gateway = check_calloc(1, sizeof *w.gateway);
     w.gateway->http.loop = &w.loop;
     w.gateway->hot_sales = hot_sales_create(w.gateway);
@@ -231,6 +233,89 @@ static void test_sold_out_and_over_go_by_the_state(void **state)
     assert_int_equal(press_with_copy(CLOSES_MS, CLOSES_MS), RESULT_SALE_CLOSED);
 }
 
+/* The gateway returns the outcome of a write that is newer than every copy so far. */
+static void show_write(enum command_kind kind, const char *sku, enum order_status status)
+{
+    struct command c = {.kind = kind};
+    struct reply r = {.result = RESULT_OK, .index = ++w.index, .order_status = (uint8_t)status};
+    if (kind == COMMAND_ORDER_PLACE) {
+        c.order_place = (struct command_order){
+            .sale = STR_LITERAL("S"), .lines_count = 1, .lines = {{str_from(sku), 1}}};
+    } else if (kind == COMMAND_SALE_RESUME) {
+        c.sale_control.sale = STR_LITERAL("S");
+    }
+    hot_sales_note_write(w.gateway->hot_sales, &c, &r);
+}
+
+/* The copy refuses nothing more, and is replaced without delay. */
+static void assert_outdated(enum result afterwards)
+{
+    assert_int_equal(press(), PASSED_ON);
+    answer(OPENS_MS, OPENS_MS);
+    assert_int_equal(press(), afterwards);
+}
+
+static void test_no_pause_after_its_end_was_shown(void **state)
+{
+    (void)state;
+    Holdfast__Sale open = w.sale;
+    open.phase = SALE_OPEN;
+    w.sale.phase = SALE_PAUSED;
+    assert_int_equal(press_with_copy(OPENS_MS, OPENS_MS), RESULT_SALE_PAUSED);
+    hot_sales_note_read(w.gateway->hot_sales, &open, w.index - 1); /* before the pause */
+    hot_sales_note_read(w.gateway->hot_sales, &w.sale, ++w.index); /* agrees */
+    assert_int_equal(press(), RESULT_SALE_PAUSED);
+    hot_sales_note_read(w.gateway->hot_sales, &open, ++w.index);
+    assert_outdated(RESULT_SALE_PAUSED);
+    show_write(COMMAND_ORDER_PLACE, "A", ORDER_PENDING_PAYMENT);
+    assert_outdated(RESULT_SALE_PAUSED);
+    show_write(COMMAND_SALE_RESUME, NULL, ORDER_NONE);
+    assert_outdated(RESULT_SALE_PAUSED);
+    show_write(COMMAND_STOCK_ADJUST, NULL, ORDER_NONE);
+    assert_int_equal(press(), RESULT_SALE_PAUSED);
+}
+
+static void test_not_sold_out_after_units_were_shown(void **state)
+{
+    (void)state;
+    w.sale.phase = SALE_OPEN;
+    Holdfast__Offer offer = w.offer, *offers[] = {&offer};
+    Holdfast__Sale stocked = w.sale;
+    stocked.offers = offers;
+    w.offer.available = 0;
+    assert_int_equal(press_with_copy(OPENS_MS, OPENS_MS), RESULT_SOLD_OUT);
+    show_write(COMMAND_ORDER_PLACE, "B", ORDER_PENDING_PAYMENT);
+    show_write(COMMAND_PAYMENT_REPORT, NULL, ORDER_PAID);
+    assert_int_equal(press(), RESULT_SOLD_OUT);
+    hot_sales_note_read(w.gateway->hot_sales, &stocked, ++w.index);
+    assert_outdated(RESULT_SOLD_OUT);
+    show_write(COMMAND_ORDER_PLACE, "A", ORDER_PENDING_PAYMENT);
+    assert_outdated(RESULT_SOLD_OUT);
+    show_write(COMMAND_STOCK_ADJUST, NULL, ORDER_NONE);
+    assert_outdated(RESULT_SOLD_OUT);
+    show_write(COMMAND_ORDER_CANCEL, NULL, ORDER_CANCELLED);
+    assert_outdated(RESULT_SOLD_OUT);
+    show_write(COMMAND_PAYMENT_REPORT, NULL, ORDER_CANCELLED);
+    assert_outdated(RESULT_SOLD_OUT);
+}
+
+/* A copy of a short pause arrives after an order from after the pause was shown. */
+static void test_a_copy_that_was_overtaken(void **state)
+{
+    (void)state;
+    w.sale.phase = SALE_OPEN;
+    assert_int_equal(press_with_copy(OPENS_MS, OPENS_MS), PASSED_ON);
+    w.loop.time += 100;
+    assert_int_equal(press(), PASSED_ON);
+    w.index = 109;
+    show_write(COMMAND_ORDER_PLACE, "A", ORDER_PENDING_PAYMENT);
+    w.index = 105;
+    w.sale.phase = SALE_PAUSED;
+    answer(OPENS_MS, OPENS_MS);
+    w.index = 111;
+    assert_outdated(RESULT_SALE_PAUSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +326,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_node_that_is_behind_is_not_believed, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_sold_out_and_over_go_by_the_state, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_pause_after_its_end_was_shown, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_not_sold_out_after_units_were_shown, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_copy_that_was_overtaken, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

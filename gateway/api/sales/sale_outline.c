@@ -1,0 +1,54 @@
+/* See sale_outline.h. */
+#include "gateway/api/sales/sale_outline.h"
+
+static bool is_sold_out(const Holdfast__Offer *offer)
+{
+    return offer->available + offer->oversell_allowance <= 0;
+}
+
+static const Holdfast__Offer *find_offer(const Holdfast__Sale *s, struct str sku)
+{
+    for (size_t i = 0; i < s->n_offers; i++) {
+        if (str_equal(str_from(s->offers[i]->sku), sku)) {
+            return s->offers[i];
+        }
+    }
+    return NULL;
+}
+
+uint8_t sale_outline_find_sold_out(const Holdfast__Sale *s, const struct command_order *o)
+{
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        const Holdfast__Offer *offer = find_offer(s, o->lines[i].sku);
+        if (offer == NULL) {
+            return 0;
+        }
+        if (is_sold_out(offer)) {
+            return (uint8_t)(i + 1);
+        }
+    }
+    return 0;
+}
+
+bool sale_outline_has_sold_out(const Holdfast__Sale *s)
+{
+    for (size_t i = 0; i < s->n_offers; i++) {
+        if (is_sold_out(s->offers[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sale_outline_equal(const Holdfast__Sale *a, const Holdfast__Sale *b)
+{
+    if (a->version != b->version || a->phase != b->phase || a->n_offers != b->n_offers) {
+        return false;
+    }
+    for (size_t i = 0; i < a->n_offers; i++) {
+        if (is_sold_out(a->offers[i]) != is_sold_out(b->offers[i])) {
+            return false;
+        }
+    }
+    return true;
+}
