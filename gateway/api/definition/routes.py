@@ -126,9 +126,9 @@ ON_BOTH = [
     Route("GET /s/{sale}", "salePage", "pages_sale", "anyone", "Get the sale page (docs/guides/sale-page.md)", "",
           media="text/html", flags="FILE", etag=True),
     Route("GET /holdfast-sale.js", "saleElement", "pages_element", "anyone", "Get the <holdfast-sale> element for your own page",
-          "", media="text/javascript", flags="FILE", etag=True),
+          "", media="text/javascript", flags="FILE STATIC", etag=True),
     Route("GET /pages/{file}", "pageFile", "pages_file", "anyone", "Get a static file of the sale page", "",
-          media="text/javascript text/css application/json", flags="FILE", etag=True),
+          media="text/javascript text/css application/json", flags="FILE STATIC", etag=True),
     Route("GET /problems/{type}", "explainProblem", "pages_problem", "anyone", "Get the description of a problem type", "",
           media="text/html", flags="FILE", etag=True),
 

@@ -12,6 +12,7 @@
 
 #include "base/log.h"
 #include "gateway/api/exchange.h"
+#include "gateway/api/request/routes.h"
 #include "gateway/api/response_fields.h"
 
 /* How long a browser remembers an answer to OPTIONS; none does for longer than Chromium. */
@@ -90,18 +91,31 @@ static const struct cors *cors_of(const struct exchange *x)
     return &x->gateway->cors[x->http.listener->number];
 }
 
+/* Static files hold nothing private, and caches keep them for up to a year: longer than any list
+ * of origins, and often without regard to Vary. */
+static bool allows_any(const struct exchange *x)
+{
+    return cors_of(x)->any || (x->route != NULL && (x->route->flags & ROUTE_STATIC) != 0);
+}
+
+/* Also where the response is no-store, because a cache can be configured to override that. */
+static bool varies_by_caller(const struct exchange *x)
+{
+    return x->route != NULL && x->route->method == HTTP_GET && (x->route->flags & ROUTE_FILE) == 0;
+}
+
 /* Returns false: a page of another origin asks, or none at all. Where any page may read, that is said without
  * being asked, too: a cache gives the same answer to pages later. */
 static bool write_origin(struct exchange *x)
 {
-    const struct cors *c = cors_of(x);
+    bool any = allows_any(x);
     struct str origin = x->http.request.fields[FIELD_ORIGIN];
     struct out *h = &x->http.head;
-    if (!c->any && !cors_allows(c, origin)) {
+    if (!any && !cors_allows(cors_of(x), origin)) {
         return false;
     }
     out_literal(h, "Access-Control-Allow-Origin: ");
-    out_str(h, c->any ? STR_LITERAL("*") : origin);
+    out_str(h, any ? STR_LITERAL("*") : origin);
     out_literal(h, "\r\n");
     return true;
 }
@@ -115,7 +129,8 @@ static void write_vary(struct exchange *x)
         struct str name;
     } fields[] = {{x->varies_by_encoding, STR_LITERAL("Accept-Encoding")},
                   {x->varies_by_language, STR_LITERAL("Accept-Language")},
-                  {c->origins.count > 0 && !c->any, STR_LITERAL("Origin")}};
+                  {varies_by_caller(x), STR_LITERAL("Authorization")},
+                  {c->origins.count > 0 && !allows_any(x), STR_LITERAL("Origin")}};
     struct out *h = &x->http.head;
     bool any = false;
     for (size_t i = 0; i < ARRAY_COUNT(fields); i++) {

@@ -1,5 +1,6 @@
 /* cors: which web pages may call the API from a browser, and read its answers (Fetch, "CORS protocol").
  * Each listener has origins of its own; without any, browsers keep pages of other origins out.
+ * Static files (ROUTE_STATIC) are the exception: every page may load them.
  *
  * Cookies and other credentials of the browser are never allowed: the gateway knows callers by the
  * token that a page sends itself. */

@@ -22,6 +22,7 @@ enum route_flag {
     ROUTE_BY_FIELD = 64,    /* the handler puts x->expected_version into its command */
     ROUTE_BODY_LARGE = 128, /* up to ROUTE_BODY_LARGE_SIZE instead of HTTP_BODY_SIZE_MAX */
     ROUTE_FILE = 256,       /* for browsers: Authorization, Accept and the query do not matter */
+    ROUTE_STATIC = 512,     /* pages of every origin may read it, whatever allow-origin says */
 };
 
 #define ON_PUBLIC     1u /* bits by enum listener_kind */

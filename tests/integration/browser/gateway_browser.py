@@ -162,7 +162,7 @@ def test_a_crowd_gets_the_same_fields(stage):
     answers = [stage.call("GET", "/v1/sales/open", headers=headers) for _ in range(200)]
     assert answers[-1].headers.get("content-encoding") == "gzip", "no copy was made"
     for answer in answers:
-        assert answer.headers["vary"] == "Accept-Encoding, Origin"
+        assert answer.headers["vary"] == "Accept-Encoding, Authorization, Origin"
         assert answer.headers["access-control-allow-origin"] == "https://shop.example"
 
 

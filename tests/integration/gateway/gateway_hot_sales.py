@@ -74,7 +74,7 @@ def compare_encodings(stage):
     plain = next(storm(stage, 1))
     packed = next(storm(stage, 1, **{"Accept-Encoding": "br, gzip;q=0.9"}))
     assert "content-encoding" not in plain.headers and packed.headers["content-encoding"] == "gzip"
-    assert plain.headers["vary"] == packed.headers["vary"] == "Accept-Encoding"
+    assert plain.headers["vary"] == packed.headers["vary"] == "Accept-Encoding, Authorization"
     assert gzip.decompress(packed.body) == plain.body
     assert plain.headers["etag"] != packed.headers["etag"], "different bytes have different tags"
     assert len(packed.body) < len(plain.body)

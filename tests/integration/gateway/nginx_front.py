@@ -25,12 +25,15 @@ from gateway_refuses import FIRST, warm
 from processes import Process, free_port, wait_until
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/nginx/holdfast.conf"
+GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/guides/sale-page.md"
+SHOPS = ("https://one.example", "https://two.example")
 
 
 class Front:
     """nginx with the example, of which only names and addresses are changed, as its first lines ask for."""
 
-    def __init__(self, stage, ports):
+    def __init__(self, stage, ports, cache_rules=""):
+        """cache_rules: more locations, which can use the cache `cdn`."""
         self.port = free_port()
         self.folder = stage.path(f"nginx-{self.port}")
         os.makedirs(self.folder, 0o755)
@@ -40,9 +43,12 @@ class Front:
         for old, new in (("10.0.0.1:8080", f"127.0.0.1:{ports[0]}"),
                          ("10.0.0.2:8080", f"127.0.0.1:{ports[1]}"),
                          ("listen 443", f"listen 127.0.0.1:{self.port}"), ("/etc/nginx/tls/shop.example.crt", "crt"),
-                         ("/etc/nginx/tls/shop.example.key", "key"), ("shop.example", "localhost")):
+                         ("/etc/nginx/tls/shop.example.key", "key"), ("shop.example", "localhost"),
+                         ("location / {", cache_rules + "location / {")):
             assert old in text, f"the example has no {old}"
             text = text.replace(old, new)
+        if cache_rules:
+            text = f"proxy_cache_path {self.folder}/cache keys_zone=cdn:1m;\n{text}"
         temporary = "".join(f"{kind}_temp_path {self.folder}/{kind};\n"
                             for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         pathlib.Path(self.folder, "nginx.conf").write_text(
@@ -266,6 +272,69 @@ def test_a_retry_is_no_first_try(stage):
     order, = stage.items("/v1/orders?sale_id=last")
     assert response.status == 201 and body["order_id"] == order["order_id"], body
     assert marks == ["1", None], marks
+
+
+def cache_rule(pattern, key, ignored):
+    """A rule of a CDN with a minimum TTL of an hour, as a location of nginx. key None: it does not cache."""
+    caching = "" if key is None else (f'proxy_cache cdn; proxy_cache_key "$uri|{key}"; proxy_cache_valid 200 1h; '
+                                      f"proxy_ignore_headers {ignored}; add_header X-Cache $upstream_cache_status;")
+    return f"location ~ ^{pattern.replace('*', '.*')}$ {{ proxy_pass http://holdfast; {caching} }}\n"
+
+
+def rules_of_the_guide():
+    section = GUIDE.read_text().split("## Serve the page through a CDN")[1].split("\n## ")[0]
+    for pattern, key in re.findall(r"^\| `(\S+)` \| (.*?) \|", section, re.M):
+        parts = [f"$arg_{name}" if name.islower() else "$http_" + name.lower().replace("-", "_")
+                 for name in re.findall(r"`(\S+)`", key)] + ["$args"] * ("query string" in key)
+        yield cache_rule(pattern, None if key == "Do not cache" else "|".join(parts), "Cache-Control Vary")
+
+
+def cdn_with(stage, rules):
+    stage.restart(*(word for shop in SHOPS for word in ("--allow-origin", shop)))
+    return Front(stage, [stage.ports["public"]] * 2, "".join(rules))
+
+
+def check_buyers_are_kept_apart(stage, cdn, sale):
+    stage.put_sale(sale, ["A"])
+    orders = {user: stage.place(sale, user, f"{sale}-{user}").json["order_id"] for user in ("ann", "bob")}
+    for user, order in orders.items():
+        status, _, body = cdn.get(f"/v1/sales/{sale}/me", **stage.authorization(f"user:{user}"))
+        assert status == 200 and json.loads(body)["order"]["order_id"] == order, (user, body)
+    assert cdn.get(f"/v1/sales/{sale}/me")[0] == 401
+
+
+def test_the_cdn_rules_of_the_guide(stage):
+    """Through a cache that heeds nothing but these rules, each caller gets what the gateway itself would return."""
+    cdn = cdn_with(stage, rules_of_the_guide())
+    check_buyers_are_kept_apart(stage, cdn, "cached")
+    script = "/pages/" + re.search(r"sale-\w+\.js", cdn.get("/holdfast-sale.js")[2].decode())[0]
+    callers = [stage.authorization("backend"), {}, *({"Origin": shop} for shop in SHOPS), {"Accept-Language": "de"}]
+    for path in ("/holdfast-sale.js", script, "/pages/words-xx.json", "/s/cached", "/s/cached?lang=fr", "/v1/sales/cached",
+                 "/v1/sales/cached/page"):
+        cdn.get(path, **{"Accept-Encoding": "gzip"})
+        for headers in callers:
+            direct = stage.call("GET", path, headers=headers)
+            status, fields, body = cdn.get(path, **headers)
+            assert (status, body) == (200, direct.body), (path, headers)
+            if not path.startswith("/s/"):  # browsers navigate to it
+                allowed = fields.get("access-control-allow-origin")
+                assert allowed == (headers.get("Origin") if path.startswith("/v1/") else "*"), (path, headers, allowed)
+            assert cdn.get(path, **headers)[1]["x-cache"] == "HIT", (path, headers)
+    for path in ("/v1/time", "/v1/orders", "/v1/sales/cached/me"):
+        status, fields, _ = cdn.get(path, **stage.authorization("user:ann"))
+        assert status == 200 and "x-cache" not in fields, (path, status, fields)
+
+
+def test_a_cache_rule_that_is_too_wide(stage):
+    """A cache that stores every response still keeps buyers apart if it follows Vary."""
+    check_buyers_are_kept_apart(stage, cdn_with(stage, [cache_rule("/v1/*", "$args", "Cache-Control")]), "wide")
+
+
+def test_static_files_need_no_allowed_origin(stage):
+    for path in ("/holdfast-sale.js", "/pages/words-en.json"):
+        headers = stage.expect(200, "GET", path).headers
+        assert headers["access-control-allow-origin"] == "*" and headers["vary"] == "Accept-Encoding", headers
+    assert "access-control-allow-origin" not in stage.expect(200, "GET", "/v1/sales/open", headers={"Origin": SHOPS[0]}).headers
 
 
 def prepare(stage):
