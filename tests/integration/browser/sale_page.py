@@ -153,6 +153,7 @@ def test_key_after_a_refusal(cluster, driver, shop):
             buyer.wait("open")
         assert (press("pending")["key"] == key) == reuses, case
         assert [o["status"] for o in orders_of(cluster, sale, "eve")].count("pending_payment") == 1
+    driver.get_log("browser")  # the page has logged the refusals, which later tests must not find
 
 
 def test_left_behind(cluster, driver, shop):
