@@ -128,6 +128,9 @@ static const struct option table[] = {
      "maximum number of concurrent requests; one kind of request, such as orders, can use half of "
      "it",
      1, 1000000},
+    {"buffers-max", 0, OPTION_SIZE, &gateway.http.limits.buffers_max, "64MiB", "SIZE",
+     "maximum memory for incomplete requests, request bodies and unread responses of all clients",
+     8 << 20, 1ull << 40},
     {"limit", 0, OPTION_LIST, &given.limits, NULL, "LIMIT",
      "limit for each client, such as \"user POST /v1/orders 1/s burst 5\"; repeatable", 0, 0, true},
     {"trusted-proxies", 0, OPTION_LIST, &given.trusted_proxies, NULL, "NETWORK",

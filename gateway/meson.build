@@ -28,6 +28,7 @@ pages_c = custom_target('pages', output: 'page_files.c',
 # Without what only the API needs: http/ links alone.
 gateway_http_deps = [base, proto, net, libuv, libllhttp, liburing, libxxhash]
 gateway_http_lib = static_library('gateway_http',
+  'http/budget.c',
   'http/connection.c',
   'http/connection_write.c',
   'http/http_authority.c',

@@ -76,14 +76,25 @@ static void end(struct http_exchange *http)
 static bool head_complete(struct http_exchange *http)
 {
     struct exchange *x = exchange_of(http);
+    const struct http_request *r = &http->request;
     route_check(x);
+    /* A caller without permission does not get to send a large body. */
+    if (x->refusal == PROBLEM_UNAUTHENTICATED || x->refusal == PROBLEM_FORBIDDEN) {
+        http->close = r->content_length > HTTP_BODY_SIZE_MAX && r->content_length <= r->body_limit;
+    }
     return x->refusal == PROBLEM_NONE;
 }
 
 static void message_complete(struct http_exchange *http)
 {
-    trace_begin(exchange_of(http));
-    route_run(exchange_of(http));
+    struct exchange *x = exchange_of(http);
+    trace_begin(x);
+    route_run(x);
+    /* The tree of a refused body can be many times its size, and the answer may stay unread. */
+    if (x->document != NULL && http->held == HTTP_HELD_BY_CONNECTION) {
+        json_decref(x->document);
+        x->document = NULL;
+    }
 }
 
 static enum problem problem_of_status(int status)
@@ -111,6 +122,10 @@ static enum problem problem_of_status(int status)
 static void refuse(struct http_exchange *http, int status, const char *header, const char *why)
 {
     char field[64];
+    if (status == 503) {
+        problem_send_retry(exchange_of(http), PROBLEM_QUEUE_FULL, why, PROBLEM_RETRY_MS);
+        return;
+    }
     snprintf(field, sizeof field, "header:%s", header != NULL ? header : "");
     problem_send(exchange_of(http), problem_of_status(status), header != NULL ? field : NULL, why);
 }
@@ -119,7 +134,7 @@ static void closed(struct http_server *s, const uint8_t address[static PEER_ADDR
                    enum http_end why)
 {
     bool by_us = why == HTTP_END_IDLE || why == HTTP_END_UNREAD || why == HTTP_END_DISPLACED ||
-                 why == HTTP_END_NO_ROOM || why == HTTP_END_PROXY;
+                 why == HTTP_END_NO_ROOM || why == HTTP_END_PROXY || why == HTTP_END_BUFFERS;
     if (by_us) {
         access_log_connection(container_of(s, struct gateway, http)->access_log, address,
                               http_end_name(why));

@@ -6,6 +6,7 @@
  *     OPEN         last answer written            LINGERING     connection_linger
  *     OPEN         idle too long, not reading     CLOSING       connections_tick
  *     OPEN         an answer without an end       STREAMING     http_stream.c
+ *     OPEN         its memory is needed           CLOSING       connection_evict
  *     STREAMING    EOF, not reading               CLOSING       read_ended, connections_tick
  *     LINGERING    EOF or CONNECTION_LINGER_MS    CLOSING       connection_close
  *     CLOSING      handle closed                  (freed)       close_cb
@@ -28,6 +29,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "gateway/http/budget.h"
 #include "gateway/http/listener.h"
 #include "gateway/http/peers.h"
 #include "gateway/http/proxy_header.h"
@@ -94,6 +96,7 @@ static enum wait_kind wait_kind_now(const struct connection *c)
 void connection_choose_wait(struct connection *c)
 {
     wait_enter(c, wait_kind_now(c));
+    budget_charge(c);
 }
 
 void connection_write_began(struct connection *c)
@@ -130,6 +133,7 @@ static void close_cb(uv_handle_t *handle)
 
 void connection_release(struct http_exchange *x, bool written)
 {
+    budget_keep(x, 0);
     x->connection = NULL;
     if (!written) {
         x->server->callbacks->abandoned(x);
@@ -159,6 +163,7 @@ void connection_close(struct connection *c, enum http_end why)
     }
     c->state = CONNECTION_CLOSING;
     wait_leave(c);
+    budget_charge(c);
     if (c->dirty) {
         struct connection **at = &s->dirty;
         while (*at != c) {
@@ -264,39 +269,83 @@ static void refuse_and_end(struct connection *c, int status, const char *header,
     c->server->callbacks->refuse(x, status, header, why);
 }
 
+static void refuse_for_memory(struct http_exchange *x)
+{
+    http_request_discard_body(&x->request);
+    x->server->buffers_shed++;
+    x->server->callbacks->refuse(x, 503, NULL, "Nothing happened. Try again later.");
+}
+
+void connection_evict(struct connection *c)
+{
+    struct http_exchange *x = c->reading;
+    if (x != NULL && c->kept_memory == 0 && !c->writing) {
+        c->reading = NULL;
+        c->last = true;
+        enqueue(c, x);
+        x->close = true;
+        refuse_for_memory(x);
+        connection_choose_wait(c);
+        return;
+    }
+    /* The memory is needed before the loop's closing phase. libuv does not read the buffers of a
+     * write once it has closed the socket. */
+    c->server->buffers_shed++;
+    c->writing = false;
+    connection_close(c, HTTP_END_BUFFERS);
+    free(c->held);
+    free(c->unread);
+    c->held = c->unread = NULL;
+}
+
 /* No exchange is to be had, so nothing that composes an answer: this one is a constant. */
 static void shed(struct connection *c)
 {
-    struct str answer = c->server->callbacks->overload_answer;
     c->server->requests_shed++;
     c->last = true;
     if (c->first != NULL || c->writing) {
         return; /* the answers before it are written, and the connection ends without one to this */
     }
-    uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)answer.ptr, answer.len);
-    (void)uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
+    connection_write_constant(c, c->server->callbacks->overload_answer);
     connection_linger(c);
 }
 
 static void head_complete(struct connection *c)
 {
-    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
     struct http_exchange *x = c->reading;
     bool wants_body = c->server->callbacks->head_complete(x);
-    if (!x->request.expect_continue || c->parser.phase == HTTP_PHASE_COMPLETE) {
+    c->client = x->client;
+    if (c->parser.phase == HTTP_PHASE_COMPLETE) {
         return;
     }
     if (!wants_body) {
+        http_request_discard_body(&x->request);
+    }
+    if (!wants_body && (x->request.expect_continue || x->close)) {
         /* The body will never be read: RFC 9110 §10.1.1. */
         c->reading = NULL;
         c->last = true;
         enqueue(c, x);
         x->close = true;
         c->server->callbacks->message_complete(x);
-    } else if (c->first == NULL && !c->writing &&
+    } else if (x->request.expect_continue && c->first == NULL && !c->writing &&
                x->request.content_length <= x->request.body_limit) {
-        uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)go_on, sizeof go_on - 1);
-        (void)uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
+        connection_write_constant(c, STR_LITERAL("HTTP/1.1 100 Continue\r\n\r\n"));
+    }
+}
+
+static void message_complete(struct http_exchange *x)
+{
+    if (x->request.head.size > HTTP_HEAD_INLINE) {
+        budget_keep(x, x->request.head.capacity);
+    }
+    if (x->request.body.len <= HTTP_BODY_INLINE) {
+        x->server->callbacks->message_complete(x);
+    } else if (budget_admits_body(x)) {
+        x->server->callbacks->message_complete(x);
+        budget_charge_body(x);
+    } else {
+        refuse_for_memory(x);
     }
 }
 
@@ -307,6 +356,9 @@ static bool may_run(const struct connection *c)
     uint64_t most = s->limits.pipeline_max, size_max = most * HTTP_ANSWER_SIZE;
     if (s->connections_count >= CONNECTION_CROWD && size_max > CONNECTION_CROWD_ANSWERS_SIZE) {
         size_max = CONNECTION_CROWD_ANSWERS_SIZE;
+    }
+    if (c->kept_memory > 0 && budget_is_tight(s)) {
+        return false;
     }
     return !c->writing && c->queued < most && (c->queued == 0 || c->answers_size < size_max);
 }
@@ -391,7 +443,7 @@ static void connection_feed(struct connection *c, const char *data, size_t size)
             /* At the end of the process the requests that have come are still run, and none that comes later. */
             c->last = !x->request.keep_alive || (s->draining && (had_begun || size == 0));
             enqueue(c, x);
-            s->callbacks->message_complete(x);
+            message_complete(x);
         }
     }
     c->feeding = false;
@@ -458,6 +510,9 @@ static void readable_cb(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
 
 static void received(struct connection *c, const char *data, ssize_t size)
 {
+    if (c->state == CONNECTION_CLOSING) {
+        return; /* since its bytes were received */
+    }
     if (size == 0) {
         read_ended(c);
     } else if (size == -EAGAIN) {
@@ -493,6 +548,10 @@ void connections_receive(struct http_server *s)
         socket_batch_run(s->sockets, calls, count);
         for (unsigned i = 0; i < count; i++) {
             received(from[i], calls[i].data, calls[i].result);
+            if (s->buffered_size > s->limits.buffers_max ||
+                s->unflushed_size > BUDGET_UNFLUSHED_MAX) {
+                connections_flush(s);
+            }
         }
     }
 }
@@ -529,9 +588,7 @@ static bool make_room(struct connection *c)
         connection_close(victim, HTTP_END_DISPLACED);
         return true;
     }
-    struct str answer = s->callbacks->overload_answer;
-    uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)answer.ptr, answer.len);
-    (void)uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
+    connection_write_constant(c, s->callbacks->overload_answer);
     s->connections_shed++;
     connection_close(c, HTTP_END_NO_ROOM);
     return false;

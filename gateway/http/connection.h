@@ -44,13 +44,17 @@ struct connection {
     struct http_exchange *reading;      /* the request that is being read; NULL between two */
     struct http_exchange *first, *tail; /* to be answered, in order; reading is not among them */
     unsigned queued;
-    size_t answers_size; /* of those queued, as far as it is known */
-    void *stream;        /* the owner's, while STREAMING */
+    size_t answers_size;       /* of those queued, as far as it is known */
+    size_t kept_memory;        /* of the queued exchanges: budget_keep */
+    size_t charge;             /* its part of the server's buffered_size */
+    struct http_client client; /* of its latest request */
+    void *stream;              /* the owner's, while STREAMING */
     char *held; /* bytes not parsed yet: the pipeline is full or an answer waits to be taken */
     size_t held_size;
     size_t writing_size; /* bytes of the write under way, from the buffers of exchanges */
     char *unread; /* or from here: answers that were ready and that the socket did not take */
-    bool paused;  /* not reading from the socket */
+    size_t unread_size;
+    bool paused; /* not reading from the socket */
     enum wait_kind waiting;
     uint64_t waiting_since_ms;
     struct connection *wait_prev, *wait_next;
@@ -72,7 +76,7 @@ void connection_answered(struct connection *c, struct http_exchange *x);
 /* Receives what has come, and runs the requests that are complete. In the loop's check phase: the
  * polling before it has only noted who is to be read from. */
 void connections_receive(struct http_server *s);
-/* Writes all that is ready. Once after connections_receive and once before the loop waits. */
+/* Writes all that is ready, and enforces the budget. Once after connections_receive and once before the loop waits. */
 void connections_flush(struct http_server *s);
 /* Ends what took too long. Every HTTP_TICK_MS. */
 void connections_tick(struct http_server *s);
@@ -81,9 +85,13 @@ void connections_drain(struct http_server *s);
 /* Closes all, at once. */
 void connections_close(struct http_server *s);
 
-/* ---- between connection.c and connection_write.c ---- */
+/* ---- between connection.c, connection_write.c and budget.c ---- */
 
 void connection_close(struct connection *c, enum http_end why);
+/* Frees what the connection is charged for: refuses the request that is being read, or closes. */
+void connection_evict(struct connection *c);
+/* Writes a few constant bytes as far as the socket takes them now. No answer may be waiting. */
+void connection_write_constant(struct connection *c, struct str bytes);
 /* Its requests get no answers any more. */
 void connection_abandon(struct connection *c);
 /* The last answer is written: reads until the caller has understood, then closes. */
@@ -92,7 +100,7 @@ void connection_linger(struct connection *c);
 void connection_feed_held(struct connection *c);
 /* libuv finishes the write that was begun: the caller takes less than there is. */
 void connection_write_began(struct connection *c);
-/* Chooses the time limit that applies now. */
+/* Chooses the time limit that applies now, and charges the budget for what waits. */
 void connection_choose_wait(struct connection *c);
 /* The connection releases an exchange: its answer is written, or never will be. */
 void connection_release(struct http_exchange *x, bool written);

@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "gateway/http/budget.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/socket_batch.h"
 
@@ -32,7 +33,18 @@ void connection_answered(struct connection *c, struct http_exchange *x)
     size_t size = x->head.size + x->body.size;
     c->answers_size += size - x->answer_size;
     x->answer_size = size;
+    budget_keep(x, budget_exchange_size(x));
+    c->server->unflushed_size += x->kept_memory;
     mark_dirty(c);
+    if (c->writing) {
+        budget_charge(c);
+    }
+}
+
+void connection_write_constant(struct connection *c, struct str bytes)
+{
+    uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)bytes.ptr, bytes.len);
+    (void)uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
 }
 
 /* Buffers of the answers that are ready and next in order, from where they were left. */
@@ -87,6 +99,7 @@ static bool advance(struct connection *c, size_t size)
             connection_abandon(c); /* the requests behind it; further ones are never read */
             free(c->held);
             c->held = NULL;
+            c->held_size = 0;
             c->server->callbacks->stream_opened(c, stream);
             return false;
         }
@@ -114,6 +127,7 @@ static size_t set_aside(struct connection *c)
         return 0;
     }
     c->unread = check_malloc(size);
+    c->unread_size = size;
     while (copied < size) {
         uv_buf_t buffers[FLUSH_BUFFERS_MAX];
         size_t total, before = copied;
@@ -134,6 +148,7 @@ static void write_cb(uv_write_t *request, int status)
     c->writing = false;
     free(c->unread);
     c->unread = NULL;
+    c->unread_size = 0;
     if (c->state == CONNECTION_CLOSING) {
         connection_abandon(c);
         return;
@@ -147,6 +162,7 @@ static void write_cb(uv_write_t *request, int status)
         return;
     }
     mark_dirty(c);
+    budget_charge(c); /* a stream is not flushed */
 }
 
 /* What became of a write of `total` bytes: so many went, or -errno. Returns false when nothing more
@@ -210,11 +226,12 @@ void connections_flush(struct http_server *s)
 {
     /* Feeding held bytes may make further connections dirty; it ends, for held bytes only
      * shrink. */
+    budget_enforce(s);
     while (s->dirty != NULL) {
         struct connection *to[SOCKET_BATCH_MAX];
         struct socket_call calls[SOCKET_BATCH_MAX];
         unsigned count = 0;
-        while (s->dirty != NULL && count < SOCKET_BATCH_MAX) {
+        for (unsigned taken = 0; s->dirty != NULL && taken < SOCKET_BATCH_MAX; taken++) {
             struct connection *c = s->dirty;
             uv_buf_t buffers[FLUSH_BUFFERS_MAX];
             size_t total;
@@ -235,5 +252,7 @@ void connections_flush(struct http_server *s)
                 connection_flush(to[i]);
             }
         }
+        budget_enforce(s);
     }
+    s->unflushed_size = 0;
 }

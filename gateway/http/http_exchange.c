@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "gateway/http/budget.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/http_server.h"
 
@@ -48,6 +49,9 @@ void http_exchange_release(struct http_exchange *x, unsigned holder)
     struct http_server *s = x->server;
     CHECK(x->held & holder);
     x->held &= ~holder;
+    if (x->body_charge != 0 && x->held < HTTP_HELD_BY_OWNER) {
+        budget_release_body(x);
+    }
     if (x->held != 0) {
         return;
     }

@@ -25,6 +25,12 @@ struct listener;
 /* Holders. The owner's bits begin at HTTP_HELD_BY_OWNER. */
 enum { HTTP_HELD_BY_CONNECTION = 1, HTTP_HELD_BY_OWNER = 2 };
 
+/* Whose share of the budget (budget.h) a connection counts in. */
+struct http_client {
+    uint64_t name;   /* a hash; 0: the connection's address */
+    bool is_trusted; /* one of the operator's own programs */
+};
+
 struct http_exchange {
     struct http_server *server;
     const struct listener *listener; /* where the request came in */
@@ -33,6 +39,8 @@ struct http_exchange {
     unsigned held;
     uint64_t started_ns;
     uint8_t address[PEER_ADDRESS_SIZE]; /* of the connection */
+    struct http_client client;          /* the owner may set it in head_complete */
+    size_t body_charge, kept_memory;    /* what the budget counts for it */
 
     int status;          /* of the answer; 0: none yet */
     size_t status_place; /* in http_statuses */

@@ -74,6 +74,14 @@ void http_request_close(struct http_request *r)
     out_close(&r->content);
 }
 
+void http_request_discard_body(struct http_request *r)
+{
+    out_close(&r->content);
+    out_init(&r->content, r->body_inline, sizeof r->body_inline);
+    r->body = (struct str){"", 0};
+    r->discards_body = true;
+}
+
 bool http_request_is_head(const struct http_request *r)
 {
     static const char word[] = "HEAD ";
@@ -376,7 +384,10 @@ static enum http_event feed_head(struct http_parser *p, const char *data, size_t
                                  size_t *taken)
 {
     struct http_request *r = p->request;
-    if (!gather_head(p, data, size, taken)) {
+    /* The inline memory is tried first: what follows a short head must not move it to the heap. */
+    size_t fits = r->head.size < HTTP_HEAD_INLINE ? HTTP_HEAD_INLINE - r->head.size : 0;
+    size_t first = size < fits ? size : fits;
+    if (!gather_head(p, data, first, taken) && !gather_head(p, data + first, size - first, taken)) {
         if (r->head.size < HTTP_HEAD_SIZE_MAX) {
             return HTTP_MORE;
         }
@@ -402,8 +413,11 @@ static enum http_event feed_head(struct http_parser *p, const char *data, size_t
 
 static void append_body(struct http_request *r, const char *data, size_t size)
 {
-    out_bytes(&r->content, data, size);
-    r->body = (struct str){r->content.data, (uint32_t)r->content.size};
+    r->body_received += size;
+    if (!r->discards_body) {
+        out_bytes(&r->content, data, size);
+        r->body = (struct str){r->content.data, (uint32_t)r->content.size};
+    }
 }
 
 static enum http_event refuse_body(struct http_parser *p, int status, const char *why)
@@ -426,7 +440,7 @@ static enum http_event feed_chunked(struct http_parser *p, const char *data, siz
         case HTTP_CHUNKED_MORE:
             return HTTP_MORE;
         case HTTP_CHUNKED_SIZE:
-            if (p->chunked.left > r->body_limit - r->body.len) {
+            if (p->chunked.left > r->body_limit - r->body_received) {
                 return refuse_body(p, 413, "The body is larger than this route accepts.");
             }
             break;
@@ -459,7 +473,7 @@ static enum http_event feed_body(struct http_parser *p, const char *data, size_t
     if (r->chunked) {
         return feed_chunked(p, data, size, taken);
     }
-    size_t left = (size_t)r->content_length - r->body.len;
+    size_t left = (size_t)r->content_length - r->body_received;
     size_t n = size < left ? size : left;
     append_body(r, data, n);
     *taken += n;

@@ -71,6 +71,8 @@ struct http_request {
     struct str body;                /* when the message is complete */
 
     size_t body_limit;
+    size_t body_received; /* bytes, also those that were discarded */
+    bool discards_body;
     struct out head, content; /* as far as they have come */
     size_t head_scanned;
 
@@ -85,6 +87,8 @@ struct http_request {
 
 void http_request_init(struct http_request *r);
 void http_request_close(struct http_request *r); /* frees what outgrew the inline memory */
+/* Frees the body as far as it has come. The rest is parsed and counted, but not kept. */
+void http_request_discard_body(struct http_request *r);
 
 /* Whether the request is a HEAD, which is known from its first bytes on: an answer to it never has a
  * body, also when the rest of the request cannot be read. */

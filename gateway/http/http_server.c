@@ -14,9 +14,9 @@
 
 const char *http_end_name(enum http_end why)
 {
-    static const char *const names[HTTP_ENDS] = {"caller",  "lost",     "answered",
-                                                 "idle",    "unread",   "displaced",
-                                                 "no_room", "stopping", "proxy_header"};
+    static const char *const names[HTTP_ENDS] = {
+        "caller",    "lost",    "answered", "idle",         "unread",
+        "displaced", "no_room", "stopping", "proxy_header", "buffers"};
     return names[why];
 }
 

@@ -2,9 +2,9 @@
  * cluster: what a request means is the owner's matter, who is called back.
  *
  *     begin              an exchange was taken for a request whose first bytes have come
- *     head_complete      its head is there: may set request.body_limit
+ *     head_complete      its head is there: may set request.body_limit and client
  *     message_complete   all of it is there: answer now, or hold the exchange and answer later
- *     refuse             it cannot be read: answer it; the connection ends after that
+ *     refuse             it cannot be read, or there is no memory for it (503): answer it
  *     abandoned          the connection was closed before the answer was written
  *     end                nobody holds the exchange any more
  *
@@ -42,6 +42,7 @@ enum http_end {
     HTTP_END_NO_ROOM,   /* no place for it */
     HTTP_END_STOPPING,  /* this process ends */
     HTTP_END_PROXY,     /* it did not begin as the proxy's connections must */
+    HTTP_END_BUFFERS,   /* its memory was needed: budget.h */
     HTTP_ENDS
 };
 const char *http_end_name(enum http_end why); /* "idle" */
@@ -50,7 +51,8 @@ struct http_callbacks {
     size_t exchange_size; /* of the owner's struct, which begins with a struct http_exchange */
     void (*begin)(struct http_exchange *x);
     /* False: the answer is known already, the body is not needed. Who waits for 100 Continue is
-     * answered at once; the body of anybody else is read and then message_complete is called. */
+     * answered at once, and so is a request for which the owner has set x->close. Any other body is
+     * read and discarded, and then message_complete is called. */
     bool (*head_complete)(struct http_exchange *x);
     void (*message_complete)(struct http_exchange *x);
     /* header: the field that is wrong, "Content-Type"; NULL: none. Both texts are lent. */
@@ -77,6 +79,7 @@ struct http_limits {
         connections_max;   /* of all listeners: a further one takes an idle one's place (peers.h) */
     uint64_t requests_max; /* being read, run or answered: overload_answer */
     uint64_t pipeline_max; /* of one connection: further bytes wait in the kernel */
+    uint64_t buffers_max;  /* bytes held for all clients together: budget.h */
     uint64_t head_timeout_ms; /* from the first byte of a request to the end of its head: 408 */
     uint64_t body_timeout_ms; /* from there to the end of its body: 408 */
     uint64_t idle_timeout_ms; /* between requests: closed */
@@ -104,7 +107,9 @@ struct http_server {
     uint64_t connections_shed, requests_shed, requests_refused; /* since the start */
     uint64_t ends[HTTP_ENDS];                                   /* of connections */
     uint64_t bytes_in, bytes_out;
-    uint64_t loop_lag_ns; /* how late the last tick was */
+    uint64_t buffered_size; /* now, of limits.buffers_max */
+    uint64_t buffers_shed;  /* requests refused and connections closed for that limit */
+    uint64_t loop_lag_ns;   /* how late the last tick was */
 
     /* private */
     uv_check_t check;     /* after I/O: reads from all, then one write a connection */
@@ -113,6 +118,8 @@ struct http_server {
     uint64_t tick_due_ns;
     struct connection *connections, *dirty;
     size_t dirty_count;
+    size_t unflushed_size; /* memory of the exchanges answered since the last flush */
+    uint64_t bodies_size;  /* the part of buffered_size that running requests have */
     struct connection *readable, *readable_last; /* in the order in which they became so */
     struct peers *peers;
     struct wait_list waits[WAIT_KINDS];

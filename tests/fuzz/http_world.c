@@ -307,6 +307,7 @@ void http_world_begin(void)
     g->http.limits = (struct http_limits){.connections_max = 4,
                                           .requests_max = 32,
                                           .pipeline_max = 8,
+                                          .buffers_max = 64 << 20,
                                           .head_timeout_ms = 10000,
                                           .body_timeout_ms = 10000,
                                           .idle_timeout_ms = 75000,

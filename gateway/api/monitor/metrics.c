@@ -69,6 +69,7 @@ static void write_connections(const struct gateway *g, struct text *t)
         uint64_t count;
     } shed[] = {{"connections", g->http.connections_shed},
                 {"requests", g->http.requests_shed},
+                {"buffers", g->http.buffers_shed},
                 {"class", g->admission.refused[ADMISSION_CLASS_FULL]},
                 {"client", g->admission.refused[ADMISSION_CLIENT_FULL]},
                 {"rate", g->admission.refused[ADMISSION_TOO_FAST]},
@@ -78,6 +79,8 @@ static void write_connections(const struct gateway *g, struct text *t)
                    (double)g->http.connections_count);
     metrics_single(t, "holdfast_http_requests_in_flight", "gauge",
                    "Requests being read, run or answered.", (double)g->http.requests_count);
+    metrics_single(t, "holdfast_http_buffered_bytes", "gauge",
+                   "Memory that counts against buffers-max.", (double)g->http.buffered_size);
     metrics_family(t, "holdfast_http_requests_admitted", "gauge",
                    "Requests that hold a place, by class.");
     for (int c = 0; c < CLASSES; c++) {

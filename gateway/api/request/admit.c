@@ -51,6 +51,9 @@ static void identify(struct exchange *x)
     if (x->caller.role != ROLE_ANYONE) {
         t->caller = admission_name(&g->admission, t->is_user ? NAME_USER : NAME_KEY, x->caller.name,
                                    strlen(x->caller.name));
+        x->http.client = (struct http_client){.name = t->caller, .is_trusted = !t->is_user};
+    } else if (memcmp(x->client, x->http.address, sizeof x->client) != 0) {
+        x->http.client.name = t->address; /* behind a proxy */
     }
 }
 

@@ -188,7 +188,7 @@ void route_settle_content_type(struct exchange *x)
     if (!x->content_open) {
         return;
     }
-    enum problem p = content_problem(x, x->http.request.body.len > 0, &field, &detail);
+    enum problem p = content_problem(x, x->http.request.body_received > 0, &field, &detail);
     if (p !=
         PROBLEM_NONE) { /* before whatever was found wrong after it: docs/reference/problems.md */
         x->refusal = p;

@@ -3,8 +3,11 @@ operator sets.
 
     gateway_shares.py GATEWAY NODE [NAME …]        only the tests with these names
 """
+import contextlib
+import json
 import pathlib
 import re
+import resource
 import signal
 import sys
 import time
@@ -12,11 +15,14 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from gateway_harness import Wire
+from processes import wait_until
+
+MIB = 1 << 20
 
 
-def memory_bytes(process):
+def memory_bytes(process, kind="VmRSS"):
     with open(f"/proc/{process.child.pid}/status") as f:
-        return next(int(line.split()[1]) * 1024 for line in f if line.startswith("VmRSS"))
+        return next(int(line.split()[1]) * 1024 for line in f if line.startswith(kind))
 
 
 def get(stage, path, source="127.0.0.1", who=None, **headers):
@@ -96,6 +102,99 @@ def test_answers_that_nobody_reads(stage):
     assert grown < 130e6, f"{grown / 1e6:.0f} MB for {len(crowd)} connections"
     for wire in crowd:
         wire.close()
+
+
+def metric(stage, name):
+    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
+    return float(re.search(rf"^{re.escape(name)} (\S+)$", page, re.M)[1])
+
+
+@contextlib.contextmanager
+def capped(stage, spare_mib, *options):
+    """A gateway whose address space can grow by so much. Yields a function that opens a connection and sends bytes."""
+    stage.restart("--head-timeout", "10m", "--body-timeout", "10m", "--write-timeout", "10m", *options)
+    cap = memory_bytes(stage.gateway, "VmSize") + spare_mib * MIB
+    resource.prlimit(stage.gateway.child.pid, resource.RLIMIT_AS, (cap, cap))
+    crowd = []
+
+    def send(data, source="127.0.0.1"):
+        crowd.append(Wire(stage.ports["public"], source))
+        with contextlib.suppress(ConnectionError):  # refused before all was sent
+            crowd[-1].send(data)
+        return crowd[-1]
+    try:
+        yield send
+    finally:
+        for wire in crowd:
+            wire.close()
+        stage.gateway.stop(signal.SIGKILL)  # long polls would delay its end
+
+
+def padded_batch(stage, key, size, who="backend"):
+    orders = [{"key": key, "sale_id": "open", "user_id": key, "lines": [{"sku": "A", "quantity": 1}]}]
+    return stage.request_bytes("POST", "/v1/orders/batch", json.dumps({"orders": orders}).encode().ljust(size),
+                               stage.authorization(who))
+
+
+def test_large_bodies_need_a_token(stage):
+    """They are refused before they are complete. A chunked one, whose size is not known, is discarded as it comes."""
+    with capped(stage, 16) as send:
+        request = padded_batch(stage, "nobody", MIB, who=None)
+        for _ in range(400):
+            refused = send(request[:-1]).read()
+            assert refused.status == 401 and refused.headers["connection"] == "close", refused.body
+        assert send(padded_batch(stage, "user", MIB, who="user:large")[:-1]).read().status == 403
+        chunk = b"fffff\r\n" + b" " * 0xfffff
+        request = stage.request_bytes("POST", "/v1/orders/batch", chunk, {"Transfer-Encoding": "chunked"})
+        for wire in [send(request) for _ in range(100)]:
+            wire.send(b"\r\n0\r\n\r\n" + stage.request_bytes("GET", "/livez"))
+            assert [wire.read().status, wire.read().status] == [401, 200]
+        assert metric(stage, 'holdfast_shed_total{reason="buffers"}') == 0
+
+
+def test_the_default_budget_fits_a_small_container(stage):
+    with capped(stage, 128) as send:
+        request = padded_batch(stage, "many", MIB)
+        first, *_ = [send(request[:-1]) for _ in range(400)]
+        assert stage.place("open", "beside", "beside-1").status == 201
+        refused = first.read()
+        assert refused.status == 503 and refused.code == "QUEUE_FULL" and refused.headers["retry-after"] == "1"
+
+
+def test_the_budget_is_shared(stage):
+    """Whatever callers without a token leave in the gateway, a slow buyer and a slow back end finish their requests."""
+    event = stage.request_bytes("POST", "/v1/payments/events", b" " * 65536, stage.signature("event", b""))
+    poll = stage.request_bytes("GET", "/v1/sales/open?min_index=99999999999", None, {"Prefer": "wait=60"})
+    loads = {"payment events": event[:-1],
+             "heads": b"GET /livez HTTP/1.1\r\nPadding: " + b"x" * 8000,
+             "long polls with large heads": poll[:-2] + b"Padding: " + b"x" * 8000 + b"\r\n\r\n",
+             "answers behind a long poll": poll + stage.request_bytes("GET", "/nothing") * 400}
+    for number, (name, load) in enumerate(loads.items()):
+        with capped(stage, 24, "--buffers-max", "8MiB") as send:
+            body = json.dumps({"sale_id": "open", "lines": [{"sku": "A", "quantity": 1}]}).encode().ljust(2000)
+            order = stage.request_bytes("POST", "/v1/orders", body,
+                                        {**stage.authorization("user:slow"), "Idempotency-Key": f"slow-{number}"})
+            buyer = send(order[:-1], "127.0.1.1")  # at an address of the crowd
+            batch = padded_batch(stage, f"slow-batch-{number}", MIB)
+            back_end = send(batch[:-1])  # holds more than any address of the crowd
+            for i in range(800):
+                send(load, f"127.0.1.{1 + i % 50}")
+            assert wait_until(lambda: metric(stage, 'holdfast_shed_total{reason="buffers"}') > 0), name
+            assert metric(stage, "holdfast_http_buffered_bytes") <= 8 * MIB, name
+            buyer.send(order[-1:])
+            back_end.send(batch[-1:])
+            assert buyer.read().status == 201, name
+            assert back_end.read().json["results"][0]["status"] == 201, name
+
+
+def test_refused_bodies_are_not_kept_as_trees(stage):
+    """Each of these bodies takes megabytes once it is parsed, and its answer waits behind a long poll."""
+    with capped(stage, 32) as send:
+        poll = stage.request_bytes("GET", "/v1/sales/open?min_index=99999999999", None, {"Prefer": "wait=60"})
+        order = stage.request_bytes("POST", "/v1/orders", b'{"lines":[' + b"{}," * 20000 + b"{}]}",
+                                    {**stage.authorization("user:trees"), "Idempotency-Key": "trees"})
+        send(poll + order * 30)
+        assert wait_until(lambda: metric(stage, "holdfast_http_buffered_bytes") > 30 * 65536 + 65536)
 
 
 def limits_of_the_page():

@@ -126,6 +126,7 @@ static int set_up(void **state)
     server.limits = (struct http_limits){.connections_max = 4,
                                          .requests_max = 3,
                                          .pipeline_max = 4,
+                                         .buffers_max = 64 << 20,
                                          .head_timeout_ms = 60000,
                                          .body_timeout_ms = 60000,
                                          .idle_timeout_ms = 60000,
@@ -141,6 +142,7 @@ static int tear_down(void **state)
     listener_close(&listener);
     http_server_close(&server);
     uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(server.buffered_size, 0);
     http_server_free(&server);
     return uv_loop_close(&loop);
 }
@@ -422,6 +424,117 @@ static void test_end_answers_what_has_come(void **state)
     }
 }
 
+/* Returns when the server has received all of it. */
+static void send_all(int fd, const char *data, size_t size)
+{
+    uint64_t until = server.bytes_in + size;
+    while (server.bytes_in < until) {
+        ssize_t n = send(fd, data, size, MSG_NOSIGNAL | MSG_DONTWAIT);
+        assert_true(n >= 0 || errno == EAGAIN);
+        data += n > 0 ? n : 0;
+        size -= n > 0 ? (size_t)n : 0;
+        uv_run(&loop, UV_RUN_NOWAIT);
+    }
+}
+
+/* A request with a body of 65536 bytes, of which so many are sent. */
+static int send_body_from(unsigned host, size_t size)
+{
+    static const char head[] = "GET / HTTP/1.1\r\nHost: h\r\nContent-Length: 65536\r\n\r\n";
+    int fd = connect_from(host);
+    send_all(fd, head, sizeof head - 1);
+    send_all(fd, large_answer, size);
+    return fd;
+}
+
+static void expect_status(int fd, const char *status)
+{
+    char text[2048];
+    receive(fd, text, sizeof text, "\r\n\r\n", 1);
+    assert_memory_equal(text + strlen("HTTP/1.1 "), status, 3);
+}
+
+/* The oldest and largest request stays, because another client holds more in all. */
+static void test_who_holds_most_is_evicted(void **state)
+{
+    (void)state;
+    server.limits.requests_max = 4;
+    int single = send_body_from(2, 65535);
+    int many[3] = {send_body_from(3, 30000), send_body_from(3, 16000), send_body_from(3, 16000)};
+    assert_int_equal(server.buffers_shed, 0);
+    server.limits.buffers_max = server.buffered_size - 1;
+    expect_status(many[0], "503");
+    send_all(single, " ", 1);
+    assert_int_equal(complete, 1);
+    answer(taken[0]);
+    expect_status(single, "200");
+    assert_int_equal(server.buffers_shed, 1);
+    close(single);
+    for (int i = 0; i < 3; i++) {
+        close(many[i]);
+    }
+}
+
+static void test_running_bodies_have_half_of_the_budget(void **state)
+{
+    (void)state;
+    server.limits.buffers_max = 4 * 65536;
+    int fds[4] = {send_body_from(1, 65536), send_body_from(1, 65536), send_body_from(1, 65536)};
+    expect_status(fds[2], "503");
+    assert_int_equal(complete, 2);
+    answer(taken[0]);
+    fds[3] = send_body_from(1, 65536);
+    assert_int_equal(complete, 3);
+    answer(taken[1]);
+    answer(taken[2]);
+    for (int i = 0; i < 4; i++) {
+        close(fds[i]);
+    }
+}
+
+static void test_unread_answers_are_evicted(void **state)
+{
+    int fds[2];
+    (void)state;
+    server.limits.buffers_max = sizeof large_answer * 3 / 2;
+    answers_at_once = true;
+    for (unsigned i = 0; i < 2; i++) {
+        fds[i] = connect_from(2 + i);
+        for (int request = 0; request < 64; request++) {
+            send_text(fds[i], GET);
+        }
+    }
+    while (server.ends[HTTP_END_BUFFERS] == 0) {
+        uv_run(&loop, UV_RUN_ONCE);
+        assert_true(server.buffered_size <= server.limits.buffers_max);
+    }
+    assert_int_equal(server.connections_count, 1);
+    assert_int_equal(server.requests_count, 1);
+    close(fds[0]);
+    close(fds[1]);
+}
+
+static void test_unread_streams_are_evicted(void **state)
+{
+    char text[2048];
+    (void)state;
+    server.limits.buffers_max = 1;
+    streams_closed = 0;
+    int fd = connect_and_send(GET);
+    while (complete < 1) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    taken[0]->http.stream = &streams_ready;
+    answer(taken[0]);
+    receive(fd, text, sizeof text, "\r\n\r\n", 1);
+    while (streams_closed == 0) {
+        (void)http_stream_write(stream, (struct str){large_answer, sizeof large_answer});
+        uv_run(&loop, UV_RUN_NOWAIT);
+    }
+    assert_int_equal(server.ends[HTTP_END_BUFFERS], 1);
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -434,6 +547,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_answers_are_not_piled_up, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_stream, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_end_answers_what_has_come, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_who_holds_most_is_evicted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_running_bodies_have_half_of_the_budget, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_unread_answers_are_evicted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_unread_streams_are_evicted, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

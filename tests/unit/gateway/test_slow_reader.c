@@ -94,6 +94,7 @@ static int set_up(void **state)
     server.limits = (struct http_limits){.connections_max = 4,
                                          .requests_max = 4,
                                          .pipeline_max = 4,
+                                         .buffers_max = 64 << 20,
                                          .head_timeout_ms = 60000,
                                          .body_timeout_ms = 60000,
                                          .idle_timeout_ms = 600000,
