@@ -40,6 +40,7 @@ persister_sources = files(
 storage_lib = static_library('storage',
   'backup/dump.c',
   'backup/folder.c',
+  'backup/log.c',
   'backup/segment_reader.c',
   'backup/segment_writer.c',
   'checkpoint/checkpoint.c',

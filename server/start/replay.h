@@ -45,6 +45,11 @@ int replay_open(const struct backup_folder *folder, const struct backup_file *sn
 /* Applies the next entry. REPLAY_END and REPLAY_BROKEN are final. */
 enum replay_status replay_step(struct replay *r, struct replay_target target,
                                char error[static BACKUP_ERROR_SIZE]);
+/* Repeats replay_step until it returns something other than REPLAY_APPLIED. */
+enum replay_status replay_run(struct replay *r, struct replay_target target,
+                              char error[static BACKUP_ERROR_SIZE]);
+/* Checks that a snapshot file is intact and holds the replay's current state. Returns 0 or -1. */
+int replay_match(struct replay *r, const char *path, char error[static BACKUP_ERROR_SIZE]);
 struct engine *replay_engine(const struct replay *r);
 /* The position in the log: the index of the last applied entry of any type. */
 uint64_t replay_index(const struct replay *r);
@@ -66,6 +71,9 @@ int replay_to(const struct backup_folder *folder, struct replay_target target,
 int replay_compare(const struct backup_folder *folder, const struct backup_file *from,
                    const struct backup_file *to, char error[static BACKUP_ERROR_SIZE]);
 
+/* Reads a snapshot's header, and checks it against the folder's cluster id and the file's name. */
+int replay_read_header(const struct backup_folder *folder, const struct backup_file *snapshot,
+                       struct snapshot_header *header, char error[static BACKUP_ERROR_SIZE]);
 /* The position in the log of a snapshot: the INDEX in its name. 0: it cannot be decoded. */
 uint64_t replay_snapshot_index(const struct snapshot_header *header);
 

@@ -1,0 +1,33 @@
+/* replay_database: rolls PostgreSQL forward from the archived log, with the nodes' own persister
+ * and audit writer, under the id of the cluster that the backup is of.
+ *
+ * It opens the newest snapshot that still has every event and audit entry that the database lacks.
+ * After each log entry it hands the new events to the persisters, before a later acknowledgement in
+ * the log can remove them from the engine.
+ *
+ * Failure modes: the first error of PostgreSQL ends it. What was committed is consistent with the
+ * watermarks, so another run continues from there. */
+#ifndef SERVER_START_REPLAY_DATABASE_H
+#define SERVER_START_REPLAY_DATABASE_H
+
+#include "server/start/replay.h"
+#include "storage/postgres/connection/servers.h"
+
+/* What the database holds before the replay. */
+struct replay_database {
+    const struct postgres_servers *servers;
+    uint32_t shards;
+    uint64_t watermarks[SHARDS_MAX];
+    uint8_t server_of[SHARDS_MAX];
+    uint64_t term;                   /* the highest in any watermark */
+    bool has_audit_log;              /* on the first server */
+    uint64_t audit_id, audit_number; /* of its newest entry */
+};
+
+/* Writes all events and audit entries up to a log index. The watermark of a shard without new
+ * events may stay behind. Blocks. Returns 0 or -1. */
+int replay_database_run(const struct backup_folder *folder, uint64_t index,
+                        const struct replay_database *database, struct text *warnings,
+                        char error[static BACKUP_ERROR_SIZE]);
+
+#endif
