@@ -136,6 +136,7 @@ bool backup_source_get_state(const struct backup_source *b, Holdfast__BackupStat
 {
     *state = b->report;
     state->age_ms += uv_now(b->group->loop) - b->report_ms;
+    state->lacks_database = state->lacks_database && persist_driver_configured(b->group->persist);
     return b->has_report;
 }
 

@@ -31,7 +31,7 @@ EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "sto
               ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/start/restore.h"), ("tools", "server/start/data_dir.h"),
               ("tools", "storage/backup/folder.h"), ("tools", "storage/backup/segment.h"), ("tools", "server/start/replay.h"),
               ("tools", "storage/backup/log.h"), ("tools", "server/start/replay_database.h"),
-              ("tools", "raft/log/wal_inspect.h"), ("tools", "relay/probe.h")}
+              ("tools", "raft/log/wal_inspect.h"), ("tools", "raft/record.h"), ("tools", "relay/probe.h")}
 # Within a folder: a subfolder named here may include of its own folder only these subfolders, and what is below them.
 MAY_INCLUDE_INSIDE = {
     "gateway/http": {"gateway/http"},

@@ -81,6 +81,7 @@ const struct ctl_group ctl_groups[] = {
     {"endpoint", "check the status and health of the nodes"},
     {"node", "maintain a single node"},
     {"log", "inspect a node's write-ahead log"},
+    {"backup", "back up continuously, and restore to any moment"},
     {"snapshot", "create, verify and restore backups"},
     {"migrate", "manage the PostgreSQL schema"},
     {"persist", "monitor and recover writing to PostgreSQL"},
@@ -314,8 +315,9 @@ const struct ctl_parameter *ctl_option_at(const struct ctl_command *command, siz
 }
 
 static const struct ctl_table *const tables[] = {
-    &demo_table,          &ctl_host_commands,    &ctl_stock_commands,    &ctl_sales_commands,
-    &ctl_orders_commands, &ctl_cluster_commands, &ctl_services_commands, &general_table,
+    &demo_table,          &ctl_host_commands,     &ctl_stock_commands,
+    &ctl_sales_commands,  &ctl_orders_commands,   &ctl_cluster_commands,
+    &ctl_backup_commands, &ctl_services_commands, &general_table,
 };
 
 const struct ctl_command *ctl_command_at(size_t index)

@@ -26,7 +26,7 @@ struct ctl_table {
 };
 
 extern const struct ctl_table ctl_host_commands, ctl_stock_commands, ctl_sales_commands,
-    ctl_orders_commands, ctl_cluster_commands, ctl_services_commands;
+    ctl_orders_commands, ctl_cluster_commands, ctl_services_commands, ctl_backup_commands;
 
 /* ---- parameters that several commands have ---- */
 
