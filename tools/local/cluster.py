@@ -139,6 +139,14 @@ class Cluster:
     def start_gateway(self, nodes=None):
         self.stage.start_gateway(nodes=[n.address for n in nodes or self.nodes])
 
+    def start_backup(self, directory, *options, environment=None):
+        """holdfastctl backup run with an operator credential; returns its Process."""
+        argv = [self.holdfastctl, "backup", "run", directory, "--endpoints", ",".join(self.endpoints()),
+                "--cluster-key-file", self.link_keys.credential("operator/backup"), *options]
+        process = Process("backup", list(map(str, argv)), environment=environment)
+        self.processes.append(process)
+        return process
+
     def ctl(self, *arguments, check=True, timeout=60):
         """holdfastctl with this cluster's endpoints and an admin credential; the finished process (text)."""
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
