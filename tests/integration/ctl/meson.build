@@ -2,6 +2,9 @@
 test('audit-log', find_program('python3'), args: [files('audit_log.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', priority: 1, timeout: 600)
 
+test('audit-selling', find_program('python3'), args: [files('audit_selling.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
 foreach name : ['audit', 'counts', 'resources', 'nodes', 'demo', 'operator']
   test('ctl-' + name, find_program('python3'), args: [files('ctl_' + name + '.py'), holdfastctl],

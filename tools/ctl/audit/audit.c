@@ -103,6 +103,16 @@ static bool same_stock(const struct known_skus *x, const struct known_skus *y)
     return same;
 }
 
+/* Each page of SKUs has an index of its own. */
+static bool same_indexes(const struct known_skus *x, const struct known_skus *y)
+{
+    bool same = x->index == y->index;
+    for (size_t i = 0; same && i < x->count && i < y->count; i++) {
+        same = x->skus[i].index == y->skus[i].index;
+    }
+    return same;
+}
+
 /* Equal stock at equal indexes. While commands come the nodes are read at different ones: then
  * again. */
 static void check_stock(struct audit *a, const bool answers[static CTL_NODES_MAX])
@@ -118,7 +128,7 @@ static void check_stock(struct audit *a, const bool answers[static CTL_NODES_MAX
                 answers[i] && known_skus_read(a->ctl, a->members[i].id, a->mark, s) == CTL_OK;
             all = all && known[i];
             same = same && known[i] && same_stock(s, &stocks[0]);
-            one_index = one_index && s->index == stocks[0].index;
+            one_index = one_index && same_indexes(s, &stocks[0]);
         }
         result = same ? AUDIT_GOOD : one_index || !all ? AUDIT_WRONG : AUDIT_OPEN;
         if (result != AUDIT_OPEN || round + 1 == SKU_ROUNDS) {

@@ -5,8 +5,10 @@
  *
  * Happy path: digests at one mark → invariants and conservation on every node → what the engine
  * holds, read from the leader → wait until the persister has taken everything up to there →
- * PostgreSQL, in one read-only snapshot → compare. When events came in between, what was read is of
- * two moments: the round is repeated, at most AUDIT_ROUNDS times. */
+ * PostgreSQL, in one read-only snapshot for each server → apply the events that came in between to
+ * the copy of the engine (audit_replay.c) → compare. Both sides are then at the same point of the log,
+ * so every difference is a real one, also while the shop sells. If those events were pruned before the
+ * snapshot, the round is repeated, at most AUDIT_ROUNDS times. */
 #ifndef TOOLS_CTL_AUDIT_H
 #define TOOLS_CTL_AUDIT_H
 
@@ -41,12 +43,16 @@ struct audit_order {
     uint64_t id, version, created_index;
     int64_t amount;
     uint32_t status, shard;
-    char *content; /* "user sale currency pay_by_ms reference SKU=units@price …" */
-    char *refunds; /* of one that stays paid: "amount units,units,…"; NULL: none */
+    uint64_t index;       /* of the log, that this copy reflects */
+    char *fixed;          /* what no event changes: "user sale currency SKU=units@price …" */
+    char *terms;          /* "pay_by_ms reference note replaces<replaced_by rehearsal" */
+    char *refunds;        /* "amount units,units,…"; NULL or empty: none */
+    bool refunds_unknown; /* the order is known only from recent events, and none is a refund */
 };
 #define AUDIT_BETWEEN_IDS "\x1f" /* in no id, and before all that is in one */
 struct audit_right {             /* a granted eligibility */
     char *name;                  /* sale, AUDIT_BETWEEN_IDS, user */
+    bool revoked;                /* by a recent event; audit_engine_sort removes it */
 };
 struct audit_sale {
     char id[72];
@@ -60,10 +66,13 @@ struct audit_engine {
     struct audit_right *rights;
     struct audit_sale *sales;
     size_t orders_count, rights_count, sales_count;
-    int64_t time_ms;      /* of the cluster */
-    uint64_t index;       /* orders created at a higher one may be missing here */
-    uint64_t events_next; /* after reading: all events below may be expected in PostgreSQL */
-    bool quiet;           /* no event came while reading */
+    size_t orders_replayed; /* that audit_replay changed or added */
+    int64_t time_ms;        /* of the cluster */
+    uint64_t index;         /* of the first page: orders created at a higher one may be missing */
+    /* The sequence number of the engine's next event at three moments. */
+    uint64_t events_before; /* before the first page: every page reflects the events below it */
+    uint64_t events_next;   /* after the last page: PostgreSQL must have the events below it */
+    uint64_t events_end;    /* after the snapshots began: PostgreSQL cannot have this one */
     uint32_t shards;
     uint64_t *acked; /* by shard: what the engine knows to be persisted */
     char cluster_id[CTL_CLUSTER_SIZE];
@@ -72,9 +81,18 @@ struct audit_engine {
 /* Reads everything. The arrays are released by audit_engine_close, also after a failure. */
 enum ctl_exit audit_engine_read(struct audit *a, struct audit_engine *e);
 void audit_engine_close(struct audit_engine *e);
+/* Reads a sequence number above that of every event committed so far. */
+enum ctl_exit audit_engine_read_end(struct audit *a, uint64_t *events_end);
+/* Sorts orders and eligibilities, and removes duplicates and revoked eligibilities. */
+void audit_engine_sort(struct audit_engine *e);
+/* That sort order, for bsearch. */
+int audit_order_compare(const void *x, const void *y);
+int audit_right_compare(const void *x, const void *y);
+void audit_order_close(struct audit_order *o);
 
 struct audit_persist { /* of PersistStatus, the leader's */
     bool configured, connected;
+    uint64_t index; /* that the node had applied */
     uint64_t events_first, events_next;
     char error[200];
 };
@@ -87,6 +105,8 @@ enum ctl_exit audit_persist_read(struct audit *a, struct audit_persist *p, uint6
 /* All checks against the databases, in a->servers. CTL_OK also when they are red. */
 enum ctl_exit audit_postgres(struct audit *a);
 
+/* Applies the recent events of the snapshots to e (audit_replay.c). Returns false after a red verdict. */
+bool audit_replay(struct audit *a, struct audit_engine *e);
 /* The comparison row by row: orders, lines, status, sums. Within the caller's transactions. */
 void audit_rows_compare(struct audit *a, const struct audit_engine *e);
 /* The ledger of stock (audit_ledger.c). */
@@ -95,14 +115,18 @@ void audit_ledger(struct audit *a, const struct audit_engine *e, PGconn *c);
 /* Watermarks and outbox (audit_events.c); the second one also tells something while a server is away. */
 void audit_events(struct audit *a, const struct audit_engine *e, PGconn *c);
 void audit_events_of_orders(struct audit *a, PGconn *c);
+/* The last event that was pruned from the outbox (holdfastctl outbox prune); 0: none was. */
+int64_t audit_read_pruned(const struct audit *a);
 void audit_sinks(struct audit *a, PGconn *c);
 /* Payments, money taken and returned (audit_money.c). */
 void audit_money(struct audit *a, PGconn *c);
 
 /* Whether the schema has this table, and (not NULL) this column: one of an earlier release may lack them. */
 bool audit_has(PGconn *c, const char *table, const char *column);
-/* A difference between two readings is one only when both are of one moment. */
-enum audit_result audit_judge(const struct audit_engine *e, bool same);
+/* Releases the locks and settings of the queries so far. The snapshots stay the same. */
+void audit_release_locks(const struct audit *a);
+/* Returns an enum order_status; ORDER_NONE for an unknown name. */
+uint32_t audit_status_parse(const char *name);
 int64_t audit_number(const PGresult *rows, int row, int column);
 
 /* Runs a query that must give rows; NULL after a verdict that is red. PQclear is the caller's.

@@ -5,10 +5,13 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "proto/record/order_id.h"
 #include "proto/record/order_text.h"
 #include "proto/record/records.h"
 #include "tools/ctl/audit/audit.h"
+
+#define END_POLL_MS 20
 
 /* Grows an array by doubling; *items holds `count` of `size` bytes each with room for one more
  * after. */
@@ -22,7 +25,7 @@ static void *make_room(void *items, size_t count, size_t size)
 
 /* ---- orders, eligibilities, sales ---- */
 
-/* NULL, or what a paid order has given back. */
+/* NULL, or what the order has given back. */
 static char *refunds_of(const Holdfast__Order *o)
 {
     struct text refunds = TEXT_INIT;
@@ -32,29 +35,29 @@ static char *refunds_of(const Holdfast__Order *o)
         text_appendf(&refunds, "%s%u", i > 0 ? "," : " ", o->lines[i]->refunded);
         units += o->lines[i]->refunded;
     }
-    if (o->status != ORDER_PAID || (o->refunded_amount == 0 && units == 0)) {
+    if (o->refunded_amount == 0 && units == 0) {
         text_close(&refunds);
     }
     return refunds.data;
 }
 
-static void take_orders(struct audit_engine *e, const void *item)
+static void take_orders(struct audit_engine *e, const void *item, uint64_t index)
 {
     const Holdfast__Order *o = item;
     e->orders = make_room(e->orders, e->orders_count, sizeof e->orders[0]);
-    struct text content = TEXT_INIT;
-    text_appendf(&content, "%s %s %s %" PRId64 " %s", o->user, o->sale, o->currency, o->pay_by_ms,
-                 o->reference);
+    struct text fixed = TEXT_INIT, terms = TEXT_INIT;
+    text_appendf(&fixed, "%s %s %s", o->user, o->sale, o->currency);
+    text_appendf(&terms, "%" PRId64 " %s", o->pay_by_ms, o->reference);
     for (int i = ORDER_TEXT_REFERENCE + 1; i < ORDER_TEXT_COUNT; i++) {
         const char *text = record_text(&record_order, o, order_text_rules[i].name);
-        text_appendf(&content, "%s%s", text[0] != '\0' ? " " : "", text);
+        text_appendf(&terms, "%s%s", text[0] != '\0' ? " " : "", text);
     }
     if (o->replaces != 0 || o->replaced_by != 0 || o->rehearsal) {
-        text_appendf(&content, " %" PRIu64 "<%" PRIu64 "%s", o->replaces, o->replaced_by,
+        text_appendf(&terms, " %" PRIu64 "<%" PRIu64 "%s", o->replaces, o->replaced_by,
                      o->rehearsal ? " rehearsal" : "");
     }
     for (size_t j = 0; j < o->n_lines; j++) {
-        text_appendf(&content, " %s=%u@%" PRId64, o->lines[j]->sku, o->lines[j]->quantity,
+        text_appendf(&fixed, " %s=%u@%" PRId64, o->lines[j]->sku, o->lines[j]->quantity,
                      o->lines[j]->unit_price);
     }
     e->orders[e->orders_count++] = (struct audit_order){.id = o->id,
@@ -63,12 +66,15 @@ static void take_orders(struct audit_engine *e, const void *item)
                                                         .amount = o->amount,
                                                         .status = o->status,
                                                         .shard = order_id_shard(o->id),
-                                                        .content = content.data,
+                                                        .index = index,
+                                                        .fixed = fixed.data,
+                                                        .terms = terms.data,
                                                         .refunds = refunds_of(o)};
 }
 
-static void take_rights(struct audit_engine *e, const void *item)
+static void take_rights(struct audit_engine *e, const void *item, uint64_t index)
 {
+    (void)index;
     const Holdfast__Eligibility *x = item;
     if (!x->granted) {
         return; /* revoked, or the user only ordered */
@@ -76,11 +82,12 @@ static void take_rights(struct audit_engine *e, const void *item)
     e->rights = make_room(e->rights, e->rights_count, sizeof e->rights[0]);
     struct text name = TEXT_INIT;
     text_appendf(&name, "%s" AUDIT_BETWEEN_IDS "%s", x->sale, x->user);
-    e->rights[e->rights_count++] = (struct audit_right){name.data};
+    e->rights[e->rights_count++] = (struct audit_right){.name = name.data};
 }
 
-static void take_sales(struct audit_engine *e, const void *item)
+static void take_sales(struct audit_engine *e, const void *item, uint64_t index)
 {
+    (void)index;
     const Holdfast__Sale *s = item;
     e->sales = make_room(e->sales, e->sales_count, sizeof e->sales[0]);
     struct audit_sale *to = &e->sales[e->sales_count++];
@@ -88,15 +95,66 @@ static void take_sales(struct audit_engine *e, const void *item)
     str_copy(to->id, sizeof to->id, str_from(s->id));
 }
 
-static int by_order(const void *x, const void *y)
+int audit_order_compare(const void *x, const void *y)
 {
     uint64_t a = ((const struct audit_order *)x)->id, b = ((const struct audit_order *)y)->id;
     return a < b ? -1 : a > b ? 1 : 0;
 }
 
-static int by_right(const void *x, const void *y)
+int audit_right_compare(const void *x, const void *y)
 {
     return strcmp(((const struct audit_right *)x)->name, ((const struct audit_right *)y)->name);
+}
+
+void audit_order_close(struct audit_order *o)
+{
+    free(o->fixed);
+    free(o->terms);
+    free(o->refunds);
+}
+
+/* Two pages can have the same order: it left memory, and was recalled into another slot. */
+static void sort_orders(struct audit_engine *e)
+{
+    qsort(e->orders, e->orders_count, sizeof e->orders[0], audit_order_compare);
+    size_t kept = 1;
+    for (size_t i = 1; i < e->orders_count; i++) {
+        struct audit_order *last = &e->orders[kept - 1], *o = &e->orders[i];
+        if (o->id != last->id) {
+            e->orders[kept++] = *o;
+        } else if (o->index > last->index) {
+            audit_order_close(last);
+            *last = *o;
+        } else {
+            audit_order_close(o);
+        }
+    }
+    e->orders_count = kept;
+}
+
+static void sort_rights(struct audit_engine *e)
+{
+    qsort(e->rights, e->rights_count, sizeof e->rights[0], audit_right_compare);
+    size_t kept = 0;
+    for (size_t i = 0; i < e->rights_count; i++) {
+        struct audit_right *r = &e->rights[i];
+        if (r->revoked || (kept > 0 && audit_right_compare(&e->rights[kept - 1], r) == 0)) {
+            free(r->name);
+        } else {
+            e->rights[kept++] = *r;
+        }
+    }
+    e->rights_count = kept;
+}
+
+void audit_engine_sort(struct audit_engine *e)
+{
+    if (e->orders_count > 0) {
+        sort_orders(e);
+    }
+    if (e->rights_count > 0) {
+        sort_rights(e);
+    }
 }
 
 /* ---- the persister ---- */
@@ -112,6 +170,7 @@ enum ctl_exit audit_persist_read(struct audit *a, struct audit_persist *p, uint6
     const Holdfast__PersistStatusResult *s = response->persist_status;
     *p = (struct audit_persist){.configured = s->configured,
                                 .connected = s->connected,
+                                .index = response->index,
                                 .events_first = s->events_first,
                                 .events_next = s->events_next};
     str_copy(p->error, sizeof p->error, str_from(s->error));
@@ -122,6 +181,35 @@ enum ctl_exit audit_persist_read(struct audit *a, struct audit_persist *p, uint6
     }
     ctl_free(response);
     return CTL_OK;
+}
+
+/* A status is not a linearizable read: a node that has just been elected, or deposed, may answer before it has
+ * applied what is committed. So a linearizable read says first which index the status must reflect. */
+enum ctl_exit audit_engine_read_end(struct audit *a, uint64_t *events_end)
+{
+    uint64_t deadline_ms = clock_monotonic_ms() + a->ctl->timeout_ms;
+    for (;;) {
+        Holdfast__Response *response;
+        Holdfast__List list = HOLDFAST__LIST__INIT;
+        struct audit_persist p;
+        list.limit = 1;
+        enum ctl_exit rv = ctl_ask(a->ctl, ASK(LIST_SKUS, &list, CLIENT_TARGET_LEADER), &response);
+        uint64_t committed = rv == CTL_OK ? response->index : 0;
+        ctl_free(response);
+        rv = rv == CTL_OK ? audit_persist_read(a, &p, NULL, 0) : rv;
+        if (rv != CTL_OK) {
+            return rv;
+        }
+        if (p.index >= committed) {
+            *events_end = p.events_next;
+            return CTL_OK;
+        }
+        if (clock_monotonic_ms() >= deadline_ms) {
+            ctl_say("the leader keeps changing");
+            return CTL_UNREACHABLE;
+        }
+        clock_sleep_ms(END_POLL_MS);
+    }
 }
 
 static enum ctl_exit read_identity(struct audit *a, struct audit_engine *e)
@@ -146,7 +234,8 @@ static enum ctl_exit read_identity(struct audit *a, struct audit_engine *e)
 /* ---- all of it ---- */
 
 static enum ctl_exit read_list(struct audit *a, Holdfast__Request__BodyCase what,
-                               void (*take)(struct audit_engine *e, const void *item),
+                               void (*take)(struct audit_engine *e, const void *item,
+                                            uint64_t index),
                                struct audit_engine *e)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
@@ -155,7 +244,7 @@ static enum ctl_exit read_list(struct audit *a, Holdfast__Request__BodyCase what
         e->index = e->index == 0 ? pages.page->index : e->index; /* of the first page of orders */
         e->time_ms = pages.page->time_ms;
         for (size_t i = 0; i < pages.count; i++) {
-            take(e, pages.items[i]);
+            take(e, pages.items[i], pages.page->index);
         }
     }
     return pages.rv;
@@ -164,7 +253,7 @@ static enum ctl_exit read_list(struct audit *a, Holdfast__Request__BodyCase what
 enum ctl_exit audit_engine_read(struct audit *a, struct audit_engine *e)
 {
     *e = (struct audit_engine){0};
-    struct audit_persist before, after;
+    struct audit_persist before;
     enum ctl_exit rv = read_identity(a, e);
     rv = rv == CTL_OK ? audit_persist_read(a, &before, NULL, 0) : rv;
     rv = rv == CTL_OK ? read_list(a, HOLDFAST__REQUEST__BODY_LIST_ORDERS, take_orders, e) : rv;
@@ -172,18 +261,12 @@ enum ctl_exit audit_engine_read(struct audit *a, struct audit_engine *e)
                       : rv;
     rv = rv == CTL_OK ? read_list(a, HOLDFAST__REQUEST__BODY_LIST_SALES, take_sales, e) : rv;
     rv = rv == CTL_OK ? known_skus_read(a->ctl, CLIENT_TARGET_LEADER, 0, &e->skus) : rv;
-    rv = rv == CTL_OK ? audit_persist_read(a, &after, NULL, 0) : rv;
+    rv = rv == CTL_OK ? audit_engine_read_end(a, &e->events_next) : rv;
     if (rv != CTL_OK) {
         return rv;
     }
-    e->events_next = after.events_next;
-    e->quiet = before.events_next == after.events_next;
-    if (e->orders_count > 0) {
-        qsort(e->orders, e->orders_count, sizeof e->orders[0], by_order);
-    }
-    if (e->rights_count > 0) {
-        qsort(e->rights, e->rights_count, sizeof e->rights[0], by_right);
-    }
+    e->events_before = before.events_next;
+    audit_engine_sort(e);
     e->acked = check_calloc(e->shards, sizeof e->acked[0]);
     return CTL_OK;
 }
@@ -191,8 +274,7 @@ enum ctl_exit audit_engine_read(struct audit *a, struct audit_engine *e)
 void audit_engine_close(struct audit_engine *e)
 {
     for (size_t i = 0; i < e->orders_count; i++) {
-        free(e->orders[i].content);
-        free(e->orders[i].refunds);
+        audit_order_close(&e->orders[i]);
     }
     for (size_t i = 0; i < e->rights_count; i++) {
         free(e->rights[i].name);

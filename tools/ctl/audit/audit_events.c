@@ -8,11 +8,14 @@
 
 static void check_watermarks(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
-    PGresult *rows =
-        audit_query(a, c, "watermarks",
-                    "SELECT w.shard::text, w.sequence, coalesce(max(o.sequence), 0)"
-                    " FROM holdfast.watermark w LEFT JOIN holdfast.outbox o USING (shard)"
-                    " GROUP BY w.shard, w.sequence");
+    char sql[320];
+    snprintf(sql, sizeof sql,
+             "SELECT w.shard::text, w.sequence, coalesce(max(o.sequence), 0),"
+             " coalesce(max(o.sequence) FILTER (WHERE o.sequence < %" PRIu64 "), 0)"
+             " FROM holdfast.watermark w LEFT JOIN holdfast.outbox o USING (shard)"
+             " GROUP BY w.shard, w.sequence",
+             e->events_next);
+    PGresult *rows = audit_query(a, c, "watermarks", sql);
     if (rows == NULL) {
         return;
     }
@@ -25,7 +28,8 @@ static void check_watermarks(struct audit *a, const struct audit_engine *e, PGco
     for (int i = 0; i < PQntuples(rows); i++) {
         int64_t shard = audit_number(rows, i, 0);
         uint64_t watermark = (uint64_t)audit_number(rows, i, 1),
-                 newest = (uint64_t)audit_number(rows, i, 2);
+                 newest = (uint64_t)audit_number(rows, i, 2),
+                 newest_awaited = (uint64_t)audit_number(rows, i, 3);
         bool known = shard >= 0 && shard < e->shards;
         needed -= known && e->acked[shard] != 0;
         /* What the engine has let go of must be there; a row above its watermark was not written by
@@ -36,7 +40,7 @@ static void check_watermarks(struct audit *a, const struct audit_engine *e, PGco
                      "; shard %" PRId64 ": %" PRIu64 " in the engine, %" PRIu64
                      " in PostgreSQL, newest event %" PRIu64,
                      shard, known ? e->acked[shard] : 0, watermark, newest);
-        } else if (e->quiet && (newest > e->acked[shard] || watermark >= e->events_next)) {
+        } else if (newest_awaited > e->acked[shard] || watermark >= e->events_end) {
             /* It may be ahead: the engine is told of events, and each watermark moves with those of other shards. */
             wrong++;
             snprintf(example, sizeof example,
@@ -53,8 +57,7 @@ static void check_watermarks(struct audit *a, const struct audit_engine *e, PGco
 
 /* ---- outbox ---- */
 
-/* The last event that was pruned from the outbox (holdfastctl outbox prune); 0: none was. */
-static int64_t read_pruned(const struct audit *a)
+int64_t audit_read_pruned(const struct audit *a)
 {
     int64_t most = 0;
     for (size_t i = 0; i < a->servers.known.count; i++) {
@@ -72,15 +75,17 @@ static int64_t read_pruned(const struct audit *a)
 }
 
 /* Every event since the pruned part, once. The sum of their numbers tells whether one is on two servers and
- * another on none. */
+ * another on none. Shards are written side by side, so the events that were not awaited may have holes: they
+ * are left to the next audit. Events that the engine never created are counted. */
 static void check_outbox(struct audit *a, const struct audit_engine *e, PGconn *c, int64_t pruned)
 {
-    char sql[320];
+    char sql[400];
     snprintf(sql, sizeof sql,
              "SELECT coalesce(min(sequence), 0)::text, coalesce(max(sequence), 0)::text, count(*),"
              " count(DISTINCT sequence), count(DISTINCT id), coalesce(sum(sequence), 0)"
-             " FROM holdfast.outbox WHERE sequence > %" PRId64,
-             pruned);
+             " FROM holdfast.outbox WHERE sequence > %" PRId64 " AND (sequence < %" PRIu64
+             " OR sequence >= %" PRIu64 ")",
+             pruned, e->events_next, e->events_end);
     PGresult *rows = audit_query(a, c, "outbox", sql);
     if (rows == NULL) {
         return;
@@ -101,21 +106,27 @@ static void check_outbox(struct audit *a, const struct audit_engine *e, PGconn *
     PQclear(rows);
     bool single = count == distinct && count == ids &&
                   (count != last - pruned || 2 * sum == (pruned + 1 + last) * count);
-    /* Shards are written side by side: what is not yet acknowledged may have holes for a moment. */
-    bool whole = first == pruned + 1 && last == pruned + count &&
-                 (e->quiet ? last == expected : last >= expected);
-    audit_verdict(a, "outbox", "PostgreSQL", single ? audit_judge(e, whole) : AUDIT_WRONG,
+    bool whole = first == pruned + 1 && last == pruned + count && last == expected;
+    audit_verdict(a, "outbox", "PostgreSQL", single && whole ? AUDIT_GOOD : AUDIT_WRONG,
                   "%" PRId64 " events of %" PRId64 " to %" PRId64 " expected: %" PRId64
                   " missing, %" PRId64 " double",
                   count, pruned + 1, expected,
                   (last > expected ? last : expected) - pruned - distinct, count - distinct);
 }
 
+/* holdfast.order_id_text(o.id) as one expression. The function runs a subquery for each order, which takes
+ * longer than all other checks together. */
+#define DIGIT(shift)                                                                               \
+    "substr('0123456789ABCDEFGHJKMNPQRSTVWXYZ', (o.id >> " #shift " & 31)::integer + 1, 1)"
+#define DIGITS(a, b, c, d) DIGIT(a) "," DIGIT(b) "," DIGIT(c) "," DIGIT(d) ","
+#define ORDER_ID_TEXT                                                                              \
+    "concat(" DIGITS(60, 55, 50, 45) DIGITS(40, 35, 30, 25) DIGITS(20, 15, 10, 5) DIGIT(0) ")"
+
 /* The last event of each order tells its status; every order has a first one, unless that was
  * pruned: of what was pruned only the last event of each order is kept. */
 static void check_outbox_orders(struct audit *a, PGconn *c, int64_t pruned)
 {
-    char sql[1024];
+    char sql[2400];
     snprintf(sql, sizeof sql,
              "WITH events AS ("
              "  SELECT aggregateid, (array_agg(CASE"
@@ -125,8 +136,10 @@ static void check_outbox_orders(struct audit *a, PGconn *c, int64_t pruned)
              "  bool_or(type = 'order.placed' OR sequence <= %" PRId64 ") AS placed"
              "  FROM holdfast.%s WHERE aggregatetype = 'order' AND type LIKE 'order.%%'"
              "  GROUP BY aggregateid)"
-             " SELECT count(*), min(coalesce(holdfast.order_id_text(o.id), e.aggregateid))"
-             " FROM holdfast.orders o FULL JOIN events e ON holdfast.order_id(e.aggregateid) = o.id"
+             " SELECT count(*), min(coalesce(o.id_text, e.aggregateid))"
+             " FROM (SELECT id, status, " ORDER_ID_TEXT
+             " AS id_text FROM holdfast.orders o OFFSET 0) o"
+             " FULL JOIN events e ON e.aggregateid = o.id_text"
              " WHERE o.id IS NULL OR e.aggregateid IS NULL OR NOT e.placed OR"
              " e.last <> 'order.' ||"
              " CASE o.status WHEN 'pending_payment' THEN 'placed' ELSE o.status::text END",
@@ -145,7 +158,7 @@ static void check_outbox_orders(struct audit *a, PGconn *c, int64_t pruned)
 
 void audit_events(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
-    int64_t pruned = read_pruned(a);
+    int64_t pruned = audit_read_pruned(a);
     check_watermarks(a, e, c);
     check_outbox(a, e, c, pruned);
     check_outbox_orders(a, c, pruned);
@@ -153,7 +166,7 @@ void audit_events(struct audit *a, const struct audit_engine *e, PGconn *c)
 
 void audit_events_of_orders(struct audit *a, PGconn *c)
 {
-    check_outbox_orders(a, c, read_pruned(a));
+    check_outbox_orders(a, c, audit_read_pruned(a));
 }
 
 /* ---- sinks ---- */

@@ -43,11 +43,8 @@ void audit_ledger(struct audit *a, const struct audit_engine *e, PGconn *c)
                      s != NULL ? s->received : 0, received);
         }
     }
-    enum audit_result result = unexplained > 0 ? AUDIT_WRONG
-                               : behind == 0   ? AUDIT_GOOD
-                               : e->quiet      ? AUDIT_WRONG
-                                               : AUDIT_OPEN;
-    audit_verdict(a, "stock ledger", "PostgreSQL", result,
+    audit_verdict(a, "stock ledger", "PostgreSQL",
+                  unexplained + behind == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                   "%" PRId64 " entries of %d SKUs, %zu not explained%s", entries, PQntuples(rows),
                   unexplained + behind, example);
     PQclear(rows);

@@ -47,11 +47,6 @@ bool audit_has(PGconn *c, const char *table, const char *column)
     return there;
 }
 
-enum audit_result audit_judge(const struct audit_engine *e, bool same)
-{
-    return same ? AUDIT_GOOD : e->quiet ? AUDIT_WRONG : AUDIT_OPEN;
-}
-
 int64_t audit_number(const PGresult *rows, int row, int column)
 {
     return strtoll(PQgetvalue(rows, row, column), NULL, 10);
@@ -126,7 +121,7 @@ static void check_stock_sums(struct audit *a, const struct audit_engine *e, PGco
     }
     wrong += (size_t)(count - at);
     PQclear(rows);
-    audit_verdict(a, "stock by SKU", "PostgreSQL", audit_judge(e, wrong == 0),
+    audit_verdict(a, "stock by SKU", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                   "%zu SKUs, %" PRId64 " reserved, %" PRId64 " sold, %zu wrong%s", e->skus.count,
                   reserved_sum, sold_sum, wrong, example);
 }
@@ -185,7 +180,7 @@ static void check_eligibilities(struct audit *a, const struct audit_engine *e, P
                  right_in_words(e->rights[at].name, words));
     }
     PQclear(rows);
-    audit_verdict(a, "eligibilities", "PostgreSQL", audit_judge(e, wrong == 0),
+    audit_verdict(a, "eligibilities", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                   "%zu granted, %zu of sales that are over, %zu wrong%s", e->rights_count, retired,
                   wrong, example);
 }
@@ -209,7 +204,7 @@ static bool check_identity(struct audit *a, const struct audit_engine *e, PGconn
 
 /* A lock on each partition and index that a check has read would stay until the end of the transaction: with 1024 shards
  * PostgreSQL has no room for those of all checks. The moment that is read stays the same. */
-static void release_locks(const struct audit *a)
+void audit_release_locks(const struct audit *a)
 {
     for (size_t i = 0; i < a->servers.known.count; i++) {
         PQclear(PQexec(a->servers.connections[i], "ROLLBACK TO SAVEPOINT nothing_read"));
@@ -234,8 +229,7 @@ static void keep_orders_there(const struct audit *a, struct audit_engine *e)
         if (there[e->orders[i].shard % SHARDS_MAX]) {
             e->orders[kept++] = e->orders[i];
         } else {
-            free(e->orders[i].content);
-            free(e->orders[i].refunds);
+            audit_order_close(&e->orders[i]);
         }
     }
     e->orders_count = kept;
@@ -248,57 +242,62 @@ static void check_some(struct audit *a, struct audit_engine *e, PGconn *c, bool 
         audit_verdict(a, "PostgreSQL server", a->servers.away[i], AUDIT_WRONG,
                       "is away: what lies there was not looked at");
     }
-    if (drained) {
+    if (drained && audit_replay(a, e)) {
         keep_orders_there(a, e);
         audit_rows_compare(a, e);
-        release_locks(a);
+        audit_release_locks(a);
     }
     audit_verdict(
         a, "sums of the cluster", "PostgreSQL", AUDIT_OPEN,
         "not compared: %sstock, eligibilities, watermarks and the outbox need every server",
         drained ? "" : "orders, ");
     audit_events_of_orders(a, c);
-    release_locks(a);
+    audit_release_locks(a);
     audit_money(a, c);
-    release_locks(a);
+    audit_release_locks(a);
     audit_sinks(a, c);
 }
 
 /* ---- a round ---- */
 
-static void check_all(struct audit *a, const struct audit_engine *e, PGconn *c)
+static void check_all(struct audit *a, struct audit_engine *e, PGconn *c)
 {
+    if (!audit_replay(a, e)) {
+        return;
+    }
     audit_rows_compare(a, e);
-    release_locks(a);
+    audit_release_locks(a);
     check_stock_sums(a, e, c);
-    release_locks(a);
+    audit_release_locks(a);
     audit_ledger(a, e, c);
     check_eligibilities(a, e, c);
-    release_locks(a);
+    audit_release_locks(a);
     audit_events(a, e, c);
-    release_locks(a);
+    audit_release_locks(a);
     audit_money(a, c);
-    release_locks(a);
+    audit_release_locks(a);
     audit_sinks(a, c);
 }
 
-/* Begins to read on every server. What comes later is not seen there; so if the engine has no new event by then, both
- * sides are of one moment: e->quiet. */
+/* Begins a snapshot on every server, and sets e->events_end. */
 static enum ctl_exit begin_reading(struct audit *a, struct audit_engine *e)
 {
-    struct audit_persist now;
     for (size_t i = 0; i < a->servers.known.count; i++) {
         PGconn *c = a->servers.connections[i];
         postgres_begin(c, "ISOLATION LEVEL REPEATABLE READ, READ ONLY", 0);
         PQclear(PQexec(c, "SELECT")); /* the first statement chooses the moment */
         PQclear(PQexec(c, "SAVEPOINT nothing_read"));
     }
-    enum ctl_exit rv = audit_persist_read(a, &now, NULL, 0);
-    e->quiet = e->quiet && rv == CTL_OK && now.events_next == e->events_next;
-    return rv;
+    return audit_engine_read_end(a, &e->events_end);
 }
 
-/* Everything once. *stable: what was read on both sides is of one moment. */
+/* Whether the outbox still has the events that came while the engine was read. */
+static bool can_replay(const struct audit *a, const struct audit_engine *e)
+{
+    return e->events_end == e->events_before || audit_read_pruned(a) < (int64_t)e->events_before;
+}
+
+/* Everything once. *stable is false if nothing was compared, because recent events were pruned. */
 static enum ctl_exit run_round(struct audit *a, PGconn *c, bool *stable)
 {
     struct audit_engine e;
@@ -320,11 +319,11 @@ static enum ctl_exit run_round(struct audit *a, PGconn *c, bool *stable)
     }
     if (rv == CTL_OK && (drained || away)) {
         rv = begin_reading(a, &e);
-        *stable = e.quiet;
         bool ours = rv == CTL_OK && check_identity(a, &e, c);
-        if (ours && away) {
+        *stable = !ours || !drained || can_replay(a, &e);
+        if (ours && *stable && away) {
             check_some(a, &e, c, drained);
-        } else if (ours) {
+        } else if (ours && *stable) {
             check_all(a, &e, c);
         }
         for (size_t i = 0; i < a->servers.known.count; i++) {
@@ -350,14 +349,15 @@ enum ctl_exit audit_postgres(struct audit *a)
         a->verdicts = json_copy(before);
         a->green = green;
         rv = run_round(a, c, &stable);
-        if (rv != CTL_OK || stable || !a->green) {
-            break; /* what is red while events come is red: such checks allow for what is younger */
+        if (rv != CTL_OK || stable) {
+            break;
         }
     }
-    if (rv == CTL_OK && !stable && a->green) {
-        audit_verdict(a, "one moment", "PostgreSQL", AUDIT_WRONG,
-                      "events kept coming in each of %d rounds: audit when the sale rests",
-                      AUDIT_ROUNDS);
+    if (rv == CTL_OK && !stable) {
+        audit_verdict(
+            a, "one moment", "PostgreSQL", AUDIT_WRONG,
+            "the newest events were pruned in each of %d rounds: wait for outbox prune to finish",
+            AUDIT_ROUNDS);
     }
     json_decref(before);
     return rv;

@@ -1,12 +1,10 @@
 /* Orders, row by row: a merge of two sequences in order of id.
  *
  *     only in the engine    red: the persister has caught up with everything that was read
- *     only in PostgreSQL    fine when the order is finished (it left memory) or younger than the
- *                           reading
- *     in both               version, status, amount, content must be equal; a row with a higher
- *                           version changed after the reading
+ *     only in PostgreSQL    fine when the order is finished (it left memory)
+ *     in both               version, status, amount, content must be equal
  *
- * "After the reading" is taken for an explanation only when events did come in between. */
+ * The engine's side includes the events that came after the reading (audit_replay.c). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,13 +25,13 @@ struct row {
     int64_t amount;
     uint32_t status, shard;
     bool right_shard;
-    const char *content, *refunds;
+    const char *fixed, *terms, *refunds;
 };
 
 struct comparison {
     const struct audit_engine *e;
     size_t at; /* next order of the engine */
-    uint64_t compared, retired, younger, wrong;
+    uint64_t compared, retired, wrong;
     struct text examples;
     uint64_t last_id;
     struct {
@@ -72,10 +70,6 @@ static void count_row(struct comparison *c, const struct row *r)
 static void compare_both(struct comparison *c, const struct audit_order *o, const struct row *r)
 {
     c->compared++;
-    if (r->version > o->version && !c->e->quiet) {
-        c->younger++; /* changed after it was read */
-        return;
-    }
     count_engine(c, o);
     count_row(c, r);
     char what[160];
@@ -91,19 +85,21 @@ static void compare_both(struct comparison *c, const struct audit_order *o, cons
     } else if (r->amount != o->amount) {
         snprintf(what, sizeof what, "costs %" PRId64 " instead of %" PRId64, r->amount, o->amount);
         add_wrong(c, o->id, what);
-    } else if (strcmp(r->content, o->content) != 0) {
+    } else if (strcmp(r->fixed, o->fixed) != 0 || strcmp(r->terms, o->terms) != 0) {
         add_wrong(c, o->id,
                   "has another user, sale, currency, deadline, reference, lines or links");
-    } else if (strcmp(r->refunds, o->refunds != NULL ? o->refunds : "") != 0) {
+    } else if (o->status == ORDER_PAID && !o->refunds_unknown &&
+               strcmp(r->refunds, o->refunds != NULL ? o->refunds : "") != 0) {
         add_wrong(c, o->id, "has given back something else");
     } else if (r->created_index != o->created_index) {
         add_wrong(c, o->id, "was placed at another index");
     }
 }
 
+/* Whether such an order can leave memory. A payment to refund stays listed without its order. */
 static bool is_finished(uint32_t status)
 {
-    return status != ORDER_PENDING_PAYMENT && status != ORDER_REFUND_DUE;
+    return status != ORDER_PENDING_PAYMENT;
 }
 
 static void compare_row(struct comparison *c, const struct row *r)
@@ -121,8 +117,6 @@ static void compare_row(struct comparison *c, const struct row *r)
     }
     if (c->at < e->orders_count && e->orders[c->at].id == r->id) {
         compare_both(c, &e->orders[c->at++], r);
-    } else if (r->created_index > e->index && !e->quiet) {
-        c->younger++;
     } else if (is_finished(r->status) && r->created_index <= e->index) {
         c->retired++;
     } else {
@@ -130,7 +124,7 @@ static void compare_row(struct comparison *c, const struct row *r)
     }
 }
 
-static uint32_t status_of(const char *name)
+uint32_t audit_status_parse(const char *name)
 {
     for (uint32_t s = ORDER_PENDING_PAYMENT; s < STATUSES; s++) {
         if (strcmp(order_status_name((enum order_status)s), name) == 0) {
@@ -171,22 +165,23 @@ static uint64_t next_id(const struct source *s)
 
 static void compare_result(struct comparison *c, const PGresult *rows, int i)
 {
-    struct text content = TEXT_INIT;
+    struct text fixed = TEXT_INIT;
     const char *user = PQgetvalue(rows, i, 8), *lines = PQgetvalue(rows, i, 9);
-    text_appendf(&content, "%s %s %s %s%s%s", user, PQgetvalue(rows, i, 7), PQgetvalue(rows, i, 6),
-                 PQgetvalue(rows, i, 11), lines[0] != '\0' ? " " : "", lines);
+    text_appendf(&fixed, "%s %s %s%s%s", user, PQgetvalue(rows, i, 7), PQgetvalue(rows, i, 6),
+                 lines[0] != '\0' ? " " : "", lines);
     struct row r = {.id = strtoull(PQgetvalue(rows, i, 0), NULL, 10),
                     .shard = (uint32_t)strtoul(PQgetvalue(rows, i, 1), NULL, 10),
-                    .status = status_of(PQgetvalue(rows, i, 2)),
+                    .status = audit_status_parse(PQgetvalue(rows, i, 2)),
                     .version = strtoull(PQgetvalue(rows, i, 3), NULL, 10),
                     .amount = strtoll(PQgetvalue(rows, i, 4), NULL, 10),
                     .created_index = strtoull(PQgetvalue(rows, i, 5), NULL, 10),
-                    .content = text_cstring(&content),
+                    .fixed = text_cstring(&fixed),
+                    .terms = PQgetvalue(rows, i, 11),
                     .refunds = PQgetvalue(rows, i, 10)};
     r.right_shard =
         r.shard == order_id_shard(r.id) && r.shard == shard_of_user(str_from(user), c->e->shards);
     compare_row(c, &r);
-    text_close(&content);
+    text_close(&fixed);
 }
 
 /* The row with the lowest id of all servers. Returns 1, 0 at the end, -1 after a red verdict. */
@@ -226,8 +221,9 @@ static bool declare_orders(struct audit *a, PGconn *connection)
     bool has_refunds = audit_has(connection, "order_lines", "refunded");
     struct text sql = TEXT_INIT, texts = TEXT_INIT;
     for (int i = ORDER_TEXT_REFERENCE + 1; i < ORDER_TEXT_COUNT; i++) {
-        text_appendf(&texts, " || coalesce(' ' || (to_jsonb(o) ->> '%s'), '')",
-                     order_text_rules[i].name);
+        if (audit_has(connection, "orders", order_text_rules[i].name)) {
+            text_appendf(&texts, " || coalesce(' ' || o.%s, '')", order_text_rules[i].name);
+        }
     }
     text_appendf(
         &sql,
@@ -288,8 +284,9 @@ void audit_rows_compare(struct audit *a, const struct audit_engine *e)
     if (count == 0) {
         audit_verdict(a, "orders row by row", "PostgreSQL", c.wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                       "%" PRIu64 " compared, %" PRIu64 " wrong, %" PRIu64 " only in PostgreSQL "
-                      "(finished), %" PRIu64 " changed meanwhile%s",
-                      c.compared, c.wrong, c.retired, c.younger, text_cstring(&c.examples));
+                      "(finished), %zu changed meanwhile%s",
+                      c.compared, c.wrong, c.retired, e->orders_replayed,
+                      text_cstring(&c.examples));
         audit_verdict(a, "orders by shard", "PostgreSQL",
                       c.wrong_shards == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                       "%" PRIu64 " rows in a wrong shard", c.wrong_shards);

@@ -157,8 +157,8 @@ static const struct ctl_command general_commands[] = {
      "If a PostgreSQL URL is configured, the command waits until PostgreSQL has caught up and\n"
      "then compares it with the nodes: every order, the totals per SKU and per status,\n"
      "eligibilities, payments and watermarks. It also checks that each event is in the outbox\n"
-     "exactly once. The totals cannot be compared while new orders arrive; the output tells\n"
-     "you if this is the case.\n"
+     "exactly once. Both sides are compared at the same point of the log, so you can run the\n"
+     "audit while the shop sells.\n"
      "\n"
      "The exit status is 0 only if all checks pass.",
      "holdfastctl audit --postgres-url postgresql://holdfast@db1/shop\n"

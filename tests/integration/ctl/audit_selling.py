@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""holdfastctl audit while the shop sells, with two databases: it is green, and it finds differences in PostgreSQL.
+
+Buyers order throughout. In addition, the audit reaches PostgreSQL through a proxy that stops it before each of its
+snapshots. What a test does there happens after the engine was read and is part of the snapshot, on every machine.
+
+Usage: audit_selling.py BUILD [TEST]
+"""
+import contextlib
+import itertools
+import json
+import pathlib
+import re
+import socket
+import sys
+import tempfile
+import threading
+import unittest
+
+import harness  # noqa: F401
+from cluster import Cluster, Load
+from private_pg import PrivatePostgres
+from skips import require_postgres
+
+BUILD = pathlib.Path(".")
+OK, FAILURE = 0, 1
+
+
+class Proxy:
+    """Forwards a Unix socket to PostgreSQL's, and runs the next of `steps` before a snapshot begins."""
+
+    def __init__(self, url, stack):
+        self.host = re.search(r"host=(\S+)", url)[1]
+        self.folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="hf-proxy-", dir="/tmp"))
+        self.target = next(p for p in pathlib.Path(self.host).glob(".s.PGSQL.*") if p.is_socket())
+        self.listener = stack.enter_context(socket.socket(socket.AF_UNIX))
+        self.listener.bind(f"{self.folder}/{self.target.name}")
+        self.listener.listen()
+        self.steps, self.errors = [], []
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def url(self, url):
+        return url.replace(self.host, self.folder)
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                client, server = self.listener.accept()[0], socket.socket(socket.AF_UNIX)
+                server.connect(str(self.target))
+                for ends in ((client, server), (server, client)):
+                    threading.Thread(target=self.forward, args=ends, daemon=True).start()
+
+    def forward(self, source, sink):
+        with source, contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if b"REPEATABLE READ" in data and self.steps:
+                    try:
+                        self.steps.pop(0)()
+                    except AssertionError as error:
+                        self.errors.append(error)
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+
+
+class AuditWhileSelling(unittest.TestCase):
+    names = (f"name-{n}" for n in itertools.count())
+
+    @classmethod
+    def setUpClass(cls):
+        stack = cls.enterClassContext(contextlib.ExitStack())
+        cls.server = stack.enter_context(PrivatePostgres())
+        cls.urls = [cls.server.database(name) for name in ("one", "two")]
+        cls.proxy = Proxy(cls.server.url, stack)
+        cls.cluster = Cluster(BUILD, nodes=1)
+        cls.direct = cls.database_options("direct", cls.urls)
+        cls.proxied = cls.database_options("proxied", [cls.proxy.url(url) for url in cls.urls])
+        cls.cluster.node_options += [*cls.direct, "--shards", "4", "--idempotency-retention", "1s"]
+        cls.ctl("migrate", "up", *cls.direct)
+        stack.enter_context(cls.cluster)
+        cls.cluster.shop("rush", "A", 10000000, payment_timeout_ms=1000)  # its orders keep expiring
+        cls.cluster.shop("shop", "B", 1000)
+        cls.wait_persisted()
+        cls.ctl("shard", "move", "2-3", "--to", "b", *cls.direct)
+        with Load(cls.cluster, "rush", "A", pause_s=0) as load:
+            load.wait_for(1100)  # three pages
+        stack.enter_context(Load(cls.cluster, "rush", "A", threads=4, pause_s=0.02))
+
+    @classmethod
+    def database_options(cls, name, urls):
+        file = pathlib.Path(cls.cluster.path(f"{name}.servers"))
+        file.write_text(f"b {urls[1]}\n", encoding="utf-8")
+        return ["--postgres-url", urls[0], "--postgres-servers-file", str(file)]
+
+    @classmethod
+    def ctl(cls, *words):
+        return json.loads(cls.cluster.ctl(*words, "-o", "json").stdout)
+
+    @classmethod
+    def wait_persisted(cls):
+        """Until PostgreSQL has the events so far."""
+        def status():
+            return json.loads(cls.cluster.ctl("persist", "status", "-o", "json", check=False).stdout)
+        end = status()["events_next"]
+        cls.cluster.wait("the events are in PostgreSQL", lambda: status()["events_first"] >= end)
+
+    def sql(self, statement):
+        return "".join(self.server.sql(statement, url) for url in self.urls)
+
+    def place(self, sale="shop", sku="B"):
+        return self.ctl("order", "place", sale, "--user", next(self.names), "--line", f"{sku}=3")["id"]
+
+    def paid(self, *where):
+        order = self.place(*where)
+        self.ctl("order", "pay", order)
+        return order
+
+    def prune(self):
+        self.sql("UPDATE holdfast.outbox SET created_at = created_at - interval '2 days'")
+        self.ctl("outbox", "prune", "--older-than", "1d", "--yes", *self.direct)
+
+    def audit(self, status, *steps):
+        """Runs the first step before the first database's snapshot, and so on. Returns the checks that failed."""
+        self.proxy.steps = [lambda step=step: (step(), self.wait_persisted()) for step in steps]
+        done = self.cluster.ctl("audit", *self.proxied, "-o", "json", check=False, timeout=120)
+        self.assertEqual((self.proxy.errors, self.proxy.steps), ([], []))
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        verdicts = json.loads(done.stdout)
+        self.assertEqual([v for v in verdicts if v["ok"] is None and v["check"] != "stock equal"], [])
+        self.assertIn("stock by SKU", [v["check"] for v in verdicts])
+        return {v["check"] for v in verdicts if v["ok"] is False}
+
+    def prepare_changes(self):
+        """Returns a step that changes orders, stock and eligibilities in many ways."""
+        pending = [self.place() for _ in range(4)]
+        paid = [self.paid() for _ in range(2)]
+        revoked, sku = next(self.names), next(self.names)
+        self.ctl("order", "refund", paid[0], "--line", "B=1")
+        self.ctl("eligibility", "grant", "shop", revoked)
+
+        def step():
+            self.ctl("order", "pay", pending[0])
+            self.ctl("order", "refund", pending[0], "--line", "B=2", "--restock")
+            self.ctl("order", "set", pending[0], "--note", "ring twice")
+            self.ctl("order", "cancel", pending[1])
+            self.ctl("order", "extend", pending[2], "--for", "1m")
+            self.ctl("order", "set", pending[2], "--reference", next(self.names))
+            self.ctl("order", "replace", pending[3], "--line", "B=2")
+            self.ctl("order", "refund", paid[0])
+            self.ctl("order", "refund", paid[1], "--amount", "10")
+            self.ctl("sku", "adjust", "B", "7")
+            self.cluster.shop(sku, sku, 5)
+            self.paid(sku, sku)
+            self.ctl("eligibility", "revoke", "shop", revoked)
+            self.ctl("eligibility", "grant", "shop", next(self.names))
+        return step
+
+    def test_changes_between_the_readings(self):
+        self.audit(OK, self.prepare_changes(), self.prepare_changes())
+
+    def test_orders_that_left_memory(self):
+        self.cluster.shop("past", "P", 100, late_payment="refund")
+        refunded, noted = self.place("past", "P"), self.place("past", "P")
+        self.ctl("sale", "put", "past", "--payment-timeout", "1s")
+        late = [self.place("past", "P") for _ in range(2)]
+        self.cluster.wait("the sale gets an end that is still ahead",
+                          lambda: self.cluster.ctl("sale", "put", "past", "--closes", "+1s", check=False).returncode == OK)
+        self.cluster.wait("the orders expire", lambda: self.ctl("order", "get", late[1])["status"] == "expired")
+        self.assertEqual([self.ctl("order", "pay", order)["status"] for order in (refunded, noted, *late)],
+                         ["paid", "paid", "refund_due", "refund_due"])
+        self.ctl("order", "refund", noted, "--line", "P=1")
+        self.cluster.wait("the orders have left memory",
+                          lambda: " 4 only in PostgreSQL" in self.cluster.ctl("audit", *self.direct).stdout)
+        self.prune()
+
+        def recall():
+            self.ctl("order", "refund", refunded, "--line", "P=2")
+            self.ctl("order", "set", noted, "--note", "came back")
+            self.ctl("order", "refund", late[0])
+        self.audit(OK, recall)
+
+    def test_differences(self):
+        """The changed order also changes during the audit, which must not hide the difference."""
+        order, user = self.paid(), next(self.names)
+        self.ctl("eligibility", "grant", "shop", user)
+        self.wait_persisted()
+        number = f"holdfast.order_id('{order}')"
+        for change, checks in (
+                (f"UPDATE holdfast.order_lines SET quantity = quantity + {{0}} WHERE order_id = {number};"
+                 "UPDATE holdfast.stock_changes SET received = received + {0} WHERE sku = 'A'",
+                 {"orders row by row", "stock by SKU", "stock ledger"}),
+                (f"UPDATE holdfast.orders SET created_index = created_index + {{0}} WHERE id = {number};"
+                 f"UPDATE holdfast.eligibilities SET granted = NOT granted WHERE user_id = '{user}';"
+                 f"UPDATE holdfast.outbox SET sequence = sequence + {{0}} * 100000000 WHERE aggregateid = 'shop/{user}'",
+                 {"orders row by row", "eligibilities", "outbox", "watermarks"})):
+            self.sql(change.format(1))
+            try:
+                found = self.audit(FAILURE, lambda: self.ctl("order", "set", order, "--note", next(self.names)))
+            finally:
+                self.sql(change.format(-1))
+            self.assertEqual(found, checks)
+        self.audit(OK)
+
+    def test_a_row_from_the_future(self):
+        """A row that claims to be newer than the audit's reading of the engine needs an event to prove it."""
+        order = self.place()
+        self.wait_persisted()
+        self.sql("INSERT INTO holdfast.orders SELECT (jsonb_populate_record(o, jsonb_build_object("
+                 "'id', id + (1::bigint << 60), 'created_index', created_index + (1::bigint << 38)))).* "
+                 f"FROM holdfast.orders o WHERE id = holdfast.order_id('{order}')")
+        try:
+            self.assertEqual(self.audit(FAILURE, self.place), {"orders row by row", "outbox = orders"})
+        finally:
+            self.sql("DELETE FROM holdfast.orders WHERE id > 1::bigint << 60")
+
+    def test_recent_events_are_pruned(self):
+        """The round is repeated."""
+        def prune():
+            order = self.paid()
+
+            def is_gone():
+                self.prune()
+                return self.sql(f"SELECT 1 FROM holdfast.outbox WHERE aggregateid = '{order}'") == ""
+            self.wait_persisted()
+            self.cluster.wait("the order's events are pruned", is_gone)
+        self.audit(OK, prune)
+
+
+if __name__ == "__main__":
+    BUILD = pathlib.Path(sys.argv.pop(1))
+    require_postgres()
+    unittest.main(verbosity=2)
