@@ -7,6 +7,7 @@ import functools
 import re
 import subprocess
 import sys
+import threading
 import time
 
 import harness
@@ -27,15 +28,12 @@ window.fetch = async (url, options) => {
     return answer
 }"""
 
-# Notes each order's key and outcome. While `crowd` is a token, its user orders first, until the gateway refuses by itself.
+# Notes each order's key and outcome.
 NOTE_ORDERS = """
 const real = window.fetch
 window.orders = []
 window.fetch = async (url, options) => {
     if (!String(url).endsWith("/v1/orders")) return real(url, options)
-    const headers = { ...options.headers, Authorization: `Bearer ${window.crowd}` }
-    const other = () => real(url, { ...options, headers }).then(r => r.json())
-    while (window.crowd && !(await Promise.all(Array.from({ length: 20 }, other))).every(body => body.retry_same_key));
     const answer = await real(url, options)
     orders.push({ key: options.headers["Idempotency-Key"], ...await answer.clone().json() })
     return answer
@@ -113,6 +111,26 @@ def test_answer_is_lost(cluster, driver, shop):
     assert sorted(o["status"] for o in orders_of(cluster, "tunnel", "eve")) == ["cancelled", "pending_payment"]
 
 
+@contextlib.contextmanager
+def crowd_at(stage, sale):
+    """Reads a sale so often that the gateway keeps a copy, from which it refuses first tries."""
+    over, batch = threading.Event(), 20
+
+    def read():
+        with contextlib.closing(stage.connect("public")) as wire:
+            while not over.wait(0.05):
+                wire.send(stage.request_bytes("GET", f"/v1/sales/{sale}") * batch)
+                for _ in range(batch):
+                    wire.read()
+    reader = threading.Thread(target=read)
+    reader.start()
+    try:
+        yield
+    finally:
+        over.set()
+        reader.join()
+
+
 def test_key_after_a_refusal(cluster, driver, shop):
     """The press after a gateway's own refusal reuses the key. After a stored refusal, or once the buyer has seen a new order,
     it takes a new one."""
@@ -130,10 +148,10 @@ def test_key_after_a_refusal(cluster, driver, shop):
         buyer.open(sale, "eve")
         buyer.wait("open")
         buyer.rest()
-        driver.execute_script(NOTE_ORDERS + "\nwindow.crowd = arguments[0]", crowd and stage.user_token("crowd"))
+        driver.execute_script(NOTE_ORDERS)
         control(f"/v1/sales/{sale}/pause")
-        refusal = press("paused")
-        driver.execute_script("window.crowd = null")
+        with crowd_at(stage, sale) if crowd else contextlib.nullcontext():
+            refusal = press("paused")
         control(f"/v1/sales/{sale}/resume")
         buyer.wait("open")
         in_time(refusal.get("retry_same_key", False) == crowd, "the gateway asked the cluster")
