@@ -27,6 +27,7 @@ fuzz_targets = [
   ['options', [base], '2000', '512', []],
   ['page', [gateway_dep], '5000', '512', []],
   ['proxy', [gateway_http_dep], '1000000', '512', []],
+  ['segment', [storage_dep], '5000', '2048', []],
   ['snapshot', [storage_dep, engine_test_dep, libxxhash], '2000', '4096', ['state.c']],
   ['stock_file', [ctl_dep], '20000', '1024', []],
   ['token', [gateway_dep], '300000', '1024', []],

@@ -4,6 +4,7 @@
 #ifndef TESTS_UNIT_SCRATCH_H
 #define TESTS_UNIT_SCRATCH_H
 
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -18,6 +19,20 @@ static inline void scratch_create(char directory[static SCRATCH_SIZE], const cha
     int n = snprintf(directory, SCRATCH_SIZE, "%s/holdfast-%s-XXXXXX", where, name);
     CHECK(n > 0 && n < SCRATCH_SIZE);
     CHECK(mkdtemp(directory) != NULL);
+}
+
+static inline int scratch_remove_cb(const char *path, const struct stat *st, int type,
+                                    struct FTW *walk)
+{
+    (void)st;
+    (void)type;
+    (void)walk;
+    return remove(path);
+}
+
+static inline void scratch_remove(const char *directory)
+{
+    CHECK(nftw(directory, scratch_remove_cb, 8, FTW_DEPTH | FTW_PHYS) == 0);
 }
 
 #endif

@@ -3,6 +3,8 @@ foreach name : ['checkpoint_schedule', 'clock', 'clock_agreement', 'disk_guard',
   test('server-' + name, executable('test_server_' + name, 'test_' + name + '.c',
     dependencies: [server_dep, engine_test_dep, cmocka]), suite: 'unit')
 endforeach
+test('server-replay', executable('test_server_replay', 'test_replay.c', files('../../fuzz/commands.c'),
+  dependencies: [server_dep, cmocka]), suite: 'unit')
 # The part alone: replica, identity and the other members are played.
 test('founding',
   executable('test_founding', 'test_founding.c', files('../../../server/start/founding.c'),
