@@ -23,6 +23,40 @@ static const struct ctl_command commands[] = {
        POSTGRES_SERVERS,
        {"no-postgres", CTL_FLAG, NULL, "do not dump PostgreSQL, because you back it up yourself"}),
      .role = CTL_OPERATOR, .run = backup_run},
+    {"backup verify", "check a backup directory and list what can be restored",
+     "Verifies the checksums of all snapshots, log segments and PostgreSQL dumps. It replays the\n"
+     "log from each snapshot to the next and compares the digests, which needs as much memory as\n"
+     "a node. Each line of the output is a range in which every moment can be restored.\n"
+     "\n"
+     "The exit status is 1 if the log has a gap or a file is damaged. An unfinished last write of\n"
+     "the newest segment is only a warning.",
+     "holdfastctl backup verify /var/lib/holdfast-backup\n",
+     OPERANDS({"DIR", CTL_DIRECTORY, NULL, "backup directory, or the folder of one cluster in it",
+               .flags = CTL_REQUIRED}),
+     .role = CTL_LOCAL, .run = backup_verify},
+    {"backup restore", "restore a snapshot file and PostgreSQL from a backup directory",
+     "Replays the saved log and writes the newest state, or that of --time or --index, to the\n"
+     "snapshot FILE. Continue with 'snapshot restore FILE' on each host and 'persist adopt FILE'.\n"
+     "A gap or a damaged log segment is refused, and the message names the newest index before\n"
+     "it. If DIR holds several clusters, the command uses the newest one that had begun at the\n"
+     "requested moment.\n"
+     "\n"
+     "An empty database is loaded from the saved dump with pg_restore, and the role that connects\n"
+     "becomes the owner. A database that is older than FILE, such as one from your own backup, is\n"
+     "rolled forward from the log. A database that is newer is not changed, and one that belongs\n"
+     "to another cluster is refused. If the command is interrupted, run it again.",
+     "holdfastctl backup restore /mnt/backup shop.snapshot --postgres-url postgresql://holdfast@db1/shop\n"
+     "holdfastctl backup restore /mnt/backup shop.snapshot --time 2026-12-24T17:59:00Z --no-postgres\n",
+     OPERANDS({"DIR", CTL_DIRECTORY, NULL, "backup directory, or the folder of one cluster in it",
+               .flags = CTL_REQUIRED},
+              {"FILE", CTL_FILE, NULL, "snapshot file to write", .flags = CTL_REQUIRED}),
+     OPTIONS(
+       {"time", CTL_TIME, "TIME", "restore the state at this cluster time", .flags = CTL_PAST},
+       {"index", CTL_U64, "INDEX", "restore the state after this log entry", .min = 1,
+        .max = INT64_MAX},
+       POSTGRES_SERVERS,
+       {"no-postgres", CTL_FLAG, NULL, "write only the snapshot file"}),
+     .role = CTL_LOCAL, .run = backup_restore},
 };
 /* clang-format on */
 

@@ -259,7 +259,7 @@ ctl_handler member_list, member_move_leader, members_add, members_promote, membe
 ctl_handler node_metrics, node_drain_run, node_undrain, node_verify, node_rebuild, log_inspect;
 ctl_handler migrations_up, migrations_status, persist_status, persist_adopt, persist_accept_loss;
 ctl_handler snapshot_save, snapshot_inspect, snapshot_verify, snapshot_restore;
-ctl_handler backup_run;
+ctl_handler backup_run, backup_verify, backup_restore;
 ctl_handler keys_add, keys_list, keys_remove;
 ctl_handler credential_create;
 ctl_handler credential_revoke_run;
