@@ -174,6 +174,8 @@ struct status_http *status_http_open(const struct status_http_config *config)
     s->daemon = MHD_start_daemon(
         flags, 0, NULL, NULL, request_cb, s, MHD_OPTION_SOCK_ADDR, &address,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)STATUS_HTTP_CONNECTIONS_MAX,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)STATUS_HTTP_ADDRESS_MAX,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)STATUS_HTTP_REQUEST_SIZE_MAX,
         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)STATUS_HTTP_TIMEOUT_S, MHD_OPTION_END);
     if (s->daemon == NULL) {
         int error = errno != 0 ? errno : EIO;

@@ -5,7 +5,7 @@
  * know what is in them (callbacks write it), and to change anything: GET and HEAD only.
  *
  * Failure modes: the port is taken: status_http_open says so by errno and logs nothing. More than
- * STATUS_HTTP_CONNECTIONS_MAX connections: further ones are closed. */
+ * STATUS_HTTP_CONNECTIONS_MAX connections, or STATUS_HTTP_ADDRESS_MAX from one address: further ones are closed. */
 #ifndef PROTO_STATUS_HTTP_H
 #define PROTO_STATUS_HTTP_H
 
@@ -15,8 +15,10 @@
 
 #include "base/text.h"
 
-#define STATUS_HTTP_CONNECTIONS_MAX 64
-#define STATUS_HTTP_TIMEOUT_S       10 /* for a connection on which nothing happens */
+#define STATUS_HTTP_CONNECTIONS_MAX  64
+#define STATUS_HTTP_ADDRESS_MAX      16    /* so that one caller cannot keep health checks out */
+#define STATUS_HTTP_REQUEST_SIZE_MAX 32768 /* a connection's memory for a request: 414 or 431 */
+#define STATUS_HTTP_TIMEOUT_S        10    /* for a connection on which nothing happens */
 
 struct status_http_config {
     /* The callbacks are called by this loop; NULL: by a thread of the listener's own. */

@@ -46,6 +46,7 @@
 #define LINK_VERSION_PLAIN        1 /* frames as they are */
 #define LINK_VERSION_TLS          2 /* the same within TLS */
 #define LINK_HANDSHAKE_TIMEOUT_MS 2000
+#define LINK_HANDSHAKES_MAX       256         /* under way at one listener */
 #define LINK_FRAME_SIZE_MAX       (64u << 20) /* upper bound of any configured limit */
 
 enum link_service {
@@ -139,7 +140,8 @@ struct link_server;
 /* Called for each accepted connection before its handshake; sets the ctx that its callbacks get. */
 typedef void *(*link_accept_cb)(void *server_ctx, struct link *l);
 
-/* Binds and listens. At most connections_max links at once: further ones are closed at accept.
+/* Binds and listens. At most connections_max links and LINK_HANDSHAKES_MAX handshakes at once: a
+ * further connection replaces a handshake of a busier address, or is closed at accept.
  * port 0 chooses one: see link_server_port. Returns 0 or a negative libuv error. */
 int link_listen(uv_loop_t *loop, const char *host, uint16_t port, unsigned connections_max,
                 const struct link_identity *identity, const struct link_options *options,

@@ -4,6 +4,7 @@
 
 #include <sys/queue.h>
 
+#include "base/log.h"
 #include "net/link/address.h"
 #include "net/link/link.h"
 #include "net/link/link_buffer.h"
@@ -79,6 +80,7 @@ struct link {
     struct link_server *server;     /* of an accepted link, else NULL */
     LIST_ENTRY(link) beside;        /* in the server's list */
     char remote[ADDRESS_HOST_SIZE]; /* of an accepted link: whose it is */
+    unsigned successors; /* connections from the same address since this handshake began */
     char refusal[128];
     char reason[128];
 };
@@ -101,9 +103,10 @@ struct link_server {
     void *ctx;
     LIST_HEAD(link_list, link) links;
     unsigned connections_max, connections_count;
-    unsigned handles_open; /* the listener and connections refused at accept */
+    unsigned handles_open;                              /* the listener */
     struct link_stranger strangers[LINK_STRANGERS_MAX]; /* the newest ones */
     unsigned strangers_next;
+    struct log_repeat other_strangers; /* for which there is no entry */
     bool closing;
     void (*done)(void *ctx);
     void *done_ctx;

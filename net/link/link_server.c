@@ -1,7 +1,8 @@
 /* The listener of links: accepts, counts, and closes what it accepted.
  *
- * Failure modes: beyond connections_max a connection is accepted and closed at once (left in the
- * backlog it would keep its peer waiting); done is called only when every handle is gone. */
+ * Failure modes: beyond connections_max or LINK_HANDSHAKES_MAX a new connection replaces a handshake
+ * of a busier address, or is closed at once (left in the backlog it would keep its peer waiting); done
+ * is called only when every handle is gone. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,9 +29,6 @@ static void server_handle_closed_cb(uv_handle_t *handle)
 {
     struct link_server *s = handle->data;
     s->handles_open--;
-    if (handle != (uv_handle_t *)&s->tcp) {
-        free(handle);
-    }
     server_finish(s);
 }
 
@@ -74,7 +72,14 @@ void link_server_note_failure(struct link *l)
     uint64_t now_ms = uv_now(s->tcp.loop);
     struct link_stranger *known = find_stranger(s, l->remote, reason);
     if (known == NULL) {
-        known = &s->strangers[s->strangers_next++ % LINK_STRANGERS_MAX];
+        known = &s->strangers[s->strangers_next % LINK_STRANGERS_MAX];
+        if (known->remote[0] != '\0' && now_ms - known->said_ms < STRANGER_SILENCE_MS) {
+            /* Replacing a recent entry would let varying callers write a line per connection. */
+            log_repeated(&s->other_strangers, LOG_LEVEL_WARN, "refused a connection from %s: %s",
+                         l->remote, reason);
+            return;
+        }
+        s->strangers_next++;
         *known = (struct link_stranger){.said_ms = now_ms};
         (void)str_copy(known->remote, sizeof known->remote, str_from(l->remote));
         (void)str_copy(known->reason, sizeof known->reason, str_from(reason));
@@ -99,14 +104,49 @@ static void note_remote(struct link *l)
     }
 }
 
-static void server_turn_away(struct link_server *s)
+/* Returns whether the newcomer can stay. At a limit it replaces the oldest handshake of the busiest
+ * address, unless that is its own. So callers without a key cannot keep other addresses out. */
+static bool make_room(struct link_server *s, const struct link *newcomer)
 {
-    uv_tcp_t *tcp = check_malloc(sizeof *tcp);
-    CHECK(uv_tcp_init(s->tcp.loop, tcp) == 0);
-    tcp->data = s;
-    s->handles_open++;
-    (void)uv_accept((uv_stream_t *)&s->tcp, (uv_stream_t *)tcp);
-    uv_close((uv_handle_t *)tcp, server_handle_closed_cb);
+    static struct log_repeat repeat;
+    unsigned links = 0, handshakes = 0, own = 0;
+    struct link *l, *victim = NULL;
+    LIST_FOREACH(l, &s->links, beside) /* from the newest to the oldest */
+    {
+        if (l == newcomer || l->state == LINK_CLOSING) {
+            continue;
+        }
+        links++;
+        if (l->state == LINK_OPEN) {
+            continue;
+        }
+        handshakes++;
+        if (strcmp(l->remote, newcomer->remote) == 0) {
+            l->successors++;
+            own++;
+        } else if (victim == NULL || l->successors >= victim->successors) {
+            victim = l;
+        }
+    }
+    if (links < s->connections_max && handshakes < LINK_HANDSHAKES_MAX) {
+        return true;
+    }
+    log_repeated(&repeat, LOG_LEVEL_WARN,
+                 "too many connections port=%u connections=%u handshakes=%u from=%s",
+                 link_server_port(s), links, handshakes, newcomer->remote);
+    if (victim == NULL || victim->successors < own) {
+        return false;
+    }
+    link_fail(victim, "its place was needed during the handshake");
+    return true;
+}
+
+/* Of a link that the owner was never given. */
+static void unseen_closed_cb(struct link *l, void *ctx, const char *reason)
+{
+    (void)l;
+    (void)ctx;
+    (void)reason;
 }
 
 static void link_listen_cb(uv_stream_t *stream, int status)
@@ -125,26 +165,27 @@ static void link_listen_cb(uv_stream_t *stream, int status)
         }
         return;
     }
-    if (s->connections_count >= s->connections_max) {
-        server_turn_away(s);
-        return;
-    }
-    struct link *l = link_create(stream->loop, &s->identity, &s->options, &s->callbacks);
+    static const struct link_callbacks unseen = {.closed = unseen_closed_cb};
+    struct link *l = link_create(stream->loop, &s->identity, &s->options, &unseen);
     l->server = s;
     LIST_INSERT_HEAD(&s->links, l, beside);
     s->connections_count++;
     l->state = LINK_AWAIT_HELLO;
-    l->ctx = s->accept(s->ctx, l);
-    if (l->state == LINK_CLOSING) {
-        return;
-    }
     int rv = uv_accept(stream, (uv_stream_t *)&l->tcp);
     if (rv < 0) {
         link_fail(l, "accept: %s", uv_strerror(rv));
         return;
     }
     note_remote(l);
-    link_accepted(l);
+    if (!make_room(s, l)) {
+        link_fail(l, "too many connections");
+        return;
+    }
+    l->callbacks = s->callbacks;
+    l->ctx = s->accept(s->ctx, l);
+    if (l->state != LINK_CLOSING) {
+        link_accepted(l);
+    }
 }
 
 int link_listen(uv_loop_t *loop, const char *host, uint16_t port, unsigned connections_max,

@@ -11,6 +11,8 @@ test('link-time', executable('test_link_time', 'test_link_time.c', '../../fuzz/m
     include_directories: root_inc, dependencies: [net, libuv, libsodium, cmocka]), suite: 'unit')
 test('link-key', executable('test_link_key', 'test_link_key.c', dependencies: [net, libuv, libsodium, cmocka]),
   suite: 'unit', timeout: 120)
+test('status-http', executable('test_status_http', 'test_status_http.c', dependencies: [status_http_dep, cmocka]),
+  suite: 'unit', timeout: 120)
 foreach name : ['submit_frame', 'client', 'cluster_health', 'currency', 'ids', 'order_id', 'webhook']
   test('proto-' + name, executable('test_' + name, 'test_' + name + '.c', dependencies: [net, libuv, libsodium, cmocka]),
     suite: 'unit', timeout: 120)

@@ -1,5 +1,6 @@
 /* The handshake of a link: who lacks the key, or is of another cluster, service or version, stays
  * outside. */
+#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "net/link/link_internal.h"
 #include "tests/unit/proto/link_fixture.h"
 
 /* The client is to fail, the server never to open. */
@@ -176,6 +178,87 @@ static void test_handshake_in_pieces(void **state)
     close(fd);
 }
 
+/* From 127.0.0.host. */
+static int connect_from(const struct fixture *f, unsigned host)
+{
+    struct sockaddr_in own = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x7F000000 + host)};
+    struct sockaddr_in to = {.sin_family = AF_INET,
+                             .sin_port = htons(f->port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&own, sizeof own), 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+    return fd;
+}
+
+/* The oldest handshake of the busiest address makes room, and an open link never does. */
+static void test_silent_callers_keep_nobody_out(void **state)
+{
+    struct fixture *f = *state;
+    fixture_listen(f, 4);
+    int open = raw_handshake(f);
+    int silent[] = {connect_from(f, 2), connect_from(f, 3), connect_from(f, 3)};
+    RUN_UNTIL(f, f->accepted_count == 4);
+    int member = raw_handshake(f);
+    RUN_UNTIL(f, f->accepted[2].closed == 1);
+    assert_string_equal(f->accepted[2].reason, "its place was needed during the handshake");
+    assert_int_equal(f->accepted[0].closed, 0);
+    for (size_t i = 0; i < ARRAY_COUNT(silent); i++) {
+        close(silent[i]);
+    }
+    close(open);
+    close(member);
+}
+
+static unsigned admitted;
+
+static void *count_accepted(void *ctx, struct link *l)
+{
+    static struct end all;
+    (void)ctx;
+    (void)l;
+    admitted++;
+    return &all;
+}
+
+/* All wait in the backlog, so the listener sees them in one turn, before any deadline. */
+static void test_handshakes_are_limited(void **state)
+{
+    struct fixture *f = *state;
+    int fds[LINK_HANDSHAKES_MAX + 1];
+    uint8_t byte;
+    assert_int_equal(link_listen(&f->loop, "127.0.0.1", 0, 4096, &f->server_identity, &f->options,
+                                 &callbacks, count_accepted, NULL, &f->server),
+                     0);
+    f->port = link_server_port(f->server);
+    for (size_t i = 0; i < ARRAY_COUNT(fds); i++) {
+        fds[i] = connect_from(f, 2);
+    }
+    assert_false(raw_read(f, fds[LINK_HANDSHAKES_MAX], &byte, 1));
+    assert_int_equal(admitted, LINK_HANDSHAKES_MAX);
+    for (size_t i = 0; i < ARRAY_COUNT(fds); i++) {
+        close(fds[i]);
+    }
+}
+
+/* Each new entry of the table is one line of the log. */
+static void test_many_strangers_do_not_flood_the_log(void **state)
+{
+    struct fixture *f = *state;
+    const uint8_t nonsense[LINK_HELLO_SIZE] = {0};
+    int fds[LINK_STRANGERS_MAX + 4];
+    fixture_listen(f, 16);
+    for (unsigned i = 0; i < ARRAY_COUNT(fds); i++) {
+        fds[i] = connect_from(f, 2 + i);
+        raw_write(fds[i], nonsense, sizeof nonsense);
+    }
+    for (unsigned i = 0; i < ARRAY_COUNT(fds); i++) {
+        RUN_UNTIL(f, f->accepted[i].closed == 1);
+        close(fds[i]);
+    }
+    assert_int_equal(f->server->strangers_next, LINK_STRANGERS_MAX);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -189,6 +272,9 @@ int main(void)
         TEST(test_client_names_the_versions_of_a_newer_server),
         TEST(test_client_distrusts_a_server_without_the_key),
         TEST(test_handshake_in_pieces),
+        TEST(test_silent_callers_keep_nobody_out),
+        TEST(test_handshakes_are_limited),
+        TEST(test_many_strangers_do_not_flood_the_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
