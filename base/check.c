@@ -1,22 +1,51 @@
 #include "base/check.h"
 
+#include <errno.h>
+#include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/log.h"
 
+static char exit_message[64]; /* empty: running out of memory aborts */
+
+static bool exits_for_memory(void)
+{
+    return errno == ENOMEM && exit_message[0] != '\0';
+}
+
+static void abort_cb(int number)
+{
+    if (exits_for_memory()) {
+        (void)!write(STDERR_FILENO, exit_message, strlen(exit_message));
+        _exit(EXIT_FAILURE);
+    }
+    (void)raise(number); /* SA_RESETHAND: now it ends the process */
+}
+
+void check_exit_without_memory(const char *program)
+{
+    struct sigaction action = {.sa_handler = abort_cb, .sa_flags = (int)SA_RESETHAND | SA_NODEFER};
+    snprintf(exit_message, sizeof exit_message, "%s: out of memory\n", program);
+    CHECK(sigaction(SIGABRT, &action, NULL) == 0);
+}
+
 _Noreturn void check_failed(const char *file, int line, const char *expression)
 {
-    fprintf(stderr, "%s%s:%d: check failed: %s\n", log_priority(LOG_LEVEL_ERROR), file, line,
-            expression);
-    fflush(stderr);
+    if (!exits_for_memory()) {
+        fprintf(stderr, "%s%s:%d: check failed: %s\n", log_priority(LOG_LEVEL_ERROR), file, line,
+                expression);
+        fflush(stderr);
+    }
     abort();
 }
 
 static void *check_memory(void *memory)
 {
-    return memory != NULL ? memory : (check_failed("memory", 0, "there is some left"), NULL);
+    return memory != NULL ? memory : (check_failed("memory", 0, "out of memory"), NULL);
 }
 
 void *check_malloc(size_t size)

@@ -23,6 +23,10 @@ void *check_calloc(size_t count, size_t size) __attribute__((malloc, returns_non
 void *check_realloc(void *old, size_t size) __attribute__((returns_nonnull, warn_unused_result));
 char *check_strdup(const char *text) __attribute__((malloc, returns_nonnull));
 
+/* For commands: from now on an abort that follows a failed allocation (errno is ENOMEM), by a CHECK or
+ * in a library, prints "program: out of memory" and exits with status 1. */
+void check_exit_without_memory(const char *program);
+
 #define container_of(pointer, type, member)                                                        \
     ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
 

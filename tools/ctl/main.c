@@ -64,6 +64,8 @@ static enum ctl_exit complete(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
+    check_exit_without_memory("holdfastctl");
+    json_set_alloc_funcs(check_malloc, free); /* or records would silently lack members */
     if (getenv(PAGES_COMPLETE) != NULL) {
         return (int)complete(argc, argv);
     }

@@ -44,6 +44,7 @@ static int convert(struct sheet *s, const char *bytes, size_t size, const char *
 {
     iconv_t tool = iconv_open("UTF-8", encoding);
     if (tool == (iconv_t)-1) {
+        CHECK(errno != ENOMEM);
         text_appendf(wrong, "the encoding '%s' is not known here (iconv -l lists those that are)",
                      encoding);
         return -1;

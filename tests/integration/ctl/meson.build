@@ -20,3 +20,7 @@ endforeach
 # holdfastctl webhook and outbox on tables alone, without a relay.
 test('ctl-outbox', find_program('python3'), args: [files('ctl_outbox.py'), holdfastctl],
   suite: 'cluster', timeout: 300)
+
+# It limits the address space, which sanitizers cannot work with.
+test('ctl-memory', find_program('python3'), args: [files('ctl_memory.py'), meson.project_build_root()],
+  depends: [holdfastctl], suite: 'cluster', timeout: 120)

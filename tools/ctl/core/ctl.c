@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -16,6 +17,7 @@
 #include "tools/ctl/core/context.h"
 #include "tools/ctl/core/shell.h"
 
+#define READ_SIZE_MIN      65536
 #define JSON_FILE_SIZE_MAX ((size_t)1 << 20)
 
 const struct ctl_value *ctl_value(const struct ctl *ctl, const char *name)
@@ -169,19 +171,43 @@ void ctl_print(struct ctl *ctl, const char *columns, json_t *records)
     output_print(&ctl->output, columns, records);
 }
 
+/* The bytes that are left to read of a regular file; 0 if that is not known, as of a pipe. */
+static uint64_t size_left(FILE *file)
+{
+    struct stat st;
+    off_t at = ftello(file);
+    bool known = at >= 0 && fstat(fileno(file), &st) == 0 && S_ISREG(st.st_mode) && st.st_size > at;
+    return known ? (uint64_t)(st.st_size - at) : 0;
+}
+
+/* Appends the file to data. Returns false if it is too large, if possible without reading it. */
+static bool read_at_most(FILE *file, size_t size_max, struct text *data)
+{
+    uint64_t expected = size_left(file);
+    if (expected > size_max) {
+        return false;
+    }
+    /* One byte more than expected shows where the file ends. */
+    size_t wanted = expected > 0 ? (size_t)expected + 1 : READ_SIZE_MIN;
+    while (data->len <= size_max && feof(file) == 0 && ferror(file) == 0) {
+        size_t allowed = size_max + 1 - data->len, room = wanted < allowed ? wanted : allowed;
+        data->capacity = data->len + room + 1;
+        data->data = check_realloc(data->data, data->capacity);
+        data->len += fread(data->data + data->len, 1, room, file);
+        data->data[data->len] = '\0';
+        wanted = data->len;
+    }
+    return data->len <= size_max;
+}
+
 bool ctl_read_file(const char *path, size_t size_max, struct text *data, struct text *wrong)
 {
     bool standard = strcmp(path, "-") == 0;
     FILE *file = standard ? stdin : fopen(path, "re");
-    char part[65536];
-    size_t got = file != NULL ? 1 : 0;
-    while (got > 0 && data->len <= size_max) {
-        got = fread(part, 1, sizeof part, file);
-        text_append(data, part, got);
-    }
+    bool fits = file != NULL && read_at_most(file, size_max, data);
     if (file == NULL || ferror(file) != 0) {
         text_appendf(wrong, "%s", strerror(errno));
-    } else if (data->len > size_max) {
+    } else if (!fits) {
         text_appendf(wrong, "larger than %zu %s: split it", size_max >> (size_max >> 20 ? 20 : 10),
                      size_max >> 20 ? "MiB" : "KiB");
     }

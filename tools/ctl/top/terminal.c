@@ -16,6 +16,7 @@
 #define ENTER "\033[?1049h\033[?25l\033[?7l\033[2J"
 #define LEAVE "\033[?7h\033[?25h\033[?1049l"
 
+static struct sigaction abort_before;
 static struct termios before;
 static volatile sig_atomic_t entered;
 static int signals = -1, ended_by;
@@ -60,7 +61,10 @@ static void restore(void)
 
 static void crash(int number)
 {
+    int error = errno; /* check_exit_without_memory reads it */
     restore();
+    sigaction(SIGABRT, &abort_before, NULL);
+    errno = error;
     (void)raise(number); /* SA_RESETHAND: now it ends the process */
 }
 
@@ -80,6 +84,7 @@ void terminal_enter(void)
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGWINCH, SIGTSTP};
     static const int crashes[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
     struct sigaction action = {.sa_handler = crash, .sa_flags = (int)SA_RESETHAND | SA_NODEFER};
+    sigaction(SIGABRT, NULL, &abort_before);
     sigemptyset(&handled);
     for (size_t i = 0; i < ARRAY_COUNT(ends); i++) {
         sigaddset(&handled, ends[i]);
