@@ -86,6 +86,16 @@ uint64_t replay_index(const struct replay *r)
     return r->position.index;
 }
 
+int64_t replay_time_ms(const struct replay *r)
+{
+    return engine_time_ms(r->engine);
+}
+
+uint32_t replay_database_shards(const struct replay *r)
+{
+    return engine_has_database(r->engine) ? engine_shards(r->engine) : 0;
+}
+
 /* ---- applying entries ---- */
 
 static enum replay_status refuse_entry(const struct replay *r, const char *what, char *error)

@@ -53,9 +53,11 @@ int replay_match(struct replay *r, const char *path, char error[static BACKUP_ER
 struct engine *replay_engine(const struct replay *r);
 /* The position in the log: the index of the last applied entry of any type. */
 uint64_t replay_index(const struct replay *r);
-/* Writes the state as a snapshot file, and returns its header. This ends the replay: only
- * replay_engine, replay_index and replay_close may follow. An existing file is refused, unless it
- * holds exactly this state. Returns 0 or -1. */
+int64_t replay_time_ms(const struct replay *r); /* cluster time */
+/* The number of shards in PostgreSQL. 0: the cluster was told that it has no database. */
+uint32_t replay_database_shards(const struct replay *r);
+/* Writes the state as a snapshot file, and returns its header. No step and no second save may follow.
+ * An existing file is refused, unless it holds exactly this state. Returns 0 or -1. */
 int replay_save(struct replay *r, const char *path, struct snapshot_header *header,
                 char error[static BACKUP_ERROR_SIZE]);
 void replay_close(struct replay *r);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "engine/state/status.h"
 #include "server/start/replay.h"
 
 void restore_say_lines(const char *prefix, struct text *lines)
@@ -113,7 +112,7 @@ static void explain_failure(const struct replay *reached, const char *error)
         ctl_hint("holdfastctl backup verify DIR, which shows what can be restored");
         return;
     }
-    clock_format_rfc3339(engine_time_ms(replay_engine(reached)), time);
+    clock_format_rfc3339(replay_time_ms(reached), time);
     ctl_say("nothing was restored. The newest state before that is at index %" PRIu64 ", time %s",
             replay_index(reached), time);
     ctl_hint("another copy of the backup, or the same command with --index %" PRIu64,
@@ -127,7 +126,7 @@ static void describe_point(const struct replay *replay, struct restore_point *po
     point->index = replay_index(replay);
     point->last_event = engine_events_next(e) > 0 ? engine_events_next(e) - 1 : 0;
     point->audit_id = engine_read_audit_log(e, 0, &newest, 1) > 0 ? newest.id : 0;
-    point->shards = engine_has_database(e) ? engine_shards(e) : 0;
+    point->shards = replay_database_shards(replay);
 }
 
 /* point->shards stays 0 if the cluster has no database. */

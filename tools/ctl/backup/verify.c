@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "engine/state/status.h"
 #include "server/start/replay.h"
 #include "storage/backup/segment.h"
 #include "tools/ctl/backup/restore.h"
@@ -59,7 +58,7 @@ static void begin_range(struct verify *v, const struct backup_file *snapshot)
         return;
     }
     v->from_index = snapshot->index;
-    v->from_ms = engine_time_ms(replay_engine(v->replay));
+    v->from_ms = replay_time_ms(v->replay);
     v->snapshots = 1;
 }
 
@@ -74,12 +73,12 @@ static void end_range(struct verify *v)
         intact += v->is_dump_intact[i] && index >= v->from_index && index <= to_index;
     }
     cluster_id_format(v->folder->cluster_id, cluster);
-    json_array_append_new(
-        v->ranges, json_pack("{s:s, s:I, s:o, s:I, s:o, s:I, s:I}", "cluster_id", cluster,
-                             "from_index", (json_int_t)v->from_index, "from_time",
-                             ctl_json_time(v->from_ms), "to_index", (json_int_t)to_index, "to_time",
-                             ctl_json_time(engine_time_ms(replay_engine(v->replay))), "snapshots",
-                             v->snapshots, "dumps", intact));
+    json_array_append_new(v->ranges,
+                          json_pack("{s:s, s:I, s:o, s:I, s:o, s:I, s:I}", "cluster_id", cluster,
+                                    "from_index", (json_int_t)v->from_index, "from_time",
+                                    ctl_json_time(v->from_ms), "to_index", (json_int_t)to_index,
+                                    "to_time", ctl_json_time(replay_time_ms(v->replay)),
+                                    "snapshots", v->snapshots, "dumps", intact));
     replay_close(v->replay);
     v->replay = NULL;
 }
