@@ -25,6 +25,10 @@ foreach part : ['cluster', 'database']
     depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: part == 'database' ? 'main' : 'cluster', timeout: 300)
 endforeach
 
+# A continuous backup is verified, damaged, and restored together with its databases.
+test('backup-restore', find_program('python3'), args: [files('backup_restore.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # Keys, names and limits of the host. One: tests/integration/cluster/configuration.py GATEWAY NODE HOLDFASTCTL NAME
 test('configuration', find_program('python3'),
   args: [files('configuration.py'), holdfast_gateway, holdfastd, holdfastctl],
