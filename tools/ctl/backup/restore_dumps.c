@@ -190,7 +190,7 @@ enum ctl_exit restore_dumps(struct ctl_servers *servers, const bool is_empty[sta
     if (!choose_set(point, known, is_empty, &set)) {
         ctl_say("%s: has no intact dump that the log can bring up to this state",
                 point->folder->path);
-        ctl_hint("holdfastctl backup verify DIR, which names the damaged files");
+        ctl_hint("holdfastctl backup verify DIR, and an --index in a range that has dumps");
         return CTL_FAILURE;
     }
     enum ctl_exit rv = CTL_OK;
