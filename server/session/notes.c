@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/log.h"
+#include "base/name_limit.h"
 #include "engine/state/status.h"
 #include "proto/command/reply.h"
 #include "proto/record/audit.h"
@@ -20,7 +21,7 @@
 #define NOTES_MAX        1000 /* that wait; more are lost, and the log of the node says so */
 #define NOTE_AGAIN_MS    200
 #define NOTE_TIMEOUT_MS  5000
-#define REFUSALS_MAX     20  /* at once, */
+#define REFUSALS_MAX     20  /* of one credential at once, */
 #define REFUSAL_EVERY_MS 500 /* and one more so often */
 #define READS_KNOWN      256
 #define READ_AGAIN_MS    86400000
@@ -48,8 +49,9 @@ struct known_read {
 struct notes {
     struct node *node;
     TAILQ_HEAD(, note) list;
-    uint32_t count, refusals;
-    uint64_t sequence, refilled_ms;
+    uint32_t count;
+    uint64_t sequence;
+    struct name_limit refusals;           /* by credential */
     struct known_read reads[READS_KNOWN]; /* that were refused, and noted */
     size_t next_read;
     uint64_t begun; /* tells this run of the process from others */
@@ -59,7 +61,6 @@ struct notes *notes_create(struct node *n)
 {
     struct notes *all = check_calloc(1, sizeof *all);
     all->node = n;
-    all->refusals = REFUSALS_MAX;
     CHECK(uv_random(NULL, NULL, &all->begun, sizeof all->begun, 0, NULL) == 0);
     TAILQ_INIT(&all->list);
     return all;
@@ -206,25 +207,15 @@ void notes_answer(struct session *s, const Holdfast__Response *r)
 
 /* ---- refusals ---- */
 
-static bool may_refuse(struct notes *all)
-{
-    uint64_t now_ms = uv_now(all->node->loop), due = (now_ms - all->refilled_ms) / REFUSAL_EVERY_MS;
-    if (due > 0) {
-        all->refilled_ms = now_ms;
-        all->refusals =
-            all->refusals + due < REFUSALS_MAX ? all->refusals + (uint32_t)due : REFUSALS_MAX;
-    }
-    all->refusals -= all->refusals > 0;
-    return all->refusals > 0;
-}
-
 static struct note *add_refusal(struct session *s, uint8_t action,
                                 const struct command_author *given)
 {
     struct command_author author;
     struct notes *all = s->node->notes;
+    bool allowed = name_limit_take(&all->refusals, link_peer_name(s->link), REFUSALS_MAX,
+                                   REFUSAL_EVERY_MS, uv_now(all->node->loop));
     struct note *note =
-        may_refuse(all) && author_of(s, given, true, &author) ? add(all, &author, action) : NULL;
+        allowed && author_of(s, given, true, &author) ? add(all, &author, action) : NULL;
     if (note != NULL) {
         note->outcome = AUDIT_FORBIDDEN;
         set_reason(note, str_from(s->rights == 0 ? "revoked" : ""));

@@ -2,7 +2,7 @@
  * refused.
  *
  * What it owns: the notes that the leader does not have yet, each with an idempotency key, so that it can be sent until
- * it is there. What it refuses: to hold anything up, and to write more than some refusals a second.
+ * it is there. What it refuses: to hold anything up, and to write more than two refusals a second for one credential.
  *
  * Happy path: notes_begin when a request is taken → its answer tells the outcome (notes_answer) → COMMAND_NOTE, here or
  * through the leader. */

@@ -56,11 +56,9 @@ static bool take_turn(struct refusal_notes *n, const struct exchange *x, struct 
             return false;
         }
     }
-    uint64_t whole_ms = (n->whole_ms > now_ms ? n->whole_ms : now_ms) + INTERVAL_MS;
-    if (whole_ms > now_ms + (uint64_t)REFUSAL_NOTES_AT_ONCE * INTERVAL_MS) {
+    if (!name_limit_take(&n->callers, x->caller.name, REFUSAL_NOTES_AT_ONCE, INTERVAL_MS, now_ms)) {
         return false;
     }
-    n->whole_ms = whole_ms;
     n->known[n->next].what = what;
     n->known[n->next].until_ms = now_ms + AGAIN_MS;
     n->next = (n->next + 1) % REFUSAL_NOTES_KNOWN;

@@ -1,13 +1,14 @@
 /* refusal_note: tells the cluster's audit log what the role of an API key did not allow (403): who asked, and for what.
  * docs/internals/adr/0005
  *
- * Few of them: one a second in the long run, and the same one again only after ten minutes. So a program that goes on
+ * Few of them: one a second for each caller, and the same one again only after ten minutes. So a program that goes on
  * asking does not push everything else out of the log. Nobody waits for a note; one that cannot be written is lost. */
 #ifndef GATEWAY_REFUSAL_NOTE_H
 #define GATEWAY_REFUSAL_NOTE_H
 
 #include <stdint.h>
 
+#include "base/name_limit.h"
 #include "base/str.h"
 
 #define REFUSAL_NOTES_AT_ONCE 5
@@ -16,7 +17,7 @@
 struct exchange;
 
 struct refusal_notes {
-    uint64_t whole_ms; /* by then so many can be written at once again */
+    struct name_limit callers;
     struct {
         uint64_t what, until_ms;
     } known[REFUSAL_NOTES_KNOWN];

@@ -60,9 +60,15 @@ def check_refusals(stage: Stage) -> None:
     stage.expect(201, "PUT", "/v1/skus/marker", {}, who="manager", listener="admin", headers={"If-None-Match": "*"})
     stage.node.wait_for("manager at 127.0.0.1: sku.put marker")
     seconds, lines = time.monotonic() - begun, told(stage, ": http ")
-    assert len(lines) <= 5 + seconds + 1, lines
+    assert len(lines) - before <= 5 + seconds + 1, lines
     assert len(lines) > before and len([line for line in lines if "/v1/orders" in line]) == 1, lines
     assert not [line for line in lines if "ann" in line], lines
+
+    # One caller's flood does not hide the refusal of another.
+    for i in range(10):
+        stage.expect(403, "GET", f"/v1/skus/t{i}", who="operator")
+    stage.expect(403, "GET", "/v1/orders", who="warehouse")
+    stage.node.wait_for("warehouse at 127.0.0.1: http GET /v1/orders key warehouse, warehouse")
 
 
 def main(gateway: str, node: str) -> None:
