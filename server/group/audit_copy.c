@@ -1,16 +1,20 @@
 #include "server/group/audit_copy.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
+#include "server/group/persist_driver.h"
 #include "storage/postgres/writer/audit_writer.h"
 
 struct audit_copy {
     const struct group *group;
     struct audit_writer *writer; /* NULL: no PostgreSQL is configured */
     uint64_t next_ms;
+    uint64_t copied;      /* the newest id that PostgreSQL is known to have */
+    uint64_t progress_ms; /* when entries were last copied, or none could be expected to; 0: idle */
 };
 
 struct audit_copy *audit_copy_create(const struct group *g)
@@ -45,6 +49,32 @@ static bool is_needed(const struct group *g)
            engine_read_audit_log(g->engine, 0, &newest, 1) > 0;
 }
 
+/* The persister reports an outage of the whole server. */
+static bool is_server_away(const struct group *g)
+{
+    struct persister_status status;
+    return g->persist != NULL && persist_driver_get_status(g->persist, 0, &status) &&
+           !status.connected;
+}
+
+static bool has_backlog(const struct audit_copy *c)
+{
+    struct audit_view next;
+    return engine_read_audit_log_after(c->group->engine, c->copied, &next, 1) > 0;
+}
+
+bool audit_copy_write_stuck(const struct audit_copy *c, uint64_t now_ms, struct text *lines)
+{
+    if (c->progress_ms == 0 || now_ms < c->progress_ms + AUDIT_COPY_STUCK_MS) {
+        return false;
+    }
+    const char *error = audit_writer_error(c->writer);
+    error = error[0] != '\0' ? error : "the server does not respond";
+    text_appendf(lines, "the audit log is not being copied to PostgreSQL: %.*s\n",
+                 (int)strcspn(error, "\n"), error);
+    return true;
+}
+
 void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
 {
     static struct audit_view entries[AUDIT_WRITER_ENTRIES_MAX];
@@ -52,9 +82,16 @@ void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
     uint64_t copied;
     if (c->writer == NULL || !is_needed(c->group)) {
         audit_copy_end(c);
+        c->progress_ms = 0;
         return;
     }
-    if (audit_writer_tick(c->writer, now_ms, &copied) && now_ms >= c->next_ms) {
+    bool ready = audit_writer_tick(c->writer, now_ms, &copied),
+         advanced = ready && copied != c->copied;
+    c->copied = ready ? copied : c->copied;
+    if (c->progress_ms == 0 || advanced || !has_backlog(c) || is_server_away(c->group)) {
+        c->progress_ms = now_ms;
+    }
+    if (ready && now_ms >= c->next_ms) {
         size_t count = engine_read_audit_log_after(e, copied, entries, ARRAY_COUNT(entries));
         audit_writer_put(c->writer, entries, count, now_ms);
         c->next_ms = count < ARRAY_COUNT(entries) ? now_ms + AUDIT_COPY_MS : now_ms;

@@ -7,14 +7,18 @@
 #ifndef SERVER_GROUP_AUDIT_COPY_H
 #define SERVER_GROUP_AUDIT_COPY_H
 
+#include "base/text.h"
 #include "server/group/group.h"
 
-#define AUDIT_COPY_MS 1000 /* so often */
+#define AUDIT_COPY_MS       1000  /* so often */
+#define AUDIT_COPY_STUCK_MS 20000 /* without progress; longer than the writer's backoff */
 
 struct audit_copy;
 struct audit_copy *audit_copy_create(const struct group *g);
 void audit_copy_destroy(struct audit_copy *c);
 void audit_copy_tick(struct audit_copy *c, uint64_t now_ms);
+/* If the copy is stuck although events can be written, appends a line that says why, and returns true. */
+bool audit_copy_write_stuck(const struct audit_copy *c, uint64_t now_ms, struct text *lines);
 /* Closes the connection. What is not copied yet, the next leader copies. */
 void audit_copy_end(struct audit_copy *c);
 

@@ -14,6 +14,7 @@
 #include "net/status_http.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"
+#include "server/group/audit_copy.h"
 #include "server/group/install.h"
 #include "server/health/disk_guard.h"
 #include "server/health/limits_report.h"
@@ -28,11 +29,12 @@ static void put_attention(struct text *lines, bool needed, const char *what)
     }
 }
 
-/* The shards that lie on no PostgreSQL server. */
-static void put_shards_missing(const struct group *g, struct text *lines)
+/* The shards that lie on no PostgreSQL server, and a stuck copy of the audit log. */
+static void put_rows_missing(const struct group *g, struct text *lines)
 {
     struct text missing = TEXT_INIT;
     (void)persist_driver_write_missing(g->persist, &missing);
+    (void)audit_copy_write_stuck(g->audit_copy, uv_now(g->loop), &missing);
     const char *line = text_cstring(&missing);
     for (size_t size; (size = strcspn(line, "\n")) > 0; line += size + 1) {
         text_appendf(lines, "[!]%.*s\n", (int)size, line);
@@ -67,7 +69,7 @@ static void put_attentions(const struct node *n, struct text *lines)
     put_attention(lines, apart_ms >= CLUSTER_APART_MS || apart_ms <= -CLUSTER_APART_MS,
                   "the cluster's time is not that of the wall clocks: sales open early or late");
     put_servers_away(g, lines);
-    put_shards_missing(g, lines);
+    put_rows_missing(g, lines);
     limits_report_write_lines(g->engine, lines);
 }
 

@@ -7,6 +7,7 @@
 #include "engine/views.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"
+#include "server/group/audit_copy.h"
 #include "server/health/status.h"
 #include "server/node_internal.h"
 
@@ -75,14 +76,15 @@ static void put_persist_servers(const struct group *g, Holdfast__PersistStatusRe
     }
 }
 
-/* A line each about shards that lie on no server. */
+/* A line each about shards that lie on no server, and one about a stuck copy of the audit log. */
 static void put_attention(const struct group *g, Holdfast__PersistStatusResult *m,
                           struct arena *arena)
 {
     struct text lines = TEXT_INIT;
     uint32_t shards = persist_driver_write_missing(g->persist, &lines);
-    m->attention = arena_alloc(arena, (shards + 1) * sizeof(char *));
-    if (shards > 0) {
+    bool stuck = audit_copy_write_stuck(g->audit_copy, uv_now(g->loop), &lines);
+    m->attention = arena_alloc(arena, (shards + 2) * sizeof(char *));
+    if (shards > 0 || stuck) {
         char *rest = arena_text(arena, str_from(text_cstring(&lines))), *line;
         while ((line = strsep(&rest, "\n")) != NULL && line[0] != '\0') {
             m->attention[m->n_attention++] = line;

@@ -12,12 +12,16 @@
 #include "base/log.h"
 #include "proto/record/audit.h"
 #include "storage/postgres/connection/persister_lane.h"
+#include "storage/postgres/writer/persister_escape.h"
 #include "storage/postgres/writer/persister_json.h"
 
 #define BACKOFF_MIN_MS 500
 #define BACKOFF_MAX_MS 15000
 #define LOOK_AGAIN_MS  5000 /* at a database that is not ready for entries */
 #define JSON_OID       114
+
+/* For a database whose encoding lacks a character. Names stay searchable unless escaping the reasons is not enough. */
+enum escaping { ESCAPE_NOTHING, ESCAPE_REASONS, ESCAPE_ALL };
 
 struct audit_writer {
     const char *url;
@@ -29,6 +33,9 @@ struct audit_writer {
     uint64_t not_before_ms;              /* of STEP_ASK */
     uint64_t backoff_ms;                 /* 0: the last statement was done */
     struct persister_parameters entries; /* of the statement under way */
+    enum escaping escaping;              /* until a statement succeeds */
+    struct arena escaped;
+    char error[sizeof((struct lane *)0)->error]; /* of the last attempt; empty: it succeeded */
     struct log_repeat trouble;
 };
 
@@ -36,6 +43,7 @@ struct audit_writer *audit_writer_create(const char *url, const uint8_t cluster_
 {
     struct audit_writer *w = check_calloc(1, sizeof *w);
     w->url = url;
+    arena_init(&w->escaped);
     for (int i = 0; i < 16; i++) {
         snprintf(w->cluster + 2 * i, 3, "%02x", cluster_id[i]);
     }
@@ -54,6 +62,7 @@ void audit_writer_destroy(struct audit_writer *w)
     if (w != NULL) {
         audit_writer_rest(w);
         text_close(&w->entries.values[0]);
+        arena_close(&w->escaped);
         free(w);
     }
 }
@@ -75,6 +84,7 @@ static void try_again(struct audit_writer *w, uint64_t now_ms)
                      "newest entries",
                      lane->error);
     }
+    (void)str_copy(w->error, sizeof w->error, str_from(lane->error));
     w->backoff_ms = w->backoff_ms == 0 ? BACKOFF_MIN_MS : 2 * w->backoff_ms;
     w->backoff_ms = w->backoff_ms < BACKOFF_MAX_MS ? w->backoff_ms : BACKOFF_MAX_MS;
     w->not_before_ms = now_ms + w->backoff_ms;
@@ -84,6 +94,9 @@ static void try_again(struct audit_writer *w, uint64_t now_ms)
 /* The database lacks the table, or belongs to nobody yet, or to another cluster. */
 static void look_again(struct audit_writer *w, uint64_t now_ms)
 {
+    (void)str_copy(
+        w->error, sizeof w->error,
+        STR_LITERAL("the database lacks the table holdfast.audit_log, or is not this cluster's"));
     w->step = STEP_ASK;
     w->not_before_ms = now_ms + LOOK_AGAIN_MS;
 }
@@ -91,6 +104,16 @@ static void look_again(struct audit_writer *w, uint64_t now_ms)
 static bool lacks_table(const struct lane *lane)
 {
     return strcmp(lane->sqlstate, "42P01") == 0; /* undefined_table, also without the schema */
+}
+
+static bool lacks_character(const struct lane *lane)
+{
+    return strcmp(lane->sqlstate, "22P05") == 0; /* untranslatable_character */
+}
+
+const char *audit_writer_error(const struct audit_writer *w)
+{
+    return w->error;
 }
 
 /* ---- questions and answers ---- */
@@ -111,6 +134,9 @@ static void take_answer(struct audit_writer *w, uint64_t now_ms)
 {
     if (lacks_table(&w->lane)) {
         look_again(w, now_ms);
+    } else if (lacks_character(&w->lane) && w->step == STEP_BUSY && w->escaping != ESCAPE_ALL) {
+        w->escaping = w->escaping == ESCAPE_NOTHING ? ESCAPE_REASONS : ESCAPE_ALL;
+        w->step = STEP_READY; /* the caller puts the same entries again */
     } else if (w->lane.sqlstate[0] != '\0') {
         try_again(w, now_ms);
     } else if (lane_rows(&w->lane) == 0) {
@@ -118,7 +144,11 @@ static void take_answer(struct audit_writer *w, uint64_t now_ms)
     } else {
         w->newest =
             w->step == STEP_ASKED ? strtoull(lane_value(&w->lane, 0, 0), NULL, 10) : w->sent;
-        w->backoff_ms = w->step == STEP_ASKED ? w->backoff_ms : 0;
+        if (w->step == STEP_BUSY) {
+            w->backoff_ms = 0;
+            w->escaping = ESCAPE_NOTHING;
+            w->error[0] = '\0';
+        }
         w->step = STEP_READY;
     }
 }
@@ -146,34 +176,40 @@ bool audit_writer_tick(struct audit_writer *w, uint64_t now_ms, uint64_t *newest
 
 /* ---- entries ---- */
 
-static void put_text(struct text *t, const char *name, struct str s)
+/* escaped: memory for the escaped text; NULL: it is written as it is. */
+static void put_text(struct text *t, const char *name, struct str s, struct arena *escaped)
 {
+    while (s.len > 0 && !str_is_utf8(s)) { /* a full entry can end within a character */
+        s.len--;
+    }
     if (s.len > 0) {
         text_appendf(t, ",\"%s\":", name);
-        persister_append_text(t, s);
+        persister_append_text(t, escaped != NULL ? persister_escape_text(s, escaped) : s);
     }
 }
 
-static void put_entry(struct text *t, const struct audit_view *v)
+static void put_entry(struct audit_writer *w, struct text *t, const struct audit_view *v)
 {
+    struct arena *names = w->escaping == ESCAPE_ALL ? &w->escaped : NULL;
+    struct arena *reasons = w->escaping != ESCAPE_NOTHING ? &w->escaped : NULL;
     text_appendf(t,
                  "{\"id\":%" PRIu64 ",\"number\":%" PRIu64 ",\"time_ms\":%" PRId64
                  ",\"action\":\"%s\",\"outcome\":\"%s\"",
                  v->id, v->number, v->time_ms, audit_action_name(v->action),
                  audit_outcome_name(v->outcome));
-    put_text(t, "credential", v->texts.credential);
-    put_text(t, "person", v->texts.person);
-    put_text(t, "address", v->texts.from);
-    put_text(t, "about", v->texts.about);
-    put_text(t, "user_id", v->texts.user);
-    put_text(t, "reason", v->texts.reason);
+    put_text(t, "credential", v->texts.credential, names);
+    put_text(t, "person", v->texts.person, names);
+    put_text(t, "address", v->texts.from, names);
+    put_text(t, "about", v->texts.about, names);
+    put_text(t, "user_id", v->texts.user, names);
+    put_text(t, "reason", v->texts.reason, reasons);
     if (v->order != 0) {
         text_appendf(t, ",\"order_id\":%" PRIu64, v->order);
     }
     if (v->amount != 0) {
         text_appendf(t, ",\"amount\":%" PRId64, v->amount);
     }
-    put_text(t, "currency", str_from(v->currency));
+    put_text(t, "currency", str_from(v->currency), NULL);
     text_appendf(t, "}");
 }
 
@@ -203,9 +239,10 @@ void audit_writer_put(struct audit_writer *w, const struct audit_view *entries, 
     text_clear(json);
     for (size_t i = 0; i < count; i++) {
         text_appendf(json, i == 0 ? "[" : ",");
-        put_entry(json, &entries[i]);
+        put_entry(w, json, &entries[i]);
     }
     text_appendf(json, "]");
+    arena_reset(&w->escaped);
     CHECK(snprintf(sql, sizeof sql, PUT_SQL, w->cluster) < (int)sizeof sql);
     w->sent = entries[count - 1].id;
     w->step = STEP_BUSY;

@@ -8,7 +8,7 @@
  *
  * Failure modes: a server that is away or refuses gets a line in the log that says what to do, and is tried again with
  * backoff. A database without the table, or without this cluster, is looked at again without a word: the persister tells
- * of those. */
+ * of those. Text with a character that the database's encoding lacks is written again, escaped (persister_escape.h). */
 #ifndef STORAGE_AUDIT_WRITER_H
 #define STORAGE_AUDIT_WRITER_H
 
@@ -26,6 +26,8 @@ bool audit_writer_tick(struct audit_writer *w, uint64_t now_ms, uint64_t *newest
 /* Right after that: the next ones, the oldest first. None: PostgreSQL has them all. */
 void audit_writer_put(struct audit_writer *w, const struct audit_view *entries, size_t count,
                       uint64_t now_ms);
+/* Why the last attempt failed; empty if it did not. */
+const char *audit_writer_error(const struct audit_writer *w);
 /* Closes the connection until the next tick. */
 void audit_writer_rest(struct audit_writer *w);
 

@@ -59,6 +59,12 @@ static void escape(struct escape *x, struct str *s)
     x->any = true;
 }
 
+struct str persister_escape_text(struct str text, struct arena *arena)
+{
+    escape(&(struct escape){.arena = arena}, &text);
+    return text;
+}
+
 static void *copy(struct escape *x, const void *from, size_t size)
 {
     return size > 0 ? memcpy(arena_alloc(x->arena, size), from, size) : NULL;

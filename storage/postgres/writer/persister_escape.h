@@ -9,6 +9,9 @@
 #include "proto/node/arena.h"
 #include "storage/postgres/writer/persister_event.h"
 
+/* The text itself if it is plain ASCII, else an escaped copy in the arena. text must be valid UTF-8. */
+struct str persister_escape_text(struct str text, struct arena *arena);
+
 /* Replaces those of the events that need it by copies in the arena, which use the originals, too. */
 void persister_escape_events(const struct persister_event **events, size_t count,
                              struct arena *arena);

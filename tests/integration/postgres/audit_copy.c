@@ -300,6 +300,110 @@ static void test_the_oldest_are_lost(void **unused)
     audit_copy_destroy(c);
 }
 
+static void note(const char *about, const char *reason)
+{
+    struct command c = {
+        .kind = COMMAND_NOTE,
+        .author = {STR_LITERAL(""), STR_LITERAL("Jörg"), STR_LITERAL("::1")},
+        .note = {.action = AUDIT_HTTP, .about = str_from(about), .reason = str_from(reason)}};
+    apply(&c);
+}
+
+/* An earlier release has filled a database whose encoding lacks some characters. */
+static void test_latin1(void **unused)
+{
+    (void)unused;
+    PQclear(pg_fixture_query(
+        conn, "CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0"));
+    PQfinish(conn);
+    snprintf(url, sizeof url, "host=%s user=postgres dbname=latin", server.dir);
+    conn = pg_fixture_connect(url);
+    PQclear(pg_fixture_query(
+        conn,
+        "SET client_encoding = 'UTF8'; CREATE SCHEMA holdfast;"
+        "CREATE TABLE holdfast.cluster (cluster_id uuid, shards int);"
+        "CREATE TABLE holdfast.audit_log (id bigint PRIMARY KEY, number bigint,"
+        " happened_at timestamptz, action text, outcome text, credential text, person text,"
+        " address text, about text, order_id bigint, user_id text, amount bigint, currency text,"
+        " reason text)"));
+    own_database(HOME);
+    struct audit_copy *c = audit_copy_create(&group);
+    note("A", "5 € rebate");
+    copy_all(c);
+    assert_int_equal(rows("reason = '5 \\u20ac rebate' AND person = 'Jörg'"), 1);
+    note("łódka", "");
+    copy_all(c);
+    assert_int_equal(rows("about = '\\u0142\\u00f3dka'"), 1);
+    note("B", "für später");
+    copy_all(c);
+    assert_int_equal(rows("reason = 'für später' AND person = 'Jörg'"), 1);
+    audit_copy_destroy(c);
+}
+
+/* The longest texts do not fit into an entry, which then ends within a character. */
+static void test_a_cut_character(void **unused)
+{
+    static const char letters[] =
+        "0123456789012345678901234567890123456789012345678901234567890123"
+        "0123456789012345678901234567890123456789012345678901234567890123";
+    char reason[REASON_SIZE_MAX];
+    (void)unused;
+    for (size_t i = 0; i < sizeof reason; i++) {
+        reason[i] = "€"[i % 3];
+    }
+    struct command long_one = {
+        .kind = COMMAND_NOTE,
+        .author = {STR_LITERAL("admin/a-rather-long-name-of-a-credential-that-fills-the-entry"),
+                   {letters, BY_SIZE_MAX},
+                   {letters, AUTHOR_FROM_SIZE_MAX}},
+        .note = {.action = AUDIT_HTTP,
+                 .about = {letters, KEY_SIZE_MAX},
+                 .user = {letters, ID_SIZE_MAX - 1},
+                 .reason = {reason, sizeof reason}}};
+    struct audit_view entry;
+    apply(&long_one);
+    assert_int_equal(engine_read_audit_log(group.engine, 0, &entry, 1), 1);
+    assert_false(str_is_utf8(entry.texts.reason));
+    struct audit_copy *c = audit_copy_create(&group);
+    own_database(HOME);
+    copy_all(c);
+    audit_copy_destroy(c);
+}
+
+/* Whether the copy would be reported as stuck after this long, with these words. */
+static bool is_stuck(const struct audit_copy *c, uint64_t after_ms, const char *words)
+{
+    struct text line = TEXT_INIT;
+    bool stuck = audit_copy_write_stuck(c, clock_monotonic_ms() + after_ms, &line) &&
+                 strstr(text_cstring(&line), words) != NULL;
+    text_close(&line);
+    return stuck;
+}
+
+static void test_a_stuck_copy_is_reported(void **unused)
+{
+    (void)unused;
+    struct audit_copy *c = audit_copy_create(&group);
+    uint64_t end_ms = clock_monotonic_ms() + DEADLINE_MS;
+    own_database(HOME);
+    PQclear(pg_fixture_query(conn,
+                             "ALTER TABLE holdfast.audit_log ADD CONSTRAINT broken CHECK (false)"));
+    act_often(3);
+    while (!is_stuck(c, AUDIT_COPY_STUCK_MS, "broken")) {
+        assert_true(clock_monotonic_ms() < end_ms);
+        tick(c);
+    }
+    PQclear(pg_fixture_query(conn, "ALTER TABLE holdfast.audit_log DROP CONSTRAINT broken"));
+    while (is_stuck(c, AUDIT_COPY_STUCK_MS, "broken")) {
+        assert_true(clock_monotonic_ms() < end_ms);
+        tick(c);
+    }
+    /* Nothing is left to copy, however long ago the last entry was written. */
+    audit_copy_tick(c, clock_monotonic_ms() + AUDIT_COPY_STUCK_MS);
+    assert_false(is_stuck(c, AUDIT_COPY_STUCK_MS, ""));
+    audit_copy_destroy(c);
+}
+
 /* ---- reading ---- */
 
 static struct text page; /* what came */
@@ -461,6 +565,9 @@ int main(int argc, char **argv)
         TEST(test_the_database_is_not_ready),
         TEST(test_only_the_leader),
         TEST(test_the_oldest_are_lost),
+        TEST(test_latin1),
+        TEST(test_a_cut_character),
+        TEST(test_a_stuck_copy_is_reported),
         TEST(test_memory_and_postgres_say_the_same),
     };
     if (argc > 1) {
