@@ -45,6 +45,21 @@ static bool is_of_gateway(const struct secrets *s, const struct secret_files *fi
     return false;
 }
 
+/* The nodes judge a change by the gateway's credential, whatever the role of the caller's API key. */
+static void warn_if_staff_is_refused(const struct secrets *s)
+{
+    const char *name = s->cluster.credential.name;
+    for (size_t i = 0; credential_kind_of(name) == CREDENTIAL_GATEWAY && i < s->keys.count; i++) {
+        if ((s->keys.keys[i].role & ROLES_OF_PEOPLE) != 0) {
+            log_warn("the API key file has keys for staff, but with the credential %s, refunds and "
+                     "other changes on the administration listener get 403. To allow them, give "
+                     "this gateway a credential admin/NAME",
+                     name);
+            return;
+        }
+    }
+}
+
 size_t secrets_count_user(const struct user_tokens *t)
 {
     size_t count = 0;
@@ -86,6 +101,7 @@ int secrets_read(struct secrets *s, const struct secret_files *files)
     secret_file_warn(files->api_keys, TRUST_FILE);
     secret_file_warn(files->user_public_key, TRUST_FILE);
     secret_file_warn(files->user_jwks, TRUST_FILE);
+    warn_if_staff_is_refused(s);
     s->tokens.issuer = files->issuer;
     s->tokens.audience = files->audience;
     s->tokens.leeway_s = (int64_t)(files->leeway_ms / 1000);

@@ -160,9 +160,11 @@ def main():
             warned = c.ctl("status", check=False).stderr
             assert "that use the old cluster key, one from 127.0.0.1" in warned, warned
             c.stage.gateway.stop()
+            assert not [line for line in c.stage.gateway.lines if "admin/NAME" in line]
             shutil.copy(credential(c, "gateway/g1"), key)
             c.start_gateway()
             c.stage.gateway.wait_for("credential=gateway/g1")
+            c.stage.gateway.wait_for("administration listener get 403.* admin/NAME")
             c.stage.wait_ready()
             shutil.copy(credential(c, "admin/test"), key)  # for holdfastctl
             for node in c.nodes:
