@@ -14,11 +14,13 @@
 #define CREDENTIAL_NAME_SIZE 80 /* "gateway/berlin-1" and its NUL */
 #define CREDENTIAL_ROOT_SIZE 9  /* 8 hex digits that tell root keys apart, and a NUL */
 
-/* Kinds that may read what `holdfastctl status` and `top` show, besides admins and nodes. server/session/rights.c has all rights. */
+/* Kinds that may read what holdfastctl shows only if it may, besides admins and nodes. server/session/rights.c has all rights. */
 #define CREDENTIAL_READS_CLUSTER (CREDENTIAL_OPERATOR | CREDENTIAL_VIEWER)
 #define CREDENTIAL_READS_SALES                                                                     \
     (CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER | CREDENTIAL_MANAGER | CREDENTIAL_SUPPORT |            \
      CREDENTIAL_FINANCE)
+#define CREDENTIAL_READS_ORDERS                                                                    \
+    (CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER | CREDENTIAL_SUPPORT | CREDENTIAL_FINANCE)
 #define CREDENTIAL_READS_SINKS (CREDENTIAL_READS_CLUSTER | CREDENTIAL_GATEWAY | CREDENTIAL_MANAGER)
 
 struct credential {

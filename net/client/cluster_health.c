@@ -53,7 +53,7 @@ static void judge_node(struct judgement *j, const struct cluster_member *m, bool
 {
     const Holdfast__NodeStatusResult *s = m->status;
     if (s == NULL) {
-        add(j, "node %" PRIu64 " does not answer: start it, or compare its address and cluster key",
+        add(j, "node %" PRIu64 " does not answer: start it, or compare its address and root key",
             m->id);
         return;
     }

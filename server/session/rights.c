@@ -5,7 +5,7 @@
 #define SHOP    (CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER) /* what belongs to selling */
 #define STOCK   (SHOP | CREDENTIAL_MANAGER | CREDENTIAL_WAREHOUSE)
 #define SALES   CREDENTIAL_READS_SALES
-#define ORDERS  (SHOP | CREDENTIAL_SUPPORT | CREDENTIAL_FINANCE)
+#define ORDERS  CREDENTIAL_READS_ORDERS
 #define CLUSTER CREDENTIAL_READS_CLUSTER
 #define NOBODY  0 /* but admins and nodes, who may do everything that is in these tables */
 
@@ -33,8 +33,8 @@ static const uint16_t commands[COMMAND_KIND_MAX + 1] = {
     [COMMAND_ORDER_DESCRIBE] = CREDENTIAL_GATEWAY | CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER,
     [COMMAND_ORDER_EXTEND] = CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER,
     [COMMAND_ORDER_REFUND] = CREDENTIAL_SUPPORT | CREDENTIAL_FINANCE,
-    [COMMAND_PAYMENT_APPLY] = CREDENTIAL_GATEWAY,
-    [COMMAND_PAYMENT_REPORT] = CREDENTIAL_GATEWAY,
+    [COMMAND_PAYMENT_APPLY] = CREDENTIAL_GATEWAY | CREDENTIAL_FINANCE,
+    [COMMAND_PAYMENT_REPORT] = CREDENTIAL_GATEWAY | CREDENTIAL_FINANCE,
     [COMMAND_PAYMENT_REFUNDED] = CREDENTIAL_GATEWAY,
     [COMMAND_PAYMENT_RETURNED] = CREDENTIAL_GATEWAY | CREDENTIAL_FINANCE,
     [COMMAND_LEASE_ACQUIRE] = CREDENTIAL_GATEWAY,
@@ -71,7 +71,7 @@ static const struct {
     {BODY(GET_BUYER), SHOP | CREDENTIAL_SUPPORT},
     {BODY(GET_ELIGIBILITY), SHOP | CREDENTIAL_SUPPORT},
     {BODY(LIST_ELIGIBILITIES), SHOP},
-    {BODY(LIST_ENTRIES), SHOP | CREDENTIAL_SUPPORT},
+    {BODY(LIST_ENTRIES), SHOP | CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER},
     {BODY(LIST_DRAW), SALES},
     {BODY(GET_LEASE), SHOP},
     {BODY(LIST_LEASES), SHOP},
@@ -115,6 +115,15 @@ bool rights_allow_request(uint32_t rights, Holdfast__Request__BodyCase what)
     }
     return open ? rights != 0
                 : rights == RIGHTS_ALL; /* of a newer client: answered as unsupported */
+}
+
+bool rights_allow_redacted(uint32_t rights, Holdfast__Request__BodyCase what)
+{
+    bool imports = (rights & (CREDENTIAL_MANAGER | CREDENTIAL_WAREHOUSE)) != 0;
+    bool prunes = (rights & CREDENTIAL_OPERATOR) != 0;
+    return what == BODY(LIST_ORDERS)
+               ? imports || prunes
+               : imports && (what == BODY(LIST_SALES) || what == BODY(GET_ORDER_MONEY));
 }
 
 bool rights_allow_command(uint32_t rights, enum command_kind kind)

@@ -16,6 +16,8 @@
 uint32_t rights_of(const char *name);
 
 bool rights_allow_request(uint32_t rights, Holdfast__Request__BodyCase what);
+/* In addition, with a redacted response: redact.h. */
+bool rights_allow_redacted(uint32_t rights, Holdfast__Request__BodyCase what);
 bool rights_allow_command(uint32_t rights, enum command_kind kind);
 
 #endif

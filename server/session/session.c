@@ -32,6 +32,7 @@
 #include "server/session/author.h"
 #include "server/session/notes.h"
 #include "server/session/pass_on.h"
+#include "server/session/redact.h"
 #include "server/session/requests.h"
 #include "server/session/rights.h"
 
@@ -74,14 +75,28 @@ static void send_bytes(struct session *s, const void *data, size_t size)
     }
 }
 
-static void respond_cb(struct requester *r, const Holdfast__Response *response)
+static void send_response(struct session *s, const Holdfast__Response *response)
 {
-    struct session *s = container_of(r, struct session, requester);
-    notes_answer(s, response);
     size_t size = holdfast__response__get_packed_size(response);
     uint8_t *out = out_reserve(s->node->sessions, size);
     holdfast__response__pack(response, out);
     send_bytes(s, out, size);
+}
+
+static void respond_cb(struct requester *r, const Holdfast__Response *response)
+{
+    struct session *s = container_of(r, struct session, requester);
+    notes_answer(s, response);
+    if (!redact_is_needed(s->rights, response)) {
+        send_response(s, response);
+        return;
+    }
+    struct arena arena;
+    Holdfast__Response redacted = *response;
+    arena_init(&arena);
+    redact_response(&redacted, &arena);
+    send_response(s, &redacted);
+    arena_close(&arena);
 }
 
 static void unused_cb(struct requester *r)
@@ -289,7 +304,8 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         /* A newer client sent it. It is not passed on: the leader would run it with this node's permissions. */
         session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_UNSUPPORTED,
                                "this version does not know the request");
-    } else if (!rights_allow_request(s->rights, request->body_case)) {
+    } else if (!rights_allow_request(s->rights, request->body_case) &&
+               !redact_request(s->rights, request)) {
         refuse_request(s, request);
     } else if (request->pass_on && s->node->pass_on != NULL &&
                s->node->group->role != REPLICA_LEADER) {

@@ -11,8 +11,8 @@ function silentNodes(c) {
     const ids = c.nodes.filter(n => !n.answers && n.role !== "spare").map(n => n.id), voters = c.nodes.filter(votes)
     const last = c.takes_orders && voters.filter(n => n.ready).length === Math.floor(voters.length / 2) + 1
     const effect = last ? "Until then, one more lost node stops all sales. " : c.takes_orders ? "" : "What was confirmed is not lost. "
-    return ids.length > 1 ? { what: `Nodes ${list(ids)} do not answer: start them.`, more: effect + "If they run, compare their addresses and cluster keys." }
-        : { what: `Node ${ids[0]} does not answer: start it.`, more: effect + "If it runs, compare its address and cluster key." }
+    return ids.length > 1 ? { what: `Nodes ${list(ids)} do not answer: start them.`, more: effect + "If they run, compare their addresses and root keys." }
+        : { what: `Node ${ids[0]} does not answer: start it.`, more: effect + "If it runs, compare its address and root key." }
 }
 
 function database(why) {
@@ -32,7 +32,7 @@ export function needsOf(c) {
     }
     if (!c.takes_orders && !needs.length) {
         needs.push(c.nodes.length ? { what: "The nodes have no leader.", more: "They choose one within a second or two. If it takes longer, read their logs." }
-            : { what: "This gateway reaches no node.", more: "Start the nodes. If they run, compare their addresses and the cluster key." })
+            : { what: "This gateway reaches no node.", more: "Start the nodes. If they run, check their addresses and this gateway's credential." })
     }
     return needs
 }

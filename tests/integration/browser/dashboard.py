@@ -42,7 +42,7 @@ def silent(number):
 
 
 def silence(number):
-    return f"node {number} does not answer: start it, or compare its address and cluster key"
+    return f"node {number} does not answer: start it, or compare its address and root key"
 
 
 LEADER = node(3, role="leader")

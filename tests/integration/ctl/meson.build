@@ -5,6 +5,12 @@ test('audit-log', find_program('python3'), args: [files('audit_log.py'), meson.p
 test('audit-selling', find_program('python3'), args: [files('audit_selling.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+# Whose name each change is recorded under; and each documented task with the credential that it is written for.
+foreach name : ['audit_entries', 'staff_tasks']
+  test(name.replace('_', '-'), find_program('python3'), args: [files(name + '.py'), meson.project_build_root()],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+endforeach
+
 # holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
 foreach name : ['audit', 'counts', 'resources', 'nodes', 'demo', 'operator']
   test('ctl-' + name, find_program('python3'), args: [files('ctl_' + name + '.py'), holdfastctl],

@@ -85,6 +85,22 @@ static void node_answer_status(struct node *n, struct link *l, uint64_t id)
     link_send(l, packed, holdfast__response__pack(&r, packed), NULL, 0);
 }
 
+static struct {
+    Holdfast__Forbidden reason;
+    const char *message; /* NULL: nothing is forbidden */
+} forbidden;
+
+static void node_answer_forbidden(struct link *l, uint64_t id)
+{
+    Holdfast__Response r = HOLDFAST__RESPONSE__INIT;
+    uint8_t packed[256];
+    r.id = id;
+    r.status = HOLDFAST__STATUS__STATUS_FORBIDDEN;
+    r.forbidden = forbidden.reason;
+    r.message = (char *)(uintptr_t)forbidden.message;
+    link_send(l, packed, holdfast__response__pack(&r, packed), NULL, 0);
+}
+
 static void node_answer_error(struct link *l, uint64_t id, Holdfast__Status status, uint64_t leader)
 {
     Holdfast__Response r = HOLDFAST__RESPONSE__INIT;
@@ -160,6 +176,12 @@ static void node_frame_cb(struct link *l, void *ctx, const void *data, size_t si
     struct node *n = ctx;
     struct submit_request r;
     CHECK(submit_request_open(&r, data, size) == 0);
+    if (forbidden.message != NULL) {
+        if (r.is_submit) { /* polls get no answer, so only this response tells */
+            node_answer_forbidden(l, r.id);
+        }
+        return;
+    }
     if (r.is_submit) {
         node_submit(n, l, &r);
         return;
@@ -559,6 +581,35 @@ static void test_outcomes_at_deadline(void **state)
     assert_int_equal(submit_wait(c, &r, 7, true, PATIENCE), CLIENT_OK);
     assert_int_equal(applied_keys[7], 2);
     stop(c);
+}
+
+/* The field decides. The message does only if it comes from an older node, which lacks the field. */
+static void test_revoked(void **state)
+{
+    static const struct {
+        const char *message;
+        Holdfast__Forbidden reason;
+        bool revoked;
+    } cases[] = {
+        {"other words", HOLDFAST__FORBIDDEN__FORBIDDEN_REVOKED, true},
+        {"the eligibility was revoked", HOLDFAST__FORBIDDEN__FORBIDDEN_NOT_PERMITTED, false},
+        {"the credential admin/a was revoked", HOLDFAST__FORBIDDEN__FORBIDDEN_UNSPECIFIED, true},
+        {"the credential admin/a does not allow this", HOLDFAST__FORBIDDEN__FORBIDDEN_UNSPECIFIED,
+         false},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        struct client *c = start(0, 0);
+        struct request r;
+        assert_int_equal(submit_wait(c, &r, 1, true, PATIENCE), CLIENT_OK);
+        forbidden.reason = cases[i].reason;
+        forbidden.message = cases[i].message;
+        enum client_outcome outcome = submit_wait(c, &r, 2, true, PATIENCE);
+        forbidden.message = NULL;
+        assert_int_equal(outcome, CLIENT_FORBIDDEN);
+        assert_int_equal(client_revoked(c) != NULL, cases[i].revoked);
+        stop(c);
+    }
 }
 
 /* "Nothing happened" may be said of a command only if no attempt can have taken effect. */
@@ -1072,6 +1123,7 @@ int main(void)
         cmocka_unit_test(test_frozen_leader),
         cmocka_unit_test(test_leader_that_only_others_hear),
         cmocka_unit_test(test_outcomes_at_deadline),
+        cmocka_unit_test(test_revoked),
         cmocka_unit_test(test_link_lost_and_nobody_leads),
         cmocka_unit_test(test_queue_bounded),
         cmocka_unit_test(test_destroy_answers_everything),

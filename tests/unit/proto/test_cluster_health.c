@@ -63,7 +63,7 @@ static void nodes_that_do_not_answer(void **state)
     begin();
     view.members[0].status = NULL;
     check("degraded: a node is down or not ready",
-          "node 1 does not answer: start it, or compare its address and cluster key;");
+          "node 1 does not answer: start it, or compare its address and root key;");
     view.members[2].status = NULL;
     cluster_find_leader(&view);
     assert_true(strncmp(cluster_judge(&view, tell, NULL), "at risk", 7) == 0);
@@ -91,7 +91,7 @@ static void whether_orders_are_taken(void **state)
     nodes[1].disk_low = true;
     check("degraded: the leader's disk is nearly full, new orders are refused",
           "the disk of node 2 is nearly full;"
-          "node 1 does not answer: start it, or compare its address and cluster key;");
+          "node 1 does not answer: start it, or compare its address and root key;");
     assert_false(cluster_takes_orders(&view));
     begin();
     holdfast__limit_use__init(&users);

@@ -25,7 +25,7 @@ enum ctl_exit endpoint_status(struct ctl *ctl)
             json_incref(s.nodes));
         if (s.silent > 0) {
             ctl_say("%zu of %zu nodes do not answer: start them, or compare their addresses and "
-                    "cluster keys",
+                    "root keys",
                     s.silent, s.view.count);
             ctl_hint("holdfastctl endpoint health");
             rv = CTL_FAILURE;
@@ -104,7 +104,7 @@ static const char *find_ailment(const struct cluster_member *m, const struct lag
         return NULL;
     }
     if (s == NULL) {
-        return "does not answer: start it, or compare its address and cluster key";
+        return "does not answer: start it, or compare its address and root key";
     }
     if (!s->ready || s->leader_id == 0) {
         return s->waiting_for[0] != '\0' ? "has no data and waits: see below"

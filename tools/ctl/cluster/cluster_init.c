@@ -123,7 +123,7 @@ static enum ctl_exit look(struct ctl *ctl, struct survey *s)
             judge(s, l, response->node_status);
         } else {
             snprintf(l->obstacle, sizeof l->obstacle,
-                     "does not answer: start it, or look at its address and cluster key");
+                     "does not answer: start it, or look at its address and root key");
         }
         ctl_free(response);
         s->answer += l->answers ? 1 : 0;

@@ -213,7 +213,7 @@ static void say_progress(const struct ctl_member *seen)
 {
     if (!seen->connected) {
         ctl_say("node %" PRIu64
-                " is not connected yet: start it, or compare its cluster key and addresses",
+                " is not connected yet: start it, or compare its root key and addresses",
                 seen->id);
     } else {
         ctl_say("node %" PRIu64 " has %" PRIu64 " of %" PRIu64 " entries", seen->id,

@@ -130,6 +130,7 @@ struct ctl_question {
     uint64_t min_index;       /* that a node must have applied to answer */
     uint64_t timeout_ms;      /* 0: that of the command */
     uint32_t node_timeout_ms; /* for how long the node may try; 0: as long */
+    bool redacted; /* a response without buyers and prices will do: server/session/redact.h */
 };
 #define CTL_TARGET_CHOSEN (UINT64_MAX - 2) /* as --consistency says */
 /* ASK(GET_SALE, &body, CLIENT_TARGET_LEADER) */

@@ -21,8 +21,8 @@ static bool outranks_environment;
 
 static const struct option table[] = {
     {"endpoints", 0, OPTION_TEXT, &given.endpoints, NULL, "HOST:PORT,...", "node addresses", 0, 0},
-    {"cluster-key-file", 0, OPTION_TEXT, &given.cluster_key_file, NULL, "FILE", "the cluster's key",
-     0, 0},
+    {"cluster-key-file", 0, OPTION_TEXT, &given.cluster_key_file, NULL, "FILE",
+     "your credential or the cluster key", 0, 0},
     {"postgres-url", 0, OPTION_TEXT, &given.postgres_url, NULL, "URL", "its database", 0, 0},
     {"postgres-url-file", 0, OPTION_TEXT, &given.postgres_url_file, NULL, "FILE",
      "a file that holds that URL", 0, 0},

@@ -27,7 +27,7 @@ enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys)
         return CTL_OK;
     }
     bool forbidden = access(file, R_OK) != 0 && errno == EACCES;
-    ctl_say("the cluster key %s cannot be used", file);
+    ctl_say("the credential or cluster key in %s cannot be used", file);
     ctl_hint("%s", forbidden ? "the same command with sudo, or as a user whose group may read "
                                "that file"
                              : "a credential, or the cluster's key as the nodes have it, with "
@@ -49,7 +49,7 @@ enum ctl_exit ctl_open(struct ctl *ctl)
     }
     const char *key_file = ctl_text(ctl, "cluster-key-file");
     if (key_file == NULL) {
-        ctl_say("no cluster key: give --cluster-key-file or HOLDFAST_CLUSTER_KEY_FILE, or name it "
+        ctl_say("no credential: give --cluster-key-file or HOLDFAST_CLUSTER_KEY_FILE, or name it "
                 "in %s",
                 host_config_path());
         ctl_hint("holdfastctl demo up, then: . .demo/env");
@@ -502,6 +502,7 @@ enum ctl_exit ctl_ask_quietly(struct ctl *ctl, const struct ctl_question *q,
     void *own = q->body == NULL ? ctl_make_body(ctl, q->what) : NULL;
     request.get_sku = own != NULL ? own : q->body; /* all bodies share one place */
     request.min_index = q->min_index;
+    request.redacted = q->redacted;
     request.timeout_ms = q->node_timeout_ms;
     uint64_t target = choose_target(ctl, q->target, &request);
     enum client_outcome outcome =

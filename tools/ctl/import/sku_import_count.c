@@ -25,8 +25,8 @@
 static enum ctl_exit read_longest_payment(struct ctl *ctl, int64_t *longest_ms)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
-    struct ctl_pages pages = {
-        .question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, CLIENT_TARGET_LEADER}};
+    struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list,
+                                           CLIENT_TARGET_LEADER, .redacted = true}};
     uint64_t longest = 0;
     while (ctl_next_page(ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
@@ -48,8 +48,8 @@ static int64_t find_payment(struct ctl *ctl, const Holdfast__Order *order)
     const char *wrong;
     int64_t paid_ms = order->pay_by_ms;
     body.order = order->id;
-    if (ctl_ask_quietly(ctl, ASK(GET_ORDER_MONEY, &body, CLIENT_TARGET_LEADER), &response,
-                        &wrong) == CTL_OK) {
+    if (ctl_ask_quietly(ctl, ASK(GET_ORDER_MONEY, &body, CLIENT_TARGET_LEADER, .redacted = true),
+                        &response, &wrong) == CTL_OK) {
         for (size_t i = 0; i < response->order_money->n_items; i++) {
             const Holdfast__Money *m = response->order_money->items[i];
             paid_ms = !m->is_refund && strcmp(m->outcome, "paid") == 0 ? m->time_ms : paid_ms;
@@ -87,8 +87,8 @@ static enum ctl_exit read_orders(struct import *m)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
     uint32_t paid = ORDER_PAID;
-    struct ctl_pages pages = {
-        .question = {HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, CLIENT_TARGET_LEADER}};
+    struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list,
+                                           CLIENT_TARGET_LEADER, .redacted = true}};
     int64_t longest_ms;
     enum ctl_exit rv = read_longest_payment(m->ctl, &longest_ms);
     if (rv != CTL_OK) {

@@ -55,8 +55,8 @@ static void hold(struct pruning *p, uint64_t id)
 static enum ctl_exit read_held(struct pruning *p)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
-    struct ctl_pages pages = {
-        .question = {HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, CLIENT_TARGET_LEADER}};
+    struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list,
+                                           CLIENT_TARGET_LEADER, .redacted = true}};
     list.before_order = order_id_make(p->before_index, 0, 0);
     p->held_count = 0;
     while (ctl_next_page(p->ctl, &pages)) {

@@ -367,6 +367,7 @@ static void find_pay_by(struct ctl *ctl, struct reply *r)
     const char *wrong;
     body.id = r->order;
     if (r->pay_by_ms == 0 && r->order_status == ORDER_PENDING_PAYMENT &&
+        ctl_may(ctl, CREDENTIAL_READS_ORDERS) &&
         ctl_ask_quietly(ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response, &wrong) ==
             CTL_OK) {
         r->pay_by_ms = response->orders->items[0]->pay_by_ms;

@@ -1,0 +1,117 @@
+/* See redact.h. */
+#include "server/session/redact.h"
+
+#include "server/session/rights.h"
+
+bool redact_request(uint32_t rights, Holdfast__Request *request)
+{
+    if (!request->redacted || !rights_allow_redacted(rights, request->body_case)) {
+        return false;
+    }
+    if (request->body_case != HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY) {
+        Holdfast__List *list = request->list_orders; /* list_sales has the same type and place */
+        const Holdfast__List given = *list;
+        holdfast__list__init(list);
+        list->cursor = given.cursor;
+        list->limit = given.limit;
+        list->archive = given.archive;
+        list->n_statuses = given.n_statuses;
+        list->statuses = given.statuses;
+        list->from_ms = given.from_ms;
+        list->to_ms = given.to_ms;
+        list->before_order = given.before_order;
+    }
+    return true;
+}
+
+bool redact_is_needed(uint32_t rights, const Holdfast__Response *response)
+{
+    switch ((int)response->body_case) {
+    case HOLDFAST__RESPONSE__BODY_ORDERS:
+        return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_LIST_ORDERS);
+    case HOLDFAST__RESPONSE__BODY_SALES:
+        return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_LIST_SALES);
+    case HOLDFAST__RESPONSE__BODY_ORDER_MONEY:
+        return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY);
+    default:
+        return false;
+    }
+}
+
+static void *new_message(struct arena *arena, const ProtobufCMessageDescriptor *type)
+{
+    void *message = arena_alloc(arena, type->sizeof_message);
+    protobuf_c_message_init(type, message);
+    return message;
+}
+
+static Holdfast__Order *redact_order(const Holdfast__Order *from, struct arena *arena)
+{
+    Holdfast__Order *to = new_message(arena, &holdfast__order__descriptor);
+    to->id = from->id;
+    to->version = from->version;
+    to->status = from->status;
+    to->created_ms = from->created_ms;
+    to->pay_by_ms = from->pay_by_ms;
+    to->changed_ms = from->changed_ms;
+    to->changed_index = from->changed_index;
+    to->n_lines = from->n_lines;
+    to->lines = arena_alloc(arena, from->n_lines * sizeof(void *));
+    for (size_t i = 0; i < from->n_lines; i++) {
+        to->lines[i] = new_message(arena, &holdfast__order_line__descriptor);
+        to->lines[i]->sku = from->lines[i]->sku;
+        to->lines[i]->quantity = from->lines[i]->quantity;
+        to->lines[i]->refunded = from->lines[i]->refunded;
+    }
+    return to;
+}
+
+static Holdfast__Orders *redact_orders(const Holdfast__Orders *from, struct arena *arena)
+{
+    Holdfast__Orders *to = new_message(arena, &holdfast__orders__descriptor);
+    to->filtered = from->filtered;
+    to->n_items = from->n_items;
+    to->items = arena_alloc(arena, from->n_items * sizeof(void *));
+    for (size_t i = 0; i < from->n_items; i++) {
+        to->items[i] = redact_order(from->items[i], arena);
+    }
+    return to;
+}
+
+static Holdfast__Sales *redact_sales(const Holdfast__Sales *from, struct arena *arena)
+{
+    Holdfast__Sales *to = new_message(arena, &holdfast__sales__descriptor);
+    to->n_items = from->n_items;
+    to->items = arena_alloc(arena, from->n_items * sizeof(void *));
+    for (size_t i = 0; i < from->n_items; i++) {
+        to->items[i] = new_message(arena, &holdfast__sale__descriptor);
+        to->items[i]->payment_timeout_ms = from->items[i]->payment_timeout_ms;
+        to->items[i]->line_payment_timeout_ms = from->items[i]->line_payment_timeout_ms;
+    }
+    return to;
+}
+
+static Holdfast__OrderMoney *redact_money(const Holdfast__OrderMoney *from, struct arena *arena)
+{
+    Holdfast__OrderMoney *to = new_message(arena, &holdfast__order_money__descriptor);
+    to->n_items = from->n_items;
+    to->items = arena_alloc(arena, from->n_items * sizeof(void *));
+    for (size_t i = 0; i < from->n_items; i++) {
+        to->items[i] = new_message(arena, &holdfast__money__descriptor);
+        to->items[i]->is_refund = from->items[i]->is_refund;
+        to->items[i]->time_ms = from->items[i]->time_ms;
+        to->items[i]->outcome = from->items[i]->outcome;
+    }
+    return to;
+}
+
+void redact_response(Holdfast__Response *response, struct arena *arena)
+{
+    if (response->body_case == HOLDFAST__RESPONSE__BODY_ORDERS) {
+        response->orders = redact_orders(response->orders, arena);
+    } else if (response->body_case == HOLDFAST__RESPONSE__BODY_SALES) {
+        response->sales = redact_sales(response->sales, arena);
+    } else if (response->body_case == HOLDFAST__RESPONSE__BODY_ORDER_MONEY) {
+        response->order_money = redact_money(response->order_money, arena);
+    }
+}
