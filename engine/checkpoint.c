@@ -172,6 +172,7 @@ void engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t toke
     CHECK(root == e->root);
     memcpy(root->cluster_id, cluster_id, sizeof root->cluster_id);
     root->lease_token += tokens;
+    root->lease_token += hold_mark_distance(root);
     const struct engine_block block = {
         .table = TABLE_ROOT, .number = 0, .data = root, .size = sizeof *root};
     put(ctx, &block);

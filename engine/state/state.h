@@ -62,6 +62,18 @@ _Static_assert(sizeof(struct root) == 392, "no padding, and for ever the same");
 _Static_assert(TABLE_COUNT <= SLABS_MAX, "a slab for each table");
 _Static_assert(TABLE_COUNT <= TABLES_MAX, "the store has room for each table");
 
+/* The mark of a restored state that is on hold. The root has no field for it, so a restore, which must raise the lease
+ * token anyway, chooses one that adds up with the time to a multiple of this number. Token and time only grow, so the mark
+ * is gone as soon as time moves, and their sum needs centuries to reach the next multiple. */
+#define HOLD_MARK_PERIOD (1ull << 44)
+
+/* Returns how much the lease token lacks for that mark; 0: it has the mark. */
+static inline uint64_t hold_mark_distance(const struct root *root)
+{
+    uint64_t beyond = (root->lease_token + (uint64_t)root->time_ms) % HOLD_MARK_PERIOD;
+    return beyond != 0 ? HOLD_MARK_PERIOD - beyond : 0;
+}
+
 /* One record: the scalars of later formats. A new one takes the place of a reserved one. */
 struct scalars {
     uint64_t format_index;     /* of the log entry that raised the format last */

@@ -36,6 +36,21 @@ uint32_t engine_shards(const struct engine *e)
     return e->root->shards;
 }
 
+bool engine_is_on_hold(const struct engine *e)
+{
+    return e->root->lease_token != 0 && hold_mark_distance(e->root) == 0;
+}
+
+bool engine_has_waiting_entries(const struct engine *e)
+{
+    for (uint32_t sale = 1; format_in_force(e, 2) && sale <= sale_used(e); sale++) {
+        if (sale_line_at(e, sale)->waiting > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool engine_has_database(const struct engine *e)
 {
     return !engine_initialized(e) || has_database(e);

@@ -30,6 +30,11 @@ bool engine_can_set_database(const struct engine *e, bool none);
 bool engine_may_have_forgotten(const struct engine *e, uint64_t order);
 /* An order that is not here is as old as orders that were pruned from PostgreSQL: it may have been one. */
 bool engine_may_have_pruned(const struct engine *e, uint64_t order);
+/* The state was restored from a backup (engine_rebase), and its time has not moved since. No rule of the state machine
+ * depends on this: the leader acts on it (server/group/hold.h). */
+bool engine_is_on_hold(const struct engine *e);
+/* Whether anybody waits in the waiting line of any sale. It looks at every sale. */
+bool engine_has_waiting_entries(const struct engine *e);
 /* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */
 const uint8_t *engine_cluster_id(const struct engine *e);
 

@@ -29,7 +29,7 @@
  *
  * Retries, only inside the deadline:
  *     NOT_LEADER, BUSY            nothing happened: sent again
- *     LOW_SPACE                   nothing happened: told at once (CLIENT_UNKNOWN after an attempt
+ *     LOW_SPACE, ON_HOLD          nothing happened: told at once (CLIENT_UNKNOWN after an attempt
  *                                 that may have happened)
  *     OUTCOME_UNKNOWN, link lost  may have happened: sent again if the command has an idempotency
  *                                 key (the key makes it safe), else CLIENT_UNKNOWN at once
@@ -99,6 +99,7 @@ enum client_outcome {
     CLIENT_UNKNOWN,   /* may or may not have happened: ask again with the same key */
     CLIENT_MALFORMED, /* nothing happened: the node does not take these bytes */
     CLIENT_LOW_SPACE, /* nothing happened: the leader's disk is short of space */
+    CLIENT_ON_HOLD,   /* nothing happened: the cluster was restored and has not resumed selling */
     /* nothing happened: the nodes' program is older, or the format that the command belongs to is
      * not in force (proto/format.h) */
     CLIENT_UNSUPPORTED,

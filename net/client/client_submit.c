@@ -238,6 +238,9 @@ static void settle(struct client *c, struct client_submit *req, uint32_t status,
         req->retry_after_ms = retry_after_ms;
         finish(c, req, req->maybe ? CLIENT_UNKNOWN : CLIENT_LOW_SPACE, NULL);
         return;
+    case HOLDFAST__STATUS__STATUS_ON_HOLD:
+        finish(c, req, req->maybe ? CLIENT_UNKNOWN : CLIENT_ON_HOLD, NULL);
+        return;
     case HOLDFAST__STATUS__STATUS_MALFORMED:
         finish(c, req, req->maybe ? CLIENT_UNKNOWN : CLIENT_MALFORMED, NULL);
         return;

@@ -146,6 +146,10 @@ static void judge_limits(struct judgement *j, const Holdfast__NodeStatusResult *
 /* Why the leader refuses orders. */
 static void judge_refusals(struct judgement *j, const Holdfast__NodeStatusResult *leader)
 {
+    if (leader->on_hold_since_ms != 0) {
+        add(j, "the cluster was restored from a backup and is on hold until its losses are "
+               "settled: holdfastctl persist adopt, then holdfastctl cluster resume");
+    }
     judge_disk(j, leader);
     judge_limits(j, leader, true);
 }
@@ -163,8 +167,8 @@ static bool has_majority(const struct cluster_view *v)
 
 bool cluster_takes_orders(const struct cluster_view *v)
 {
-    return v->leader != NULL && has_majority(v) && !v->leader->disk_low &&
-           !limit_refuses(v->leader);
+    return v->leader != NULL && has_majority(v) && v->leader->on_hold_since_ms == 0 &&
+           !v->leader->disk_low && !limit_refuses(v->leader);
 }
 
 static uint64_t room_of(const struct cluster_member *m, const char *limit)
@@ -284,6 +288,8 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
     return v->leader == NULL  ? "no leader: nothing can be ordered"
            : !has_majority(v) ? "at risk: no majority is ready"
            : j.problems == 0  ? "healthy"
+           : v->leader->on_hold_since_ms != 0
+               ? "degraded: on hold after a restore, new orders are refused"
            : v->leader->disk_low
                ? "degraded: the leader's disk is nearly full, new orders are refused"
            : limit_refuses(v->leader) ? "degraded: a limit is reached, new orders are refused"

@@ -263,6 +263,7 @@ NOT_NOW = (
             fields=(Field("limit", "string", "engine_limit_name((enum engine_limit)r->detail)"), RETRY),
             result=23, try_again=True),
     Problem("LOW_SPACE", 503, "The servers' disks are nearly full", fields=(RETRY_BY_HAND,)),
+    Problem("ON_HOLD", 503, "Selling has not resumed after a restore", fields=(RETRY_BY_HAND,)),
     Problem("QUEUE_FULL", 503, "Too many requests are waiting", fields=(RETRY_BY_HAND,)),
     Problem("TOO_MANY_IN_FLIGHT", 429, "This client has too many requests under way", fields=(RETRY_BY_HAND,)),
     Problem("RATE_LIMITED", 429, "This client asks too often", fields=(RETRY_BY_HAND,)),

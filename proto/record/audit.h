@@ -37,7 +37,7 @@ enum audit_action {
     AUDIT_MIGRATE_UP = 155,
     AUDIT_PERSIST_ADOPT = 156,
     AUDIT_PERSIST_ACCEPT_LOSS = 157,
-    AUDIT_SNAPSHOT_RESTORE = 158,
+    AUDIT_CLUSTER_RESUME = 158, /* noted by the leader */
     AUDIT_NODE_REBUILD = 159,
 };
 #define AUDIT_NOTES   128                      /* the first of them */

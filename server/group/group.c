@@ -23,6 +23,7 @@
 #include "server/group/backup_source.h"
 #include "server/group/beginning.h"
 #include "server/group/chunk_source.h"
+#include "server/group/hold.h"
 #include "server/group/install.h"
 #include "server/group/members.h"
 #include "server/group/reads/order_reads.h"
@@ -55,8 +56,14 @@ static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *dat
     }
     CHECK(batch_open(&batch, data, size) == 0);
     bool ours = submit_queue_expects(g->queue, index, term);
+    bool was_on_hold = engine_is_on_hold(g->engine);
     engine_apply(g->engine, index, data, size, ours ? submit_queue_reply_cb : NULL, g->queue);
-    bool fresh = term == g->term && g->role != REPLICA_LEADER && g->leader_id != 0;
+    bool on_hold = engine_is_on_hold(g->engine); /* then the batch does not tell the time */
+    if (was_on_hold && !on_hold) {
+        log_info("the hold after the restore has ended: orders are accepted");
+        hold_update_queue(g);
+    }
+    bool fresh = term == g->term && g->role != REPLICA_LEADER && g->leader_id != 0 && !on_hold;
     g->host.clock->heard(g->host.clock_ctx, batch.leader_time_ms, fresh, begun_ns);
     g->applied_index = index;
     g->applied_bytes += size;
@@ -69,6 +76,10 @@ static void start_leading(struct group *g)
     g->host.clock->lead(g->host.clock_ctx, engine_time_ms(g->engine));
     persist_driver_lead(g->persist, g->term);
     beginning_reset(g->beginning);
+    if (engine_is_on_hold(g->engine)) {
+        log_warn("this cluster was restored from a backup and accepts no orders until its losses "
+                 "are settled: holdfastctl persist adopt, holdfastctl cluster resume");
+    }
 }
 
 static void role_changed_hook(void *ctx, enum replica_role role, bool ready, uint64_t term,
@@ -96,6 +107,8 @@ static void role_changed_hook(void *ctx, enum replica_role role, bool ready, uin
     if (role != REPLICA_LEADER) {
         submit_queue_fail(g->queue);
         beginning_reset(g->beginning);
+    } else {
+        hold_update_queue(g);
     }
     if (leads && !same_leadership && !g->ended) {
         log_info("leading term=%llu", (unsigned long long)term);
@@ -158,7 +171,7 @@ static enum replica_status propose_cb(void *ctx, struct replica_submit *req, con
 static int64_t now_cb(void *ctx)
 {
     struct group *g = ctx;
-    return g->host.clock->now_ms(g->host.clock_ctx);
+    return hold_stamp_ms(g, g->host.clock->now_ms(g->host.clock_ctx));
 }
 
 static uint64_t monotonic_cb(void *ctx)
@@ -330,7 +343,7 @@ static void let_time_pass(struct group *g)
     if (!engine_initialized(g->engine) || !submit_queue_is_idle(g->queue)) {
         return;
     }
-    bool due = engine_next_due_ms(g->engine) <= now_cb(g);
+    bool due = !engine_is_on_hold(g->engine) && engine_next_due_ms(g->engine) <= now_cb(g);
     if (due || uv_now(g->loop) - g->idle_batch_ms >= NODE_IDLE_BATCH_MS) {
         submit_queue_tick(g->queue);
     }

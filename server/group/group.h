@@ -98,10 +98,11 @@ struct group {
     enum replica_role role;
     bool ready;
     uint64_t term, leader_id;
-    uint64_t applied_index; /* log index */
-    uint64_t applied_bytes; /* of batches, since the node started */
-    uint64_t transfer_ms;   /* when it was last tried to give leadership away */
-    bool removed;           /* this node is no member any more */
+    uint64_t applied_index;      /* log index */
+    uint64_t applied_bytes;      /* of batches, since the node started */
+    uint64_t transfer_ms;        /* when it was last tried to give leadership away */
+    bool removed;                /* this node is no member any more */
+    uint64_t hold_released_term; /* hold.c's own: the term in which this leader may end the hold */
 
     struct submit_queue *queue;
     struct persist_driver *persist;

@@ -1,5 +1,6 @@
 /* Changing a setting of the whole cluster, because an administrator asked for it: raising the format in
- * force (docs/internals/adr/0019), or saying that there is no PostgreSQL (docs/internals/adr/0040).
+ * force (docs/internals/adr/0019), saying that there is no PostgreSQL (docs/internals/adr/0040), or ending the hold
+ * of a restored cluster (hold.h).
  *
  * What it owns: the one request that is under way here, and the rules that need more than the state
  * machine knows: every member must have said that its program reads the new format, every database
@@ -23,6 +24,7 @@
 #include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
+#include "server/group/hold.h"
 #include "storage/postgres/schema/schema_look.h"
 
 #define MESSAGE_SIZE 240 /* group_respond_status cuts at 256 */
@@ -110,8 +112,17 @@ static bool refuse_database(const struct settings *r, bool none, char *message, 
     return why != NULL;
 }
 
+/* Any batch with a later time ends the hold, so the command for that is one that changes nothing. */
+static bool ends_hold(const struct command *c)
+{
+    return c->kind == COMMAND_DIGEST_MARK;
+}
+
 static bool is_in_force(const struct group *g, const struct command *c)
 {
+    if (ends_hold(c)) {
+        return !engine_is_on_hold(g->engine);
+    }
     return c->kind == COMMAND_FORMAT_RAISE ? group_format(g) >= c->format_raise.format
                                            : engine_has_database(g->engine) != c->database_set.none;
 }
@@ -129,7 +140,9 @@ static void propose(struct settings *r)
         finish(r, HOLDFAST__STATUS__STATUS_BUSY, "");
         return;
     }
-    if (c->kind == COMMAND_FORMAT_RAISE) {
+    if (ends_hold(c)) {
+        hold_release(g);
+    } else if (c->kind == COMMAND_FORMAT_RAISE) {
         log_info("raising the format from %u to %u", group_format(g), c->format_raise.format);
     } else {
         log_info("this cluster has %s", c->database_set.none ? "no database" : "a database");
@@ -172,6 +185,8 @@ static struct command command_of(const Holdfast__Request *request)
     if (request->body_case == HOLDFAST__REQUEST__BODY_FORMAT_RAISE) {
         c.kind = COMMAND_FORMAT_RAISE;
         c.format_raise.format = request->format_raise->format;
+    } else if (request->body_case == HOLDFAST__REQUEST__BODY_CLUSTER_RESUME) {
+        c.kind = COMMAND_DIGEST_MARK;
     } else {
         c.kind = COMMAND_DATABASE_SET;
         c.database_set.none = request->database_set->none;
@@ -194,8 +209,9 @@ void settings_request(struct settings *r, struct requester *from, const Holdfast
         return;
     }
     Holdfast__Status status = HOLDFAST__STATUS__STATUS_OK;
-    if (raise ? refuse_format(r, c.format_raise.format, message, sizeof message)
-              : refuse_database(r, c.database_set.none, message, sizeof message)) {
+    if (raise
+            ? refuse_format(r, c.format_raise.format, message, sizeof message)
+            : !ends_hold(&c) && refuse_database(r, c.database_set.none, message, sizeof message)) {
         status = HOLDFAST__STATUS__STATUS_REFUSED;
     } else if (r->requester != NULL) {
         status = HOLDFAST__STATUS__STATUS_BUSY;

@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/log.h"
 #include "base/name_limit.h"
@@ -140,6 +141,14 @@ static uint8_t describe(const struct node *n, const Holdfast__Request *r, char *
     case HOLDFAST__REQUEST__BODY_FORMAT_RAISE:
         action = AUDIT_FORMAT_RAISE;
         snprintf(about, size, "format %u", r->format_raise->format);
+        break;
+    case HOLDFAST__REQUEST__BODY_CLUSTER_RESUME:
+        if (engine_is_on_hold(n->group->engine)) {
+            char time[CLOCK_RFC3339_SIZE];
+            clock_format_rfc3339(engine_time_ms(n->group->engine), time);
+            action = AUDIT_CLUSTER_RESUME;
+            snprintf(about, size, "restored backup of %s", time);
+        }
         break;
     case HOLDFAST__REQUEST__BODY_DATABASE_SET:
         action = AUDIT_DATABASE_SET;

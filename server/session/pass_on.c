@@ -129,6 +129,8 @@ static Holdfast__Status status_of(enum client_outcome outcome)
         return HOLDFAST__STATUS__STATUS_MALFORMED;
     case CLIENT_LOW_SPACE:
         return HOLDFAST__STATUS__STATUS_LOW_SPACE;
+    case CLIENT_ON_HOLD:
+        return HOLDFAST__STATUS__STATUS_ON_HOLD;
     case CLIENT_UNSUPPORTED:
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     case CLIENT_FORBIDDEN:

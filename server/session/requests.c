@@ -201,6 +201,7 @@ void request_dispatch(struct session *s, const Holdfast__Request *request, const
         return;
     case HOLDFAST__REQUEST__BODY_FORMAT_RAISE:
     case HOLDFAST__REQUEST__BODY_DATABASE_SET:
+    case HOLDFAST__REQUEST__BODY_CLUSTER_RESUME:
         if (node_takes_submits(s->node)) {
             settings_request(g->settings, &s->requester, request);
         } else {

@@ -6,7 +6,7 @@
  *
  * Failure modes: not leading → NOT_LEADER with a hint, or the leader's answer if the caller asks for it
  * (pass_on.h); no room → BUSY for each command that did not fit; the disk is short of space → LOW_SPACE
- * for what grows the state; of a kind beyond the format in force → UNSUPPORTED for that command; not
+ * for what grows the state; on hold after a restore → ON_HOLD (group/hold.h); of a kind beyond the format in force → UNSUPPORTED for that command; not
  * well-formed, or a kind that only the node itself may propose → MALFORMED for that command. A session
  * whose output is full is closed: its client tries again with the same keys. */
 #include "server/session/session.h"
@@ -26,6 +26,7 @@
 #include "proto/format.h"
 #include "proto/node/submit_frame.h"
 #include "proto/node/submit_times.h"
+#include "server/group/hold.h"
 #include "server/group/recalls.h"
 #include "server/health/disk_guard.h"
 #include "server/node_internal.h"
@@ -185,6 +186,9 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
     }
     if (format < FORMAT_NEWEST && command_format(&c) > format) { /* until it is raised */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
+    }
+    if (!hold_admits(n->group, &c, author != NULL)) {
+        return HOLDFAST__STATUS__STATUS_ON_HOLD;
     }
     if (!disk_guard_admits(n->disk, &c)) {
         return HOLDFAST__STATUS__STATUS_LOW_SPACE;

@@ -63,6 +63,10 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
                               "Nothing happened. Only payments and cancellations are accepted now. "
                               "Try again with the same key.",
                               1000},
+        [CLIENT_ON_HOLD] = {PROBLEM_ON_HOLD,
+                            "Nothing happened. The shop is recovering from an outage. Try again "
+                            "later with the same key.",
+                            5000},
         [CLIENT_NO_LEADER] = {PROBLEM_NO_LEADER, "Nothing happened. Try again with the same key.",
                               ELECTION_MS},
         [CLIENT_CLOSED] = {PROBLEM_SHUTTING_DOWN, "Nothing happened. Try another gateway.", 1000},

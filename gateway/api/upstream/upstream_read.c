@@ -122,6 +122,7 @@ static void answer_status(struct exchange *x, const Holdfast__Response *r)
     case HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN:
     case HOLDFAST__STATUS__STATUS_REFUSED:
     case HOLDFAST__STATUS__STATUS_LOW_SPACE:
+    case HOLDFAST__STATUS__STATUS_ON_HOLD:
         problem_send_retry(x, PROBLEM_NO_LEADER, "No node could answer. Try again.", ELECTION_MS);
         return;
     case HOLDFAST__STATUS__STATUS_FORBIDDEN:

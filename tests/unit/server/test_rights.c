@@ -131,6 +131,7 @@ static const struct row requests[] = {
     {"na.o.....", BODY(CLUSTER_BEGIN)},
     {"na.o.....", BODY(FORMAT_RAISE)},
     {"na.o.....", BODY(DATABASE_SET)},
+    {"na.o.....", BODY(CLUSTER_RESUME)},
 };
 /* clang-format on */
 

@@ -105,6 +105,8 @@ enum ctl_exit ctl_submit(struct ctl *ctl, struct command *command, struct reply 
 /* The same, but a refusal with this result is the caller's to explain: CTL_REFUSED without a word. */
 enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct reply *reply,
                                 enum result handled);
+/* The same, but every result of the engine is CTL_OK and the caller's to look at. */
+enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struct reply *reply);
 
 /* For what is read, changed and sent with the version that was read; again, when somebody else was faster. Returns the
  * key of the attempt `number`, from 1: another version is another command. Of the user's KEY it makes KEY, KEY.2 and
@@ -270,7 +272,7 @@ ctl_handler outbox_list, outbox_retry, outbox_skip, outbox_replay, outbox_prune;
 ctl_handler shards_list, shards_move;
 ctl_handler user_erase;
 ctl_handler audit_run, audit_log_run;
-ctl_handler cluster_format, cluster_database, cluster_status, cluster_init;
+ctl_handler cluster_format, cluster_database, cluster_status, cluster_init, cluster_resume;
 ctl_handler demo_up, demo_down, demo_status;
 ctl_handler completion_print;
 ctl_handler context_add, context_list, context_use, context_remove, check_run, top_run;

@@ -257,6 +257,10 @@ static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcom
                               "the leader's disk is short of space: nothing was changed",
                               "holdfastctl endpoint status shows the free space of each node; make "
                               "room there"},
+        [CLIENT_ON_HOLD] = {PROBLEM_ON_HOLD, CTL_REFUSED,
+                            "the cluster was restored from a backup and has not resumed selling: "
+                            "nothing was changed",
+                            "holdfastctl cluster resume --dry-run"},
         [CLIENT_MALFORMED] = {PROBLEM_INVALID_REQUEST, CTL_USAGE,
                               "not a well-formed command: a value is outside of what "
                               "docs/reference/limits.md allows"},
@@ -354,6 +358,19 @@ enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct
 {
     struct reply own = {0};
     reply = reply != NULL ? reply : &own;
+    enum ctl_exit rv = ctl_submit_quietly(ctl, command, reply);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (reply->result != RESULT_OK && reply->result != handled) {
+        ctl_refused(ctl, reply, command);
+    }
+    return reply->result == RESULT_OK ? CTL_OK : CTL_REFUSED;
+}
+
+enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struct reply *reply)
+{
+    const struct reply own = {0};
     const char *bad = new_id_find_bad(command, true);
     if (bad != NULL) {
         ctl_say("nothing was done: " NEW_ID_RULE "; choose another id for the %s%s", bad,
@@ -385,10 +402,7 @@ enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct
     if (outcome != CLIENT_OK) {
         return explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});
     }
-    if (reply->result != RESULT_OK && reply->result != handled) {
-        ctl_refused(ctl, reply, command);
-    }
-    return reply->result == RESULT_OK ? CTL_OK : CTL_REFUSED;
+    return CTL_OK;
 }
 
 /* ---- requests ---- */

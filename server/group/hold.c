@@ -1,0 +1,51 @@
+/* See hold.h. */
+#include "server/group/hold.h"
+
+#include "base/check.h"
+#include "engine/state/status.h"
+
+bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
+{
+    if (!engine_is_on_hold(g->engine)) {
+        return true;
+    }
+    bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||
+                    c->kind == COMMAND_LINE_ENTER;
+    /* A new lease takes a token, and the last token is part of the mark of the hold. */
+    return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
+}
+
+static bool is_released(const struct group *g)
+{
+    return g->hold_released_term != 0 && g->hold_released_term == g->term;
+}
+
+int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)
+{
+    if (!engine_is_on_hold(g->engine)) {
+        return now_ms;
+    }
+    int64_t held_ms = engine_time_ms(g->engine);
+    if (!is_released(g)) {
+        return held_ms;
+    }
+    return now_ms > held_ms ? now_ms : held_ms + 1;
+}
+
+void hold_update_queue(struct group *g)
+{
+    uint8_t filler[SUBMIT_FILLER_SIZE_MAX];
+    size_t size = 0;
+    if (engine_is_on_hold(g->engine) && engine_has_waiting_entries(g->engine)) {
+        /* Waiting lines exist since format 2, so asking for that format changes nothing. */
+        const struct command c = {.kind = COMMAND_FORMAT_RAISE, .format_raise = {.format = 2}};
+        size = command_encode(&c, filler, sizeof filler);
+        CHECK(size > 0);
+    }
+    submit_queue_set_filler(g->queue, filler, size);
+}
+
+void hold_release(struct group *g)
+{
+    g->hold_released_term = g->term;
+}
