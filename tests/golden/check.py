@@ -149,6 +149,8 @@ def check(build, directory):
         c.sound()
     if c.golden["snapshot"]:
         with Old(build, directory, restored=True) as c:
+            assert c.stage.place("sale2", "newcomer", "too-early", sku="B2").code == "ON_HOLD"
+            c.ctl("cluster", "resume", "--yes")
             check_views(c)
             check_reads(c)
             check_answers(c)

@@ -1,6 +1,12 @@
 # holdfastctl. All but main is a library, so that tests can walk the table and the parser.
 ctl_lib = static_library('ctl',
   'postgres/adopt.c',
+  'restore/losses.c',
+  'restore/losses_changes.c',
+  'restore/losses_orders.c',
+  'restore/losses_read.c',
+  'restore/losses_stock.c',
+  'restore/resume.c',
   'audit/audit.c',
   'audit/audit_engine.c',
   'audit/audit_events.c',

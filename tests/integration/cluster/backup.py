@@ -190,6 +190,7 @@ def mixed(build, old, saved):
         others = [new.node(2).start(), new.node(3).start()]
         new.start_gateway()
         new.wait_ready(others)
+        expect(new, OK, "cluster", "resume", "--yes")
         with Load(new, "S", "A", threads=4):
             wrong = new.node(1).start()
             new.wait("the wrong member stops", lambda: not wrong.running())
@@ -251,6 +252,8 @@ def serve(old, new, path, report, before, replayed):
     assert before <= restored, f"{len(before - restored)} acknowledged orders are not in the restored cluster"
     some = sorted(before)[0]
     assert expect(new, OK, "order", "get", some)[0]["status"] == "pending_payment"
+    assert attempt(new, "too-early", "somebody")[1]["code"] == "ON_HOLD"
+    expect(new, OK, "cluster", "resume", "--yes")
     # Keys from before the snapshot still know their answers: the callers are the same.
     key, user, order = replayed
     status, answer = attempt(new, key, user)
@@ -334,7 +337,8 @@ def take_over(build, database):
             old.ctl("eligibility", "revoke", "S", "wavering")
             old.ctl("eligibility", "grant", "S", "late")
             old.ctl("credential", "revoke", "support/gone", "--yes")
-            old.wait("the audit log in PostgreSQL", lambda: database.sql(page_sql(0)) == "support/gone")
+            old.wait("the audit log in PostgreSQL", lambda: database.sql(
+                "SELECT about FROM holdfast.audit_log WHERE action = 'credential.revoke'") == "support/gone")
             old.wait("events in PostgreSQL", lambda: persisted(old))
             assert database.sql(ROWS) != before
             expect(old, OK, "snapshot", "save", newer)
@@ -351,14 +355,10 @@ def take_over(build, database):
             node.start()
             new.start_gateway()
             new.wait_ready()
-            # A credential that was revoked after the backup is valid again, until the page's step is taken.
-            assert "support/gone" not in new.ctl("credential", "list").stdout
-            new.ctl("credential", "revoke", database.sql(page_sql(0)), "--yes")
-            assert "support/gone" in new.ctl("credential", "list").stdout
             # The old rows are not mixed with the new ones before somebody says so.
             new.wait("the database is refused", lambda: "another cluster" in new.ctl(
                 "persist", "status", "-o", "json", check=False).stdout)
-            place(new, "meanwhile", "patient")
+            assert attempt(new, "meanwhile", "patient")[1]["code"] == "ON_HOLD"
             arguments = ["persist", "adopt", path, "--cluster-id", new.id, "--postgres-url", database.url]
             # With another backup than the restored one, orders would be lost, and there is no way back.
             for wrong, age in ((older, "a newer"), (newer, "an older")):
@@ -389,8 +389,10 @@ def take_over(build, database):
             _, said = expect(new, REFUSED, *arguments, "--yes") if report_acked(old, path) else (None, "lack events")
             assert "lack events" in said, said
             database.sql("UPDATE holdfast.watermark SET sequence = sequence + 1000")
-            done, _ = expect(new, OK, *arguments, "--yes")
-            assert {**done, "adopted": False} == dry, (done, dry)
+            # Without the cluster the command changes only the database, whose rows can then be compared.
+            done, said = expect(new, OK, *alone, "--yes")
+            assert done == {**dry, "adopted": True, "selling": False, "losses": []}, (done, dry)
+            assert "cluster resume" in said, said
             assert database.sql("SELECT count(*) FROM holdfast.set_aside WHERE kind = 'order'") == "7"
             _, said = expect(new, REFUSED, *arguments, "--yes")
             assert "belongs to" in said, said
@@ -398,16 +400,21 @@ def take_over(build, database):
             assert database.sql("SELECT count(*) FROM holdfast.delivered JOIN holdfast.watermark w USING (shard) "
                                 "WHERE delivered.sequence < w.sequence") == "4"
             assert database.sql("SELECT sequence FROM holdfast.undelivered") == "1"
-            # The money of orders that the backup has unpaid, and of one that is lost.
-            assert sorted(row.split("|")[0] for row in database.sql(page_sql(1)).splitlines()) == sorted([kept[2], kept[3], ""])
-            assert all(order in database.sql(page_sql(2)) for order in lost)
             new.wait("events in PostgreSQL", lambda: persisted(new))
-            # As it was at the backup, and what came since.
-            rows = [r for r in database.sql(ROWS).splitlines() if "patient" not in r]
+            # As it was at the backup.
+            rows = database.sql(ROWS).splitlines()
             assert rows == before.splitlines(), "\n".join(rows) + "\n---\n" + before
+            losses, _ = expect(new, OK, "cluster", "resume", "--yes", "--postgres-url", database.url)
+            assert [row["id"] for row in losses if row["kind"] == "order"] == lost, losses
+            assert [row["id"] for row in losses if row["kind"] == "payment"] == [kept[2], kept[3]], losses
+            # A credential that was revoked after the backup is valid again, until its command is run.
+            assert "support/gone" not in new.ctl("credential", "list").stdout
+            command, = (row["command"] for row in losses if row["id"] == "support/gone")
+            new.ctl(*command.split()[1:])
+            assert "support/gone" in new.ctl("credential", "list").stdout
             again = place(new, "lost-0", "user-0")
             assert again not in lost + kept
-            new.ctl("order", "pay", kept[2])
+            new.ctl("order", "pay", kept[5])
             new.ctl("order", "cancel", kept[4])
             new.ctl("eligibility", "revoke", "S", "early")
             expect(new, OK, "audit", "--postgres-url", database.url)
@@ -433,10 +440,6 @@ def report_acked(cluster, path):
     """Whether the snapshot knows of anything that PostgreSQL has."""
     verified, _ = expect(cluster, OK, "snapshot", "verify", path)
     return verified["events_pending"] < verified["last_event"]
-
-
-def page_sql(number):
-    return re.findall(r"```sql\n(.*?)```", PAGE, re.S)[number]
 
 
 def check_page_command(cluster, postgres_url):

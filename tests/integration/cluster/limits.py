@@ -176,6 +176,7 @@ class Limits(unittest.TestCase):
                 node.start()
             new.start_gateway()
             new.wait_ready()
+            new.ctl("cluster", "resume", "--yes")
             new.wait("the limit goes up", lambda: limit(new, "users_max")["max"] == MORE)
             self.assertEqual(place(new, USERS).status, 201)
             self.assertEqual(place(new, 5).json["order_id"], orders[5])

@@ -29,6 +29,10 @@ endforeach
 test('backup-restore', find_program('python3'), args: [files('backup_restore.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+# What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_preorders_pause_their_sale
+test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # Keys, names and limits of the host. One: tests/integration/cluster/configuration.py GATEWAY NODE HOLDFASTCTL NAME
 test('configuration', find_program('python3'),
   args: [files('configuration.py'), holdfast_gateway, holdfastd, holdfastctl],

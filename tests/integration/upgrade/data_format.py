@@ -216,6 +216,8 @@ def test_restored(build: pathlib.Path, _server: PrivatePostgres) -> None:
         c.wait_ready()
         assert in_force(c) == 1
         c.stage.gateway.wait_for(f"cluster {c.id} has taken the place of cluster")
+        c.wait("the hold, in this format too", lambda: c.stage.place("S", "ann", "after").code == "ON_HOLD")
+        ctl(c, OK, "cluster", "resume", "--yes")
         c.wait("an order by the same gateway", lambda: c.stage.place("S", "ann", "after").status == 201)
         assert c.stage.expect(200, "GET", "/v1/skus/A", who="backend").json["reserved"] == 2
 

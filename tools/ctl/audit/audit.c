@@ -174,6 +174,23 @@ static enum ctl_exit check_rights(struct ctl *ctl)
     return rv;
 }
 
+/* A restored cluster agrees with itself even if it lacks orders, so the other checks cannot find that. */
+static void check_hold(struct audit *a)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    if (ctl_read_status_quietly(a->ctl, CLIENT_TARGET_LEADER, a->ctl->timeout_ms, &response,
+                                &wrong) != CTL_OK) {
+        return;
+    }
+    if (response->node_status->on_hold_since_ms != 0) {
+        audit_verdict(
+            a, "restore", "-", AUDIT_WRONG,
+            "the cluster is on hold until its losses are settled: holdfastctl cluster resume");
+    }
+    ctl_free(response);
+}
+
 enum ctl_exit audit_run(struct ctl *ctl)
 {
     struct ctl_servers servers;
@@ -199,6 +216,7 @@ enum ctl_exit audit_run(struct ctl *ctl)
         a.members[i] = report.nodes[i].member;
     }
     bool answers[CTL_NODES_MAX] = {false}; /* who is silent once is not asked again and again */
+    check_hold(&a);
     check_digests(&a, &report);
     for (size_t i = 0; i < a.members_count; i++) {
         answers[i] = check_invariants(&a, a.members[i].id);

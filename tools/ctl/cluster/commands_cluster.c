@@ -80,6 +80,27 @@ static const struct ctl_command rows[] = {
      OPERANDS({"WHICH", CTL_CHOICE, NULL, "the database of the cluster", .choices = "none|postgresql"}),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_database},
 
+    {"cluster resume", "resume selling after a restore",
+     "A cluster that was restored from a backup is on hold: it accepts no orders or payments,\n"
+     "and no reservation expires. 'persist adopt' ends the hold if PostgreSQL shows that\n"
+     "nothing was lost. Otherwise this command ends it.\n"
+     "\n"
+     "The command lists every order, payment, refund and staff change that PostgreSQL has and\n"
+     "the backup lacks. Like 'persist adopt', it repeats the lost payments and cancellations of\n"
+     "restored orders and takes the units of lost orders off sale, which needs an admin\n"
+     "credential. Other changes are listed with the command that repeats them.\n"
+     "\n"
+     "Use --dry-run first, save the list, and run the commands that you want. The list is\n"
+     "available only during the hold.",
+     "holdfastctl cluster resume --dry-run\n"
+     "holdfastctl cluster resume --dry-run -o json > losses.json\n"
+     "holdfastctl cluster resume --yes\n",
+     OPTIONS(
+       POSTGRES_SERVERS,
+       {"no-postgres", CTL_FLAG, NULL, "the database is lost: resume without knowing the losses"},
+       {"dry-run", CTL_FLAG, NULL, "list the losses without changing anything"}),
+     .role = CTL_OPERATOR, .severe = true, .run = cluster_resume},
+
     {"member list", "list the members of the cluster",
      "Lists each member with its role, connection state and replication progress, as seen by\n"
      "the leader.",

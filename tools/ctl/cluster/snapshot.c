@@ -168,6 +168,8 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
                         "index", (json_int_t)report.header.index, "from_digest",
                         digest_text(report.header.digest), "first_index",
                         (json_int_t)report.first_index, "digest", digest_text(report.digest)));
+    ctl_say("the new cluster is on hold: it accepts no orders before 'persist adopt' or 'cluster "
+            "resume' has settled its losses");
     ctl_say("credentials that were revoked after this backup was saved are valid again in the new "
             "cluster");
     ctl_hint("holdfastctl credential revoke for each, as soon as the nodes run: "

@@ -8,7 +8,9 @@
  *
  * It must be the snapshot that the new cluster was restored from. A newer one, and the cluster's next events
  * would count as written; an older one, and the database would lack events that the cluster has let go of. So
- * the new cluster's leader is asked where its log begins and which events it knows to be in PostgreSQL. */
+ * the new cluster's leader is asked where its log begins and which events it knows to be in PostgreSQL.
+ *
+ * What was set aside is then settled: tools/ctl/restore/. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +20,9 @@
 #include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/servers.h"
+#include "tools/ctl/restore/resume.h"
 
 #define ACTIVE_S 300 /* a cluster that wrote within this time seems to be running */
 
@@ -236,6 +240,33 @@ static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
     return rv;
 }
 
+#define COLUMNS                                                                                    \
+    "cluster_id=CLUSTER, from_cluster_id=FROM CLUSTER, index, last_event, orders=ORDERS SET "      \
+    "ASIDE, "                                                                                      \
+    "changed_orders=ORDERS PUT BACK, payments, eligibilities, events, adopted"
+
+/* Takes the record of the adoption. */
+static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
+                             const struct snapshot_header *h, json_t *record)
+{
+    struct losses l;
+    losses_init(&l, ctl,
+                (struct backup_point){
+                    .time_ms = h->time_ms, .index = h->index, .new_index = restore_first_index(h)},
+                false);
+    enum resume_outcome outcome =
+        resume_after_adoption(&l, s, losses_text(record, "from_cluster_id"));
+    json_object_set_new(record, "selling", json_boolean(outcome == RESUME_SELLING));
+    json_object_set(record, "losses", l.rows);
+    ctl_print(ctl, COLUMNS ", selling", record);
+    if (ctl->output.format == OUTPUT_TABLE && json_array_size(l.rows) > 0) {
+        fputc('\n', ctl->output.file);
+        losses_print(&l);
+    }
+    resume_explain(&l, outcome);
+    losses_close(&l);
+}
+
 static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct snapshot_header *h,
                            const struct snapshot_contents *contents, bool dry)
 {
@@ -257,22 +288,24 @@ static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct 
     json_t *records;
     enum ctl_exit rv = servers_change(ctl, s, &statement, 0, dry, &records);
     text_close(&acked);
-    if (rv == CTL_OK) {
-        json_t *record =
-            json_pack("{s:s, s:s, s:I, s:I}", "cluster_id", to, "from_cluster_id", from, "index",
-                      (json_int_t)h->index, "last_event", (json_int_t)contents->last_event);
-        json_t *rows = servers_sum(records); /* how many of each kind */
-        json_object_update(record, rows);
-        json_decref(rows);
-        json_object_set_new(record, "adopted", json_boolean(!dry));
-        ctl_print(
-            ctl,
-            "cluster_id=CLUSTER, from_cluster_id=FROM CLUSTER, index, last_event, orders=ORDERS "
-            "SET ASIDE, changed_orders=ORDERS PUT BACK, payments, eligibilities, events, adopted",
-            record);
-        json_decref(records);
+    if (rv != CTL_OK) {
+        return rv;
     }
-    return rv;
+    json_t *record =
+        json_pack("{s:s, s:s, s:I, s:I}", "cluster_id", to, "from_cluster_id", from, "index",
+                  (json_int_t)h->index, "last_event", (json_int_t)contents->last_event);
+    json_t *rows = servers_sum(records); /* how many of each kind */
+    json_object_update(record, rows);
+    json_decref(rows);
+    json_decref(records);
+    json_object_set_new(record, "adopted", json_boolean(!dry));
+    if (dry) {
+        ctl_print(ctl, COLUMNS, record);
+        return CTL_OK;
+    }
+    (void)ctl_note(ctl, rv, AUDIT_PERSIST_ADOPT, to, "from index %s of cluster %s", index, from);
+    settle_and_print(ctl, s, h, record);
+    return CTL_OK;
 }
 
 enum ctl_exit persist_adopt(struct ctl *ctl)

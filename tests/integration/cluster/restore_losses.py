@@ -1,0 +1,300 @@
+#!/usr/bin/env python3
+"""A cluster that is restored from an old backup sells no unit twice, and lists what it has lost.
+
+Usage: restore_losses.py BUILD [Losses.test_name]
+"""
+import json
+import os
+import subprocess
+import sys
+import unittest
+
+import harness  # noqa: F401
+from cluster import Cluster
+from private_pg import PrivatePostgres
+
+BUILD = sys.argv.pop(1)
+OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
+ODD = "-it's $(odd)"  # a shell or an option parser would act on it
+
+
+class Losses(unittest.TestCase):
+    def setUp(self):
+        self.database = self.enterContext(PrivatePostgres())
+        if self.database.url is None:
+            self.skipTest("PostgreSQL is not installed")
+        self.postgres = ["--postgres-url", self.database.url]
+        self.options = [*self.postgres, "--shards", "4"]
+        self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
+        self.ctl("migrate", "up", *self.postgres)
+        self.enterContext(self.cluster)
+        self.backup = self.cluster.path("backup")
+
+    def run_ctl(self, status, *arguments):
+        done = self.cluster.ctl(*arguments, check=False)
+        self.assertEqual(done.returncode, status, (arguments, done.stdout, done.stderr))
+        return done
+
+    def ctl(self, *arguments):
+        at = arguments.index("--") if "--" in arguments else len(arguments)
+        return json.loads(self.run_ctl(OK, *arguments[:at], "-o", "json", *arguments[at:]).stdout)
+
+    def shell(self, command):
+        """Runs a listed command as an administrator would."""
+        environment = {"PATH": f"{self.cluster.holdfastctl.parent}:{os.environ['PATH']}",
+                       "HOLDFAST_ENDPOINTS": ",".join(self.cluster.endpoints()),
+                       "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.admin()}
+        done = subprocess.run(["sh", "-ec", command], env=environment, capture_output=True, text=True, timeout=60,
+                              stdin=subprocess.DEVNULL)
+        self.assertEqual(done.returncode, OK, (command, done.stderr))
+
+    def order(self, user, sale="S", sku="A", quantity=1):
+        answer = self.cluster.stage.place(sale, user, f"{sale}-{user}", sku, quantity)
+        self.assertEqual(answer.status, 201, answer.body)
+        return answer.json["order_id"]
+
+    def pay(self, order, amount=250):
+        self.assertEqual(self.cluster.stage.pay(order, f"pay-{order}", amount).status, 200)
+
+    def status(self, order):
+        return self.ctl("order", "get", order)["status"]
+
+    def sellable(self, sale="S", sku="A"):
+        """Buys until the SKU is sold out, and returns the number of units."""
+        for count in range(200):
+            answer = self.cluster.stage.place(sale, f"crowd-{count}", f"crowd-{sale}-{count}", sku)
+            if answer.status != 201:
+                self.assertEqual(answer.code, "SOLD_OUT", answer.body)
+                return count
+        self.fail("the SKU does not sell out")
+
+    def wait_persisted(self):
+        self.cluster.wait("events in PostgreSQL", lambda: json.loads(
+            self.cluster.ctl("status", "-o", "json", check=False).stdout)["events_pending"] == 0)
+
+    def wait_audit_log(self):
+        newest = self.ctl("audit-log", "--limit", "1")[0]["number"]
+        self.cluster.wait("the audit log in PostgreSQL", lambda: self.database.sql(
+            f"SELECT count(*) FROM holdfast.audit_log WHERE number = {newest}") == "1")
+
+    def save(self):
+        self.wait_persisted()
+        self.ctl("snapshot", "save", self.backup, "--force")
+
+    def restore(self, nodes=1, options=None):
+        """Loses all nodes, and starts new ones from the backup."""
+        self.cluster.node(1).kill()
+        new = Cluster(BUILD, nodes=nodes, node_options=self.options if options is None else options)
+        self.addCleanup(lambda: self.assertEqual(new.close(), []))
+        members = [word for node in new.nodes for word in ("--member", node.member())]
+        for node in new.nodes:
+            new.ctl("snapshot", "restore", self.backup, "--data-dir", node.dir, "--id", node.id, "--cluster-id", new.id,
+                    *members)
+            node.start()
+        new.start_gateway()
+        new.wait_ready()
+        self.cluster = new
+
+    def adopt(self):
+        return self.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+
+    def resume(self):
+        return self.ctl("cluster", "resume", "--yes", *self.postgres)
+
+    def assert_on_hold(self, unpaid):
+        stage = self.cluster.stage
+        for answer in (stage.place("S", "impatient", "impatient"), stage.pay(unpaid, "impatient", 250)):
+            self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), answer.body)
+            self.assertIn("retry-after", {name.lower() for name in answer.headers})
+        self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "place", "S", "--user", "staff", "--line", "A").stderr)
+        self.assertIn("not resumed", self.run_ctl(REFUSED, "lease", "acquire", "job", "--owner", "me", "--ttl", "1m").stderr)
+        self.assertIn("on hold", self.run_ctl(FAILURE, "status").stdout)
+        self.assertIn("on hold", self.run_ctl(FAILURE, "audit", "--no-postgres").stdout)
+        self.assertIn("holdfast_on_hold 1", self.run_ctl(OK, "node", "metrics", "1").stdout)
+        self.assertFalse(stage.expect(200, "GET", "/v1/cluster", who="admin", listener="admin").json["takes_orders"])
+
+    def test_ten_units_are_not_sold_seventeen_times(self):
+        self.cluster.shop("S", "A", units=10)
+        kept = [self.order(f"early-{i}") for i in range(3)]
+        self.save()
+        lost = [self.order(f"late-{i}") for i in range(7)]
+        for order in kept + lost:
+            self.pay(order)
+        self.wait_persisted()
+        self.restore(nodes=3)
+        self.assert_on_hold(kept[0])
+        self.assertIn("persist adopt", self.run_ctl(REFUSED, "cluster", "resume", "--yes", *self.postgres).stderr)
+        self.assertIn("--no-postgres", self.run_ctl(USAGE, "cluster", "resume", "--yes").stderr)
+
+        adopted = self.adopt()
+        self.assertFalse(adopted["selling"])
+        rows = {(row["kind"], row["id"]): row for row in adopted["losses"]}
+        self.assertEqual({key: row["action"] for key, row in rows.items()},
+                         {**{("order", o): "held_back" for o in lost}, **{("payment", o): "replayed" for o in kept},
+                          ("stock", "A"): "held_back"})
+        self.assertEqual(rows["order", lost[0]]["order"]["payment_id"], f"pay-{lost[0]}")
+        self.assertEqual([self.status(order) for order in kept], ["paid"] * 3)
+
+        # The hold outlasts a restart of all nodes, and a node that is filled by the others knows it too.
+        for node in self.cluster.nodes:
+            node.kill()
+        self.ctl("node", "rebuild", self.cluster.node(3).dir, "--yes")
+        for node in self.cluster.nodes:
+            node.start()
+        self.cluster.wait_ready()
+        self.run_ctl(OK, "member", "move-leader", "3", "--yes")
+        self.cluster.wait_ready()
+        self.cluster.wait("the gateway finds the leader", lambda: self.cluster.stage.place("S", "x", "x").code == "ON_HOLD")
+        self.assert_on_hold(kept[0])
+
+        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), adopted["losses"])
+        self.assertIn(rows["order", lost[0]]["release_command"],
+                      self.run_ctl(USAGE, "cluster", "resume", *self.postgres).stdout)  # it is not confirmed
+        self.assert_on_hold(kept[0])
+        self.assertEqual(self.resume(), adopted["losses"])
+        self.assertEqual(self.sellable(), 0)
+        for _ in range(2):
+            self.shell(rows["order", lost[0]]["release_command"])
+        self.assertEqual(self.ctl("sku", "get", "A")["available"], 1)
+        self.run_ctl(OK, "audit", *self.postgres)
+        self.assertIn("not on hold", self.run_ctl(OK, "cluster", "resume").stderr)
+        self.assertLessEqual({"persist.adopt", "cluster.resume"}, {e["action"] for e in self.ctl("audit-log")})
+
+    def test_staff_changes_and_refunds_are_listed_with_their_commands(self):
+        self.cluster.shop("S", "A", units=100)
+        self.cluster.shop("closing", "B", units=5)
+        refunded, partly, extended, cancelled = (self.order(user, quantity=2) for user in ("a", "b", "c", "d"))
+        self.pay(refunded, 500)
+        self.pay(partly, 500)
+        self.ctl("denylist", "add", "forgiven", "--yes")
+        self.save()
+        self.ctl("sku", "write-off", "A", "90", "--reason", ODD)
+        self.ctl("sku", "adjust", "B", "+10")
+        gone = self.order("e", "closing", "B", 1)
+        self.ctl("sale", "close", "closing", "--yes")
+        self.ctl("sale", "put", "S", "--offer", "A=300,max=3", "--title", ODD, "--payment-timeout", "1h")
+        self.ctl("sku", "put", "--title", ODD, "--", "new size")
+        self.ctl("sku", "adjust", "new size", "+4")
+        self.ctl("sale", "put", "fresh", "--offer", "new size=5", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",
+                 "--eligibility-required")
+        self.ctl("eligibility", "grant", "fresh", "invited")
+        self.ctl("denylist", "add", "--yes", f"--reason={ODD}", "--", ODD)
+        self.ctl("denylist", "remove", "forgiven", "--yes")
+        self.ctl("credential", "revoke", "support/gone", "--yes")
+        self.ctl("order", "refund", refunded, f"--reason={ODD}")
+        self.ctl("order", "refund", partly, "--line", "A=1", "--restock")
+        self.ctl("order", "refund", partly, "--amount", "10")
+        self.ctl("order", "extend", extended, "--for", "1h")
+        self.ctl("order", "set", extended, f"--reference={ODD}")
+        self.ctl("order", "cancel", cancelled)
+        self.assertEqual(self.cluster.stage.pay(extended, "wrong-amount", 1).status, 200)
+
+        def state():
+            def pick(record, names):
+                return {name: record.get(name) for name in names.split()}
+            offer = "sku unit_price units_per_order_max available"
+            return {
+                "skus": [pick(s, "id title available") for s in self.ctl("sku", "list")],
+                "sales": [{**pick(s, "id title phase payment_timeout_ms closes_at eligibility_required"),
+                           "offers": [pick(o, offer) for o in s["offers"]]} for s in self.ctl("sale", "list")],
+                "orders": [pick(self.ctl("order", "get", o), "status refunded_amount pay_by reference")
+                           for o in (refunded, partly, extended, cancelled)],
+                "denied": [pick(d, "user_id reason") for d in self.ctl("denylist", "list")],
+                "invited": len(self.ctl("eligibility", "list", "--sale", "fresh")),
+                "revoked": "support/gone" in self.run_ctl(OK, "credential", "list").stdout}
+        before = state()
+        self.wait_persisted()
+        self.wait_audit_log()
+        self.restore()
+        losses = self.adopt()["losses"]
+        self.assertLessEqual({("order", gone), ("payment", "wrong-amount"), ("stock_change", "A")},
+                             {(row["kind"], row["id"]) for row in losses})
+        self.assertEqual(self.ctl("sku", "get", "A")["available"], 4)  # the write-off did not wait for anybody
+        for row in losses:
+            if row["command"] is not None:
+                self.shell(row["command"])
+        self.assertEqual(state(), before)
+        for row in self.resume():  # a second run changes nothing
+            if row["kind"] in ("stock", "refund") and row["command"] is not None:
+                self.shell(row["command"])
+        self.assertEqual(state(), before)
+        self.run_ctl(REFUSED, "order", "refund", refunded)
+        self.run_ctl(OK, "audit", *self.postgres)
+
+    def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
+        self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)
+        for user in ("first", "second", "third", "fourth", "fifth"):
+            self.ctl("line", "enter", "S", user, "A")
+        orders = {o["user_id"]: o["id"] for o in self.ctl("order", "list")}
+        self.assertEqual(set(orders), {"first", "second"})
+        self.save()
+        self.ctl("order", "cancel", orders["first"])  # the unit goes to the third
+        self.wait_persisted()
+        self.restore()
+        self.assertEqual({(row["kind"], row["action"]) for row in self.adopt()["losses"]},
+                         {("cancellation", "replayed"), ("order", "held_back"), ("stock", "held_back")})
+        self.ctl("sku", "adjust", "A", "+1")
+        self.assertEqual(self.ctl("order", "get", orders["first"])["changed_at"],
+                         self.ctl("snapshot", "inspect", self.backup)["time"])
+        self.assertEqual(len(self.ctl("order", "list")), 2)
+        self.assertEqual(self.ctl("sku", "get", "A")["available"], 1)
+        self.resume()
+        self.cluster.wait("one turn", lambda: len(self.ctl("order", "list")) == 3)
+        self.assertEqual(self.ctl("sku", "get", "A")["available"], 0)
+        self.run_ctl(OK, "audit", *self.postgres)
+
+    def test_lost_preorders_pause_their_sale(self):
+        self.cluster.stage.put_sku("A", 1)
+        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
+        self.save()
+        for user in "abcd":
+            self.pay(self.order(user))
+        self.wait_persisted()
+        self.restore()
+        self.assertIn("3 more units", json.dumps(self.adopt()["losses"]))
+        self.assertIn("3 more units", json.dumps(self.resume()))
+        self.assertEqual(self.cluster.stage.place("S", "e", "e").code, "SALE_PAUSED")
+
+    def test_selling_resumes_if_nothing_is_lost(self):
+        self.cluster.shop("S", "A", units=3)
+        unpaid = self.order("a")
+        self.save()
+        self.wait_audit_log()  # its last entries are in the backup, so they are no losses
+        self.restore()
+        self.assert_on_hold(unpaid)
+        adopted = self.adopt()
+        self.assertEqual((adopted["selling"], adopted["losses"]), (True, []))
+        self.assertEqual(self.sellable(), 2)
+
+    def test_adoption_without_the_cluster_is_finished_by_resume(self):
+        self.cluster.shop("S", "A", units=3)
+        self.save()
+        self.order("lost")
+        self.wait_persisted()
+        self.restore()
+        self.cluster.node(1).kill()
+        done = self.run_ctl(OK, "persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", "--timeout", "1s",
+                            *self.postgres)
+        self.assertIn("not settled", done.stderr)
+        self.cluster.node(1).start()
+        self.cluster.wait_ready()
+        # This backup is of a cluster on hold. After a second disaster, the first one's losses are still found.
+        self.ctl("snapshot", "save", self.backup, "--force")
+        self.restore()
+        self.assertFalse(self.adopt()["selling"])
+        self.resume()
+        self.assertEqual(self.sellable(), 2)
+
+    def test_without_postgres_it_says_what_it_cannot_know(self):
+        self.cluster.shop("S", "A", units=3)
+        unpaid = self.order("a")
+        self.save()
+        self.restore(options=["--shards", "4"])
+        self.assert_on_hold(unpaid)
+        self.assertIn("cannot know", self.run_ctl(USAGE, "cluster", "resume").stderr)
+        self.run_ctl(OK, "cluster", "resume", "--confirm", self.cluster.id)
+        self.assertEqual(self.sellable(), 2)
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")

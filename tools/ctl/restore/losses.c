@@ -1,0 +1,158 @@
+/* The list of losses: its rows, their commands and how they are printed. See losses.h. */
+#include "tools/ctl/restore/losses.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "proto/command/reply.h"
+
+void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry)
+{
+    *l = (struct losses){.ctl = ctl,
+                         .backup = backup,
+                         .dry = dry,
+                         .orders = json_object(),
+                         .returnable = json_object(),
+                         .stock_changes = json_array(),
+                         .sale_changes = json_object(),
+                         .eligibilities = json_object(),
+                         .entries = json_array(),
+                         .held = json_object(),
+                         .short_skus = json_object(),
+                         .rows = json_array()};
+}
+
+void losses_close(struct losses *l)
+{
+    json_t *const all[] = {l->orders,       l->returnable,    l->stock_changes,
+                           l->sale_changes, l->eligibilities, l->entries,
+                           l->held,         l->short_skus,    l->rows};
+    for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
+        json_decref(all[i]);
+    }
+}
+
+const char *losses_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
+int64_t losses_number(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+void losses_count(json_t *counts, const char *name, int64_t number)
+{
+    json_object_set_new(counts, name, json_integer(losses_number(counts, name) + number));
+}
+
+/* ---- rows ---- */
+
+json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss_action action,
+                   const char *format, ...)
+{
+    static const char *const actions[] = {[LOSS_NONE] = "none",
+                                          [LOSS_REPLAYED] = "replayed",
+                                          [LOSS_HELD_BACK] = "held_back",
+                                          [LOSS_MANUAL] = "manual"};
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *description = json_vsprintf(format, arguments);
+    va_end(arguments);
+    json_t *row = json_pack("{s:s, s:s, s:s, s:n, s:n, s:o, s:n, s:n}", "kind", kind, "id", id,
+                            "action", actions[action], "amount", "currency", "description",
+                            description, "command", "release_command");
+    CHECK(row != NULL); /* all texts come from JSON, so they are UTF-8 */
+    json_array_append_new(l->rows, row);
+    return row;
+}
+
+void losses_add_command(json_t *row, const char *member, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *words = json_vsprintf(format, arguments);
+    va_end(arguments);
+    CHECK(words != NULL);
+    const char *before = losses_text(row, member);
+    json_object_set_new(row, member,
+                        json_sprintf("%s%sholdfastctl %s", before, before[0] != '\0' ? " && " : "",
+                                     json_string_value(words)));
+    json_decref(words);
+}
+
+void losses_set_money(json_t *row, const json_t *amount, const json_t *currency)
+{
+    if (json_is_integer(amount) && json_is_string(currency)) {
+        ctl_put_money(row, json_integer_value(amount), json_string_value(currency));
+    }
+}
+
+/* ---- commands ---- */
+
+const char *losses_key(const struct losses *l, const char *step, const char *id)
+{
+    static char key[KEY_SIZE_MAX + 1];
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    char hex[17];
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)id, strlen(id), NULL, 0);
+    sodium_bin2hex(hex, sizeof hex, hash, 8);
+    snprintf(key, sizeof key, "restore-%" PRId64 "-%s-%s", l->last_index, step, hex);
+    return key;
+}
+
+enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply)
+{
+    enum ctl_exit rv = ctl_submit_quietly(l->ctl, c, reply);
+    l->ctl->has_changed = l->ctl->has_changed || rv == CTL_OK;
+    if (rv == CTL_OK && result_is_try_again((enum result)reply->result)) {
+        ctl_refused(l->ctl, reply, c);
+        rv = CTL_REFUSED;
+    }
+    return rv;
+}
+
+/* ---- printing ---- */
+
+static void print_commands(const struct losses *l, const char *member, const char *heading)
+{
+    struct text line = TEXT_INIT;
+    for (size_t i = 0; i < json_array_size(l->rows); i++) {
+        const json_t *row = json_array_get(l->rows, i);
+        const char *command = losses_text(row, member);
+        if (command[0] == '\0') {
+            continue;
+        }
+        if (heading != NULL) {
+            fprintf(l->ctl->output.file, "\n%s\n", heading);
+            heading = NULL;
+        }
+        text_clear(&line);
+        output_append_harmless(&line, command);
+        fprintf(l->ctl->output.file, "  %s\n", text_cstring(&line));
+    }
+    text_close(&line);
+}
+
+#define COLUMNS "kind, id, action, amount:money, currency, description"
+
+void losses_print(const struct losses *l)
+{
+    if (l->ctl->output.format != OUTPUT_TABLE) {
+        ctl_print(l->ctl, COLUMNS ", command, release_command", json_incref(l->rows));
+    } else if (json_array_size(l->rows) > 0) {
+        struct output whole = l->ctl->output;
+        whole.width = 0; /* no description is cut off */
+        output_print(&whole, COLUMNS, json_incref(l->rows));
+        print_commands(l, "command", "These commands repeat the manual changes, in this order:");
+        print_commands(l, "release_command",
+                       "Each of these puts the units of a lost order back on sale. Run it only "
+                       "if that order will not be shipped:");
+    }
+}

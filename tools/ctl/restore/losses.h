@@ -1,0 +1,88 @@
+/* losses: what the old cluster did after the backup that a cluster was restored from. docs/internals/adr/0070
+ *
+ * `persist adopt` has moved the events of that time to holdfast.set_aside. These files turn them, and the audit entries of
+ * that time, into a list. They repeat at once whatever keeps a unit from being sold twice. Everything else gets a command
+ * that a person runs.
+ *
+ *     losses_read → losses_settle_orders → losses_settle_stock → losses_list_changes → losses_print
+ *
+ * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated. */
+#ifndef TOOLS_CTL_RESTORE_LOSSES_H
+#define TOOLS_CTL_RESTORE_LOSSES_H
+
+#include "proto/command/command.h"
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/postgres/servers.h"
+
+/* The position of the backup. */
+struct backup_point {
+    int64_t time_ms;
+    uint64_t index;     /* 0: only the time is known */
+    uint64_t new_index; /* any log index of the restored cluster */
+};
+
+struct losses {
+    struct ctl *ctl;
+    struct backup_point backup;
+    uint32_t format; /* of the restored cluster */
+    bool dry;        /* only list */
+
+    /* What losses_read found. The objects keep the order of the events. */
+    json_t *orders;        /* order id: the order's events, each a payload with its "type" */
+    json_t *returnable;    /* payment id: the last event of a payment that paid no order */
+    json_t *stock_changes; /* array of payloads */
+    json_t *sale_changes;  /* sale id: array of payloads */
+    json_t *eligibilities; /* aggregate id: the last payload */
+    json_t *entries;       /* array of audit entries */
+    int64_t last_index;    /* of the last lost event; it names these losses in idempotency keys */
+    bool any;              /* something was lost that the passing of time does not bring back */
+
+    json_t *held;       /* SKU: the units of lost orders */
+    json_t *short_skus; /* SKU: the units that could not be taken off sale */
+    json_t *rows;       /* the list */
+};
+
+void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry);
+void losses_close(struct losses *l);
+
+/* Reads the losses from connected servers whose databases have been adopted. */
+enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s);
+/* Repeats the cancellations and payments of orders that the backup has, and lists the other losses of orders. */
+enum ctl_exit losses_settle_orders(struct losses *l);
+/* Takes the units of lost orders and of lost stock changes off sale. */
+enum ctl_exit losses_settle_stock(struct losses *l);
+/* Lists the changes to sales and eligibilities, and what only the audit log knows. */
+enum ctl_exit losses_list_changes(struct losses *l);
+/* Prints the list. A table is followed by the commands. */
+void losses_print(const struct losses *l);
+
+/* ---- for these files ---- */
+
+enum loss_action {
+    LOSS_NONE,      /* nothing is to be done, or another row covers it */
+    LOSS_REPLAYED,  /* holdfast repeats it */
+    LOSS_HELD_BACK, /* holdfast takes its units off sale */
+    LOSS_MANUAL,    /* a person decides */
+};
+
+/* Adds a row to the list and returns it. format is its description. */
+json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss_action action,
+                   const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* Appends a shell command to the row's member "command" or "release_command". format is what follows "holdfastctl". */
+void losses_add_command(json_t *row, const char *member, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Sets the row's amount and currency. */
+void losses_set_money(json_t *row, const json_t *amount, const json_t *currency);
+
+/* Returns the idempotency key of a step about an object. It is valid until the next call. */
+const char *losses_key(const struct losses *l, const char *step, const char *id);
+/* Sends a command. CTL_OK also if the engine refuses it for good: the reply tells. */
+enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply);
+
+/* Members of a payload; "" and 0 if they are absent. */
+const char *losses_text(const json_t *object, const char *name);
+int64_t losses_number(const json_t *object, const char *name);
+/* Adds to a member of an object of numbers. */
+void losses_count(json_t *counts, const char *name, int64_t number);
+
+#endif

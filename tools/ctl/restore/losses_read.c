@@ -1,0 +1,156 @@
+/* Reads the losses from PostgreSQL: the events that `persist adopt` has set aside, and the old cluster's last audit entries.
+ *
+ * The table also has the events of earlier restores. Those are older than this backup, unless it was taken from a cluster
+ * that was itself on hold. Only the newest cluster's events count, because they include what it did to settle the others. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "server/start/restore.h"
+#include "tools/ctl/restore/losses.h"
+
+#define LOG_INDEX "(content ->> 'log_index')::bigint"
+#define LOST_EVENTS                                                                                \
+    " FROM holdfast.set_aside WHERE kind = 'event'"                                                \
+    " AND round(extract(epoch FROM (content ->> 'created_at')::timestamptz) * 1000) >= %" PRId64
+#define LAST_INDEX_SQL "SELECT json_build_object('index', max(" LOG_INDEX "))" LOST_EVENTS
+#define EVENTS_SQL                                                                                 \
+    "SELECT json_build_object('aggregateid', content -> 'aggregateid', 'payload',"                 \
+    " (content -> 'payload') || jsonb_build_object('type', content -> 'type'))" LOST_EVENTS        \
+    " AND " LOG_INDEX " > %" PRId64 " ORDER BY (content ->> 'sequence')::bigint"
+
+/* Log indexes that are further apart than this belong to different clusters. */
+#define SAME_CLUSTER ((int64_t)RESTORE_INDEX_GAP / 2)
+
+/* The actions that change the cluster's state and leave no event. An entry's id is made from its log index. */
+#define ENTRIES_SQL                                                                                \
+    "SELECT json_build_object('action', action, 'about', about, 'user', user_id,"                  \
+    " 'reason', reason, 'by', coalesce(person, credential, 'cluster key'))"                        \
+    " FROM holdfast.audit_log WHERE outcome = 'OK' AND action IN ('sku.put', 'sale.draw',"         \
+    " 'sale.clear', 'page.set', 'line.enter', 'line.leave', 'denylist.put', 'denylist.remove',"    \
+    " 'credential.revoke', 'person.erase', 'format.raise')"                                        \
+    " AND id / %d < %" PRIu64 " AND (id / %d > %" PRIu64                                           \
+    " OR round(extract(epoch FROM happened_at) * 1000) > %" PRId64 ") ORDER BY id"
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static void append_to(json_t *lists, const char *id, json_t *item)
+{
+    if (json_object_get(lists, id) == NULL) {
+        json_object_set_new(lists, id, json_array());
+    }
+    json_array_append(json_object_get(lists, id), item);
+}
+
+static void take_event(struct losses *l, json_t *row)
+{
+    json_t *event = json_object_get(row, "payload");
+    const char *type = losses_text(event, "type"), *id = losses_text(row, "aggregateid");
+    bool by_time = strcmp(type, "order.expired") == 0 || json_object_get(event, "lapsed") != NULL;
+    if (begins_with(type, "order.")) {
+        append_to(l->orders, id, event);
+    } else if (strcmp(type, "stock.changed") == 0) {
+        json_array_append(l->stock_changes, event);
+    } else if (strcmp(type, "sale.changed") == 0) {
+        append_to(l->sale_changes, id, event);
+    } else if (begins_with(type, "eligibility.")) {
+        json_object_set(l->eligibilities, id, event);
+    } else if (!begins_with(type, "payment.")) {
+        return; /* sold out, low, available: these follow from the figures */
+    }
+    if (begins_with(type, "payment.") || strcmp(type, "order.refund_due") == 0) {
+        const char *payment = losses_text(event, "payment");
+        const json_t *before = json_object_get(l->returnable, payment);
+        /* Whether the report of the payment is lost, and not only its return. */
+        bool lost =
+            strstr(type, "returned") == NULL || json_is_true(json_object_get(before, "lost"));
+        json_object_set_new(event, "lost", json_boolean(lost));
+        json_object_set(l->returnable, payment, event);
+    }
+    l->any = l->any || !by_time;
+}
+
+static void take_last_index(struct losses *l, json_t *row)
+{
+    int64_t index = losses_number(row, "index");
+    l->last_index = index > l->last_index ? index : l->last_index;
+}
+
+static void take_entry(struct losses *l, json_t *row)
+{
+    json_array_append(l->entries, row);
+    l->any = true;
+}
+
+static enum ctl_exit fail(PGconn *c, const char *why)
+{
+    why = why != NULL ? why : PQerrorMessage(c);
+    ctl_say("the losses cannot be read from PostgreSQL: %.*s", (int)strcspn(why, "\n"), why);
+    ctl_hint("holdfastctl cluster resume --dry-run, with the URL of the schema's owner");
+    return CTL_FAILURE;
+}
+
+static bool run(PGconn *c, const char *sql)
+{
+    PGresult *result = PQexec(c, sql);
+    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
+    PQclear(result);
+    return done;
+}
+
+/* Passes each row of a query, which has one JSON column, to `take`. A cursor keeps large answers in pieces. */
+static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
+                               void (*take)(struct losses *l, json_t *row))
+{
+    struct text sql = TEXT_INIT;
+    text_appendf(&sql, "DECLARE losses NO SCROLL CURSOR FOR %s", query);
+    postgres_begin(c, "READ ONLY", 0);
+    enum ctl_exit rv = run(c, text_cstring(&sql)) ? CTL_OK : fail(c, NULL);
+    text_close(&sql);
+    for (int count = 1; rv == CTL_OK && count > 0;) {
+        PGresult *rows = PQexec(c, "FETCH 10000 FROM losses");
+        rv = PQresultStatus(rows) == PGRES_TUPLES_OK ? CTL_OK : fail(c, NULL);
+        count = PQntuples(rows);
+        for (int i = 0; rv == CTL_OK && i < count; i++) {
+            json_t *row = json_loads(PQgetvalue(rows, i, 0), 0, NULL);
+            if (row == NULL) {
+                rv = fail(c, "a row is not valid JSON in UTF-8");
+            } else {
+                take(l, row);
+                json_decref(row);
+            }
+        }
+        PQclear(rows);
+    }
+    (void)run(c, "ROLLBACK");
+    return rv;
+}
+
+static enum ctl_exit read_servers(struct losses *l, struct ctl_servers *s, const char *table,
+                                  const char *query, void (*take)(struct losses *l, json_t *row))
+{
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
+        PGconn *c = s->connections[i];
+        /* An older schema has no audit log, and a new database may have no schema. */
+        int found = postgres_value(c, "SELECT 1 WHERE to_regclass($1) IS NOT NULL", table, NULL, 0);
+        rv = found < 0 ? fail(c, NULL) : found == 0 ? CTL_OK : read_rows(l, c, query, take);
+    }
+    return rv;
+}
+
+enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
+{
+    const struct backup_point *b = &l->backup;
+    uint64_t old_below = b->new_index - SAME_CLUSTER;
+    char sql[1024];
+    snprintf(sql, sizeof sql, LAST_INDEX_SQL, b->time_ms);
+    enum ctl_exit rv = read_servers(l, s, "holdfast.set_aside", sql, take_last_index);
+    snprintf(sql, sizeof sql, EVENTS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
+    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_event) : rv;
+    snprintf(sql, sizeof sql, ENTRIES_SQL, BATCH_COMMANDS_MAX, old_below, BATCH_COMMANDS_MAX,
+             b->index != 0 ? b->index : old_below, b->time_ms);
+    return rv == CTL_OK ? read_servers(l, s, "holdfast.audit_log", sql, take_entry) : rv;
+}

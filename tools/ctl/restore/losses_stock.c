@@ -1,0 +1,156 @@
+/* The losses of stock. See losses.h.
+ *
+ * Lost stock changes and the units of lost orders are added up for each SKU, because a lost order may have taken units of
+ * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed: adding units is never urgent,
+ * and PostgreSQL may lack the last orders that took them.
+ *
+ * Failure modes: a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are then paused. */
+#include <inttypes.h>
+
+#include "proto/command/reply.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/restore/losses.h"
+
+#define REASON "held back after a restore"
+
+/* Format 1 has no write-off, so it can only take units that are available. */
+static enum ctl_exit submit_removal(struct losses *l, const char *sku, int64_t units,
+                                    const char *step, struct reply *reply)
+{
+    struct command c = {.key = str_from(losses_key(l, step, sku))};
+    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF)) {
+        c.kind = COMMAND_STOCK_WRITE_OFF;
+        c.stock_write_off.sku = str_from(sku);
+        c.stock_write_off.reason = STR_LITERAL(REASON);
+        c.stock_write_off.units = units;
+    } else {
+        c.kind = COMMAND_STOCK_ADJUST;
+        c.stock_adjust.sku = str_from(sku);
+        c.stock_adjust.reason = STR_LITERAL(REASON);
+        c.stock_adjust.delta = -units;
+    }
+    return losses_submit(l, &c, reply);
+}
+
+/* Takes as many of the units as the SKU has. *left is the rest. */
+static enum ctl_exit take_off_sale(struct losses *l, const Holdfast__Sku *sku, int64_t units,
+                                   int64_t *left)
+{
+    struct reply reply = {.result = RESULT_OK};
+    enum ctl_exit rv = l->dry ? CTL_OK : submit_removal(l, sku->id, units, "hold", &reply);
+    *left = 0;
+    if (rv != CTL_OK || reply.result == RESULT_OK ||
+        reply.result == RESULT_IDEMPOTENCY_KEY_REUSED) { /* an earlier run has taken them */
+        return rv;
+    }
+    /* The refusal is stored under its key, so a second run gets the same number. */
+    int64_t most = l->format > 1 ? reply.amount : sku->available;
+    most = most < units ? most : units;
+    *left = units;
+    if (reply.result == RESULT_INSUFFICIENT_STOCK && most > 0) {
+        rv = submit_removal(l, sku->id, most, "hold-part", &reply);
+        *left = reply.result == RESULT_OK ? units - most : units;
+    }
+    return rv;
+}
+
+static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
+{
+    Holdfast__GetSku body = HOLDFAST__GET_SKU__INIT;
+    Holdfast__Response *response;
+    body.id = ctl_lend(id);
+    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), &response);
+    int64_t left = sum < 0 ? -sum : 0;
+    if (rv == CTL_OK && response != NULL && sum < 0) {
+        rv = take_off_sale(l, response->skus->items[0], -sum, &left);
+    }
+    if (rv == CTL_OK && sum < 0 && left < -sum) {
+        losses_add(l, "stock", id, LOSS_HELD_BACK,
+                   "%" PRId64 " units are taken off sale for lost orders and stock changes",
+                   -sum - left);
+    }
+    if (rv == CTL_OK && (sum > 0 || response == NULL)) {
+        json_t *row = losses_add(l, "stock", id, LOSS_MANUAL,
+                                 "%s%" PRId64 " added units are left after lost orders",
+                                 response == NULL ? "the SKU is new; " : "", sum > 0 ? sum : 0);
+        if (response == NULL) {
+            losses_add_command(row, "command", "sku put -- %s", shell_word(id));
+        }
+        if (sum > 0) {
+            losses_add_command(row, "command",
+                               "sku adjust --reason 'repeated after a restore' --idempotency-key "
+                               "%s -- %s %" PRId64,
+                               losses_key(l, "add", id), shell_word(id), sum);
+        }
+    }
+    if (rv == CTL_OK && left > 0) {
+        losses_count(l->short_skus, id, left);
+        losses_add(l, "stock", id, LOSS_MANUAL,
+                   "lost orders have %" PRId64 " more units than can be taken off sale, so the "
+                   "SKU's sales are paused: lower its stock or oversell allowance by that number "
+                   "before you resume them",
+                   left);
+    }
+    ctl_free(response);
+    return rv;
+}
+
+static enum ctl_exit pause_if_short(struct losses *l, const Holdfast__Sale *sale)
+{
+    for (size_t i = 0; i < sale->n_offers && sale->phase != SALE_CLOSED; i++) {
+        if (json_object_get(l->short_skus, sale->offers[i]->sku) != NULL) {
+            struct command c = {.kind = COMMAND_SALE_PAUSE,
+                                .key = str_from(losses_key(l, "pause", sale->id)),
+                                .sale_control = {.sale = str_from(sale->id),
+                                                 .expected_version = COMMAND_VERSION_ANY}};
+            struct reply reply;
+            return losses_submit(l, &c, &reply);
+        }
+    }
+    return CTL_OK;
+}
+
+static enum ctl_exit pause_short_sales(struct losses *l)
+{
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    struct ctl_pages pages = {
+        .question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, CLIENT_TARGET_LEADER}};
+    enum ctl_exit rv = CTL_OK;
+    while (ctl_next_page(l->ctl, &pages)) {
+        for (size_t i = 0; rv == CTL_OK && i < pages.count; i++) {
+            rv = pause_if_short(l, pages.items[i]);
+        }
+    }
+    return rv != CTL_OK ? rv : pages.rv;
+}
+
+enum ctl_exit losses_settle_stock(struct losses *l)
+{
+    json_t *sums = json_object(), *value;
+    const char *sku;
+    for (size_t i = 0; i < json_array_size(l->stock_changes); i++) {
+        const json_t *change = json_array_get(l->stock_changes, i);
+        const char *reason = losses_text(change, "reason");
+        if (strcmp(losses_text(change, "kind"), "refund") == 0) {
+            continue; /* these units were sold, and the refund has its own row */
+        }
+        sku = losses_text(change, "sku");
+        losses_count(sums, sku, losses_number(change, "change"));
+        losses_add(l, "stock_change", sku, LOSS_NONE,
+                   "%s of %+" PRId64 " by %s%s%s; it is included in the SKU's stock row",
+                   losses_text(change, "kind"), losses_number(change, "change"),
+                   losses_text(change, "by"), reason[0] != '\0' ? ": " : "", reason);
+    }
+    json_object_foreach(l->held, sku, value)
+    {
+        losses_count(sums, sku, -json_integer_value(value));
+    }
+    enum ctl_exit rv = CTL_OK;
+    json_object_foreach(sums, sku, value)
+    {
+        rv = rv == CTL_OK ? settle_sku(l, sku, json_integer_value(value)) : rv;
+    }
+    json_decref(sums);
+    return rv == CTL_OK && !l->dry && json_object_size(l->short_skus) > 0 ? pause_short_sales(l)
+                                                                          : rv;
+}

@@ -1,0 +1,250 @@
+/* cluster resume: a restored cluster begins to sell. docs/internals/adr/0070
+ *
+ * The command settles the losses again before it ends the hold. That changes nothing if `persist adopt` has finished, and
+ * completes its work if it was interrupted or could not reach the cluster. */
+#include "tools/ctl/restore/resume.h"
+
+#include <strings.h>
+
+#include "base/clock.h"
+
+static enum ctl_exit settle(struct losses *l)
+{
+    if (!l->any) {
+        return CTL_OK;
+    }
+    enum ctl_exit rv = losses_settle_orders(l);
+    rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
+    return rv == CTL_OK ? losses_list_changes(l) : rv;
+}
+
+static enum ctl_exit end_hold(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_ask(ctl, ASK(CLUSTER_RESUME, NULL, CLIENT_TARGET_LEADER), &response);
+    ctl_free(response);
+    return rv;
+}
+
+static size_t count_rows(const struct losses *l, const char *action)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(l->rows); i++) {
+        count += strcmp(losses_text(json_array_get(l->rows, i), "action"), action) == 0;
+    }
+    return count;
+}
+
+/* ---- after persist adopt ---- */
+
+/* The mark is a comment, which every version of the schema can carry. It names the cluster, so an adoption outdates it. */
+#define REBUILT "'rebuilt from a backup of cluster '"
+
+bool resume_mark_rebuilt(PGconn *c)
+{
+    PGresult *result =
+        PQexec(c, "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE holdfast.cluster IS %L', " REBUILT
+                  " || (SELECT cluster_id FROM holdfast.cluster)); END $$");
+    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
+    PQclear(result);
+    return done;
+}
+
+static bool was_rebuilt(const struct ctl_servers *s, const char *old_cluster)
+{
+    for (size_t i = 0; i < s->known.count; i++) {
+        if (postgres_value(s->connections[i],
+                           "SELECT 1 WHERE obj_description('holdfast.cluster'::regclass, "
+                           "'pg_class') = " REBUILT " || $1",
+                           old_cluster, NULL, 0) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns whether the leader of the restored cluster answers. */
+static bool ask_leader(struct losses *l, bool *on_hold)
+{
+    struct ctl *ctl = l->ctl;
+    Holdfast__Response *response;
+    const char *wrong;
+    char id[CTL_CLUSTER_SIZE] = "";
+    if (ctl_text(ctl, "cluster-key-file") == NULL ||
+        ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response, &wrong) !=
+            CTL_OK) {
+        return false;
+    }
+    const Holdfast__NodeStatusResult *leader = response->node_status;
+    if (leader->cluster_id.len == LINK_CLUSTER_ID_SIZE) {
+        cluster_id_format(leader->cluster_id.data, id);
+    }
+    *on_hold = leader->on_hold_since_ms != 0;
+    l->format = leader->format;
+    ctl_free(response);
+    return strcasecmp(id, ctl_text(ctl, "cluster-id")) == 0;
+}
+
+enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *s,
+                                          const char *old_cluster)
+{
+    struct ctl *ctl = l->ctl;
+    enum output_format format = ctl->output.format;
+    enum resume_outcome outcome = RESUME_UNSETTLED;
+    bool on_hold;
+    ctl->output.format = OUTPUT_TABLE; /* a refusal must not print a second JSON document */
+    if (!ask_leader(l, &on_hold) || losses_read(l, s) != CTL_OK || settle(l) != CTL_OK) {
+        json_array_clear(l->rows);
+    } else if (on_hold && l->any) {
+        outcome = RESUME_LOSSES;
+    } else if (on_hold && was_rebuilt(s, old_cluster)) {
+        outcome = RESUME_REBUILT;
+    } else if (!on_hold || end_hold(ctl) == CTL_OK) {
+        outcome = RESUME_SELLING;
+    }
+    ctl->output.format = format;
+    return outcome;
+}
+
+void resume_explain(const struct losses *l, enum resume_outcome outcome)
+{
+    switch (outcome) {
+    case RESUME_SELLING:
+        return;
+    case RESUME_UNSETTLED:
+        ctl_say("the database is adopted, but the losses are not settled, and a restored cluster "
+                "accepts no orders until they are");
+        ctl_hint("holdfastctl cluster resume, with an admin credential, while the cluster runs");
+        return;
+    case RESUME_LOSSES:
+        ctl_say("the cluster stays on hold, because the old cluster made changes after the "
+                "backup; %zu of them need your decision",
+                count_rows(l, "manual"));
+        break;
+    case RESUME_REBUILT:
+        ctl_say("the cluster stays on hold, because the database was rebuilt from a backup and "
+                "cannot tell what happened afterwards");
+        break;
+    }
+    ctl_hint("holdfastctl cluster resume");
+}
+
+/* ---- cluster resume ---- */
+
+static enum ctl_exit check_adopted(struct ctl *ctl, const struct ctl_servers *s)
+{
+    char ours[CTL_CLUSTER_SIZE], theirs[CTL_CLUSTER_SIZE];
+    enum ctl_exit rv = ctl_read_cluster(ctl, ours);
+    for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
+        servers_read_cluster(s->connections[i], theirs);
+        if (theirs[0] != '\0' && strcmp(ours, theirs) != 0) {
+            ctl_say("the database belongs to cluster %s, so its losses are not known yet: nothing "
+                    "was changed",
+                    theirs);
+            ctl_hint("holdfastctl persist adopt FILE --cluster-id %s", ours);
+            rv = CTL_REFUSED;
+        }
+    }
+    return rv;
+}
+
+/* Reads the losses, unless there is no database to ask. */
+static enum ctl_exit read_losses(struct losses *l, bool has_database, bool *asked)
+{
+    struct ctl *ctl = l->ctl;
+    struct ctl_servers s;
+    *asked = false;
+    if (ctl_given(ctl, "no-postgres")) {
+        return ctl_value(ctl, "postgres-url")->explicit
+                   ? ctl_usage(ctl, "--no-postgres and --postgres-url exclude each other")
+                   : CTL_OK;
+    }
+    enum ctl_exit rv = servers_given(ctl, false, &s);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (s.known.count == 0) {
+        servers_release(&s);
+        return has_database ? ctl_usage(ctl, "the nodes have a database: give --postgres-url, or "
+                                             "--no-postgres if it is lost")
+                            : CTL_OK;
+    }
+    rv = servers_connect(ctl, CONNECT_READ, SERVERS_HOLD_ROWS, &s);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    *asked = true;
+    rv = check_adopted(ctl, &s);
+    rv = rv == CTL_OK ? losses_read(l, &s) : rv;
+    servers_release(&s);
+    return rv;
+}
+
+static void say_unknown(const struct losses *l, bool asked)
+{
+    char time[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(l->backup.time_ms, time);
+    if (!asked) {
+        ctl_say("the backup ends at %s. Without PostgreSQL, holdfast cannot know which orders, "
+                "payments, refunds and staff changes came later, and their units would be sold "
+                "again",
+                time);
+    } else {
+        ctl_say("the backup ends at %s, and PostgreSQL knows of %s. holdfast cannot know what "
+                "reached neither of them, nor who joined a waiting line later%s",
+                time, l->any ? "the later changes in the list" : "no later change",
+                l->format < 4 ? ", nor later denials and revoked credentials" : "");
+    }
+    ctl_say("compare with the payment platform's payments since then, and take their units off "
+            "sale with 'sku write-off'");
+}
+
+static enum ctl_exit resume(struct losses *l, bool has_database, const char *cluster)
+{
+    struct ctl *ctl = l->ctl;
+    bool asked;
+    enum ctl_exit rv = read_losses(l, has_database, &asked);
+    rv = rv == CTL_OK ? settle(l) : rv;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    losses_print(l);
+    say_unknown(l, asked);
+    if (l->dry) {
+        return CTL_OK;
+    }
+    rv = ctl_confirm(ctl, cluster,
+                     "selling resumes, and manual changes that you have not repeated stay lost");
+    rv = rv == CTL_OK ? end_hold(ctl) : rv;
+    if (rv == CTL_OK) {
+        ctl_say("the cluster accepts orders again");
+    }
+    return rv;
+}
+
+enum ctl_exit cluster_resume(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    struct losses l;
+    char cluster[CTL_CLUSTER_SIZE];
+    enum ctl_exit rv = ctl_read_cluster(ctl, cluster);
+    rv = rv == CTL_OK ? ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response) : rv;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    const Holdfast__NodeStatusResult *leader = response->node_status;
+    losses_init(
+        &l, ctl,
+        (struct backup_point){.time_ms = leader->on_hold_since_ms, .new_index = leader->last_index},
+        ctl_given(ctl, "dry-run"));
+    l.format = leader->format;
+    if (leader->on_hold_since_ms != 0) {
+        rv = resume(&l, leader->persister_configured, cluster);
+    } else {
+        losses_print(&l);
+        ctl_say("the cluster is not on hold: there is nothing to do");
+    }
+    losses_close(&l);
+    ctl_free(response);
+    return rv;
+}

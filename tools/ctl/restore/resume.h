@@ -1,0 +1,24 @@
+/* resume: the steps between a restore and selling, which `persist adopt` and `cluster resume` share. */
+#ifndef TOOLS_CTL_RESTORE_RESUME_H
+#define TOOLS_CTL_RESTORE_RESUME_H
+
+#include "tools/ctl/restore/losses.h"
+
+enum resume_outcome {
+    RESUME_SELLING,
+    RESUME_UNSETTLED, /* the cluster could not be reached, or refused a command */
+    RESUME_LOSSES,
+    RESUME_REBUILT, /* a database was rebuilt from a backup, so it would not know of losses */
+};
+
+/* Settles the losses after the databases have been adopted, and ends the hold if there are none. The caller has
+ * initialized l and prints its rows. */
+enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *s,
+                                          const char *old_cluster);
+/* Says what is left to do. */
+void resume_explain(const struct losses *l, enum resume_outcome outcome);
+
+/* Marks a database that is rebuilt from a backup, until the next adoption. Returns whether that was done. */
+bool resume_mark_rebuilt(PGconn *c);
+
+#endif
