@@ -11,6 +11,7 @@
 
 #include "server/start/replay_database.h"
 #include "tools/ctl/backup/restore.h"
+#include "tools/ctl/restore/resume.h"
 
 #define NO_SERVER UINT8_MAX
 
@@ -202,9 +203,10 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
     }
     if (!is_behind(&database, point)) {
         *outcome = loaded ? "restored" : "unchanged";
-        return CTL_OK;
+        return loaded ? resume_mark_rebuilt(servers) : CTL_OK;
     }
     *outcome = loaded ? "restored" : "rolled forward";
     rv = refuse_if_in_use(servers);
+    rv = rv == CTL_OK ? resume_mark_rebuilt(servers) : rv;
     return rv == CTL_OK ? roll_forward(ctl, servers, point, &database) : rv;
 }

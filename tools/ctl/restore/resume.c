@@ -40,14 +40,23 @@ static size_t count_rows(const struct losses *l, const char *action)
 /* The mark is a comment, which every version of the schema can carry. It names the cluster, so an adoption outdates it. */
 #define REBUILT "'rebuilt from a backup of cluster '"
 
-bool resume_mark_rebuilt(PGconn *c)
+enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s)
 {
-    PGresult *result =
-        PQexec(c, "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE holdfast.cluster IS %L', " REBUILT
-                  " || (SELECT cluster_id FROM holdfast.cluster)); END $$");
-    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
-    PQclear(result);
-    return done;
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
+        PGconn *c = s->connections[i];
+        PGresult *result = PQexec(
+            c, "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE holdfast.cluster IS %L', " REBUILT
+               " || (SELECT cluster_id FROM holdfast.cluster)); END $$");
+        if (PQresultStatus(result) != PGRES_COMMAND_OK) {
+            const char *why = PQerrorMessage(c);
+            ctl_say("the database cannot be marked as rebuilt: %.*s", (int)strcspn(why, "\n"), why);
+            ctl_hint("the same command with the URL of the schema's owner");
+            rv = CTL_FAILURE;
+        }
+        PQclear(result);
+    }
+    return rv;
 }
 
 static bool was_rebuilt(const struct ctl_servers *s, const char *old_cluster)

@@ -18,7 +18,7 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
 /* Says what is left to do. */
 void resume_explain(const struct losses *l, enum resume_outcome outcome);
 
-/* Marks a database that is rebuilt from a backup, until the next adoption. Returns whether that was done. */
-bool resume_mark_rebuilt(PGconn *c);
+/* Marks databases that are rebuilt from a backup, so that their adoption does not end the hold. */
+enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s);
 
 #endif
