@@ -102,6 +102,10 @@ int options_choose(const struct options *o, const char *const *a, const char *co
  * for a restart. OPTIONS_INVALID: said why; all values are as before. */
 enum options_result options_reload(const struct options *o, int argc, char **argv);
 
+/* For a tool that reads the configuration files of other programs: splits a line "name = value" in place. The
+ * name is returned in lower case with '-', and the value as an OPTION_TEXT gets it. False for other lines. */
+bool options_split_line(char *line, char **name, char **value);
+
 /* A duration as OPTION_DURATION takes it: true, and *ms. */
 bool option_parse_duration(const char *text, uint64_t *ms);
 /* The same of OPTION_SIZE: *size in bytes. */

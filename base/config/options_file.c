@@ -284,6 +284,34 @@ static bool take_line(struct file_pass *pass, char *line)
     return take_option(pass, option_trim(text), separator + 1);
 }
 
+bool options_split_line(char *line, char **name, char **value)
+{
+    char *text = option_trim(line), *separator = strpbrk(text, "=:");
+    if (separator == NULL || strchr(";#[", text[0]) != NULL) {
+        return false;
+    }
+    *separator = '\0';
+    *name = option_trim(text);
+    for (char *c = *name; *c != '\0'; c++) {
+        *c = *c == '_' ? '-' : (char)tolower((unsigned char)*c);
+    }
+    text = separator + 1;
+    char *comment = find_comment(text, ';');
+    if (comment != NULL) {
+        *comment = '\0';
+    }
+    comment = find_comment(text, '#');
+    if (comment != NULL && is_quoted_before(text, comment)) {
+        *comment = '\0';
+    }
+    *value = option_trim(text);
+    if (option_is_quoted(*value)) {
+        (*value)[strlen(*value) - 1] = '\0';
+        (*value)++;
+    }
+    return true;
+}
+
 /* ---- the file ---- */
 
 /* Reads all of it. Returns the text, to be freed, or NULL after saying why. */

@@ -7,12 +7,13 @@ test('bench-checks', find_program('python3'),
   args: [files('test_bench_checks.py'), holdfast_bench, sanitized or cc.get_id() == 'clang' ? ['--sample'] : []],
   depends: holdfastctl,
   suite: 'unit', priority: 2, timeout: 900)
-foreach name : ['host_config', 'parse', 'refusal', 'table', 'output', 'read_json', 'stock_count', 'stock_file', 'sku_alike', 'top']
+foreach name : ['config_archive', 'host_config', 'parse', 'refusal', 'table', 'output', 'read_json', 'stock_count', 'stock_file', 'sku_alike', 'top']
   test('ctl-' + name, executable('test_ctl_' + name, 'test_ctl_' + name + '.c',
     dependencies: [ctl_dep, cmocka]), suite: 'unit')
 endforeach
 test('ctl-key', find_program('python3'), suite: 'unit', args: [files('test_ctl_key.py'), holdfastctl])
 test('ctl-trace', find_program('python3'), suite: 'unit', args: [files('test_ctl_trace.py'), holdfastctl])
+test('ctl-config', find_program('python3'), suite: 'cluster', timeout: 120, args: [files('test_ctl_config.py'), holdfastctl])
 test('ctl-context', find_program('python3'), suite: 'unit', args: [files('test_ctl_context.py'), holdfastctl])
 test('ctl-check', find_program('python3'), suite: 'unit', args: [files('test_ctl_check.py'), holdfastctl], depends: [holdfastd, holdfast_gateway])
 test('ctl-pages', find_program('python3'), suite: 'unit', timeout: 120,

@@ -5,6 +5,9 @@
 /* A row of a table in a macro would be taken for a block of statements. */
 /* clang-format off */
 #define CONTEXT_OPERAND(help, kind) {"NAME", CTL_CONTEXT, NULL, help, .flags = (kind)}
+#define PASSPHRASE_FILE \
+    {"passphrase-file", CTL_FILE, "FILE", \
+     "file whose first line is the passphrase; default: ask at the terminal"}
 /* clang-format on */
 
 /* The lines of the texts stay as they are printed. */
@@ -58,6 +61,43 @@ static const struct ctl_command rows[] = {
      "holdfastctl context remove shop\n",
      OPERANDS(CONTEXT_OPERAND("context name", CTL_REQUIRED)),
      .role = CTL_LOCAL, .run = context_remove},
+
+    {"config export", "save keys and configuration in an encrypted file",
+     "Saves /etc/holdfast and every file that its .ini files refer to, such as keys,\n"
+     "credentials, secrets, password files and certificates, with their modes and owners. The\n"
+     "export is encrypted with a passphrase of at least 12 characters and has mode 0600. Run\n"
+     "the command as root on every host, and again after each change.\n"
+     "\n"
+     "The output lists what was included. If a file cannot be read, the command names it and\n"
+     "exits with status 1. An existing FILE is replaced only if it is an earlier export and the\n"
+     "new export is complete.",
+     "holdfastctl config export host-1.config\n"
+     "holdfastctl config export host-1.config /root/shop.key --passphrase-file /root/passphrase\n",
+     OPERANDS(
+       {"FILE", CTL_FILE, NULL, "file to write", .flags = CTL_REQUIRED},
+       {"PATH", CTL_FILE, NULL, "additional files or directories to include",
+        .flags = CTL_REPEATED}),
+     OPTIONS(
+       PASSPHRASE_FILE,
+       {"config-dir", CTL_DIRECTORY, "DIR", "directory of the configuration files",
+        .initial = "/etc/holdfast"}),
+     .role = CTL_LOCAL, .run = config_export},
+    {"config import", "restore keys and configuration from an export",
+     "Writes the files of 'config export' to their original paths, with their modes and owners.\n"
+     "Run it as root after you have installed the package, which creates the service accounts.\n"
+     "\n"
+     "The command asks for confirmation only if it would replace a file with different content.\n"
+     "It changes nothing if the passphrase is wrong, if FILE is damaged, or if a path leads\n"
+     "through a symbolic link.",
+     "holdfastctl config import host-1.config --dry-run\n"
+     "holdfastctl config import host-1.config\n"
+     "holdfastctl config import host-1.config --root /mnt --confirm replace\n",
+     OPERANDS({"FILE", CTL_FILE, NULL, "file that 'config export' wrote", .flags = CTL_REQUIRED}),
+     OPTIONS(
+       PASSPHRASE_FILE,
+       {"root", CTL_DIRECTORY, "DIR", "write the files below this directory", .initial = "/"},
+       {"dry-run", CTL_FLAG, NULL, "list the files without changing anything"}),
+     .role = CTL_LOCAL, .severe = true, .run = config_import},
 
     {"check", "check this host before a start or a change",
      "Checks the configuration of the installed programs, the data directory and its disk, the\n"

@@ -67,6 +67,7 @@ const struct ctl_shared_options ctl_shared_options[CTL_SHARED] = {
 const struct ctl_group ctl_groups[] = {
     {"demo", "run a complete cluster on this machine"},
     {"context", "manage saved connection settings"},
+    {"config", "export and import this host's keys and configuration"},
     {"sku", "manage products and their stock"},
     {"sale", "manage sales, their offers and their draws"},
     {"page", "customize the sale page"},

@@ -1,0 +1,163 @@
+#!/usr/bin/env python3
+"""holdfastctl config export and config import, on files in a temporary directory. Usage: test_ctl_config.py HOLDFASTCTL"""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from terminal import Terminal  # noqa: E402
+
+CTL = os.path.abspath(sys.argv.pop(1))
+OK, FAILURE, USAGE = range(3)
+PASSPHRASE = "correct horse battery"
+ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+REFERENCED = ("root key", "pgpass", "ca.pem", "relay.url", "relay.pgpass", "servers", "b.key", "words/de.json")
+
+
+def write(path, text, mode=0o600):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text, encoding="utf-8")
+    path.chmod(mode)
+
+
+def tree(top):
+    """Mode, owner, group and content of everything below a directory."""
+    return {str(p.relative_to(top)): (p.stat().st_mode, p.stat().st_uid, p.stat().st_gid, p.is_file() and p.read_bytes())
+            for p in top.rglob("*")}
+
+
+class Config(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.base = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())).resolve()
+        cls.host, cls.file, cls.passphrase = cls.base / "host", cls.base / "export", cls.base / "passphrase"
+        cls.etc, other = cls.host / "etc", cls.host / "other"
+        write(cls.passphrase, PASSPHRASE + "\n")
+        for name in REFERENCED:
+            write(other / name, f"content of {name}")
+        write(other / "relay.url", f"host=db passfile={other}/relay.pgpass sslrootcert=system\n")
+        write(other / "servers", f"# c host=c sslkey={other}/none\nb postgresql://db2/shop?sslkey={other}/b%2Ekey\n")
+        write(cls.etc / "node.ini", f"""[holdfastd]
+Root_Key_File = "{other}/root key" # quoted
+postgres-url = postgresql://db/shop?passfile={other}/pgpass&sslrootcert={other}/words/../ca.pem ; a comment
+postgres-servers-file: {other}//servers
+; cluster-key-file = {other}/none
+data-dir = {other}/none
+""", 0o644)
+        write(cls.etc / "more/gateway.ini", f"words-dir = {other}/words\r\ntrace-file = {other}/none\r\n", 0o640)
+        write(cls.etc / "relay.ini", f"postgres-url-file = {other}/relay.url\n")
+        write(cls.etc / "empty", "")
+        write(cls.host / "shop.key", "given as an operand")
+        write(cls.base / "target", "behind a link")
+        (cls.etc / "link").symlink_to(cls.base / "target")
+        cls.etc.chmod(0o750)
+        if os.geteuid() == 0:
+            shutil.chown(other / "pgpass", "daemon", "daemon")
+            os.chown(other / "b.key", 54321, 54321)  # no name
+        cls.expected = tree(cls.host)
+        write(other / "unrelated", "nothing refers to this")
+        cls.exported = cls.ctl(OK, "export", cls.file, "host/shop.key", "--config-dir", cls.etc)
+
+    @classmethod
+    def ctl(cls, status, *words, says="", passphrase=None):
+        """Returns the result for each path."""
+        done = subprocess.run([CTL, "config", *words, "--passphrase-file", passphrase or cls.passphrase, "-o", "json"],
+                              capture_output=True, text=True, env=ENVIRONMENT, cwd=cls.base,
+                              stdin=subprocess.DEVNULL, check=False)
+        assert done.returncode == status and says in done.stderr, done
+        return {row["path"]: row["result"] for row in json.loads(done.stdout or "[]")}
+
+    def setUp(self):
+        self.root = pathlib.Path(tempfile.mkdtemp(dir=self.base))
+        self.new_host = self.root / self.host.relative_to("/")
+
+    def restore(self, status, *words, **more):
+        return self.ctl(status, "import", self.file, "--root", self.root, *words, **more)
+
+    def test_round_trip(self):
+        self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
+        self.assertLessEqual({f"{self.host}/other/{name}" for name in REFERENCED}, set(self.exported))
+        self.assertEqual({self.restore(OK, "--dry-run")[path] for path in self.exported}, {"create"})
+        self.assertEqual(tree(self.root), {})
+        self.restore(OK)
+        self.assertEqual(tree(self.new_host), self.expected)
+
+    def test_files_that_exist(self):
+        etc, outside = self.new_host / "etc", self.root / "outside"
+        shutil.copytree(self.host, self.new_host, ignore=shutil.ignore_patterns("unrelated"))
+        for path in (etc / "node.ini", self.root / "usr/share/doc/holdfast/examples/node.ini"):
+            write(path, "an unedited example")
+        write(etc / "relay.ini", "edited")
+        write(outside, "must stay")
+        (etc / "link").unlink()
+        (etc / "link").symlink_to(outside)
+        (etc / "empty").chmod(0o666)
+        etc.chmod(0o755)
+        before = tree(self.root)
+        results = self.restore(USAGE, says="2 files with different content")
+        names = ("node.ini", "relay.ini", "link", "empty", "more/gateway.ini")
+        self.assertEqual([results[str(self.etc / name)] for name in names],
+                         ["update", "replace", "replace", "update", "unchanged"])
+        self.assertEqual(tree(self.root), before)
+        self.restore(OK, "--confirm", "replace")
+        self.assertEqual(tree(self.new_host), self.expected)
+        self.assertEqual(outside.read_text(), "must stay")
+
+    def test_a_link_in_place_of_a_directory(self):
+        self.new_host.mkdir(parents=True)
+        (self.root / "outside").mkdir()
+        (self.new_host / "other").symlink_to(self.root / "outside")
+        before = tree(self.root)
+        self.restore(FAILURE, "--yes", says="other: it is a symbolic link")
+        self.assertEqual(tree(self.root), before)
+
+    def test_a_wrong_passphrase_and_a_truncated_file(self):
+        write(self.base / "wrong", "not the passphrase")
+        self.restore(FAILURE, passphrase=self.base / "wrong", says="the passphrase is wrong")
+        (self.base / "short").write_bytes(self.file.read_bytes()[:-1])
+        self.ctl(FAILURE, "import", self.base / "short", "--root", self.root, says="damaged or truncated")
+        self.assertEqual(tree(self.root), {})
+
+    def test_what_cannot_be_read(self):
+        file = self.root / "export"
+        write(self.root / "node.ini", f"root-key-file = {self.root}/missing\n")
+        os.mkfifo(self.root / "pipe")
+        with open(self.root / "large", "wb") as large:
+            large.truncate(17 << 20)
+        results = self.ctl(FAILURE, "export", file, "--config-dir", self.root, says="1 file, and 3 paths could not be read")
+        self.assertEqual(set(results), {str(self.root), f"{self.root}/node.ini"})
+        before = file.read_bytes()
+        self.ctl(FAILURE, "export", file, "--config-dir", self.root, says=f"missing, named in {self.root}/node.ini")
+        self.assertEqual(file.read_bytes(), before)
+
+    def test_refusals(self):
+        self.ctl(USAGE, "export", self.host / "shop.key", "--config-dir", self.etc, says="is not an earlier export")
+        self.ctl(FAILURE, "export", self.root / "export", "--config-dir", self.root, says="no file was found")
+        write(self.base / "weak", "short")
+        self.ctl(USAGE, "export", self.root / "export", "--config-dir", self.etc, passphrase=self.base / "weak",
+                 says="at least 12")
+        self.assertEqual(tree(self.root), {})
+
+    def test_at_a_terminal(self):
+        """The new export replaces an earlier one in the same directory, and does not contain it."""
+        file = self.root / "export"
+        shutil.copy(self.file, file)
+        write(self.root / "key", "a key")
+        for again, status in (("another passphrase", USAGE), (PASSPHRASE, OK)):
+            terminal = Terminal([CTL, "config", "export", str(file), "--config-dir", str(self.root)], ENVIRONMENT)
+            terminal.wait_for("Passphrase: ")
+            terminal.type(PASSPHRASE + "\n")
+            self.assertNotIn(PASSPHRASE, terminal.wait_for("Passphrase again: "))
+            terminal.type(again + "\n")
+            self.assertEqual(terminal.finish()[0], status)
+        self.assertEqual(self.ctl(OK, "import", file, "--dry-run"),
+                         {str(self.root): "unchanged", f"{self.root}/key": "unchanged"})
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
