@@ -286,10 +286,10 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         return pay_reply(e, slot, (enum result)returnable_at(e, listed)->result, r);
     }
     if (!anew && is_paid_by(e, slot, in)) { /* the platform may tell of refunds without the order */
-        if (refunded > 0 && !event_room_for(e, 3)) {
+        if (refunded > 0 && (!event_room_for(e, 3) ||
+                             payment_refund_paid(e, slot, refunded) == RESULT_BACKLOG_FULL)) {
             return RESULT_BACKLOG_FULL;
         }
-        payment_refund_paid(e, slot, refunded);
         return pay_reply(e, slot, RESULT_OK, r);
     }
     struct judgement j = judge(e, slot, c, refunded, anew);
@@ -317,7 +317,7 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         r->flags |= payment_flags(e, in);
     }
     if (refunded > 0 && j.result == RESULT_OK) {
-        payment_refund_paid(e, slot, refunded);
+        CHECK(payment_refund_paid(e, slot, refunded) == RESULT_OK); /* a part: see judge */
     }
     return pay_reply(e, slot, j.result, r);
 }

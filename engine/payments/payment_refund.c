@@ -120,10 +120,10 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, 
     return order_refund(e, &refund, r);
 }
 
-void payment_refund_paid(struct engine *e, uint32_t order, int64_t total)
+enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total)
 {
     struct reply unused = e->blank;
-    CHECK(refund_up_to(e, order, total, (struct str){"", 0}, &unused) == RESULT_OK);
+    return refund_up_to(e, order, total, (struct str){"", 0}, &unused);
 }
 
 /* The order that the payment paid. 0: none in memory; then id, if it is not 0, may have left it. */

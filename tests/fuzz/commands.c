@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/check.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "proto/record/audit.h"
@@ -32,14 +31,6 @@ static struct command init_command(void)
     return c;
 }
 
-size_t commands_encode_init(uint8_t *out, size_t size)
-{
-    struct command c = init_command();
-    size_t n = command_encode(&c, out, size);
-    CHECK(n > 0);
-    return n;
-}
-
 static struct command_sale sale(void)
 {
     struct command_sale s = {.id = T("s"),
@@ -63,8 +54,7 @@ static struct command_sale sale(void)
 
 bool commands_example(unsigned i, struct command *c)
 {
-    /* The first order below is placed by the first command of batch 7 in the target that
-     * applies. */
+    /* The first order below is placed by the first command of batch 7 in state.c. */
     const uint64_t order = order_id_make(7, 0, 0);
     memset(c, 0, sizeof *c);
     c->scope = T("k:shop");

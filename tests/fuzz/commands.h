@@ -13,7 +13,4 @@ struct command;
 /* The i-th, in an order in which they can happen; false: there are no more. Texts live for ever. */
 bool commands_example(unsigned i, struct command *c);
 
-/* COMMAND_INIT with limits so small that they are reached; encoded into out. Returns the size. */
-size_t commands_encode_init(uint8_t *out, size_t size);
-
 #endif

@@ -705,6 +705,9 @@ static size_t machine_command(struct prng *prng, void *machine, uint64_t id, int
             command_kind_is(c.kind, KIND_TAKES_CONDITION)) {
             c.if_version = id % 2 == 0 ? COMMAND_IF_PRESENT : 1 + id / 2 % 3;
         }
+        if (engine_format(m->engine) >= 4) {
+            sim_machine_staff(id * 8 + i, &c);
+        }
         size_t size = command_encode(&c, bytes, sizeof bytes);
         if (size > 0) { /* 0: an order that does not exist, say */
             (void)batch_add(&b, bytes, size);

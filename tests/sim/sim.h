@@ -243,7 +243,8 @@ struct sim_stats {
         database_waits, database_faults, database_restarts, database_fail_overs,
         database_brought_back, database_made_good, database_repeated, database_acks,
         database_checked, database_pruned, replies_compared;
-    uint64_t clock_worst_ms; /* of all seeds, the largest */
+    uint64_t audit_entries, revocations; /* of the engine that came furthest */
+    uint64_t clock_worst_ms;             /* of all seeds, the largest */
 };
 
 struct sim {

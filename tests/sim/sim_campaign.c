@@ -263,6 +263,9 @@ static bool is_toothless(const struct sim_campaign *c, const struct sim_stats *t
                         "a leader that leaves a stuck disk");
     never |= says_never(t->database_fail_overs > 0 && t->database_repeated == 0,
                         "events written again that the database had lost");
+    never |= says_never(c->options->machine->engine != NULL &&
+                            (t->audit_entries == 0 || t->revocations == 0),
+                        "commands of format 4: authors and revocations");
     return never;
 }
 
@@ -291,6 +294,10 @@ static int report(const struct sim_campaign *c, uint64_t wall_us)
     print_faults(c, &t);
     print_stats(&t);
     sim_database_print(&t);
+    if (c->options->machine->engine != NULL) {
+        printf("audit entries %llu, credentials revoked %llu\n",
+               (unsigned long long)t.audit_entries, (unsigned long long)t.revocations);
+    }
     CHECK(!unfinished || shared->violations_count > 0);
     return is_toothless(c, &t) || shared->violations_count > 0 ? 1 : 0;
 }

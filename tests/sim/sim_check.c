@@ -20,6 +20,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/views.h"
 #include "raft/driver_internal.h"
 #include "tests/sim/sim_database.h"
 #include "tests/sim/sim_trace.h"
@@ -97,12 +98,24 @@ void sim_check_digest(struct sim_node *n, uint64_t index, uint64_t digest)
     }
 }
 
+static void count_audit_log(struct sim_stats *stats, const struct engine *e)
+{
+    struct audit_view newest;
+    if (engine_read_audit_log(e, 0, &newest, 1) == 1 && newest.number > stats->audit_entries) {
+        stats->audit_entries = newest.number;
+        stats->revocations = engine_revocations(e);
+    }
+}
+
 void sim_check_answers(struct sim_node *n, uint64_t index, uint64_t answers)
 {
     struct sim_history_entry *e = history_entry(n->sim, index);
     if (!e->has_answers) {
         e->has_answers = true;
         e->answers = answers;
+        if (n->sim->options.machine->engine != NULL) {
+            count_audit_log(&n->sim->stats, n->sim->options.machine->engine(n->machine));
+        }
     } else if (e->answers != answers) {
         sim_violation(n->sim, "node %u answers %llu differently", n->index + 1,
                       (unsigned long long)index);

@@ -65,4 +65,8 @@ uint64_t sim_machine_old_order(struct prng *prng, struct order_view *order);
 /* The recall of an order that this engine does not have. False: none was found. */
 bool sim_machine_recall(struct prng *prng, const struct engine *e, struct command *c);
 
+/* sim_staff.c. Once format 4 is in force: gives some commands an author, and replaces a few by those of that format.
+ * number: different for each command. */
+void sim_machine_staff(uint64_t number, struct command *c);
+
 #endif

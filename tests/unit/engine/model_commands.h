@@ -70,7 +70,7 @@ bool model_condition_holds(struct model *m, const struct command *c, struct repl
 enum result model_payment_refund(struct model *m, const struct command *c, struct reply *r);
 /* What went back of the payment that the command reports, as far as that was said before. */
 int64_t model_refunded_before(struct model *m, const struct command *c);
-void model_refund_paid(struct model *m, int order, int64_t total);
+enum result model_refund_paid(struct model *m, int order, int64_t total);
 /* Before the limit of what is remembered of refunds goes up. */
 void model_refunds_forget(struct model *m);
 /* model_archive.c */

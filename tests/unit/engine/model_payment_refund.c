@@ -124,10 +124,10 @@ static enum result refund_order(struct model *m, int order, int64_t total, struc
     return result;
 }
 
-void model_refund_paid(struct model *m, int order, int64_t total)
+enum result model_refund_paid(struct model *m, int order, int64_t total)
 {
     struct reply unused = {0};
-    CHECK(refund_order(m, order, total, STR_LITERAL(""), &unused) == RESULT_OK);
+    return refund_order(m, order, total, STR_LITERAL(""), &unused);
 }
 
 static enum result refund_listed_part(struct model *m, const struct command *c, int payment,

@@ -450,7 +450,9 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         if (told_before > 0 && !model_room_beside_margin(m, 3)) {
             return RESULT_BACKLOG_FULL;
         }
-        model_refund_paid(m, order, told_before);
+        if (model_refund_paid(m, order, told_before) == RESULT_BACKLOG_FULL) {
+            return RESULT_BACKLOG_FULL;
+        }
         model_order_reply(o, r);
         return RESULT_OK;
     }
@@ -496,7 +498,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
     if (gift && refusal == RESULT_OK) { /* it was told of when it was placed */
         o->payment = c->key;
         if (refunded > 0) {
-            model_refund_paid(m, order, refunded);
+            CHECK(model_refund_paid(m, order, refunded) == RESULT_OK);
         }
         return pay_reply(m, o, refusal, r);
     }
@@ -517,7 +519,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         r->flags |= model_payment_flags(m, c);
     }
     if (refunded > 0 && refusal == RESULT_OK) {
-        model_refund_paid(m, order, refunded);
+        CHECK(model_refund_paid(m, order, refunded) == RESULT_OK);
     }
     return pay_reply(m, o, refusal, r);
 }
