@@ -57,7 +57,7 @@ struct courier {
     struct sending sendings[COURIER_SLOTS];
     struct outbox_shard shards[SHARDS_MAX];
     struct outbox_notes notes;
-    struct rest rest;
+    struct backoff backoff;
     uint64_t answers;                 /* that the sink ever gave */
     uint64_t answers_then;            /* the same, when it was last away or silent */
     uint64_t undelivered;             /* rows */
@@ -173,7 +173,7 @@ static bool was_moved(const struct courier *c)
 
 static enum session read_events(struct courier *c, uint64_t now_ms)
 {
-    bool resting = rest_left_ms(&c->rest, now_ms) > 0;
+    bool resting = rest_left_ms(&c->backoff.tried, now_ms) > 0;
     if (now_ms >= c->due_ms && !resting && read_due(c, now_ms) < 0) {
         return SESSION_FAILED;
     }
@@ -195,10 +195,19 @@ static enum session read_events(struct courier *c, uint64_t now_ms)
 
 /* ---- send ---- */
 
+static uint32_t take_event(struct courier *c, uint64_t now_ms)
+{
+    if (rest_left_ms(&c->backoff.all, now_ms) > 0) {
+        return WINDOW_NONE;
+    }
+    return rest_left_ms(&c->backoff.tried, now_ms) > 0 ? window_take_untried(c->window)
+                                                       : window_take(c->window);
+}
+
 static void send_events(struct courier *c, uint64_t now_ms)
 {
     uint32_t slot;
-    while (rest_left_ms(&c->rest, now_ms) == 0 && (slot = window_take(c->window)) != WINDOW_NONE) {
+    while ((slot = take_event(c, now_ms)) != WINDOW_NONE) {
         struct sending *s = &c->sendings[slot];
         FAILPOINT("relay/send", "an event is to be sent");
         s->sent_ns = clock_monotonic_ns();
@@ -247,25 +256,26 @@ static void put_back(struct courier *c, const struct answer *a, uint64_t now_ms)
 {
     char what[16];
     bool others_go = c->answers > c->answers_then && !is_about_sink(a);
+    bool blames_sink = is_about_sink(a) || window_is_untried(c->window, a->slot);
     c->answers_then = c->answers;
     window_return(c->window, a->slot);
     if (others_go) {
         return;
     }
-    if (!c->rest.away) {
+    if (!c->backoff.tried.away) {
         log_warn("sink=%s is unavailable, events wait error=\"%s\"", name_of(c), brief(a, what));
     }
     str_copy(c->away, sizeof c->away, str_from(brief(a, what)));
-    rest_begin(&c->rest, now_ms, a->retry_after_ms);
+    backoff_fail(&c->backoff, now_ms, a->retry_after_ms, blames_sink);
 }
 
 static void end_rest(struct courier *c)
 {
-    if (c->rest.away) {
+    if (c->backoff.tried.away) {
         log_info("sink=%s is available again", name_of(c));
     }
     c->away[0] = '\0';
-    rest_end(&c->rest);
+    backoff_end(&c->backoff);
 }
 
 static void take_answer(struct courier *c, const struct answer *a, uint64_t now_ms)
@@ -299,7 +309,7 @@ static void take_answer(struct courier *c, const struct answer *a, uint64_t now_
     pthread_mutex_lock(&c->lock);
     c->figures.answers[outcome]++;
     c->figures.dead += s->pause_ms == LADDER_END;
-    c->figures.away = c->rest.away;
+    c->figures.away = c->backoff.tried.away;
     histogram_add(&c->figures.duration, clock_monotonic_ns() - s->sent_ns);
     pthread_mutex_unlock(&c->lock);
     if (outcome == OUTCOME_DELIVERED && !s->event->retried) {

@@ -43,6 +43,20 @@ uint64_t rest_left_ms(const struct rest *r, uint64_t now_ms)
     return r->until_ms > now_ms ? r->until_ms - now_ms : 0;
 }
 
+void backoff_fail(struct backoff *b, uint64_t now_ms, uint64_t retry_after_ms, bool blames_sink)
+{
+    rest_begin(&b->tried, now_ms, retry_after_ms);
+    if (blames_sink) {
+        rest_begin(&b->all, now_ms, retry_after_ms);
+    }
+}
+
+void backoff_end(struct backoff *b)
+{
+    rest_end(&b->all); /* A pause that the sink has asked for still holds. */
+    b->tried = (struct rest){.away = false};
+}
+
 bool silence_is_refusal(struct silence *s, uint64_t answers)
 {
     if (s->count == 0 || answers > s->answers) {

@@ -41,6 +41,18 @@ void rest_end(struct rest *r);
 /* How long nothing is to be sent. 0: now. */
 uint64_t rest_left_ms(const struct rest *r, uint64_t now_ms);
 
+/* The pauses of a sink. An event that fails again says little about the sink, because the event may
+ * be the cause. Such failures therefore delay only the events that have failed before. */
+struct backoff {
+    struct rest all;   /* nothing is sent */
+    struct rest tried; /* only untried events are sent; its `away` is that of the sink */
+};
+
+/* An event has failed. blames_sink: it was untried, or the response is about the sink itself. */
+void backoff_fail(struct backoff *b, uint64_t now_ms, uint64_t retry_after_ms, bool blames_sink);
+/* The sink has accepted or refused an event. */
+void backoff_end(struct backoff *b);
+
 /* An event met with silence, or with the answer that the sink is away: is that the sink, or the event? */
 struct silence {
     uint32_t count;

@@ -50,7 +50,6 @@ struct request {
 struct sink_nats {
     struct sink sink;
     struct sink_config config;
-    natsOptions *options;
     size_t server;        /* of those that the URL names: the one to try first */
     natsConnection *conn; /* NULL: none */
     natsSubscription *replies;
@@ -177,14 +176,33 @@ static natsStatus subscribe(struct sink_nats *s)
     return rv == NATS_OK && find_refusal(s) != NULL ? NATS_NOT_PERMITTED : rv;
 }
 
-/* The options for one of the URL's servers. */
-static natsStatus choose_server(struct sink_nats *s, size_t i)
+static natsStatus secure(natsOptions *o, const struct sink_config *c, const char *host)
+{
+    natsStatus rv = natsOptions_SetSecure(o, true);
+    if (rv == NATS_OK && c->ca_file != NULL) {
+        rv = natsOptions_LoadCATrustedCertificates(o, c->ca_file);
+    }
+    return rv == NATS_OK ? natsOptions_SetExpectedHostname(o, host) : rv;
+}
+
+/* Creates the options for one connection to server i of the URL. The caller destroys them, also after a failure.
+ *
+ * Options must never be changed after they were used. They share their SSL context with the connection, which libnats
+ * frees later on its own threads, and a setter silently replaces a shared context with one that lacks our certificates. */
+static natsStatus create_options(const struct sink_config *c, size_t i, natsOptions **o)
 {
     struct nats_server server;
-    nats_server_at(s->config.url, i, &server);
-    natsStatus rv = natsOptions_SetURL(s->options, server.url);
-    return rv == NATS_OK && server.secure ? natsOptions_SetExpectedHostname(s->options, server.host)
-                                          : rv;
+    nats_server_at(c->url, i, &server);
+    natsStatus rv = natsOptions_Create(o);
+    rv = rv == NATS_OK ? natsOptions_SetURL(*o, server.url) : rv;
+    rv = rv == NATS_OK ? natsOptions_SetName(*o, "holdfast-relay") : rv;
+    rv = rv == NATS_OK ? natsOptions_SetTimeout(*o, CONNECT_TIMEOUT_MS) : rv;
+    rv = rv == NATS_OK ? natsOptions_SetPingInterval(*o, PING_INTERVAL_MS) : rv;
+    rv = rv == NATS_OK ? natsOptions_SetMaxPingsOut(*o, PINGS_OUT_MAX) : rv;
+    rv = rv == NATS_OK ? natsOptions_SetWriteDeadline(*o, WRITE_DEADLINE_MS) : rv;
+    /* We connect again ourselves: what was under way is told at once then. */
+    rv = rv == NATS_OK ? natsOptions_SetAllowReconnect(*o, false) : rv;
+    return rv == NATS_OK && server.secure ? secure(*o, c, server.host) : rv;
 }
 
 static bool connect_now(struct sink_nats *s)
@@ -194,8 +212,10 @@ static bool connect_now(struct sink_nats *s)
     natsStatus rv = NATS_OK;
     for (size_t i = 0; i < count && (i == 0 || clock_monotonic_ms() < end_ms); i++) {
         s->ended = true; /* nobody else is there yet */
-        rv = choose_server(s, s->server);
-        rv = rv == NATS_OK ? natsConnection_Connect(&s->conn, s->options) : rv;
+        natsOptions *options = NULL;
+        rv = create_options(&s->config, s->server, &options);
+        rv = rv == NATS_OK ? natsConnection_Connect(&s->conn, options) : rv;
+        natsOptions_Destroy(options); /* The connection has a copy. */
         rv = rv == NATS_OK ? subscribe(s) : rv;
         if (rv == NATS_OK) {
             return true;
@@ -345,20 +365,11 @@ static void close_sink(struct sink *sink)
 {
     struct sink_nats *s = container_of(sink, struct sink_nats, sink);
     disconnect(s);
-    natsOptions_Destroy(s->options);
     pthread_cond_destroy(&s->news);
     pthread_mutex_destroy(&s->lock);
     free(s->requests);
     free(s->answers);
     free(s);
-}
-
-static natsStatus secure(natsOptions *o, const struct sink_config *c)
-{
-    natsStatus rv = natsOptions_SetSecure(o, true);
-    return rv == NATS_OK && c->ca_file != NULL
-               ? natsOptions_LoadCATrustedCertificates(o, c->ca_file)
-               : rv;
 }
 
 struct sink *sink_nats_open(const struct sink_config *config, char error[static SINK_ERROR_SIZE])
@@ -379,17 +390,10 @@ struct sink *sink_nats_open(const struct sink_config *config, char error[static 
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->news, &monotonic);
     pthread_condattr_destroy(&monotonic);
+    natsOptions *options = NULL; /* only to report a bad URL or certificate file now */
     natsStatus rv =
-        nats_servers_are_good(config->url) ? natsOptions_Create(&s->options) : NATS_INVALID_ARG;
-    rv = rv == NATS_OK ? natsOptions_SetName(s->options, "holdfast-relay") : rv;
-    rv = rv == NATS_OK ? natsOptions_SetTimeout(s->options, CONNECT_TIMEOUT_MS) : rv;
-    rv = rv == NATS_OK ? natsOptions_SetPingInterval(s->options, PING_INTERVAL_MS) : rv;
-    rv = rv == NATS_OK ? natsOptions_SetMaxPingsOut(s->options, PINGS_OUT_MAX) : rv;
-    rv = rv == NATS_OK ? natsOptions_SetWriteDeadline(s->options, WRITE_DEADLINE_MS) : rv;
-    /* We connect again ourselves: what was under way is told at once then. */
-    rv = rv == NATS_OK ? natsOptions_SetAllowReconnect(s->options, false) : rv;
-    rv = rv == NATS_OK && strncmp(config->url, "tls:", 4) == 0 ? secure(s->options, config) : rv;
-    rv = rv == NATS_OK ? choose_server(s, 0) : rv;
+        nats_servers_are_good(config->url) ? create_options(config, 0, &options) : NATS_INVALID_ARG;
+    natsOptions_Destroy(options);
     if (rv != NATS_OK) {
         snprintf(error, SINK_ERROR_SIZE, "NATS: %s", natsStatus_GetText(rv));
         close_sink(&s->sink);

@@ -19,6 +19,7 @@ struct entry {
     uint32_t next_in_bucket, next_in_shard, next; /* next: free or to note */
     enum window_state state;
     bool retried;
+    bool returned; /* at least once */
 };
 
 struct list {
@@ -38,6 +39,7 @@ struct window {
     struct list free, passed;
     uint32_t *ready, ready_count; /* a binary heap by turn */
     int64_t last_turn;
+    bool probing; /* an event was returned, and none was settled since */
     struct shard shards[SHARDS_MAX];
 };
 
@@ -77,16 +79,20 @@ static void swap_ready(struct window *w, uint32_t a, uint32_t b)
     w->ready[b] = slot;
 }
 
+static void move_up(struct window *w, uint32_t at)
+{
+    for (; at > 0 && goes_before(w, at, (at - 1) / 2); at = (at - 1) / 2) {
+        swap_ready(w, at, (at - 1) / 2);
+    }
+}
+
 static void ready_add(struct window *w, uint32_t slot, int64_t turn)
 {
     w->entries[slot].state = WINDOW_READY;
     w->entries[slot].turn = turn;
     w->last_turn = turn > w->last_turn ? turn : w->last_turn;
-    uint32_t at = w->ready_count++;
-    w->ready[at] = slot;
-    for (; at > 0 && goes_before(w, at, (at - 1) / 2); at = (at - 1) / 2) {
-        swap_ready(w, at, (at - 1) / 2);
-    }
+    w->ready[w->ready_count] = slot;
+    move_up(w, w->ready_count++);
 }
 
 static uint32_t ready_pop(struct window *w)
@@ -105,6 +111,27 @@ static uint32_t ready_pop(struct window *w)
         swap_ready(w, at, child);
         at = child;
     }
+}
+
+/* Moves the newest untried event to the top of the heap. Returns false if none is ready. The newest
+ * is the best probe, because events that fail for the same reason are often neighbours. */
+static bool promote_untried(struct window *w)
+{
+    struct entry *newest = NULL;
+    uint32_t newest_at = 0;
+    for (uint32_t at = 0; at < w->ready_count; at++) {
+        struct entry *e = &w->entries[w->ready[at]];
+        if (window_is_untried(w, w->ready[at]) &&
+            (newest == NULL || e->sequence > newest->sequence)) {
+            newest = e;
+            newest_at = at;
+        }
+    }
+    if (newest != NULL) {
+        newest->turn = INT64_MIN;
+        move_up(w, newest_at);
+    }
+    return newest != NULL;
 }
 
 /* ---- life ---- */
@@ -142,6 +169,7 @@ void window_clear(struct window *w)
     w->used = w->in_flight = w->ready_count = 0;
     w->in_flight_limit = 1;
     w->last_turn = 0;
+    w->probing = false;
     w->free = w->passed = empty;
     for (uint32_t i = 0; i < w->slots_count; i++) {
         w->entries[i].state = WINDOW_FREE;
@@ -273,11 +301,13 @@ uint32_t window_add_retry(struct window *w, uint32_t shard, int64_t sequence, ui
 
 /* ---- what is sent ---- */
 
-uint32_t window_take(struct window *w)
+bool window_is_untried(const struct window *w, uint32_t slot)
 {
-    if (w->in_flight >= w->in_flight_limit) {
-        return WINDOW_NONE;
-    }
+    return !w->entries[slot].retried && !w->entries[slot].returned;
+}
+
+static uint32_t take_first(struct window *w)
+{
     uint32_t slot = ready_pop(w);
     if (slot != WINDOW_NONE) {
         CHECK(w->entries[slot].state == WINDOW_READY);
@@ -285,6 +315,22 @@ uint32_t window_take(struct window *w)
         w->in_flight++;
     }
     return slot;
+}
+
+uint32_t window_take(struct window *w)
+{
+    if (w->in_flight >= w->in_flight_limit) {
+        return WINDOW_NONE;
+    }
+    if (w->probing) {
+        (void)promote_untried(w);
+    }
+    return take_first(w);
+}
+
+uint32_t window_take_untried(struct window *w)
+{
+    return w->in_flight < w->in_flight_limit && promote_untried(w) ? take_first(w) : WINDOW_NONE;
 }
 
 uint32_t window_in_flight(const struct window *w)
@@ -297,7 +343,9 @@ static void land(struct window *w, uint32_t slot, enum window_state state)
     CHECK(slot < w->slots_count && w->entries[slot].state == WINDOW_SENT);
     w->entries[slot].state = state;
     w->in_flight--;
+    w->probing = state == WINDOW_READY;
     if (state == WINDOW_READY) {
+        w->entries[slot].returned = true;
         w->in_flight_limit = 1;
         ready_add(w, slot, w->last_turn + 1);
         return;

@@ -68,8 +68,13 @@ uint32_t window_add_retry(struct window *w, uint32_t shard, int64_t sequence, ui
 /* ---- what is sent ---- */
 
 /* An event to send now, the oldest first, so that cursors follow closely; WINDOW_NONE: none may go.
- */
+ * After an event was returned, and until one is settled, the newest untried event goes first: it
+ * shows whether the sink is away or only fails on some events. */
 uint32_t window_take(struct window *w);
+/* Like window_take, but takes only an untried event. */
+uint32_t window_take_untried(struct window *w);
+/* Whether the event was never returned and does not come from `undelivered`. */
+bool window_is_untried(const struct window *w, uint32_t slot);
 uint32_t window_in_flight(const struct window *w);
 void window_deliver(struct window *w, uint32_t slot);
 void window_refuse(struct window *w, uint32_t slot);

@@ -76,6 +76,7 @@ foreach name, tests : {
   'events': ['test_events_arrive', 'test_replay', 'test_sinks_come_and_go', 'test_certificates_are_verified', 'test_credentials',
              'test_ends_when_asked', 'test_rights_as_documented'],
   'refused': ['test_one_order_is_refused', 'test_dead_events', 'test_one_event_gets_no_answer', 'test_one_event_gets_502',
+    'test_failing_orders_do_not_block_others',
               'test_too_many_refusals', 'test_an_event_that_was_deleted'],
   'away': ['test_a_sink_that_is_away', 'test_retry_after_is_honoured', 'test_nobody_is_there_yet', 'test_gone'],
   'hangs': ['test_a_relay_that_hangs', 'test_a_long_answer_keeps_the_sink'],

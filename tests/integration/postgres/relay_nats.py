@@ -5,6 +5,7 @@
 """
 import json
 import os
+import shutil
 import signal
 import sys
 
@@ -183,6 +184,24 @@ def test_credentials_and_certificates(outbox):
             relay.wait_for("sink=good cannot be served: NATS: ")
             os.rename(hidden, files[0])
             eventually("it is served", lambda: relay.metric("holdfast_outbox_serving", sink="good") == 1)
+
+
+def test_each_connection_has_new_options(outbox):
+    """Failed connections leave nothing behind: the next one trusts what the certificate file contains by then."""
+    users = {"deaf": {"publish": ["holdfast.>"], "subscribe": {"deny": ["_INBOX.>"]}},
+             "relay": {"publish": ["holdfast.>"], "subscribe": ["_INBOX.>"]}}
+    with Certificate() as files, Certificate() as trusted, NatsServer(tls=files, users=users) as server:
+        server.make_stream(allow_direct=True)
+        # The relay tries the servers of a list without a pause, while libnats still frees the previous connection.
+        servers = [f"{user}:{user}@localhost:{server.port}" for user in ("deaf", "deaf", "deaf", "relay")]
+        outbox.add_sink("bus", "tls://" + ",".join(servers), secret=None)
+        relay = outbox.relay("--ca-file", trusted[0])
+        outbox.emit(10)
+        relay.wait_for("sink=bus is unavailable, events wait error=.*SSL")
+        shutil.copyfile(files[0], trusted[1])
+        os.rename(trusted[1], trusted[0])
+        outbox.wait_until_noted("bus")
+        check(server.messages(), 10)
 
 
 if __name__ == "__main__":

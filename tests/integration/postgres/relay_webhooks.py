@@ -208,6 +208,25 @@ def test_one_event_gets_502(outbox):
     outbox.wait_until_noted("points")
 
 
+def test_failing_orders_do_not_block_others(outbox):
+    """Three orders get 503. An event that arrives while the relay waits is the next one that it sends."""
+    tried = []
+
+    def behave(_, event):
+        tried.append(event["sequence"])
+        if len(tried) == 3:
+            outbox.last += 100  # Other events, which the sink does not want, have used these numbers.
+            outbox.emit(1, orders=1000)
+        return 503 if event["sequence"] <= 3 else 200
+    receiver = Receiver(behave=behave)
+    outbox.add_sink("points", receiver.url)
+    outbox.emit(3)
+    outbox.relay()
+    eventually("the fourth request", lambda: len(tried) >= 4)
+    assert sorted(tried[:4]) == [1, 2, 3, 104], tried
+    receiver.wait_for(1)
+
+
 def test_gone(outbox):
     """410 disables the sink; enabled again it goes on where it was."""
     gone = threading.Event()

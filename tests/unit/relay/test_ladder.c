@@ -89,9 +89,34 @@ static void test_status(void **state)
     }
 }
 
+static void test_repeated_failures_do_not_delay_untried_events(void **state)
+{
+    (void)state;
+    struct backoff b = {.all = {.away = false}};
+    uint64_t now_ms = 1000;
+    backoff_fail(&b, now_ms, 0, true);
+    assert_int_equal(rest_left_ms(&b.all, now_ms), REST_MIN_MS);
+    for (int i = 0; i < 10; i++) {
+        now_ms += rest_left_ms(&b.tried, now_ms);
+        backoff_fail(&b, now_ms, 0, false);
+        assert_int_equal(rest_left_ms(&b.all, now_ms), 0);
+    }
+    assert_int_equal(rest_left_ms(&b.tried, now_ms), REST_MAX_MS);
+    backoff_fail(&b, now_ms, 0, true);
+    assert_int_equal(rest_left_ms(&b.all, now_ms), 2 * REST_MIN_MS);
+
+    /* A success ends the long pause, but not one that the sink has asked for. */
+    backoff_fail(&b, now_ms, 5000, true);
+    backoff_end(&b);
+    assert_false(b.tried.away);
+    assert_int_equal(rest_left_ms(&b.tried, now_ms), 0);
+    assert_int_equal(rest_left_ms(&b.all, now_ms), 5000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_repeated_failures_do_not_delay_untried_events),
         cmocka_unit_test(test_ladder),
         cmocka_unit_test(test_rest),
         cmocka_unit_test(test_silence),

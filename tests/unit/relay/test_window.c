@@ -300,6 +300,38 @@ static void test_retries(void **state)
     window_destroy(w);
 }
 
+static void test_probes_are_untried_events(void **state)
+{
+    (void)state;
+    struct window *w = window_create(8, 4);
+    uint32_t failing = window_add(w, 0, 10, 1, false);
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(window_take(w), failing);
+        window_return(w, failing);
+    }
+    uint32_t refused_before = window_add_retry(w, 0, 5, 2);
+    window_add(w, 0, 11, 1, false); /* It must wait for the failing event of its order. */
+    assert_int_equal(window_take_untried(w), WINDOW_NONE);
+
+    uint32_t oldest = window_add(w, 0, 40, 3, false);
+    uint32_t middle = window_add(w, 0, 41, 4, false);
+    uint32_t newer = window_add(w, 0, 42, 5, false);
+    uint32_t newest = window_add(w, 0, 43, 6, false);
+    assert_int_equal(window_take(w), newest);
+    assert_int_equal(window_take_untried(w), WINDOW_NONE); /* one probe at a time */
+    window_return(w, newest);
+    assert_int_equal(window_take_untried(w), newer);
+    window_deliver(w, newer);
+
+    /* The sink responds, so the oldest events go first again. */
+    const uint32_t rest[] = {refused_before, failing, oldest, middle, newest};
+    for (size_t i = 0; i < ARRAY_COUNT(rest); i++) {
+        assert_int_equal(window_take(w), rest[i]);
+        window_refuse(w, rest[i]);
+    }
+    window_destroy(w);
+}
+
 /* A full window over many rounds: nothing is lost or mixed up when slots are used again, and
  * everything forgotten is forgotten. */
 static void test_rounds(void **state)
@@ -342,6 +374,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_order_of_things),
         cmocka_unit_test(test_retries),
+        cmocka_unit_test(test_probes_are_untried_events),
         cmocka_unit_test(test_rounds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
