@@ -556,6 +556,11 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t id)
     if (p != NULL) {
         *p = (struct driver_peer){.id = id};
     }
+    if (id == d->lost_leader_id && d->now_ms < d->lost_leader_ms + DRIVER_QUICK_DURATION_MS) {
+        /* It is back so soon that the network broke, and not its process. */
+        driver_quick_end(d);
+        d->quick_not_before_ms = d->now_ms + DRIVER_QUICK_PAUSE_MS;
+    }
     if (d->unwilling) {
         driver_send_note(d, id, MESSAGE_WILLING, 0, 0);
     }
@@ -572,8 +577,12 @@ void driver_peer_disconnected(struct driver *d, uint64_t now_ms, uint64_t id)
     }
     if (d->config.quick_failover && d->core.state == RAFT_FOLLOWER &&
         driver_get_state(d).leader_id == id && d->install.phase == INSTALL_IDLE) {
-        raft_set_election_timeout(&d->core, DRIVER_QUICK_TIMEOUT_MS);
-        d->quick_until_ms = d->now_ms + DRIVER_QUICK_DURATION_MS;
+        d->lost_leader_id = id;
+        d->lost_leader_ms = d->now_ms;
+        if (d->now_ms >= d->quick_not_before_ms) {
+            raft_set_election_timeout(&d->core, DRIVER_QUICK_TIMEOUT_MS);
+            d->quick_until_ms = d->now_ms + DRIVER_QUICK_DURATION_MS;
+        }
     }
     driver_end_event(d);
 }

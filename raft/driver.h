@@ -94,6 +94,7 @@ struct driver_config {
 #define DRIVER_GATHER_MS          5u  /* between entries to a peer that no majority waits for */
 #define DRIVER_QUICK_TIMEOUT_MS   40u /* election timeout when the leader's connection closed */
 #define DRIVER_QUICK_DURATION_MS  600u
+#define DRIVER_QUICK_PAUSE_MS     2000u /* without that timeout, after such a leader was back */
 #define DRIVER_INSTALL_TIMEOUT_MS 600000u
 /* bytes of entries applied in one go, then the caller gets his turn */
 #define DRIVER_APPLY_SIZE_MAX     (1u << 20)
@@ -150,7 +151,9 @@ uint64_t driver_deadline_ms(const struct driver *d);
 
 /* Both directions to the peer stand, or no longer do. When it was the leader that was lost and
  * quick_failover is set, the election timeout shrinks for a moment: a closed connection means a
- * dead process most of the time. Only timing changes, so safety does not depend on the guess. */
+ * dead process most of the time. Only timing changes, so safety does not depend on the guess. After
+ * a wrong guess it is not made for a while, or a network that keeps resetting connections would
+ * depose every leader. */
 void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t id);
 void driver_peer_disconnected(struct driver *d, uint64_t now_ms, uint64_t id);
 

@@ -133,6 +133,8 @@ struct driver {
 
     /* Quick fail-over: the short election timeout ends at this time; 0: not in force. */
     uint64_t quick_until_ms;
+    uint64_t quick_not_before_ms;
+    uint64_t lost_leader_id, lost_leader_ms; /* the last time that the leader's connection closed */
     struct driver_peer peers[REPLICA_MEMBERS_MAX * 2];
 
     /* Checkpoints and installs. */

@@ -456,6 +456,7 @@ static void receive_core(struct driver *d, uint64_t from_id, const struct messag
     case MESSAGE_PING:
     case MESSAGE_PONG:
     case MESSAGE_HELLO:
+    case MESSAGE_INVITE:
         refuse(d, from_id, "it is the transport's");
         break;
     }

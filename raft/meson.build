@@ -10,7 +10,7 @@ raft_sources = files(
   'driver_start.c',
   'entry_times.c', 'install.c', 'log_cache.c', 'log/log_seed.c', 'membership.c', 'read_index.c',
   'message.c',
-  'transport.c',
+  'transport.c', 'transport_connection.c', 'transport_route.c',
   'log/wal.c',
   'log/wal_core.c',
   'log/wal_flight.c',

@@ -1,20 +1,18 @@
 /* transport: messages between the nodes of one group, over authenticated links.
  *
- * What it owns: one outgoing link per peer (we send on it), the newest incoming link per peer (we
- * receive on it), reconnecting, liveness of idle connections. What it refuses: to queue for a peer
- * that is away, to retry, to believe an identity that a message claims.
+ * What it owns: one outgoing link per peer, the newest incoming link per peer, reconnecting,
+ * liveness of idle connections. Either link is enough for both directions, unless the peer runs a
+ * release that needs both. What it refuses: to queue for a peer that is away, to retry, to believe
+ * an identity that a message claims.
  *
- * Guarantees to the driver (raft.md calls them guard 1): per peer, messages arrive in the order
- * sent, none twice, and after a newer connection of a peer counts nothing of an older one is
- * delivered. Messages may be lost, whole: Raft sends again.
- *
- * Why accept order decides which connection is newer: a connection can only deliver a frame after
- * it answered our nonce, so we had accepted it before its peer began the next one.
+ * Guarantees to the driver (guard 1): per peer, messages arrive in the order sent and none twice,
+ * whichever links they take; transport_route.c explains why. Messages may be lost, whole: Raft
+ * sends again.
  *
  * A peer that cannot read the format in force here, or needs one that we cannot read, is refused:
  * its messages are not delivered, nothing is sent to it, and the log says which side to upgrade.
  *
- * Failure modes: a peer that cannot be reached is tried again for ever, 50 ms to 1 s apart; a full
+ * Failure modes: a peer that cannot be reached is tried again for ever, 20 ms to 1 s apart; a full
  * output queue drops the message; a malformed message closes that connection with a log line. All
  * on the loop's thread. No callback is made from within a call into the transport. */
 #ifndef RAFT_TRANSPORT_H
@@ -31,7 +29,7 @@
 #define TRANSPORT_PEERS_MAX        16u
 #define TRANSPORT_CONNECTIONS_MAX  64u /* incoming, handshakes under way included */
 #define TRANSPORT_OUTPUT_SIZE_MAX  (64u << 20)
-#define TRANSPORT_BACKOFF_MIN_MS   50u
+#define TRANSPORT_BACKOFF_MIN_MS   20u
 #define TRANSPORT_BACKOFF_MAX_MS   1000u
 #define TRANSPORT_PING_INTERVAL_MS 500u
 #define TRANSPORT_IDLE_TIMEOUT_MS  2000u
@@ -42,9 +40,8 @@ struct transport_callbacks {
     void (*message)(void *ctx, uint64_t from_id, const struct message *m);
     /* Both directions stand. */
     void (*peer_connected)(void *ctx, uint64_t id);
-    /* After peer_connected: either direction closed (promptly on FIN or RST), or the peer was
-     * removed. The two alternate. A newer connection that replaces an older one is no
-     * disconnection. */
+    /* After peer_connected: the link of either direction closed (promptly on FIN or RST) or was
+     * replaced, or the peer was removed. The two alternate. */
     void (*peer_disconnected)(void *ctx, uint64_t id);
     /* A node that has proved its id but was not added connects, and says that it listens on
      * `address`: a leader that wants to add us, before we know any configuration. May call

@@ -87,6 +87,10 @@ foreach name, tests : {
     depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'faults', timeout: 300)
 endforeach
 
+# All Raft connections are reset several times a second.
+test('resets', find_program('python3'), args: [files('resets.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # Wrong clocks under real nodes. The long form: tests/integration/cluster/clock.py build --jumps 200
 foreach part : [['clock', ['leaders_wall_clock_jumps', 'all_clocks_step', 'all_hosts_are_suspended', 'elected_with_a_wrong_clock']],
                 ['clock-restart', ['restart_of_all']]]

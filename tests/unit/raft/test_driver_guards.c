@@ -333,6 +333,30 @@ static void test_quick_failover(void **state)
     world_destroy(w);
 }
 
+/* The leader's connection is reset again and again. Only the first reset is taken for a crash. */
+static void test_no_quick_failover_after_a_reset(void **state)
+{
+    (void)state;
+    struct world *w = follower(2, 0);
+    driver_peer_connected(w->driver, w->now_ms, 1);
+    receive_append(w, 1, 1, 1, 1, 1, NULL);
+    make_durable(w);
+    for (int i = 0; i < 30; i++) {
+        driver_peer_disconnected(w->driver, w->now_ms, 1);
+        assert_int_equal(w->driver->core.election_timeout, i == 0 ? DRIVER_QUICK_TIMEOUT_MS : 500);
+        w->now_ms += 30;
+        driver_peer_connected(w->driver, w->now_ms, 1);
+        assert_int_equal(w->driver->core.election_timeout, 500);
+        w->now_ms += 120;
+        receive_append(w, 1, 1, 1, 1, 1, NULL);
+    }
+    w->now_ms += DRIVER_QUICK_PAUSE_MS;
+    receive_append(w, 1, 1, 1, 1, 1, NULL);
+    driver_peer_disconnected(w->driver, w->now_ms, 1);
+    assert_int_equal(w->driver->core.election_timeout, DRIVER_QUICK_TIMEOUT_MS);
+    world_destroy(w);
+}
+
 static const struct sent *refused_pre_vote(struct world *w)
 {
     receive_vote_request(w, 3, 5, 1);
@@ -396,6 +420,7 @@ int main(void)
         cmocka_unit_test(test_joins_log_and_checkpoint),
         cmocka_unit_test(test_only_voter_begins_a_new_term),
         cmocka_unit_test(test_quick_failover),
+        cmocka_unit_test(test_no_quick_failover_after_a_reset),
         cmocka_unit_test(test_refused_pre_vote_tells_the_term),
         cmocka_unit_test(test_refuses_impossible_messages),
     };

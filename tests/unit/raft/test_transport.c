@@ -36,6 +36,7 @@ struct node {
     bool state[NODES + 1];            /* by peer id: as told */
     bool broken_alternation;
     unsigned strangers;
+    unsigned clock_samples;
     char stranger_address[64];
     bool accept_strangers;
     struct format_range formats;
@@ -91,6 +92,20 @@ static void on_stranger(void *ctx, uint64_t id, const char *address)
     }
 }
 
+static void on_clock_read(void *ctx, struct replica_clock *clock)
+{
+    (void)ctx;
+    clock->monotonic_ns = clock_monotonic_ns();
+}
+
+static void on_clock_sample(void *ctx, uint64_t id, const struct replica_clock *clock,
+                            uint64_t sent_ns, uint64_t received_ns)
+{
+    (void)id;
+    assert_in_range(clock->monotonic_ns, sent_ns, received_ns);
+    ((struct node *)ctx)->clock_samples++;
+}
+
 static void on_closed(void *ctx)
 {
     ((struct node *)ctx)->closed = true;
@@ -133,8 +148,8 @@ static void node_start_on(struct fixture *f, uint64_t id, uint16_t port)
                                       .formats = n->formats,
                                       .idle_timeout_ms = f->idle_timeout_ms};
     config.identity.id = id;
-    const struct transport_callbacks callbacks = {on_message, on_connected, on_disconnected,
-                                                  on_stranger};
+    const struct transport_callbacks callbacks = {on_message,  on_connected,  on_disconnected,
+                                                  on_stranger, on_clock_read, on_clock_sample};
     assert_int_equal(transport_create(&config, &callbacks, n, &n->transport), 0);
     snprintf(n->address, sizeof n->address, "127.0.0.1:%u", transport_port(n->transport));
 }
@@ -219,6 +234,31 @@ static size_t receive_some(int fd, void *data, size_t size)
     return n > 0 ? (size_t)n : 0;
 }
 
+/* Reads one whole frame. Its message borrows from a buffer that the next call overwrites. */
+static struct message raw_receive(struct fixture *f, struct raw *r)
+{
+    static _Alignas(8) uint8_t frame[512];
+    struct message m;
+    size_t got = 0;
+    RUN_UNTIL(f, (got += receive_some(r->fd, frame + got, 8 - got)) == 8);
+    size_t size = load_u32(frame);
+    assert_true(size % 8 == 0 && 8 + size <= sizeof frame);
+    RUN_UNTIL(f, (got += receive_some(r->fd, frame + got, 8 + size - got)) == 8 + size);
+    assert_int_equal(message_decode(frame + 8, size, &m), 0);
+    return m;
+}
+
+/* The next message that is not a ping must be of this kind. */
+static struct message raw_expect(struct fixture *f, struct raw *r, enum message_kind kind)
+{
+    struct message m = raw_receive(f, r);
+    while (m.kind == MESSAGE_PING) {
+        m = raw_receive(f, r);
+    }
+    assert_int_equal(m.kind, kind);
+    return m;
+}
+
 /* Goes as far as knowing the proof, but keeps it. */
 static struct raw raw_begin(struct fixture *f, uint64_t as_id, const struct node *to)
 {
@@ -268,6 +308,69 @@ static void raw_expect_close(struct fixture *f, struct raw *r)
     uint8_t bytes[256];
     RUN_UNTIL(f, receive_some(r->fd, bytes, sizeof bytes) == SIZE_MAX);
     close(r->fd);
+}
+
+static void raw_note(struct raw *r, enum message_kind kind, uint64_t seq)
+{
+    raw_message(r, &(struct message_out){.kind = kind, .term = 1, .seq = seq});
+}
+
+static void raw_hello(struct raw *r, bool two_way)
+{
+    raw_message(r, &(struct message_out){.kind = MESSAGE_HELLO,
+                                         .seq = FORMAT_OLDEST,
+                                         .index = FORMAT_NEWEST,
+                                         .two_way = two_way});
+}
+
+/* Returns when node 1 has handled all earlier frames, and checks that it has sent nothing else. */
+static void raw_round_trip(struct fixture *f, struct raw *r)
+{
+    raw_note(r, MESSAGE_PING, 1);
+    raw_expect(f, r, MESSAGE_PONG);
+}
+
+/* A connection from node 2 to node 1, after node 2's hello. */
+static struct raw raw_connect(struct fixture *f, bool two_way)
+{
+    struct raw r = raw_begin(f, 2, &f->nodes[1]);
+    raw_prove(&r);
+    raw_hello(&r, two_way);
+    if (two_way) {
+        assert_true(raw_expect(f, &r, MESSAGE_HELLO).two_way);
+    }
+    return r;
+}
+
+/* A connection from node 1 to node 2, after node 1's hello. Node 2 accepts only this one. */
+static struct raw raw_accept(struct fixture *f)
+{
+    int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof address;
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
+    char text[32];
+    snprintf(text, sizeof text, "127.0.0.1:%u", ntohs(address.sin_port));
+    assert_int_equal(transport_set_peer(f->nodes[1].transport, 2, text), 0);
+    struct raw r;
+    RUN_UNTIL(f, (r.fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) >= 0);
+    close(listener);
+
+    struct link_identity identity = f->identity;
+    identity.id = 2;
+    identity.service = LINK_SERVICE_RAFT;
+    struct link_handshake h = {.peer_id = 0};
+    uint8_t nonce[LINK_NONCE_SIZE] = {2}, hello[LINK_HELLO_SIZE], reply[LINK_SERVER_REPLY_SIZE];
+    size_t got = 0;
+    RUN_UNTIL(f, (got += receive_some(r.fd, hello + got, sizeof hello - got)) == sizeof hello);
+    assert_int_equal(link_handshake_answer(&h, &identity, nonce, hello, reply), LINK_HANDSHAKE_OK);
+    assert_int_equal(send(r.fd, reply, sizeof reply, MSG_NOSIGNAL), sizeof reply);
+    got = 0;
+    RUN_UNTIL(f, (got += receive_some(r.fd, r.proof + got, LINK_MAC_SIZE - got)) == LINK_MAC_SIZE);
+    assert_true(raw_expect(f, &r, MESSAGE_HELLO).two_way);
+    return r;
 }
 
 /* ---- tests ---- */
@@ -456,6 +559,135 @@ static void test_newer_connection_replaces(void **state)
     close(second.fd);
 }
 
+/* Node 1 has a wrong address for node 2, so only node 2 can connect. */
+static void test_one_connection_is_enough(void **state)
+{
+    struct fixture *f = *state;
+    node_start(f, 1);
+    node_start(f, 2);
+    node_start(f, 3);
+    assert_int_equal(transport_set_peer(f->nodes[1].transport, 2, f->nodes[3].address), 0);
+    assert_int_equal(transport_set_peer(f->nodes[2].transport, 1, f->nodes[1].address), 0);
+    RUN_UNTIL(f, f->nodes[1].state[2] && f->nodes[2].state[1]);
+    for (uint64_t seq = 1; seq <= 5000; seq++) {
+        assert_true(send_read(f, 1, 2, seq));
+        assert_true(send_read(f, 2, 1, seq));
+    }
+    RUN_UNTIL(f, f->nodes[1].messages == 5000 && f->nodes[2].messages == 5000);
+    RUN_UNTIL(f, f->nodes[1].clock_samples > 0 && f->nodes[2].clock_samples > 0);
+
+    /* Both queues of the connection are full, and neither direction blocks the other. */
+    struct entries entries;
+    entries_make(&entries, 10);
+    uint64_t sent[] = {0, 5000, 5000};
+    for (uint64_t from = 1; from <= 2; from++) {
+        while (send_entries(f, from, 3 - from, &entries)) {
+            sent[from]++;
+        }
+    }
+    RUN_UNTIL(f, f->nodes[2].messages == sent[1] && f->nodes[1].messages == sent[2]);
+    assert_int_equal(f->nodes[1].disconnected + f->nodes[2].disconnected, 0);
+    entries_free(&entries);
+
+    /* The node that accepted the connection can announce a new format on it. */
+    struct format_range seen;
+    transport_set_formats(f->nodes[1].transport, (struct format_range){2, FORMAT_NEWEST});
+    RUN_UNTIL(f, transport_peer_formats(f->nodes[2].transport, 1, &seen) && seen.oldest == 2);
+}
+
+/* Node 1 invites on the second connection only when the first one is closed. */
+static void test_one_source_at_a_time(void **state)
+{
+    struct fixture *f = *state;
+    node_start(f, 1);
+    struct raw out = raw_accept(f);
+    raw_hello(&out, true);
+    raw_expect(f, &out, MESSAGE_INVITE);
+    struct raw in = raw_connect(f, true);
+    raw_round_trip(f, &in);
+    raw_note(&in, MESSAGE_READ, 2); /* This could overtake messages on the other connection. */
+    raw_expect_close(f, &in);
+    raw_note(&out, MESSAGE_READ, 1);
+    RUN_UNTIL(f, f->nodes[1].seq_last == 1);
+
+    in = raw_connect(f, true);
+    close(out.fd);
+    raw_expect(f, &in, MESSAGE_INVITE);
+    raw_note(&in, MESSAGE_READ, 3);
+    RUN_UNTIL(f, f->nodes[1].seq_last == 3);
+    assert_int_equal(f->nodes[1].messages, 2);
+    close(in.fd);
+}
+
+/* Node 1 sends where it was invited last, and its driver learns that messages may be lost. */
+static void test_messages_follow_the_invitation(void **state)
+{
+    struct fixture *f = *state;
+    node_start(f, 1);
+    struct raw out = raw_accept(f);
+    raw_hello(&out, true);
+    raw_expect(f, &out, MESSAGE_INVITE);
+    assert_false(send_read(f, 1, 2, 1));
+    raw_note(&out, MESSAGE_INVITE, 0);
+    RUN_UNTIL(f, f->nodes[1].connected == 1);
+    struct raw in = raw_connect(f, true);
+    assert_true(send_read(f, 1, 2, 2));
+    assert_int_equal(raw_expect(f, &out, MESSAGE_READ).seq, 2);
+
+    raw_note(&in, MESSAGE_INVITE, 0);
+    RUN_UNTIL(f, f->nodes[1].connected == 2);
+    assert_true(send_read(f, 1, 2, 3));
+    assert_int_equal(raw_expect(f, &in, MESSAGE_READ).seq, 3);
+    close(in.fd);
+    close(out.fd);
+}
+
+/* An earlier release gets nothing but pongs on its own connection, and no invitation at all. */
+static void test_peer_of_an_earlier_release(void **state)
+{
+    struct fixture *f = *state;
+    node_start(f, 1);
+    struct raw out = raw_accept(f);
+    struct raw in = raw_connect(f, false);
+    raw_note(&in, MESSAGE_READ, 1);
+    raw_round_trip(f, &in);
+    assert_int_equal(f->nodes[1].seq_last, 1);
+    raw_note(&out, MESSAGE_PONG, 1);
+    RUN_UNTIL(f, f->nodes[1].connected == 1);
+    assert_true(send_read(f, 1, 2, 1));
+    raw_expect(f, &out, MESSAGE_READ);
+
+    close(out.fd);
+    RUN_UNTIL(f, f->nodes[1].disconnected == 1);
+    assert_false(send_read(f, 1, 2, 2));
+    transport_set_formats(f->nodes[1].transport, (struct format_range){2, FORMAT_NEWEST});
+    raw_round_trip(f, &in);
+    close(in.fd);
+}
+
+/* Node 2 is upgraded and downgraded. What the previous process sent must not arrive late. */
+static void test_peer_changes_its_release(void **state)
+{
+    struct fixture *f = *state;
+    node_start(f, 1);
+    struct raw late = raw_begin(f, 2, &f->nodes[1]);
+    struct raw out = raw_accept(f);
+    raw_hello(&out, true);
+    raw_expect(f, &out, MESSAGE_INVITE);
+    raw_note(&out, MESSAGE_READ, 10);
+    RUN_UNTIL(f, f->nodes[1].seq_last == 10);
+    raw_prove(&late);
+    raw_note(&late, MESSAGE_READ, 5);
+    raw_expect_close(f, &late);
+
+    struct raw in = raw_connect(f, false);
+    raw_expect_close(f, &out);
+    raw_note(&in, MESSAGE_READ, 11);
+    RUN_UNTIL(f, f->nodes[1].seq_last == 11);
+    assert_int_equal(f->nodes[1].messages, 2);
+    close(in.fd);
+}
+
 static void test_malformed_messages(void **state)
 {
     struct fixture *f = *state;
@@ -600,6 +832,8 @@ static void test_silent_peer_is_noticed(void **state)
     assert_int_equal(transport_set_peer(f->nodes[1].transport, 2, f->nodes[2].address), 0);
     struct raw r = raw_begin(f, 2, &f->nodes[1]);
     raw_prove(&r);
+    raw_hello(&r, true);
+    raw_note(&r, MESSAGE_INVITE, 0);
     RUN_UNTIL(f, f->nodes[1].connected == 1);
     RUN_UNTIL(f, f->nodes[1].disconnected == 1);
     raw_expect_close(f, &r);
@@ -696,6 +930,11 @@ int main(void)
         TEST(test_peer_dies_and_returns),
         TEST(test_older_connection_that_opens_later),
         TEST(test_newer_connection_replaces),
+        TEST(test_one_connection_is_enough),
+        TEST(test_one_source_at_a_time),
+        TEST(test_messages_follow_the_invitation),
+        TEST(test_peer_of_an_earlier_release),
+        TEST(test_peer_changes_its_release),
         TEST(test_malformed_messages),
         TEST(test_strangers),
         TEST(test_wrong_key_and_wrong_id),
