@@ -256,6 +256,9 @@ void cluster_warn(const struct cluster_view *v, cluster_problem_cb tell, void *c
             tell(ctx, text);
         }
     }
+    if (v->persist != NULL && v->persist->sinks_suspect) {
+        tell(ctx, CLUSTER_SINKS_SUSPECT);
+    }
     if (v->persist != NULL && v->persist->events_rewritten > 0) {
         char text[256];
         snprintf(text, sizeof text,

@@ -8,6 +8,10 @@
 /* The cluster's time from the wall clocks, either way: somebody must look, because sales open early or late. */
 #define CLUSTER_APART_MS 10000
 
+#define CLUSTER_SINKS_SUSPECT                                                                      \
+    "PostgreSQL has lost data, so webhooks may be missing or outdated: check holdfastctl webhook " \
+    "list, add the missing ones with --from-start, then run holdfastctl webhook clear-warning"
+
 /* Holdfast__Member.role. A spare is only in the list of members: it gets no log and need not run, so nothing is asked of
  * it. */
 enum member_role { MEMBER_SPARE, MEMBER_STANDBY, MEMBER_VOTER };

@@ -62,6 +62,7 @@ static const char *const names[UINT8_MAX + 1] = {
     [AUDIT_WEBHOOK_ENABLE] = "webhook.enable",
     [AUDIT_WEBHOOK_DISABLE] = "webhook.disable",
     [AUDIT_WEBHOOK_REMOVE] = "webhook.remove",
+    [AUDIT_WEBHOOK_CLEAR_WARNING] = "webhook.clear-warning",
     [AUDIT_OUTBOX_RETRY] = "outbox.retry",
     [AUDIT_OUTBOX_SKIP] = "outbox.skip",
     [AUDIT_OUTBOX_REPLAY] = "outbox.replay",

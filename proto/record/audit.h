@@ -39,6 +39,7 @@ enum audit_action {
     AUDIT_PERSIST_ACCEPT_LOSS = 157,
     AUDIT_CLUSTER_RESUME = 158, /* noted by the leader */
     AUDIT_NODE_REBUILD = 159,
+    AUDIT_WEBHOOK_CLEAR_WARNING = 160,
 };
 #define AUDIT_NOTES   128                      /* the first of them */
 #define AUDIT_UNKNOWN "unknown"                /* an action of a newer program */

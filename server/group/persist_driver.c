@@ -22,6 +22,7 @@ struct feed { /* of one server */
     struct persist_loss loss;
     bool look;             /* whether it lacks something that it had acknowledged */
     bool held[SHARDS_MAX]; /* shards that lie there, as it said last in this lead */
+    bool loss_noted;       /* the persister was told of a loss since writing began */
     struct feed *rival;    /* says that it has one of them, too; NULL: none */
     uint32_t disputed;     /* that shard */
 };
@@ -93,6 +94,7 @@ static void opened_cb(void *ctx, const uint64_t *watermarks)
     struct persist_driver *d = opened->driver;
     persist_loss_open(&opened->loss, watermarks, d->shards);
     opened->look = true;
+    opened->loss_noted = false;
     for (uint32_t i = 0; i < d->shards; i++) {
         opened->held[i] = watermarks[i] != SHARD_ELSEWHERE;
         if (opened->held[i] && d->acked[i] > watermarks[i]) {
@@ -222,6 +224,10 @@ static bool is_believed(struct persist_driver *d, const struct engine *e, struct
     enum persist_loss_state state =
         persist_loss_look(&feed->loss, e, d->now_ms, settled ? d->propose : NULL, d->propose_ctx);
     feed->look = state == PERSIST_LOSS_BACK;
+    if (state == PERSIST_LOSS_BACK && settled && !feed->loss_noted) {
+        feed->loss_noted = true;
+        persister_note_loss(d->persisters[feed - d->feeds]);
+    }
     if (state == PERSIST_LOSS_GONE && settled) { /* the persister refuses the server, and says so */
         feed->want = 0;
         persist_loss_forget(&feed->loss);
@@ -347,6 +353,15 @@ uint64_t persist_driver_rewritten_lately(const struct persist_driver *d)
     return count_rewritten(d, d->now_ms > REWRITTEN_TOLD_MS ? d->now_ms - REWRITTEN_TOLD_MS : 0);
 }
 
+bool persist_driver_sinks_suspect(const struct persist_driver *d)
+{
+    struct persister_status status = {.sinks_suspect = false};
+    for (size_t i = 0; d->leading && i < d->count && !status.sinks_suspect; i++) {
+        persister_get_status(d->persisters[i], &status);
+    }
+    return status.sinks_suspect;
+}
+
 /* ---- shards that lie on no server ---- */
 
 static bool is_held(const struct persist_driver *d, uint32_t shard)
@@ -419,6 +434,9 @@ void persist_driver_write_metrics(const struct persist_driver *d, struct text *t
         metrics_single(t, "holdfast_persist_shards_missing", "gauge",
                        "Shards that lie on no PostgreSQL server, as the leader sees it.",
                        persist_driver_write_missing(d, &lines));
+        metrics_single(t, "holdfast_persist_sinks_suspect", "gauge",
+                       "1 if PostgreSQL has lost data and nobody has checked the webhooks since.",
+                       persist_driver_sinks_suspect(d));
         metrics_single(t, "holdfast_persist_rewritten_events_total", "counter",
                        "Events that PostgreSQL had lost, and that were written again.",
                        (double)count_rewritten(d, 0));

@@ -39,6 +39,8 @@ void persist_driver_follow(struct persist_driver *d);
 void persist_driver_step(struct persist_driver *d, struct engine *e, uint64_t now_ms);
 /* Events that the servers had lost, and that were written again since this node runs; 0 when the last loss is a day ago. */
 uint64_t persist_driver_rewritten_lately(const struct persist_driver *d);
+/* Whether this node leads, and a server has lost data since an operator last checked the sinks. */
+bool persist_driver_sinks_suspect(const struct persist_driver *d);
 /* Of one server, from 0 on: false when there is none, or before the start. */
 bool persist_driver_get_status(const struct persist_driver *d, size_t server,
                                struct persister_status *status);

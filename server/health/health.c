@@ -70,6 +70,7 @@ static void put_attentions(const struct node *n, struct text *lines)
                   "the cluster's time is not that of the wall clocks: sales open early or late");
     put_servers_away(g, lines);
     put_rows_missing(g, lines);
+    put_attention(lines, persist_driver_sinks_suspect(g->persist), CLUSTER_SINKS_SUSPECT);
     limits_report_write_lines(g->engine, lines);
 }
 

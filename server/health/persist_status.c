@@ -105,6 +105,7 @@ void persist_status_fill(struct node *n, Holdfast__PersistStatusResult *m, struc
     m->events_next = engine_events_next(g->engine);
     m->lag_ms = persist_lag_ms(n);
     m->events_rewritten = persist_driver_rewritten_lately(g->persist);
+    m->sinks_suspect = persist_driver_sinks_suspect(g->persist);
     m->n_shards = shards;
     m->shards = arena_alloc(arena, (shards + 1) * sizeof(void *));
     for (uint32_t i = 0; i < shards; i++) {

@@ -783,6 +783,10 @@ enum sim_outcome sim_statement_run(struct sim_session *x, const char *sql, size_
     } else if (starts(sql,
                       "SELECT replace(cluster_id::text, '-', ''), shards FROM holdfast.cluster")) {
         return select_cluster(x);
+    } else if (starts(sql, "UPDATE holdfast.cluster SET sinks_suspect_since = ") ||
+               starts(sql, "SELECT 1 FROM holdfast.cluster WHERE sinks_suspect_since ")) {
+        answer_begin(x, 1); /* No row: the simulated database has no sinks. */
+        return STATEMENT_DONE;
     } else if (starts(sql, "SELECT count(*) FROM holdfast.watermark WHERE shard < ")) {
         return select_watermarks(x, sql, true);
     } else if (starts(sql, "SELECT shard, sequence, log_index FROM holdfast.watermark "

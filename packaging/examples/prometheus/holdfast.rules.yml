@@ -134,6 +134,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} shards are stored on no known PostgreSQL server, so their events wait in memory: run holdfastctl persist status"
+      - alert: HoldfastSinksSuspect
+        # Only PostgreSQL stores the sinks, so a lost one has no metrics of its own.
+        expr: holdfast_persist_sinks_suspect == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "PostgreSQL has lost data, so webhooks may be missing: check holdfastctl webhook list"
       - alert: HoldfastArchiveAway
         # Every node reads, so one without a way to PostgreSQL refuses its share.
         expr: holdfast_archive_away == 1

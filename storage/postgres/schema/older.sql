@@ -1,6 +1,8 @@
 -- What tables of earlier releases lack, in the order of schema.sql; and functions that are not there any more, or return something
 -- else now. New databases have nothing of it.
 
+ALTER TABLE IF EXISTS holdfast.cluster
+    ADD COLUMN IF NOT EXISTS sinks_suspect_since timestamptz;
 ALTER TABLE IF EXISTS holdfast.orders
     ADD COLUMN IF NOT EXISTS refunded_amount bigint NOT NULL DEFAULT 0,
     ADD COLUMN IF NOT EXISTS reference text,

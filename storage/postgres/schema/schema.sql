@@ -16,7 +16,10 @@ CREATE TABLE IF NOT EXISTS holdfast.cluster (
     only_row   boolean PRIMARY KEY DEFAULT true CHECK (only_row),
     cluster_id uuid NOT NULL,
     shards     integer NOT NULL CHECK (shards BETWEEN 1 AND 1024),
-    created_at timestamptz NOT NULL DEFAULT now()
+    created_at timestamptz NOT NULL DEFAULT now(),
+    -- When this database was found to have lost data. Only PostgreSQL stores the sinks, so nobody can write them again.
+    -- NULL once an operator has checked them.
+    sinks_suspect_since timestamptz
 );
 
 -- Per shard: all its events up to `sequence` are in the tables below, written in the same transactions that moved it. `term` is the

@@ -142,6 +142,11 @@ void persister_follow(struct persister *p)
     worker_follow(p->worker);
 }
 
+void persister_note_loss(struct persister *p)
+{
+    worker_note_loss(p->worker);
+}
+
 size_t persister_offer(struct persister *p, const struct event_view *events, size_t count)
 {
     if (p->stream == 0 || p->destroying || count == 0) {

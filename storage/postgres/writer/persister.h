@@ -82,6 +82,9 @@ int persister_create(const struct persister_config *config,
 void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors, bool keeps);
 /* It does not any more: pending work is dropped (its transaction may still commit: harmless). */
 void persister_follow(struct persister *p);
+/* The database lacks events that it had acknowledged, so it may have lost sinks, too. The persister records this there
+ * before it writes the events that are offered next, and its status has sinks_suspect until an operator clears it. */
+void persister_note_loss(struct persister *p);
 
 /* Hands over events in sequence order, the first exactly the wanted one, or the one after the last
  * that was taken (anything else is a bug, and aborts). It may be a later one when those before it are
@@ -108,6 +111,7 @@ struct persister_status {
     uint32_t shards; /* that lie there, as last seen while leading */
     struct persister_leaving leaving[PERSISTER_LEAVING_MAX]; /* with several servers; likewise */
     uint32_t leaving_count;
+    bool sinks_suspect; /* see persister_note_loss; as last seen while leading */
 };
 void persister_get_status(const struct persister *p, struct persister_status *out);
 /* holdfast_persist_* families; with several persisters, each sample names the server. */

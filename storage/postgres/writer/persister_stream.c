@@ -475,6 +475,33 @@ static void look(struct stream *s, struct lane_run *run, uint64_t now_ms)
     }
 }
 
+static bool has_sinks_work(const struct stream *s, const struct lane_run *run)
+{
+    if (run->step != RUN_NONE) {
+        return run->step == RUN_SINKS || run->step == RUN_MARK_SINKS;
+    }
+    return run == &s->runs[0] && s->schema >= SCHEMA_SINKS_SUSPECT &&
+           (s->mark_sinks || s->check_sinks);
+}
+
+/* The first lane sets or reads the mark that sinks may be missing, then takes the answer. */
+static void do_sinks_work(struct stream *s, struct lane_run *run, uint64_t now_ms)
+{
+    if (run->step == RUN_NONE) {
+        run->step = s->mark_sinks ? RUN_MARK_SINKS : RUN_SINKS;
+        lane_query(&run->lane,
+                   s->mark_sinks
+                       ? "UPDATE holdfast.cluster SET sinks_suspect_since = now() RETURNING 1"
+                       : "SELECT 1 FROM holdfast.cluster WHERE sinks_suspect_since IS NOT NULL",
+                   NULL, 0, now_ms);
+        return;
+    }
+    s->sinks_suspect = lane_rows(&run->lane) > 0;
+    s->mark_sinks = s->mark_sinks && run->step != RUN_MARK_SINKS;
+    s->check_sinks = false;
+    run->step = RUN_NONE;
+}
+
 static void run_tick(struct stream *s, struct lane_run *run, uint64_t now_ms)
 {
     while (s->state == STREAM_OPEN && run->lane.state == LANE_IDLE) {
@@ -487,8 +514,13 @@ static void run_tick(struct stream *s, struct lane_run *run, uint64_t now_ms)
                 s->missing_until =
                     s->windows[run->window % PERSISTER_WINDOWS].last_sequence + MISSING_MAX;
             }
+            if (run->step == RUN_MARK_SINKS && strcmp(run->lane.sqlstate, "42501") == 0) {
+                s->mark_sinks = false; /* insufficient_privilege: a warning must not stop writing */
+            }
             s->fenced = strcmp(run->lane.sqlstate, "HF001") == 0;
             stream_fail_lane(s, &run->lane);
+        } else if (has_sinks_work(s, run)) {
+            do_sinks_work(s, run, now_ms);
         } else if (run->step == RUN_LOOK ||
                    (run->step == RUN_NONE && s->look && run == &s->runs[0])) {
             look(s, run, now_ms);

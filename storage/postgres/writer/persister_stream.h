@@ -28,6 +28,7 @@ enum schema_version {
     SCHEMA_UNREADABLE = 19,
     SCHEMA_PAYMENT_PARTS = 30,
     SCHEMA_TEXTS = 30, /* what people write in an order besides its reference */
+    SCHEMA_SINKS_SUSPECT = 32,
 };
 
 enum stream_state { STREAM_IDLE, STREAM_STARTING, STREAM_OPEN, STREAM_FAILED };
@@ -46,7 +47,16 @@ enum start_step {
 };
 
 /* The transaction of a lane. BEGIN and COPY are one request when there is nothing in between. */
-enum run_step { RUN_NONE, RUN_BEGIN, RUN_CHANGES, RUN_ELIGIBILITIES, RUN_COPY, RUN_LOOK };
+enum run_step {
+    RUN_NONE,
+    RUN_BEGIN,
+    RUN_CHANGES,
+    RUN_ELIGIBILITIES,
+    RUN_COPY,
+    RUN_LOOK,
+    RUN_SINKS,
+    RUN_MARK_SINKS
+};
 
 struct lane_run {
     struct lane lane;
@@ -104,6 +114,10 @@ struct stream {
     uint64_t escape_until;
     /* up to this sequence an order that changes may have no row */
     uint64_t missing_until;
+    /* holdfast.cluster.sinks_suspect_since. These outlast a stream. */
+    bool mark_sinks;    /* it is to be set, as soon as the first lane has time */
+    bool check_sinks;   /* it is to be read */
+    bool sinks_suspect; /* it was set when it was last read */
     /* counted for good */
     uint64_t transactions;
     struct histogram *duration; /* of transactions, ns */

@@ -36,6 +36,7 @@ struct worker {
         uint64_t term;
         uint64_t *floors; /* for each shard, all before it must be there */
         bool keeps;       /* the engine still has what was acknowledged since */
+        bool lost;        /* worker_note_loss was called since the thread last looked */
         /* events */
         struct persister_queue queue;
         size_t wake_at;       /* the thread wants to be woken at so many */
@@ -64,6 +65,7 @@ struct worker {
     uint64_t whole_end;    /* the last event that it covers */
     uint64_t whole_due_ms; /* when a small window is whole again */
     uint64_t look_at_ms;   /* when to look for other shards */
+    uint64_t sinks_at_ms;  /* when to check whether the sinks are still suspect */
     uint64_t retry_at_ms, backoff_ms;
     bool creating;     /* it was said that the shards' tables are being created */
     bool start_failed; /* the error shown is of a start: over when a start succeeds */
@@ -101,6 +103,14 @@ void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors, bool k
 void worker_follow(struct worker *w)
 {
     give_order(w, false, 0, NULL, false);
+}
+
+void worker_note_loss(struct worker *w)
+{
+    pthread_mutex_lock(&w->mutex);
+    w->shared.lost = true;
+    pthread_mutex_unlock(&w->mutex);
+    persister_thread_wake(w->thread);
 }
 
 size_t worker_offer(struct worker *w, uint64_t stream, const struct event_view *events,
@@ -209,6 +219,8 @@ static bool take_order(struct worker *w, uint64_t now_ms)
     bool changed = w->shared.generation != w->generation;
     w->generation = w->shared.generation;
     w->leading = w->shared.status.leading;
+    w->stream.mark_sinks = w->stream.mark_sinks || w->shared.lost;
+    w->shared.lost = false;
     if (changed) {
         w->term = w->shared.term;
         w->keeps = w->shared.keeps;
@@ -463,6 +475,28 @@ static uint64_t look_around(struct worker *w, uint64_t now_ms)
     return w->look_at_ms;
 }
 
+/* While the sinks are suspect, checks now and then whether an operator has cleared the mark. Returns when to do so
+ * again. */
+static uint64_t watch_sinks(struct worker *w, uint64_t now_ms)
+{
+    struct stream *s = &w->stream;
+    s->sinks_suspect = s->sinks_suspect && s->schema >= SCHEMA_SINKS_SUSPECT;
+    pthread_mutex_lock(&w->mutex);
+    bool changed = w->shared.status.sinks_suspect != s->sinks_suspect;
+    w->shared.status.sinks_suspect = s->sinks_suspect;
+    pthread_mutex_unlock(&w->mutex);
+    if (changed && s->sinks_suspect) {
+        log_warn("persister: PostgreSQL has lost data, so webhooks may be missing: check "
+                 "holdfastctl webhook list (%s)",
+                 w->shared.status.url);
+    }
+    if (s->sinks_suspect && now_ms >= w->sinks_at_ms) {
+        s->check_sinks = true;
+        w->sinks_at_ms = now_ms + PERSISTER_LOOK_MS;
+    }
+    return s->sinks_suspect ? w->sinks_at_ms : UINT64_MAX;
+}
+
 static void publish_leaving(struct worker *w)
 {
     pthread_mutex_lock(&w->mutex);
@@ -500,6 +534,7 @@ static uint64_t advance(struct worker *w, uint32_t ready, uint64_t now_ms)
             return w->leading ? w->retry_at_ms : UINT64_MAX;
         }
         stream_begin(s, w->term, w->floors, now_ms);
+        s->check_sinks = true;
         ready = 0;
     }
     bool opening = s->state == STREAM_STARTING;
@@ -520,6 +555,7 @@ static uint64_t advance(struct worker *w, uint32_t ready, uint64_t now_ms)
         look_again_ms = build_windows(w, now_ms);
         look_again_ms = earlier(look_again_ms, move_the_rest(w, now_ms));
         look_again_ms = earlier(look_again_ms, look_around(w, now_ms));
+        look_again_ms = earlier(look_again_ms, watch_sinks(w, now_ms));
         if (take_persisted(w, now_ms)) { /* there was nothing to write in it: no socket will tell */
             return now_ms;
         }

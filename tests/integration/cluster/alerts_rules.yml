@@ -155,7 +155,15 @@ tests:
     input_series:
       - {series: 'holdfast_persist_shards_missing{job="holdfast-node",instance="a"}', values: '0x12 1x40'}
       - {series: 'holdfast_persist_shards_missing{job="holdfast-node",instance="b"}', values: '0x52'}
+      - {series: 'holdfast_persist_sinks_suspect{job="holdfast-node",instance="a"}', values: '0x12 1x40'}
     alert_rule_test:
+      - {eval_time: 100s, alertname: HoldfastSinksSuspect, exp_alerts: []}
+      - eval_time: 150s
+        alertname: HoldfastSinksSuspect
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast-node, instance: a}
+            exp_annotations:
+              summary: "PostgreSQL has lost data, so webhooks may be missing: check holdfastctl webhook list"
       - {eval_time: 100s, alertname: HoldfastShardMissing, exp_alerts: []}
       - eval_time: 150s
         alertname: HoldfastShardMissing

@@ -67,6 +67,46 @@ def test_standby_lacks_the_newest_orders():
                 cluster.ctl("audit", "--postgres-url", alone)
 
 
+SUSPECT = "webhooks may be missing"
+
+
+def warns_of_webhooks(cluster):
+    return SUSPECT in cluster.ctl("status", check=False).stderr
+
+
+def test_webhooks_are_lost_with_the_database():
+    """The orders come back, but the webhook does not. The warning outlasts the leader, until it is cleared."""
+    with PrivatePostgres() as server:
+        url = server.database("shop")
+        databases = ["--postgres-url", url]
+        ctl(url, "migrate", "up")
+        with Cluster(BUILD, nodes=1, gateway=False, node_options=[*databases, "--shards", "2"]) as cluster:
+            open_shop(cluster)
+            cluster.ctl("webhook", "add", "points", "http://127.0.0.1:9/events", *databases)
+            connections.order(cluster, "ann")
+            wait_persisted(cluster)
+            assert not warns_of_webhooks(cluster) and SUSPECT not in cluster.ctl("webhook", "list", *databases).stderr
+
+            server.sql("DROP DATABASE shop WITH (FORCE)")
+            server.database("shop")
+            ctl(url, "migrate", "up")
+            eventually("the order is back", lambda: server.sql("SELECT count(*) FROM holdfast.orders", url) == "1")
+            cluster.wait("the warning", lambda: warns_of_webhooks(cluster))
+            listed = cluster.ctl("webhook", "list", *databases)
+            assert "points" not in listed.stdout and SUSPECT in listed.stderr, listed
+            assert SUSPECT in cluster.ctl("persist", "status").stderr
+            assert "holdfast_persist_sinks_suspect 1\n" in cluster.ctl("node", "metrics", 1).stdout
+
+            wait_persisted(cluster)
+            cluster.node(1).stop()
+            cluster.node(1).start().process.wait_for(SUSPECT)
+            cluster.wait("the warning after a restart", lambda: warns_of_webhooks(cluster))
+            cluster.ctl("webhook", "clear-warning", *databases)
+            assert SUSPECT not in cluster.ctl("webhook", "list", *databases).stderr
+            cluster.wait("no warning", lambda: not persister(cluster)["sinks_suspect"])
+            assert not warns_of_webhooks(cluster)
+
+
 EVENTS_MAX = 150  # of which memory keeps what new ones leave room for
 
 
@@ -149,6 +189,8 @@ def test_more_is_lost_than_memory_has():
             assert done["accepted"] and 0 < done["lost_from"] < done["lost_to"], done
             assert (done["orders"], done["eligibilities"], done["payments"]) == (6, 1, 1), done
             assert "1 of these orders were paid, and their payments are lost" in said, said
+            assert SUSPECT in said, said
+            cluster.wait("the warning about webhooks", lambda: warns_of_webhooks(cluster))
             assert server.sql("SELECT count(*) FROM holdfast.orders", url) == "8"
             check_rows(cluster, databases)
 

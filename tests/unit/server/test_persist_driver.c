@@ -22,6 +22,7 @@ static struct played {
     uint64_t term;
     uint64_t offered; /* the last event */
     bool away;
+    unsigned losses;                  /* noted */
     struct persister_leaving leaving; /* target "": none */
 } played[2];
 
@@ -46,6 +47,11 @@ void persister_follow(struct persister *p)
 {
     (void)p;
     played[0].term = 0;
+}
+
+void persister_note_loss(struct persister *p)
+{
+    ((struct played *)(void *)p)->losses++;
 }
 
 size_t persister_offer(struct persister *p, const struct event_view *events, size_t count)
@@ -248,6 +254,7 @@ static void test_lost_events_are_written_again(void **unused)
     played[0].callbacks.acked(played[0].ctx, all, 2);
     persist_driver_step(d, e, 10020);
     assert_int_equal(proposals, 1);
+    assert_int_equal(played[0].losses, 0);
 
     played[0].offered = 0;
     played[0].callbacks.opened(played[0].ctx, (const uint64_t[]){0, 0}); /* the copy */
@@ -262,6 +269,7 @@ static void test_lost_events_are_written_again(void **unused)
     persist_driver_step(d, e, 10040);
     assert_int_equal(played[0].offered, 1);
     assert_int_equal(persist_driver_rewritten_lately(d), 1);
+    assert_int_equal(played[0].losses, 1);
     played[0].callbacks.acked(played[0].ctx, all, 2);
     persist_driver_step(d, e, 10050);
     apply_proposal(e, 8);

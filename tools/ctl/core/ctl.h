@@ -267,7 +267,7 @@ ctl_handler keys_add, keys_list, keys_remove;
 ctl_handler credential_create;
 ctl_handler credential_revoke_run;
 ctl_handler webhooks_add, webhooks_list, webhooks_test, webhooks_rotate_secret, webhooks_enable,
-    webhooks_disable, webhooks_remove;
+    webhooks_disable, webhooks_remove, webhooks_clear_warning;
 ctl_handler outbox_list, outbox_retry, outbox_skip, outbox_replay, outbox_prune;
 ctl_handler shards_list, shards_move;
 ctl_handler user_erase;

@@ -255,6 +255,12 @@ static const struct ctl_command rows[] = {
      "holdfastctl webhook remove points --confirm points\n",
      OPERANDS(SINK), OPTIONS(POSTGRES_SERVERS, ONE_SERVER), .role = CTL_OPERATOR, .severe = true,
      .run = webhooks_remove},
+    {"webhook clear-warning", "clear the warning that sinks may be missing",
+     "Sinks are stored only in PostgreSQL. After PostgreSQL has lost data, 'status' therefore\n"
+     "warns that sinks may be missing or outdated. Check 'webhook list', add the missing sinks\n"
+     "with --from-start, and then run this command.",
+     "holdfastctl webhook clear-warning\n",
+     OPTIONS(POSTGRES_SERVERS, ONE_SERVER), .role = CTL_OPERATOR, .run = webhooks_clear_warning},
 
     {"outbox list", "show the delivery progress of each sink",
      "Shows for each sink the event up to which delivery is complete, the number of pending\n"

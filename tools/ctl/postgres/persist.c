@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "net/client/cluster_health.h"
 #include "storage/postgres/schema/migrate.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/note.h"
@@ -41,6 +42,7 @@ static json_t *record_of(const Holdfast__PersistStatusResult *s)
     json_object_set_new(record, "shards", shards);
     json_object_set_new(record, "servers", list_servers(s));
     json_object_set_new(record, "attention", attention);
+    json_object_set_new(record, "sinks_suspect", json_boolean(s->sinks_suspect));
     return record;
 }
 
@@ -83,6 +85,9 @@ enum ctl_exit persist_status(struct ctl *ctl)
     if (s->events_rewritten > 0) {
         ctl_say("%" PRIu64 " events that PostgreSQL had lost were written again",
                 s->events_rewritten);
+    }
+    if (s->sinks_suspect) {
+        ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
     }
     bool other = strstr(s->error, OTHER_CLUSTER) != NULL, complete = s->n_attention == 0;
     bool ahead = strstr(s->error, AHEAD) != NULL, lacking = strstr(s->error, LACKING) != NULL;

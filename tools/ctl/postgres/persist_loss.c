@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "net/client/cluster_health.h"
 #include "tools/ctl/core/note.h"
 #include "tools/ctl/postgres/lost_shards.h"
 #include "tools/ctl/postgres/persist_rewrite.h"
@@ -196,6 +197,28 @@ static enum ctl_exit go_on(struct ctl *ctl, struct ctl_servers *s, struct loss *
     return rv;
 }
 
+/* The leader marks a database into which it writes lost events again. Here it cannot, because it refuses the database.
+ * A schema without the column is skipped. */
+static enum ctl_exit mark_sinks_suspect(const struct ctl_servers *s)
+{
+    static const char sql[] =
+        "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
+        " EXCEPTION WHEN undefined_column OR insufficient_privilege THEN NULL; END $$";
+    for (size_t i = 0; i < s->known.count; i++) {
+        PGresult *r = PQexec(s->connections[i], sql);
+        bool done = PQresultStatus(r) == PGRES_COMMAND_OK;
+        PQclear(r);
+        if (!done) {
+            ctl_say("the PostgreSQL server '%s': %s", s->known.items[i].name,
+                    PQerrorMessage(s->connections[i]));
+            ctl_hint("the same command again");
+            return CTL_FAILURE;
+        }
+    }
+    ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
+    return CTL_OK;
+}
+
 static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
 {
     bool dry = ctl_given(ctl, "dry-run");
@@ -210,6 +233,7 @@ static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
     rv = rv == CTL_OK ? pass_over(ctl, s, &l, true, &loss) : rv;
     if (rv == CTL_OK && !dry && (loss.last > 0 || shards.count > 0)) {
         rv = ctl_confirm(ctl, "loss", "these events are given up, and writing goes on behind them");
+        rv = rv == CTL_OK ? mark_sinks_suspect(s) : rv;
     }
     if (rv == CTL_OK && !dry && shards.count > 0) {
         rv = lost_shards_create(ctl, s, &shards);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/config/secret_file.h"
 #include "base/file.h"
+#include "net/client/cluster_health.h"
 #include "net/link/address.h"
 #include "net/webhook.h"
 #include "relay/probe.h"
@@ -298,6 +299,29 @@ static json_t *merge_sinks(const struct ctl_servers *s, json_t *rows)
     " to_char(rotated_at AT TIME ZONE 'UTC', " POSTGRES_RFC3339 ") AS rotated_at,"                 \
     " to_char(created_at AT TIME ZONE 'UTC', " POSTGRES_RFC3339 ") AS created_at"
 
+/* Says nothing if the schema is older, or if the role may not read the table. */
+static void warn_if_suspect(const struct ctl_servers *s)
+{
+    for (size_t i = 0; i < s->known.count; i++) {
+        if (s->connections[i] != NULL &&
+            postgres_value(s->connections[i],
+                           "SELECT FROM holdfast.cluster c"
+                           " WHERE to_jsonb(c) ->> 'sinks_suspect_since' IS NOT NULL",
+                           NULL, NULL, 0) > 0) {
+            ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
+            return;
+        }
+    }
+}
+
+enum ctl_exit webhooks_clear_warning(struct ctl *ctl)
+{
+    static const struct postgres_statement statement = {
+        .sql = "SELECT true AS cleared FROM holdfast.clear_sinks_warning()"};
+    enum ctl_exit rv = servers_command(ctl, &statement, "cleared");
+    return ctl_note(ctl, rv, AUDIT_WEBHOOK_CLEAR_WARNING, "", "%s", "");
+}
+
 enum ctl_exit webhooks_list(struct ctl *ctl)
 {
     static const struct postgres_statement one = {.sql = "SELECT " SINK_COLUMNS
@@ -318,6 +342,7 @@ enum ctl_exit webhooks_list(struct ctl *ctl)
     if (rv == CTL_OK) {
         ctl_print(ctl, "name=SINK, url, types=EVENTS, enabled, reason, rotated_at=NEW SECRET",
                   merge_sinks(&s, rows));
+        warn_if_suspect(&s);
         rv = servers_outcome(&s);
     }
     servers_release(&s);

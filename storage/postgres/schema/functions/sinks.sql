@@ -110,6 +110,12 @@ BEGIN
     RETURN coalesce(again, 0);
 END $$;
 
+-- An operator has checked the sinks after a data loss: see holdfast.cluster.
+CREATE OR REPLACE FUNCTION holdfast.clear_sinks_warning() RETURNS void
+LANGUAGE sql AS $$
+    UPDATE holdfast.cluster SET sinks_suspect_since = NULL
+$$;
+
 -- new_error: null when the sink takes events again. With the owner's rights, so that relays need no new ones.
 CREATE OR REPLACE FUNCTION holdfast.note_trouble(of_sink text, new_error text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog AS $$
