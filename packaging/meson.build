@@ -13,7 +13,7 @@ install_subdir('../examples/payments', install_dir: doc_dir / 'examples', exclud
 
 if prefix == '/usr'
   install_data('systemd/holdfastd.service', 'systemd/holdfast-gateway.service',
-    'systemd/holdfast-gateway@.service', 'systemd/holdfast-relay.service',
+    'systemd/holdfast-gateway@.service', 'systemd/holdfast-relay.service', 'systemd/holdfast-backup.service',
     install_dir: prefix / 'lib/systemd/system')
   install_data('sysusers.conf', rename: 'holdfast.conf', install_dir: prefix / 'lib/sysusers.d')
   install_emptydir('/etc/holdfast')

@@ -124,7 +124,8 @@ static const struct option table[] = {
      "unlimited",
      0, 1ull << 40},
     {"catch-up-log-size", 0, OPTION_SIZE, &raw.o.catch_up_log_size, "512MiB", "SIZE",
-     "maximum size of the log that is kept, on disk and in memory, for a node that is catching up",
+     "maximum size of the log that is kept, on disk and in memory, for a node or a backup "
+     "that is catching up",
      1 << 20, 1ull << 40},
     {"new-cluster", 0, OPTION_FLAG, &raw.o.new_cluster, NULL, NULL,
      "create a cluster as soon as all members are connected and none has data; see also "

@@ -89,6 +89,7 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->wall_ms = clock_wall_ms();
     m->uptime_ms = uv_now(n->loop) - n->started_ms;
     m->persister_configured = persist_driver_configured(n->group->persist);
+    m->serves_backup = true;
     m->format_oldest = FORMAT_OLDEST;
     m->format_newest = FORMAT_NEWEST;
     if (start_is_loading(n->start)) {

@@ -63,7 +63,9 @@ class Cluster:
             key = pathlib.Path(self.dir, "secrets/cluster-key")
             key.touch(0o600)
             key.write_text(os.urandom(32).hex())
-        self.demo("up", "--node-config", config, *options)
+        # The backup has a benchmark of its own, and earlier releases have none.
+        usage = subprocess.run([self.ctl, "demo", "up", "--help"], stdout=subprocess.PIPE, text=True, check=True).stdout
+        self.demo("up", "--node-config", config, *["--no-backup"] * ("--no-backup" in usage), *options)
         self.state = json.loads(pathlib.Path(self.dir, "demo.json").read_text())
         self.encrypted = os.path.exists(f"{self.dir}/secrets/root.key")  # the demos of earlier releases are not
         time.sleep(Sizes.settle_seconds)

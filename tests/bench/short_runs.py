@@ -27,6 +27,7 @@ RUNS = {
                "tests/bench/measure.py cost": MEASURE + "cost",
                "tests/bench/measure.py encryption": MEASURE + "encryption",
                "tests/bench/measure.py rush": MEASURE + "rush",
+               "tests/bench/backup_cost.py build-demo": "tests/bench/backup_cost.py BUILD --short --rate 1000",
                "tests/bench/measure.py p4": MEASURE + "p4",
                "tests/bench/measure.py --than OTHER-BUILD": MEASURE + "--than BUILD"},
     "everything": {"tests/bench/measure.py --out results.jsonl": MEASURE + "--out EMPTY/results.jsonl p6 p7"},

@@ -1,6 +1,6 @@
 """What makes a cluster of `demo up` start soon, and cheap to ask: PostgreSQL is the tests' own, which begins as a copy
-(private_pg.sh), and there are few shards, each of which has a partition of every table. tests/integration/ctl/ctl_demo.py has a
-cluster as users get it."""
+(private_pg.sh), there are few shards, each of which has a partition of every table, and no backup runs.
+tests/integration/ctl/ctl_demo.py has a cluster as users get it."""
 import contextlib
 import os
 from collections.abc import Iterator
@@ -17,4 +17,4 @@ def demo_options(folder: str, *node_options: str) -> Iterator[list[str]]:
     with open(config, "w") as file:
         file.write("\n".join([f"shards = {SHARDS}", *node_options, ""]))
     with PrivatePostgres() as server:
-        yield ["--node-config", config, "--postgres-url", server.database("holdfast")]
+        yield ["--no-backup", "--node-config", config, "--postgres-url", server.database("holdfast")]

@@ -4,7 +4,7 @@
     systemctl enable --now UNIT...    systemctl stop|restart|reload|try-reload-or-restart UNIT...
 
 What of a unit counts here: ConditionPathExists, User, Group, StateDirectory and LogsDirectory with their modes, UMask,
-LimitNOFILE, ExecStart, ExecReload, no capabilities and no new ones. Output goes to /var/log/UNIT.log.
+LimitNOFILE, EnvironmentFile, ExecStart, ExecReload, no capabilities and no new ones. Output goes to /var/log/UNIT.log.
 """
 import os
 import pathlib
@@ -20,8 +20,12 @@ UNITS = pathlib.Path("/usr/lib/systemd/system")
 
 
 def read(unit: str) -> "dict[str, str]":
+    return read_values(UNITS / f"{unit}.service")
+
+
+def read_values(path: pathlib.Path) -> "dict[str, str]":
     """The last value of each name: no list is needed here."""
-    lines = (UNITS / f"{unit}.service").read_text(encoding="utf-8").splitlines()
+    lines = path.read_text(encoding="utf-8").splitlines()
     return dict(line.split("=", 1) for line in lines if "=" in line and line[0] not in "#;")
 
 
@@ -49,14 +53,18 @@ def start(unit: str) -> None:
             own.mkdir(parents=True, exist_ok=True)
             shutil.chown(own, user, group)
             own.chmod(int(values.get(f"{name}Mode", "0755"), 8))
+    environment = read_values(pathlib.Path(values["EnvironmentFile"])) if "EnvironmentFile" in values else {}
+    command = [part for word in shlex.split(values["ExecStart"])
+               for part in (shlex.split(environment.get(word[1:], "")) if word.startswith("$") else [word])]
     words = ["setpriv", f"--reuid={user}", f"--regid={group}", "--init-groups", "--no-new-privs", "--bounding-set=-all",
-             "--inh-caps=-all", *shlex.split(values["ExecStart"])]
+             "--inh-caps=-all", *command]
     if "LimitNOFILE" in values:
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]  # in a container root may not raise it
         words = ["prlimit", f"--nofile={min(int(values['LimitNOFILE']), most)}", *words]
     with open(f"/var/log/{unit}.log", "ab") as log:
         process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
-                                   cwd="/", umask=int(values.get("UMask", "0022"), 8), env={"PATH": "/usr/bin:/usr/sbin"})
+                                   cwd="/", umask=int(values.get("UMask", "0022"), 8),
+                                   env={"PATH": "/usr/bin:/usr/sbin", **environment})
     pathlib.Path(f"/run/{unit}.pid").write_text(str(process.pid), encoding="ascii")
 
 

@@ -6,6 +6,7 @@
     DIR/secrets/     root key, credentials, API keys, token and webhook secrets; mode 0700
     DIR/log/         one log a process
     DIR/node-N/      data of a node
+    DIR/backup/      the continuous backup
     DIR/postgres/    the private PostgreSQL (elsewhere when its user cannot reach DIR: see demo.json); DIR/postgres-b/ the
                      second one
     DIR/lock         held while something is started or stopped here
@@ -17,8 +18,8 @@ What it owns: exactly these files, and the processes in demo.json. What it refus
 not start, a fixed port, a directory that has something else in it.
 
 Happy path of up: lock → state and secrets, made once → PostgreSQL, its database and schema → nodes → relay → gateways →
-wait until a leader takes commands and the gateways say they are ready → shop. Every step looks first whether it is done, so
-that up may be run again after anything.
+wait until a leader takes commands and the gateways say they are ready → backup → shop. Every step looks first whether it is
+done, so that up may be run again after anything.
 
 Failure modes: a process that ends, or a cluster that is not ready in time: the tail of the log that matters is shown,
 what this run started is stopped, data stay. A shop that never started is forgotten (demo_shop.py).
@@ -44,8 +45,8 @@ from processes import Child, Group, start_time
 GRACE_S = 15  # to end by itself
 # In the order in which they depend on each other, so that the last orders still reach the last webhook. PostgreSQL's word
 # for "end now, properly" is SIGINT.
-STAGES = (("shop", signal.SIGTERM), ("gateway", signal.SIGTERM), ("node-", signal.SIGTERM), ("relay", signal.SIGTERM),
-          ("postgres", signal.SIGINT))
+STAGES = (("shop", signal.SIGTERM), ("gateway", signal.SIGTERM), ("backup", signal.SIGTERM), ("node-", signal.SIGTERM),
+          ("relay", signal.SIGTERM), ("postgres", signal.SIGINT))
 
 
 class Demo(Directory):
@@ -127,7 +128,7 @@ class Demo(Directory):
         databases = self.databases()
         names = [*(databases if self.state["postgres"]["mode"] == "private" else []),
                  *(f"node-{n['id']}" for n in self.state["nodes"]), *["relay", "relay-b"][:len(databases)],
-                 *demo_gateways.names(self)]
+                 *demo_gateways.names(self), *["backup"] * self.state.get("backup", False)]
         return names + ["shop"] * demo_shop.has_process(self)
 
     def program(self, name: str) -> str:
@@ -148,7 +149,7 @@ class Demo(Directory):
         if any(self.is_up(f"node-{n['id']}") for n in self.state["nodes"]):
             say("the demo keeps its root key until all of its nodes are stopped")
             return
-        users = ["shop", *demo_gateways.names(self)]  # the nodes will no longer accept their credentials
+        users = ["shop", "backup", *demo_gateways.names(self)]  # the nodes will no longer accept their credentials
         self.stop(users)
         for name in users:
             self.state["processes"].pop(name, None)
@@ -174,6 +175,13 @@ class Demo(Directory):
         for name, file, _ in zip(("relay", "relay-b"), files, self.databases()):
             self.start(name, [self.program("holdfast-relay"), f"--listen=127.0.0.1:{self.port(name)}",
                               f"--postgres-url-file={file}", "--timeout=10s"])  # less than GRACE_S
+
+    def start_backup(self) -> None:
+        """It keeps little, because a load test writes gigabytes of log."""
+        if self.state.get("backup"):
+            self.start("backup", [self.holdfastctl, "backup", "run", self.path("backup"), "--keep=1h",
+                                  f"--cluster-key-file={self.link_keys().credential('operator/backup')}",
+                                  *["--no-postgres"] * (not self.databases())], self.environment())
 
     # ---- readiness ----
 
@@ -226,6 +234,7 @@ class Demo(Directory):
         postgres = self.state["postgres"]
         other = next((name for name, same in {
             "nodes": self.options["nodes"] == len(self.state["nodes"]), "no-postgres": postgres["mode"] == "none",
+            "no-backup": not self.state.get("backup"),
             "postgres-url": self.options.get("postgres-url") == postgres["url"],
             "postgres-servers": (self.options["postgres-servers"] == 2) == (SECOND in self.state),
         }.items() if name in self.typed and not same), None)
@@ -256,6 +265,7 @@ class Demo(Directory):
                 self.write_env()
             self.wait_ready()
             self.settle()
+            self.start_backup()
             demo_shop.start(self)
         except (Failed, OSError) as e:
             (e if isinstance(e, Failed) else Failed(str(e))).tell()
@@ -284,7 +294,7 @@ class Demo(Directory):
 
     def wipe(self) -> None:
         """Removes everything that the demo made, and the directory if nothing else is in it."""
-        own = ["postgres", SECOND, "log", "secrets", "env", "env.new", "demo.json.new",
+        own = ["postgres", SECOND, "backup", "log", "secrets", "env", "env.new", "demo.json.new",
                *(f"node-{n['id']}" for n in self.state["nodes"])]
         outside = filter(None, (self.text(name, "outside") for name in ("postgres", SECOND)))
         # The state goes last: until then another wipe can go on from here.

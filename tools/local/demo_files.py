@@ -125,7 +125,7 @@ class Directory:
             "addresses": {"endpoints": ",".join(f"127.0.0.1:{n['node_port']}" for n in nodes),
                           "url": f"http://127.0.0.1:{gateway['port']}", "admin_url": f"http://127.0.0.1:{gateway['admin_port']}"},
             "postgres": {"mode": "none" if "no-postgres" in self.options else "given" if url else "private", "url": url},
-            "secrets": {}, "processes": {}}
+            "backup": "no-backup" not in self.options, "secrets": {}, "processes": {}}
         if self.options["postgres-servers"] == 2:
             self.state[SECOND] = {}
 

@@ -517,6 +517,13 @@ SCHEMAS: dict[str, Schema] = {
             "leader_id!": field(list_of(INT), "the leader at the end of each step; 0 if this gateway knew none"),
             "until": field(TIME, "when the last step ended, by the cluster's time"),
         }, "this gateway's statistics for the last ten minutes: one value per step, oldest first"),
+        "backup": record({
+            "state!": field(one_of("ok", "none", "stale", "unverified", "incomplete", "gap", "unknown"),
+                            "incomplete: PostgreSQL is not dumped; unknown: no node can tell"),
+            "age_ms": field(INT, "everything that was committed this long ago is in the backup; absent without a backup"),
+            "verified_at": field(TIME, "when the newest verified snapshot was saved"),
+            "warning": field(TEXT, "what is wrong with the backup, and what to do; status stays healthy"),
+        }, "the continuous backup"),
     }),
     "Leader": body({"node_id!": field(INT, minimum=1)}),
     "Caller": record({

@@ -6,6 +6,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/cluster_watch.h"
 #include "gateway/api/upstream/upstream.h"
+#include "net/client/backup_health.h"
 
 static const char *role_name(const struct cluster_member *m)
 {
@@ -54,6 +55,23 @@ static void write_postgres(struct json_writer *w, const struct cluster_view *v)
         json_object_end(w);
     }
     json_array_end(w);
+    json_object_end(w);
+}
+
+static void write_backup(struct json_writer *w, const struct cluster_view *v)
+{
+    struct backup_health backup = backup_health_of(v);
+    json_object_begin(w);
+    json_put(w, "state", text, str_from(backup.state));
+    if (backup.report != NULL) {
+        json_put(w, "age_ms", uint, backup.report->age_ms);
+    }
+    if (backup.report != NULL && backup.report->verified_ms != 0) {
+        json_put(w, "verified_at", time, backup.report->verified_ms);
+    }
+    if (backup.warning != NULL) {
+        json_put(w, "warning", text, str_from(backup.warning));
+    }
     json_object_end(w);
 }
 
@@ -107,6 +125,8 @@ static void answer(struct exchange *x)
     write_postgres(&w, v);
     json_key(&w, STR_LITERAL("orders"));
     order_history_write(x->gateway->order_history, &w);
+    json_key(&w, STR_LITERAL("backup"));
+    write_backup(&w, v);
     response_field(x, "Cache-Control", STR_LITERAL("no-store"));
     body_send(x, &w, 200);
 }

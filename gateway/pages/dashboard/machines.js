@@ -11,6 +11,9 @@ export function showNodes(c) {
     const led = c.leader_id !== undefined /* only a leader tells what is committed */
     show($(".nodes tbody"), c.nodes.map(n => row([`${n.id}`, stateOf(n), ...n.answers ? [led ? number(n.entries_behind) : "", bytes(n.disk_free_bytes), `${n.clock_offset_ms} ms`] : ["", "", ""]],
         { className: n.answers && n.ready && !n.disk_low || n.role === "spare" ? "" : "bad" })))
+    const age = c.backup?.age_ms
+    $(".backup").hidden = age === undefined
+    put($(".backup"), age === undefined ? "" : `The backup is ${age < 1000 ? "less than 1 s" : duration(age)} old.`)
     $(".lead").hidden = !may("PUT /v1/cluster/leader") || c.nodes.length < 2
     $(".lead").onclick = () => moveLeader(c)
 }

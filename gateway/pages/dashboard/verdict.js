@@ -64,7 +64,8 @@ export function showVerdict(kind, orders, needs, well = "", calm = "") {
 
 /* others: what this page found besides; owed: there is money to return. */
 export function judge(c, others, owed) {
-    const needs = [...needsOf(c), ...others, ...(c.warnings ?? []).map(w => ({ what: sentence(w) }))]
+    const warnings = [...c.warnings ?? [], ...c.backup?.warning ? [c.backup.warning] : []]
+    const needs = [...needsOf(c), ...others, ...warnings.map(w => ({ what: sentence(w) }))]
     showVerdict(!c.takes_orders ? "stop" : needs.length ? "warn" : "ok", c.takes_orders ? "Orders are taken." : "No orders are taken.", needs,
         owed ? "There is money to return." : "Nothing needs you.", rateOf(c))
 }

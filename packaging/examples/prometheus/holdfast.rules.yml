@@ -62,6 +62,25 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The disk of {{ $labels.instance }} is running out of space"
+      - alert: HoldfastNoBackup
+        # A node knows of the backup only from the service's reports since the node started.
+        expr: max(holdfast_backup_exists) == 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster has no backup: start the service holdfast-backup"
+      - alert: HoldfastBackupStale
+        expr: min(holdfast_backup_age_seconds) > 60
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The backup is {{ $value | humanizeDuration }} old: see the log of the backup service"
+      - alert: HoldfastBackupProblem
+        expr: max by (problem) (holdfast_backup_problem and on (instance) holdfast_backup_age_seconds <= 60) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The backup has a problem ({{ $labels.problem }}): see the log of the backup service"
       - alert: HoldfastClockWrong
         expr: holdfast_clock_suspect == 1
         for: 1m

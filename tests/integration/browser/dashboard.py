@@ -273,6 +273,16 @@ def test_limits(driver):
         assert "stop" in head.get_attribute("class"), head.get_attribute("class")
 
 
+def test_backup(driver):
+    with dashboard(driver, sale("now", "open", 1)) as gateway:
+        gateway.cluster = {"backup": {"state": "ok", "age_ms": 200}}
+        eventually(driver, lambda: text_of(driver, ".backup") == "The backup is less than 1 s old.", "the age is missing")
+        assert "Nothing needs you" in text_of(driver, "h1"), text_of(driver, "h1")
+        gateway.cluster = {"backup": {"state": "stale", "age_ms": 300000, "warning": "the backup is out of date"}}
+        eventually(driver, lambda: "The backup is out of date." in text_of(driver, "h1"), "the warning is missing")
+        assert text_of(driver, ".backup") == "The backup is 5 min old.", text_of(driver, ".backup")
+
+
 def test_draw_that_waits(driver):
     """Nobody can order until somebody gives the value: the page calls them, and says how."""
     lots = sale("lots", "open", 1, title="Lottery", allocation="draw", draws_at=at(-1))

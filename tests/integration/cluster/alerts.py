@@ -108,6 +108,9 @@ class Monitored(unittest.TestCase):
         self.assertEqual(self.status()[0], 0)
         # Young, and on a busy machine: there may be no checkpoint yet, and everything is slow.
         expected = {"HoldfastNoCheckpoint", "HoldfastLoopStalls", "HoldfastDiskSlow"}
+        self.assertEqual(self.prometheus.firing() - expected, {"HoldfastNoBackup"})
+        self.cluster.start_backup(self.cluster.path("backup"))
+        self.soon("the backup", lambda: not self.prometheus.fires("HoldfastNoBackup"))
         self.assertEqual(self.prometheus.firing() - expected, set())
         for address in self.http:
             self.assertEqual(fetch(address, "/readyz")[0], 200)

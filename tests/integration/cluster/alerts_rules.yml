@@ -171,3 +171,37 @@ tests:
           - exp_labels: {severity: page, job: holdfast-node, instance: a}
             exp_annotations:
               summary: "1 shards are stored on no known PostgreSQL server, so their events wait in memory: run holdfastctl persist status"
+  - name: no backup service reports, until one reaches a node
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_backup_exists{job="holdfast-node",instance="a"}', values: '0x20'}
+      - {series: 'holdfast_backup_exists{job="holdfast-node",instance="b"}', values: '0x12 1x8'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: HoldfastNoBackup, exp_alerts: []}
+      - eval_time: 11m
+        alertname: HoldfastNoBackup
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "The cluster has no backup: start the service holdfast-backup"}
+      - {eval_time: 14m, alertname: HoldfastNoBackup, exp_alerts: []}
+  - name: the backup cannot reach one node, has a gap, and then stops
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_backup_age_seconds{job="holdfast-node",instance="a"}', values: '600+60x20'}
+      - {series: 'holdfast_backup_problem{job="holdfast-node",instance="a",problem="database"}', values: '1x20'}
+      - {series: 'holdfast_backup_age_seconds{job="holdfast-node",instance="b"}', values: '0x9 0+60x10'}
+      - {series: 'holdfast_backup_problem{job="holdfast-node",instance="b",problem="database"}', values: '0x20'}
+      - {series: 'holdfast_backup_problem{job="holdfast-node",instance="b",problem="gap"}', values: '1x20'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: HoldfastBackupProblem, exp_alerts: []}
+      - eval_time: 6m
+        alertname: HoldfastBackupProblem
+        exp_alerts:
+          - exp_labels: {severity: ticket, problem: gap}
+            exp_annotations: {summary: "The backup has a problem (gap): see the log of the backup service"}
+      - {eval_time: 13m, alertname: HoldfastBackupStale, exp_alerts: []}
+      - eval_time: 15m
+        alertname: HoldfastBackupStale
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "The backup is 5m 0s old: see the log of the backup service"}

@@ -33,6 +33,10 @@ test('backup-restore', find_program('python3'), args: [files('backup_restore.py'
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+# The continuous backup. One test: tests/integration/cluster/backup_service.py build Service.test_gap_and_damage
+test('backup-service', find_program('python3'), args: [files('backup_service.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # Keys, names and limits of the host. One: tests/integration/cluster/configuration.py GATEWAY NODE HOLDFASTCTL NAME
 test('configuration', find_program('python3'),
   args: [files('configuration.py'), holdfast_gateway, holdfastd, holdfastctl],

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """holdfastctl demo: the life of a cluster on one machine. One test: ctl_case.py tells how."""
+import glob
 import json
 import os
 import shutil
@@ -12,6 +13,7 @@ import urllib.request
 
 import harness  # noqa: F401
 from ctl_case import BASE, CLUSTER, CTL, ENVIRONMENT, FAILURE, OK, REFUSED, USAGE, Case, Demo, main, remove_all, run
+from processes import wait_until
 
 
 # What a developer's shell may have: another PostgreSQL, and a proxy. Nobody listens at this one.
@@ -53,6 +55,11 @@ class TheDemo(Case):
         self.assertEqual(CLUSTER.state()["processes"], before)
         status, _, err = run("demo", "up", "--dir", CLUSTER.dir, "--nodes", "5")
         self.assertEqual(status, REFUSED, err)
+
+    def test_the_backup_runs(self):
+        dumps = os.path.join(CLUSTER.dir, "backup/*/postgres-*-main.dump")
+        self.assertTrue(wait_until(lambda: glob.glob(dumps), 300, 0.1))  # its jobs have a low priority
+        self.assertTrue(wait_until(lambda: json.loads(CLUSTER.run("status", "-o", "json")[1])["backup_state"] == "ok"))
 
     def test_monitoring_of_each_process(self):
         """Three nodes on one host have a port each, and demo status tells it."""

@@ -123,9 +123,11 @@ class Reader:
             skip_part("the check of the systemd units", "systemd-analyze is not installed")
         self.do(one, "systemctl reload holdfastd holdfast-gateway; sleep 1; holdfastctl endpoint health; "
                      "curl -sSf http://10.0.0.1:8080/readyz")
+        self.check_backup(one)
         self.revoke_third_host()
         self.write_access_log(one)
         self.do(one, "systemctl stop holdfast-gateway holdfastd; apt-get purge -y holdfast; ls /var/lib/holdfast/log; "
+                     "ls /var/lib/holdfast-backup/*/log-*; "
                      "test ! -e /etc/holdfast; test ! -e /var/log/holdfast")
         self.do(self.nodes[1:2], """
             systemctl stop holdfast-gateway holdfastd
@@ -133,6 +135,14 @@ class Reader:
             . .demo/env
             holdfast-bench sale --state .demo/demo.json --kill-leader --events
             holdfastctl audit""")
+
+    def check_backup(self, where: "list[hosts.Host]") -> None:
+        """The page leaves a backup running that has a snapshot, the log and the database."""
+        self.do(where, """
+            timeout 120 sh -c 'until ls /var/lib/holdfast-backup/*/postgres-*-main.dump; do sleep 0.2; done'
+            holdfastctl status | grep -E '^BACKUP +ok'
+            systemctl stop holdfast-backup
+            holdfastctl backup verify /var/lib/holdfast-backup""")
 
     def revoke_third_host(self) -> None:
         """Its gateway and its holdfastctl are refused; those of the other hosts work."""

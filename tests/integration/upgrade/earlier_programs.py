@@ -11,6 +11,7 @@ import tempfile
 import harness  # noqa: F401
 import programs
 from earlier_build import build_of
+from processes import wait_until
 from stand import Stand
 from upgrade_demo import ctl
 
@@ -21,6 +22,9 @@ def check_demo(mixed, new):
         try:
             ctl(new, folder, "demo", "up", "--dir", folder, "--bin", mixed, "--nodes", "1", "--no-postgres", "--wait", "120s")
             ctl(new, folder, "sku", "put", "A")
+            log = pathlib.Path(folder, "log/backup.log")
+            for line in ("only snapshots are saved", "verified "):
+                assert wait_until(lambda line=line: line in log.read_text(encoding="utf-8")), log.read_text(encoding="utf-8")
         finally:
             ctl(new, folder, "demo", "down", "--dir", folder, "--wipe", "--yes")
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "net/client/backup_health.h"
 #include "net/client/cluster_health.h"
 
 static char told[1024];
@@ -192,6 +193,40 @@ static void nobody_said_that_there_is_no_database(void **state)
     assert_string_equal(told, "");
 }
 
+static void check_backup(const char *state, bool warns)
+{
+    struct backup_health backup = backup_health_of(&view);
+    assert_string_equal(backup.state, state);
+    assert_int_equal(backup.warning != NULL, warns);
+    check("healthy", "");
+}
+
+static void the_state_of_the_backup(void **state)
+{
+    (void)state;
+    Holdfast__BackupState old = HOLDFAST__BACKUP_STATE__INIT;
+    Holdfast__BackupState report = HOLDFAST__BACKUP_STATE__INIT;
+    begin();
+    check_backup("unknown", false); /* nodes of an earlier release */
+    nodes[0].serves_backup = nodes[1].serves_backup = nodes[2].serves_backup = true;
+    check_backup("none", true);
+    nodes[2].backup = &report;
+    check_backup("none", true); /* a service without its first snapshot */
+    nodes[0].backup = &old;
+    old.restorable = true;
+    old.age_ms = BACKUP_STALE_MS + 1;
+    check_backup("stale", true);
+    report.restorable = true;
+    report.age_ms = BACKUP_STALE_MS;
+    check_backup("ok", false); /* the newest report counts */
+    report.gap = true;
+    check_backup("gap", true);
+    report.lacks_database = true;
+    check_backup("incomplete", true);
+    report.unverified = true;
+    check_backup("unverified", true);
+}
+
 static void two_say_that_they_lead(void **state)
 {
     (void)state;
@@ -289,6 +324,7 @@ int main(void)
         cmocka_unit_test(postgres_is_away),
         cmocka_unit_test(not_all_is_visible),
         cmocka_unit_test(nobody_said_that_there_is_no_database),
+        cmocka_unit_test(the_state_of_the_backup),
         cmocka_unit_test(two_say_that_they_lead),
         cmocka_unit_test(limits_fill),
         cmocka_unit_test(whether_orders_are_taken),

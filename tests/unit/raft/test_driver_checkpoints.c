@@ -36,6 +36,40 @@ static void test_checkpoint_waits_for_the_log(void **state)
     world_destroy(w);
 }
 
+/* A follower with 20 applied entries, and one that is not committed, takes a checkpoint. */
+static uint64_t trimmed_with_hold(uint64_t held_index, uint64_t entries_max)
+{
+    struct world *w = follower(2, 0);
+    struct frame *f = calloc(1, sizeof *f);
+    struct replica_position p;
+    for (uint64_t i = 2; i <= 21; i++) {
+        frame_add_command(f, i, 1);
+    }
+    w->driver->config.catch_up_log_size = entries_max * (f->size / f->count);
+    receive_append(w, 1, 1, 1, 1, 20, f);
+    make_durable(w);
+    driver_hold_log(w->driver, held_index);
+    driver_checkpoint_begin(w->driver, &p);
+    driver_checkpoint_published(w->driver, w->now_ms, &p);
+    uint64_t trimmed = w->trimmed;
+    assert_null(driver_applied_record(w->driver, trimmed));
+    assert_int_equal(driver_applied_record(w->driver, trimmed + 1)->index, trimmed + 1);
+    assert_non_null(driver_applied_record(w->driver, 20));
+    assert_null(driver_applied_record(w->driver, 21));
+    free(f);
+    world_destroy(w);
+    return trimmed;
+}
+
+static void test_a_reader_holds_the_log_within_a_limit(void **state)
+{
+    (void)state;
+    assert_int_equal(trimmed_with_hold(0, 100), 16); /* trailing_entries */
+    assert_int_equal(trimmed_with_hold(5, 100), 4);
+    assert_int_equal(trimmed_with_hold(5, 10), 10);
+    assert_int_equal(trimmed_with_hold(1000, 100), 16);
+}
+
 /* A crash after CURRENT was switched, and before the term is durable, would look like a lost
  * log. */
 static void test_install_waits_for_the_term(void **state)
@@ -220,6 +254,7 @@ int main(void)
     log_init("test_driver_checkpoints", LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_checkpoint_waits_for_the_log),
+        cmocka_unit_test(test_a_reader_holds_the_log_within_a_limit),
         cmocka_unit_test(test_install_waits_for_the_term),
         cmocka_unit_test(test_install_succeeds_and_fails),
         cmocka_unit_test(test_failed_install_waits),

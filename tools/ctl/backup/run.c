@@ -16,12 +16,11 @@
 #include "tools/ctl/backup/run_jobs.h"
 
 #define REPORT_TIMEOUT_MS 2000
-#define REPORT_RETRY_MS   5000 /* after a node refused a report, as earlier releases do */
 
 /* Reports are sent without waiting, so that a node that hangs does not delay the log. */
 struct report {
     struct client_call call;
-    uint64_t not_before_ms; /* monotonic; UINT64_MAX while the call is under way */
+    bool is_under_way;
 };
 
 struct service {
@@ -119,9 +118,9 @@ static void open_folder(struct service *s, const uint8_t cluster_id[static CLUST
 static void report_cb(struct client_call *call, enum client_outcome outcome,
                       const Holdfast__Response *response)
 {
-    struct report *report = container_of(call, struct report, call);
-    bool refused = outcome == CLIENT_OK && response->status != HOLDFAST__STATUS__STATUS_OK;
-    report->not_before_ms = refused ? clock_monotonic_ms() + REPORT_RETRY_MS : 0;
+    (void)outcome;
+    (void)response;
+    container_of(call, struct report, call)->is_under_way = false;
 }
 
 static void update_age(struct service *s)
@@ -151,10 +150,10 @@ static void send_reports(struct service *s, const struct client_info *cluster)
     for (size_t i = 0; i < cluster->nodes_count; i++) {
         const struct client_node_info *node = &cluster->nodes[i];
         struct report *report = &s->reports[i];
-        if (node->connected && node->id != 0 && now_ms >= report->not_before_ms &&
+        if (node->connected && node->serves_backup && !report->is_under_way &&
             client_call(client_sync_client(s->ctl->session), &report->call, &request, node->id,
                         uv_now(loop) + REPORT_TIMEOUT_MS, report_cb) == CLIENT_OK) {
-            report->not_before_ms = UINT64_MAX;
+            report->is_under_way = true;
         }
     }
 }
@@ -223,7 +222,11 @@ static enum ctl_exit serve(struct service *s)
             explain_waiting(s);
         }
     }
-    if (!stopping) {
+    if (stopping && s->has_folder) {
+        struct client_info cluster;
+        client_get_info(client, &cluster);
+        (void)run_log_step(&s->log, &cluster); /* what was committed during the last pause */
+    } else if (!stopping) {
         log_error("the credential %s was revoked", client_revoked(client));
     }
     close_folder(s);

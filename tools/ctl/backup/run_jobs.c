@@ -15,7 +15,7 @@
 #define RETRY_MAX_MS   300000
 #define OVERDUE_MS     600000 /* on top of two intervals */
 #define FAILURES_SHOWN 3      /* in a row; fewer are normal while a node or a database restarts */
-#define JOB_NICENESS   19
+#define JOB_NICENESS   10
 
 static const struct {
     const char *name;

@@ -177,7 +177,7 @@ static int choose_source(struct run_log *log, const struct client_info *cluster,
                         : !node->ready                   ? 3
                         : node->id == cluster->leader_id ? 2
                                                          : node->id != log->source_id;
-        if (node->connected && node->id != 0 && cost < best_cost) {
+        if (node->connected && node->serves_backup && cost < best_cost) {
             best = (int)i;
             best_cost = cost;
         }
@@ -224,29 +224,40 @@ static void start_after_checkpoint(struct run_log *log, uint64_t node)
     memset(log->sources, 0, sizeof log->sources);
 }
 
-/* Acts when no serving node has the next record. Without a leader, the one that has it may be starting. */
-static void check_sources(struct run_log *log, const struct client_info *cluster)
+/* Accepts a gap when every serving node has trimmed the next record. Without a leader, the node that has
+ * it may still be starting. */
+static void check_gap(struct run_log *log, const struct client_info *cluster)
 {
     uint64_t trimmed_id = 0;
-    size_t outdated = 0;
-    for (size_t i = 0; i < cluster->nodes_count; i++) {
+    for (size_t i = 0; cluster->leader_serves && i < cluster->nodes_count; i++) {
         const struct run_source *source = source_at(log, cluster, i);
-        if (!is_serving(&cluster->nodes[i])) {
+        if (!is_serving(&cluster->nodes[i]) || !cluster->nodes[i].serves_backup) {
             continue;
         }
-        if (source->state == SOURCE_USABLE || !cluster->leader_serves) {
+        if (!source->has_trimmed) {
             return;
         }
-        outdated += source->state == SOURCE_OUTDATED;
-        trimmed_id = source->state == SOURCE_TRIMMED ? source->id : trimmed_id;
+        trimmed_id = source->id;
     }
     if (trimmed_id != 0) {
         start_after_checkpoint(log, trimmed_id);
-    } else if (outdated > 0 && !log->snapshots_only) {
-        log_warn("the nodes run an earlier release that does not serve its log: only snapshots are "
-                 "saved until they are upgraded");
+    }
+}
+
+static void explain_no_source(struct run_log *log, const struct client_info *cluster)
+{
+    bool has_node = false;
+    for (size_t i = 0; i < cluster->nodes_count; i++) {
+        has_node = has_node || is_serving(&cluster->nodes[i]);
+    }
+    if (has_node) {
+        log_repeated(&log->read_failure, LOG_LEVEL_WARN,
+                     "the nodes run an earlier release that does not serve its log: only snapshots "
+                     "are saved until they are upgraded");
         log->snapshots_only = true;
         log->same_history = true;
+    } else if (log->source_id != 0) {
+        log_repeated(&log->read_failure, LOG_LEVEL_WARN, "no node can be reached");
     }
 }
 
@@ -277,8 +288,7 @@ static bool save_response(struct run_log *log, const struct client_info *cluster
         memcmp(result->cluster_id.data, log->folder->cluster_id, CLUSTER_ID_SIZE) != 0) {
         return false;
     }
-    log->snapshots_only = false;
-    source->state = result->trimmed ? SOURCE_TRIMMED : SOURCE_USABLE;
+    source->has_trimmed = result->trimmed;
     if (result->trimmed ||
         !continues_backup(log, result,
                           cluster->leader_serves && source->id == cluster->leader_id)) {
@@ -305,8 +315,6 @@ static uint64_t read_from(struct run_log *log, const struct client_info *cluster
     if (ctl_ask_quietly(log->ctl, question, &response, &wrong) == CTL_OK) {
         bool delivered = save_response(log, cluster, source, response->log_read);
         applied_index = delivered ? response->log_read->applied_index : 0;
-    } else if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED) {
-        source->state = SOURCE_OUTDATED;
     }
     ctl_free(response);
     return applied_index;
@@ -317,9 +325,10 @@ bool run_log_step(struct run_log *log, const struct client_info *cluster)
     uint64_t begun_ms = clock_monotonic_ms();
     int position = choose_source(log, cluster, begun_ms);
     if (position < 0) {
-        log_repeated(&log->read_failure, LOG_LEVEL_WARN, "no node can be reached");
+        explain_no_source(log, cluster);
         return false;
     }
+    log->snapshots_only = false;
     if (log->writer == NULL && (begun_ms < log->reopen_ms || !open_writer(log))) {
         return false;
     }
@@ -335,7 +344,7 @@ bool run_log_step(struct run_log *log, const struct client_info *cluster)
     if (applied_index == 0) {
         source->failed_ms = clock_monotonic_ms();
         if (sync_records(log)) {
-            check_sources(log, cluster);
+            check_gap(log, cluster);
         }
         return false;
     }

@@ -20,7 +20,7 @@
 struct run_source {
     uint64_t id;
     uint64_t failed_ms; /* monotonic: when it last failed to deliver */
-    enum { SOURCE_USABLE, SOURCE_TRIMMED, SOURCE_OUTDATED } state;
+    bool has_trimmed;   /* it no longer has the next record */
 };
 
 struct run_log {

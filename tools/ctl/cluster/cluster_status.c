@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "net/client/backup_health.h"
 #include "tools/ctl/cluster/survey.h"
 #include "tools/ctl/core/shell.h"
 
@@ -86,6 +87,32 @@ static void say_problems(const json_t *problems, size_t draws_count)
     }
 }
 
+/* Its warning is a member of its own, because programs of earlier releases may treat any item of "warnings" as an
+ * alarm. */
+static void put_backup(json_t *record, const struct cluster_view *view)
+{
+    struct backup_health backup = backup_health_of(view);
+    const Holdfast__BackupState *report = backup.report;
+    json_object_set_new(record, "backup_state", json_string(backup.state));
+    json_object_set_new(record, "backup_age_ms",
+                        report != NULL ? ctl_json_u64(report->age_ms) : json_null());
+    json_object_set_new(record, "backup_verified_at",
+                        ctl_json_time(report != NULL ? report->verified_ms : 0));
+    json_object_set_new(record, "backup_warning", ctl_text_or_null(backup.warning));
+}
+
+/* "ok, 0.2 s old" */
+static json_t *describe_backup(const json_t *record)
+{
+    const char *state = json_string_value(json_object_get(record, "backup_state"));
+    const json_t *age = json_object_get(record, "backup_age_ms");
+    double s = (double)json_integer_value(age) / 1000;
+    return json_is_null(age) ? json_string(state)
+           : s < 120         ? json_sprintf("%s, %.1f s old", state, s)
+           : s < 7200        ? json_sprintf("%s, %.0f min old", state, s / 60)
+                             : json_sprintf("%s, %.0f h old", state, s / 3600);
+}
+
 json_t *survey_summarize(struct ctl *ctl, struct survey *s, size_t *draws_count)
 {
     const Holdfast__NodeStatusResult *leader = s->view.leader;
@@ -122,6 +149,7 @@ json_t *survey_summarize(struct ctl *ctl, struct survey *s, size_t *draws_count)
     json_object_set_new(record, "problems", problems);
     json_object_set_new(record, "warnings", warnings);
     json_object_set_new(record, "limits", limits_list(leader));
+    put_backup(record, &s->view);
     s->view.persist = NULL;
     ctl_free(persist);
     return record;
@@ -155,10 +183,20 @@ enum ctl_exit cluster_status(struct ctl *ctl)
         json_object_set_new(record, "postgres", json_string("configured; more is " CTL_HIDDEN));
         json_object_set_new(record, "persist_lag_ms", json_string(CTL_HIDDEN));
     }
-    ctl_print(ctl, for_people ? COLUMNS : COLUMNS ", postgres_state", record);
+    if (for_people) {
+        json_object_set_new(record, "backup", describe_backup(record));
+    }
+    ctl_print(ctl,
+              for_people ? COLUMNS ", backup"
+                         : COLUMNS ", postgres_state, backup_state, backup_age_ms",
+              record);
     survey_say_waiting(&s);
     say_problems(problems, draws_count);
     say_warnings(warnings);
+    const char *backup_warning = backup_health_of(&s.view).warning;
+    if (backup_warning != NULL) {
+        ctl_say("warning: %s", backup_warning);
+    }
     survey_say_drained(&s);
     rv = s.view.leader != NULL && json_array_size(problems) == 0 ? CTL_OK : CTL_FAILURE;
     json_decref(problems);

@@ -99,8 +99,8 @@ const size_t ctl_groups_count = ARRAY_COUNT(ctl_groups);
 /* clang-format off */
 static const struct ctl_command demo_commands[] = {
     {"demo up", "start a local demo cluster",
-     "Starts nodes, gateways, a relay and a private PostgreSQL server, and waits until the\n"
-     "cluster accepts orders. The processes listen on free loopback ports; PostgreSQL uses\n"
+     "Starts nodes, gateways, a relay, a backup and a private PostgreSQL server, and waits until\n"
+     "the cluster accepts orders. The processes listen on free loopback ports; PostgreSQL uses\n"
      "Debian's binaries and a Unix socket. All data is stored in --dir, and nothing outside\n"
      "that directory is changed. If you run the command again, it starts only the processes\n"
      "that are not running.\n"
@@ -122,6 +122,7 @@ static const struct ctl_command demo_commands[] = {
         .initial = "1",
         .min = 1, .max = 2},
        {"no-postgres", CTL_FLAG, NULL, "run without PostgreSQL and the relay"},
+       {"no-backup", CTL_FLAG, NULL, "run without the continuous backup into DIR/backup"},
        {"bin", CTL_DIRECTORY, "DIR",
         "directory of the holdfast programs, if they are not found automatically"},
        {"node-config", CTL_FILE, "FILE",

@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""`holdfastctl backup run` against real nodes, while it, its disk and the nodes fail.
+
+Usage: backup_service.py BUILD [Service.TEST]
+"""
+import glob
+import json
+import os
+import pathlib
+import re
+import resource
+import shutil
+import signal
+import stat
+import sys
+import unittest
+import uuid
+
+import harness  # noqa: F401
+from cluster import Cluster, Load
+from private_pg import PrivatePostgres, program
+
+BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+REFUSED = 4
+TRAILING = 512  # the fewest log entries that a node keeps behind a checkpoint
+PASSWORD = "not-on-a-command-line"
+
+
+def status(cluster):
+    return json.loads(cluster.ctl("status", "-o", "json", check=False).stdout or "{}")
+
+
+def wait_state(cluster, state):
+    cluster.wait(f"the backup is {state}", lambda: status(cluster).get("backup_state") == state)
+
+
+def wait_saved(cluster):
+    """Until the backup has everything that is committed now."""
+    leader = cluster.wait("a leader", cluster.leader)
+    index = leader.status()["commit_index"]
+
+    def saved():
+        found = re.search(r"(?m)^holdfast_backup_saved_index (\d+)", cluster.ctl("node", "metrics", leader.id).stdout)
+        return found and int(found[1]) >= index
+    cluster.wait(f"the backup has index {index}", saved)
+
+
+def files(cluster, pattern):
+    return sorted(glob.glob(os.path.join(cluster.path("backup"), cluster.id, pattern)))
+
+
+def source_of(cluster, backup):
+    return cluster.node(int(re.findall(r"following the log of node (\d+)", "\n".join(backup.lines))[-1]))
+
+
+def write_past_checkpoint(cluster):
+    """Afterwards the node has only what it holds for the backup of the log that it had before."""
+    node = cluster.node(1)
+    goal = node.status()["commit_index"] + TRAILING + 10
+    with Load(cluster, "S", "A", threads=1, pause_s=0) as load:
+        load.wait_for(TRAILING + 10)
+    cluster.ctl("snapshot", "save", cluster.path("by-hand.snapshot"), "--force")
+    assert node.status()["checkpoint_index"] >= goal
+
+
+class Service(unittest.TestCase):
+    def restored_orders(self, cluster):
+        path = cluster.path(f"{uuid.uuid4()}.snapshot")
+        cluster.ctl("backup", "restore", cluster.path("backup"), path, "--no-postgres")
+        return json.loads(cluster.ctl("snapshot", "verify", path, "-o", "json").stdout)["orders"]
+
+    def test_failures_lose_nothing(self):
+        """With a single snapshot, every later order can only come from the saved log."""
+        with Cluster(BUILD) as c:
+            directory = c.path("backup")
+            c.shop("S", "A", units=1000000)
+            done = c.ctl("status")
+            self.assertIn("warning: there is no backup", done.stderr)
+            backup = c.start_backup(directory)
+            backup.wait_for("verified .*snapshot")
+            wait_state(c, "ok")
+            self.assertNotIn("backup", c.ctl("status").stderr)
+            shown = c.stage.expect(200, "GET", "/v1/cluster", who="backend").json["backup"]
+            self.assertTrue(shown["state"] == "ok" and "age_ms" in shown, shown)
+            self.assertIn("another backup process", c.ctl("backup", "run", directory, check=False).stderr)
+            with Load(c, "S", "A", threads=1, pause_s=0.03) as load:
+                backup.stop(signal.SIGKILL)
+                with open(files(c, "log-*.log")[-1], "ab") as segment:
+                    segment.write(b"\1\0\0\0\x40")  # as if it had been killed within a write
+                load.wait_for(5)
+                backup = c.start_backup(directory)
+                backup.wait_for("following the log")
+                for choose in (lambda: source_of(c, backup), c.leader):
+                    node = c.wait("a node to kill", choose)
+                    node.kill()
+                    load.wait_for(5)
+                    wait_saved(c)
+                    node.start()
+                    c.wait_ready()
+                # The disk is full in the middle of a record.
+                size = os.path.getsize(files(c, "log-*.log")[-1])
+                limits = resource.prlimit(backup.pid, resource.RLIMIT_FSIZE)
+                resource.prlimit(backup.pid, resource.RLIMIT_FSIZE, (size + 1001, limits[1]))
+                backup.wait_for("cannot save the log: .*File too large")
+                load.wait_for(5)
+                resource.prlimit(backup.pid, resource.RLIMIT_FSIZE, limits)
+                backup.wait_for("the log is being saved again")
+            wait_saved(c)
+            self.assertEqual(backup.stop(), 0)
+            self.assertEqual(len(files(c, "*.snapshot")), 1)
+            self.assertEqual(self.restored_orders(c), len(load.placed))
+            # Only the snapshot is in the audit log, and not the reads of the log.
+            entries = json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)
+            self.assertEqual({e["action"] for e in entries if "operator/backup" in json.dumps(e)}, {"snapshot.save"})
+            backup = c.start_backup(directory, "--snapshot-every", "1s")
+            backup.wait_for("verified .* and the log that leads to it")
+
+    def test_gap_and_damage(self):
+        with Cluster(BUILD, nodes=1, node_options=("--trailing-entries", "1")) as c:
+            directory, node = c.path("backup"), c.node(1)
+            c.shop("S", "A", units=1000000)
+            backup = c.start_backup(directory)
+            wait_state(c, "ok")
+            backup.stop()
+            write_past_checkpoint(c)  # the node holds the log for the service that is away
+            backup = c.start_backup(directory)
+            wait_saved(c)
+            backup.stop()
+            self.assertFalse([line for line in backup.lines if "gap" in line], backup.lines)
+            node.stop()  # it forgets the service
+            node.start()
+            c.wait_ready()
+            write_past_checkpoint(c)
+            backup = c.start_backup(directory)
+            backup.wait_for(r"gap: no node has the log entries \d+ to \d+")
+            wait_state(c, "gap")
+            self.assertEqual(self.restored_orders(c), status(c)["orders"])
+            backup.stop()
+            damaged = files(c, "*.snapshot")[-1]
+            os.truncate(damaged, os.path.getsize(damaged) - 1)
+            backup = c.start_backup(directory, "--snapshot-every", "1s")
+            backup.wait_for(f"verification failed: {re.escape(damaged)}")
+            backup.wait_for("verified .* and the log that leads to it")
+            wait_state(c, "ok")
+
+    def test_another_cluster_at_the_same_address(self):
+        with Cluster(BUILD, nodes=1, gateway=False) as c:
+            directory, node = c.path("backup"), c.node(1)
+            done = c.ctl("backup", "run", directory, "--cluster-key-file", c.link_keys.credential("viewer/v"), check=False)
+            self.assertEqual((done.returncode, "does not allow backups" in done.stderr), (REFUSED, True), done.stderr)
+            backup = c.start_backup(directory)
+            backup.wait_for("verified .*snapshot")
+            c.ctl("sku", "put", "A")
+            wait_saved(c)
+            # Created again with the same id: its log must not be appended to the saved one.
+            node.kill()
+            shutil.rmtree(node.dir)
+            node.start("--new-cluster")
+            backup.wait_for("nothing is saved: .* which the cluster does not have")
+            sizes = {path: os.path.getsize(path) for path in files(c, "*")}
+            last = int(backup.wait_for(r"ends with log entry (\d+)")[1])
+            while node.status()["commit_index"] <= last:
+                c.ctl("sku", "put", uuid.uuid4().hex)
+            backup.stop()
+            backup = c.start_backup(directory)
+            backup.wait_for("nothing is saved")
+            self.assertEqual({path: os.path.getsize(path) for path in files(c, "*")}, sizes)
+            # Restored, with a new id.
+            snapshot = files(c, "*.snapshot")[-1]
+            node.kill()
+            shutil.rmtree(node.dir)
+            c.id = str(uuid.uuid4())
+            c.ctl("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", 1, "--cluster-id", c.id,
+                  "--member", node.member())
+            node.start()
+            backup.wait_for(f"verified .*{c.id}/snapshot")
+            wait_state(c, "ok")
+            self.assertTrue(all(map(os.path.exists, sizes)))
+
+    def test_database_and_pruning(self):
+        with PrivatePostgres() as database:
+            if database.url is None:
+                self.skipTest("PostgreSQL is not installed")
+            c = Cluster(BUILD, nodes=1, gateway=False, node_options=("--postgres-url", database.url, "--shards", "1"))
+            c.ctl("migrate", "up", "--postgres-url", database.url)
+            with c:
+                self.check_dumps(c, database)
+
+    def check_dumps(self, c, database):
+        directory = c.path("backup")
+        c.ctl("sku", "put", "in-the-dump")
+        c.wait("the SKU is in PostgreSQL", lambda: b"in-the-dump" in database.dump(database.url))
+        backup = c.start_backup(directory)
+        backup.wait_for("PostgreSQL, which is NOT backed up")
+        wait_state(c, "incomplete")
+        backup.stop()
+        backup = c.start_backup(directory, "--no-postgres")
+        wait_state(c, "ok")
+        backup.stop()
+        # The real pg_dump, behind a script that records how it was called.
+        wrapper = pathlib.Path(c.path("bin/pg_dump"))
+        wrapper.parent.mkdir()
+        wrapper.write_text(f'#!/bin/sh\necho "$* ($PGPASSWORD)" >> "$0.calls"\nexec {program("pg_dump")} "$@"\n')
+        wrapper.chmod(0o755)
+        backup = c.start_backup(directory, "--snapshot-every", "1s", "--keep", "1s", environment={
+            "PATH": f"{wrapper.parent}:{os.path.dirname(program('pg_restore'))}:{os.environ['PATH']}",
+            "HOLDFAST_POSTGRES_URL": f"{database.url} password={PASSWORD}"})
+        first = backup.wait_for(r"saved and verified (\S+dump)")[1]
+        for removed in (re.escape(first), r"\S+\.snapshot", r"\S+\.log"):
+            backup.wait_for("removed " + removed)
+        self.assertEqual(backup.stop(), 0)
+        for call in wrapper.with_suffix(".calls").read_text().splitlines():
+            self.assertEqual((call.count(PASSWORD), call.endswith(f"({PASSWORD})")), (1, True), call)
+        self.assertEqual({stat.S_IMODE(os.stat(path).st_mode) for path in files(c, "*")}, {0o600})
+        c.ctl("backup", "verify", directory)
+        empty = database.database("empty")
+        c.ctl("backup", "restore", directory, c.path("restored.snapshot"), "--postgres-url", empty)
+        self.assertIn(b"in-the-dump", database.dump(empty))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
