@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "storage/backup/segment_internal.h"
 
 void backup_log_init(struct backup_log *log, const struct backup_folder *folder,
@@ -38,6 +39,7 @@ static bool open_segment(struct backup_log *log)
 
 static int fail_gap(const struct backup_log *log, const char *cut_short, char *error)
 {
+    CHECK(log->segments->items != NULL);
     const struct backup_file *following = &log->segments->items[log->following];
     return backup_fail(
         error,
