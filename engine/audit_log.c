@@ -6,6 +6,7 @@
 
 #include "engine/state/status.h"
 #include "engine/views.h"
+#include "proto/record/person.h"
 
 static struct str *text_of(struct audit_texts *t, int i)
 {
@@ -163,11 +164,10 @@ static struct str rename_owner(struct str credential, const struct command *c,
                                char memory[static RENAMED_SIZE_MAX])
 {
     struct str person = c->author_erase.person, pseudonym = c->author_erase.pseudonym;
-    uint32_t kind = credential.len > person.len ? credential.len - person.len : 0;
-    if (kind < 2 || credential.ptr[kind - 1] != '/' ||
-        memcmp(credential.ptr + kind, person.ptr, person.len) != 0) {
+    if (!person_format_4_renames(credential, person)) {
         return credential;
     }
+    uint32_t kind = credential.len - person.len;
     memcpy(memory, credential.ptr, kind);
     memcpy(memory + kind, pseudonym.ptr, pseudonym.len);
     return (struct str){memory, kind + pseudonym.len};

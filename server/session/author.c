@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/record/person.h"
 #include "server/session/rights.h"
 
 #define MACHINES (CREDENTIAL_GATEWAY | CREDENTIAL_NODE) /* the others belong to people */
@@ -13,16 +14,6 @@ static const struct str nobody = {"", 0};
 static struct str name_or(struct str text, uint32_t size_max, struct str otherwise)
 {
     return text.len > 0 && str_is_name(text, size_max) ? text : otherwise;
-}
-
-/* "tom" of "warehouse/tom"; empty: it belongs to nobody. */
-static struct str owner_of(struct str credential)
-{
-    const char *slash = credential.len > 0 ? memchr(credential.ptr, '/', credential.len) : NULL;
-    if (slash == NULL || (credential_kind_of(credential.ptr) & MACHINES) != 0) {
-        return nobody;
-    }
-    return (struct str){slash + 1, credential.len - (uint32_t)(slash + 1 - credential.ptr)};
 }
 
 bool author_of(const struct session *s, const struct command_author *given, bool asked,
@@ -37,7 +28,9 @@ bool author_of(const struct session *s, const struct command_author *given, bool
         name_or(str_from(link_remote(s->link)), AUTHOR_FROM_SIZE_MAX, STR_LITERAL("-"));
     bool shared = s->rights == RIGHTS_ALL;
     uint32_t kind = shared ? 0 : credential_kind_of(credential.ptr);
-    *author = (struct command_author){credential, owner_of(credential), from};
+    /* A credential can have a longer name than a command has room for. */
+    struct str owner = name_or(person_of_credential(credential), BY_SIZE_MAX, nobody);
+    *author = (struct command_author){credential, owner, from};
     if (kind == CREDENTIAL_NODE) {
         if (given == NULL) {
             return false;
@@ -56,7 +49,7 @@ bool author_of(const struct session *s, const struct command_author *given, bool
 
 void author_sign(struct command *c, const struct command_author *author)
 {
-    struct str owner = owner_of(author->credential);
+    struct str owner = person_of_credential(author->credential);
     if (owner.len > 0 && str_equal(owner, author->person)) {
         command_set_by(c, owner);
     }

@@ -124,6 +124,12 @@ class AuditLog(unittest.TestCase):
         ctl("sku", "put", "A")
         ctl("denylist", "add", "tom", "--reason", "tom sells them again", "--yes")
         ctl("denylist", "remove", "tom", "--yes")
+        ctl("sku", "put", "shoe/42")
+        ctl("denylist", "add", "42", "--yes")
+        ctl("denylist", "remove", "42", "--yes")
+        erased = json.loads(ctl("user", "erase", "42", "--postgres-url", self.url, "--yes", "-o", "json").stdout)
+        self.assertEqual(erased["audit_entries"], 2)
+        self.assertEqual(self.did("--about", "shoe/42"), [("sku.put", "shoe/42")])
         erase = ("user", "erase", "tom", "--postgres-url", self.url)
         unknown = ctl("user", "erase", "tim", "--postgres-url", self.url, "--yes", check=False)
         self.assertEqual(unknown.returncode, 4, unknown.stderr)
@@ -137,6 +143,7 @@ class AuditLog(unittest.TestCase):
         # Memory forgot the name, too: what PostgreSQL lost comes from there.
         self.server.sql("DELETE FROM holdfast.audit_log", url=self.url)
         self.assertEqual(self.did("--about", name), [("denylist.put", name), ("denylist.remove", name), ("person.erase", name)])
+        self.assertEqual(self.did("--about", "shoe/42"), [("sku.put", "shoe/42")])
         ctl("sku", "adjust", "A", 1)
         self.assertNotIn("tom", json.dumps(self.entries()))
 
@@ -177,6 +184,8 @@ class AuditLog(unittest.TestCase):
 
     def test_refusals_have_their_details(self):
         ctl_of = self.start_with_credentials()
+        longest = ctl_of("manager/" + "x" * 71, "sku", "put", "B")  # longer than a person's name can be
+        self.assertEqual(longest.returncode, 0, longest.stderr)
         self.cluster.shop("sale", "A", 10)
         placed = self.cluster.ctl("order", "place", "sale", "--user", "u", "--line", "A=1", "-o", "json")
         order = json.loads(placed.stdout)["order_id"]

@@ -20,6 +20,7 @@
 #include "proto/format.h"
 #include "proto/record/audit.h"
 #include "proto/record/order_id.h"
+#include "proto/record/person.h"
 #include "server/group/audit_copy.h"
 #include "server/group/reads/order_reads.h"
 #include "storage/postgres/reader/archive.h"
@@ -556,6 +557,42 @@ static void test_memory_and_postgres_say_the_same(void **unused)
     text_close(&page);
 }
 
+/* Each text appears once as the credential, once as a revoked credential and once as a SKU. */
+static void test_c_and_sql_erase_the_same_staff(void **unused)
+{
+    static const char *const texts[] = {"warehouse/42", "shoe/42", "gateway/42", "node/42",
+                                        "a/b/42",       "/42",     "42",         "admin/142",
+                                        "admin/42/",    "a b/42",  "\xc3\xa9/42"};
+    char sql[400];
+    long long changed = 0;
+    (void)unused;
+    struct audit_copy *c = audit_copy_create(&group);
+    own_database(HOME);
+    act();
+    copy_all(c);
+    audit_copy_destroy(c);
+    for (size_t i = 0; i < 3 * ARRAY_COUNT(texts); i++) {
+        const char *action = i % 3 == 1 ? "credential.revoke" : "sku.put";
+        const char *credential = i % 3 == 0 ? texts[i / 3] : "admin/ann",
+                   *about = i % 3 == 0 ? "A" : texts[i / 3];
+        const struct person_entry entry = {str_from(action), str_from(credential),
+                                           STR_LITERAL("ann"), str_from(about)};
+        long long named = person_is_staff_in(&entry, STR_LITERAL("42")) ? 1 : 0;
+        snprintf(sql, sizeof sql,
+                 "UPDATE holdfast.audit_log SET action = '%s', credential = '%s', person = 'ann', "
+                 "about = '%s'",
+                 action, credential, about);
+        PQclear(pg_fixture_query(conn, sql));
+        assert_int_equal(
+            pg_fixture_number(conn,
+                              "SELECT holdfast.erase_in_audit_log('42', 'erased-1', true, true)"),
+            named);
+        assert_int_equal(rows("credential || about LIKE '%/erased-1%'"), named);
+        changed += named;
+    }
+    assert_int_equal(changed, 4); /* the first two texts, but not as SKUs */
+}
+
 int main(int argc, char **argv)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -569,6 +606,7 @@ int main(int argc, char **argv)
         TEST(test_a_cut_character),
         TEST(test_a_stuck_copy_is_reported),
         TEST(test_memory_and_postgres_say_the_same),
+        TEST(test_c_and_sql_erase_the_same_staff),
     };
     if (argc > 1) {
         cmocka_set_test_filter(argv[1]);

@@ -3,15 +3,10 @@
 #include <string.h>
 
 #include "proto/command/command.h"
-#include "proto/credential.h"
+#include "proto/record/person.h"
 #include "tools/ctl/core/shell.h"
 
-/* "warehouse/tom" is Tom's. */
-static bool is_owner(const char *credential, const char *user)
-{
-    const char *slash = strchr(credential, '/');
-    return slash != NULL && strcmp(slash + 1, user) == 0;
-}
+#define NODE_ENTRIES 16384 /* the newest, which nodes keep: AUDIT_ENTRIES of the engine */
 
 void user_log_name_credentials(struct ctl *ctl, const char *user)
 {
@@ -26,8 +21,7 @@ void user_log_name_credentials(struct ctl *ctl, const char *user)
         ctl_ask_quietly(ctl, ASK(LIST_AUDIT_LOG, &body, CLIENT_TARGET_LEADER), &response, &wrong);
     for (size_t i = 0; rv == CTL_OK && i < response->audit_log->n_items; i++) {
         const char *credential = response->audit_log->items[i]->credential;
-        uint32_t kind = credential_kind_of(credential);
-        if (is_owner(credential, user) && kind != CREDENTIAL_GATEWAY && kind != CREDENTIAL_NODE) {
+        if (str_equal(person_of_credential(str_from(credential)), str_from(user))) {
             json_object_set_new(valid, credential, json_true());
         }
     }
@@ -49,31 +43,61 @@ void user_log_name_credentials(struct ctl *ctl, const char *user)
     json_decref(valid);
 }
 
-/* As erase_in_entry of engine/audit_log.c finds them. */
-static bool names(const Holdfast__AuditEntry *e, const char *user, unsigned as)
-{
-    bool staff =
-        strcmp(e->person, user) == 0 || is_owner(e->credential, user) || is_owner(e->about, user);
-    return ((as & PERSON_STAFF) != 0 && staff) ||
-           ((as & PERSON_BUYER) != 0 && strcmp(e->user, user) == 0);
-}
+/* Of the entries that the nodes keep. */
+struct findings {
+    size_t named; /* they name the person in one of the given roles */
+    size_t staff; /* they name the person as staff */
+    size_t
+        harmed; /* erasing staff of that name changes a text in them that is not about the person */
+};
 
-enum ctl_exit user_log_count(struct ctl *ctl, const char *user, unsigned as, size_t *count)
+static enum ctl_exit scan(struct ctl *ctl, const char *user, unsigned as, struct findings *found)
 {
     Holdfast__ListAuditLog body = HOLDFAST__LIST_AUDIT_LOG__INIT;
     struct ctl_pages pages = {
         .question = {HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG, &body, CLIENT_TARGET_LEADER}};
-    *count = 0;
-    while (ctl_next_page(ctl, &pages)) {
-        for (size_t i = 0; i < pages.count; i++) {
-            *count += names(pages.items[i], user, as) ? 1 : 0;
+    size_t seen = 0;
+    *found = (struct findings){0};
+    while (seen < NODE_ENTRIES && ctl_next_page(ctl, &pages)) {
+        for (size_t i = 0; i < pages.count && seen < NODE_ENTRIES; i++, seen++) {
+            const Holdfast__AuditEntry *e = pages.items[i];
+            const struct person_entry entry = {str_from(e->action), str_from(e->credential),
+                                               str_from(e->person), str_from(e->about)};
+            bool staff = (as & PERSON_STAFF) != 0 && person_is_staff_in(&entry, str_from(user));
+            bool buyer = (as & PERSON_BUYER) != 0 && strcmp(e->user, user) == 0;
+            found->named += staff || buyer ? 1 : 0;
+            found->staff += staff ? 1 : 0;
+            found->harmed += person_format_4_harms(&entry, str_from(user)) ? 1 : 0;
         }
     }
+    ctl_free(pages.page);
     return pages.rv;
+}
+
+enum ctl_exit user_log_count(struct ctl *ctl, const char *user, unsigned as, size_t *count)
+{
+    struct findings found;
+    enum ctl_exit rv = scan(ctl, user, as, &found);
+    *count = found.named;
+    return rv;
 }
 
 enum ctl_exit user_log_forget(struct ctl *ctl, const char *user, const char *pseudonym, unsigned as)
 {
+    struct findings found = {0};
+    enum ctl_exit rv = (as & PERSON_STAFF) != 0 ? scan(ctl, user, as, &found) : CTL_OK;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (found.harmed > 0 && found.staff > 0) {
+        ctl_say("the nodes' copy of the audit log also gets the new name in %zu entries where "
+                "something else ends in /%s",
+                found.harmed, user);
+    } else if (found.harmed > 0 && (as & PERSON_BUYER) != 0) {
+        as = PERSON_BUYER; /* no entry names such staff */
+    } else if (found.harmed > 0) {
+        user = pseudonym; /* changes no entry, but the erasure still gets its own */
+    }
     struct command command = {.kind = COMMAND_AUTHOR_ERASE};
     command.author_erase.person = str_from(user);
     command.author_erase.pseudonym = str_from(pseudonym);

@@ -160,11 +160,23 @@ BEGIN
     RETURN NEXT;
 END $$;
 
--- 'warehouse/tom' is Tom's.
+-- 'tom' of 'warehouse/tom'. NULL for the credential of a gateway or a node, and for a text that names no credential.
+-- The counterpart of proto/record/person.h, as is the next function.
+CREATE OR REPLACE FUNCTION holdfast.credential_owner(credential text) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
+    SELECT CASE WHEN credential COLLATE "C" ~ '^[A-Za-z0-9._-]+/[A-Za-z0-9._-]+$' AND length(credential) < 80
+                 AND split_part(credential, '/', 1) NOT IN ('gateway', 'node')
+                THEN split_part(credential, '/', 2) END
+$$;
+
+-- The subject of any other action is a SKU, a sale or the like, even if it looks like a credential.
+CREATE OR REPLACE FUNCTION holdfast.is_about_credential(action text) RETURNS boolean
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$ SELECT action LIKE 'credential._%' $$;
+
 CREATE OR REPLACE FUNCTION holdfast.rename_owner(of_what text, old_name text, new_name text) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
-    SELECT CASE WHEN of_what LIKE '_%/%' AND right(of_what, length(old_name) + 1) = '/' || old_name
-                THEN left(of_what, -length(old_name)) || new_name ELSE of_what END
+    SELECT CASE WHEN holdfast.credential_owner(of_what) = old_name
+                THEN split_part(of_what, '/', 1) || '/' || new_name ELSE of_what END
 $$;
 
 -- A person in the audit log: as staff, who did something, or as a buyer, to whom it was done. One name can be both, of two people.
@@ -177,13 +189,14 @@ BEGIN
     UPDATE holdfast.audit_log a
         SET person = CASE WHEN as_staff AND a.person = old_name THEN new_name ELSE a.person END,
             credential = CASE WHEN as_staff THEN holdfast.rename_owner(a.credential, old_name, new_name) ELSE a.credential END,
-            about = CASE WHEN as_staff THEN holdfast.rename_owner(a.about, old_name, new_name) ELSE a.about END,
+            about = CASE WHEN as_staff AND holdfast.is_about_credential(a.action)
+                         THEN holdfast.rename_owner(a.about, old_name, new_name) ELSE a.about END,
             user_id = CASE WHEN as_buyer AND a.user_id = old_name THEN new_name ELSE a.user_id END,
             reason = CASE WHEN as_buyer AND a.user_id = old_name THEN NULL ELSE a.reason END
         WHERE as_buyer AND a.user_id = old_name
            OR as_staff AND (a.person = old_name
-               OR a.credential <> holdfast.rename_owner(a.credential, old_name, new_name)
-               OR a.about <> holdfast.rename_owner(a.about, old_name, new_name));
+               OR holdfast.credential_owner(a.credential) = old_name
+               OR holdfast.is_about_credential(a.action) AND holdfast.credential_owner(a.about) = old_name);
     GET DIAGNOSTICS entries = ROW_COUNT;
     RETURN entries;
 END $$;
