@@ -180,8 +180,9 @@ enum replica_status driver_add(struct driver *d, uint64_t now_ms,
                                const struct replica_member *member, enum replica_refusal *why);
 enum replica_status driver_assign(struct driver *d, uint64_t now_ms, uint64_t id,
                                   enum replica_member_role role, enum replica_refusal *why);
+/* reachable: the member answers at its present address. */
 enum replica_status driver_move(struct driver *d, uint64_t now_ms, uint64_t id, const char *address,
-                                enum replica_refusal *why);
+                                bool reachable, enum replica_refusal *why);
 enum replica_status driver_remove(struct driver *d, uint64_t now_ms, uint64_t id,
                                   enum replica_refusal *why);
 

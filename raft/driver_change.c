@@ -160,17 +160,17 @@ enum replica_status driver_assign(struct driver *d, uint64_t now_ms, uint64_t id
 }
 
 /* Nobody's vote changes. It is not waited for: it may be at its new place already, where no voter calls it.
- * A member that is connected has not moved, and would be cut off. The majority is checked first, because the cure for
+ * A member that is reachable has not moved, and would be cut off. The majority is checked first, because the cure for
  * that refusal is to stop the member. */
 enum replica_status driver_move(struct driver *d, uint64_t now_ms, uint64_t id, const char *address,
-                                enum replica_refusal *why)
+                                bool reachable, enum replica_refusal *why)
 {
     struct membership from, to;
     enum replica_status status = change_from(d, id, &from, why);
     if (status == REPLICA_OK && (*why = membership_move(&from, id, address, &to)) != 0) {
         status = REPLICA_REFUSED;
     }
-    if (status == REPLICA_OK && id != d->config.id && driver_peer_is_connected(d, id)) {
+    if (status == REPLICA_OK && id != d->config.id && reachable) {
         return refuse(why, change_keeps_quorum(d, &to, id) ? REPLICA_REFUSAL_CONNECTED
                                                            : REPLICA_REFUSAL_QUORUM);
     }

@@ -619,8 +619,11 @@ enum replica_status replica_member_move(struct replica *r, uint64_t id, const ch
                                         enum replica_refusal *why)
 {
     *why = REPLICA_REFUSAL_NONE;
-    return r->closing ? REPLICA_NOT_LEADER
-                      : driver_move(r->driver, clock_monotonic_ms(), id, address, why);
+    if (r->closing) {
+        return REPLICA_NOT_LEADER;
+    }
+    bool reachable = transport_is_reachable(r->transport, id);
+    return driver_move(r->driver, clock_monotonic_ms(), id, address, reachable, why);
 }
 
 enum replica_status replica_member_remove(struct replica *r, uint64_t id, enum replica_refusal *why)
@@ -753,7 +756,7 @@ void replica_get_info(const struct replica *r, struct replica_info *info)
     for (size_t i = 0; i < m.count; i++) {
         uint64_t id = m.members[i].id;
         info->peers[i].member = m.members[i];
-        info->peers[i].connected = id == r->id || transport_is_connected(r->transport, id);
+        info->peers[i].connected = id == r->id || transport_is_reachable(r->transport, id);
         info->peers[i].unwilling = driver_peer_is_unwilling(r->driver, id);
         info->peers[i].match_index = driver_match_index(r->driver, id);
         info->peers[i].formats = (struct format_range){0, 0};

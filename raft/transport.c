@@ -195,6 +195,13 @@ bool transport_is_connected(const struct transport *t, uint64_t id)
     return p != NULL && p->connected;
 }
 
+bool transport_is_reachable(const struct transport *t, uint64_t id)
+{
+    const struct peer *p = transport_find_peer(t, id);
+    return p != NULL && p->connected && connection_is_open(p->out) &&
+           p->out->mode != CONNECTION_UNDECIDED;
+}
+
 bool transport_peer_formats(const struct transport *t, uint64_t id, struct format_range *formats)
 {
     const struct peer *p = transport_find_peer(t, id);

@@ -91,6 +91,9 @@ void transport_remove_peer(struct transport *t, uint64_t id);
 bool transport_send(struct transport *t, uint64_t to_id, const struct message_out *m);
 
 bool transport_is_connected(const struct transport *t, uint64_t id);
+/* Whether it is connected and also answers at its address. A peer that has moved can be connected
+ * through its own connection alone. */
+bool transport_is_reachable(const struct transport *t, uint64_t id);
 
 /* What the peer said when it connected last; false: it never did. */
 bool transport_peer_formats(const struct transport *t, uint64_t id, struct format_range *formats);

@@ -141,10 +141,12 @@ static void test_only_a_member_that_is_away_moves(void **state)
     struct world *w = leader_of_three(0);
     commit(w, 2, 2);
     receive_result(w, 3, 2, 0, 2);
-    assert_refused(driver_move(w->driver, w->now_ms, 2, address, &why), REPLICA_REFUSAL_CONNECTED);
+    assert_refused(driver_move(w->driver, w->now_ms, 2, address, true, &why),
+                   REPLICA_REFUSAL_CONNECTED);
     driver_peer_disconnected(w->driver, w->now_ms, 3);
-    assert_refused(driver_move(w->driver, w->now_ms, 2, address, &why), REPLICA_REFUSAL_QUORUM);
-    assert_int_equal(driver_move(w->driver, w->now_ms, 3, address, &why), REPLICA_OK);
+    assert_refused(driver_move(w->driver, w->now_ms, 2, address, true, &why),
+                   REPLICA_REFUSAL_QUORUM);
+    assert_int_equal(driver_move(w->driver, w->now_ms, 3, address, false, &why), REPLICA_OK);
     world_destroy(w);
 }
 

@@ -574,6 +574,8 @@ static void test_one_connection_is_enough(void **state)
         assert_true(send_read(f, 2, 1, seq));
     }
     RUN_UNTIL(f, f->nodes[1].messages == 5000 && f->nodes[2].messages == 5000);
+    assert_false(transport_is_reachable(f->nodes[1].transport, 2));
+    assert_true(transport_is_reachable(f->nodes[2].transport, 1));
     RUN_UNTIL(f, f->nodes[1].clock_samples > 0 && f->nodes[2].clock_samples > 0);
 
     /* Both queues of the connection are full, and neither direction blocks the other. */
