@@ -11,6 +11,7 @@ import time
 
 import arguments
 import conductor
+import drill
 import failpoints
 import faults
 import leftovers
@@ -111,7 +112,8 @@ def conduct(plan, out, values, keep=False, left_out=(), alone=True):
     on_signals()
     progress = Progress(plan.name, quiet=values.quiet, terminal=None if alone else False)
     try:
-        return conductor.Conductor(plan, out, values.build, progress, keep, command_line(), left_out).run()
+        kind = drill.Drill if plan.survives else conductor.Conductor
+        return kind(plan, out, values.build, progress, keep, command_line(), left_out).run()
     finally:
         progress.close()
 
@@ -308,7 +310,10 @@ def do_run(values):
     if values.workload is not None:
         check_workload(values.workload)
     s = scenario.load(values.SCENARIO, nemesis.complain)
-    check_workload(s.base.workload, s.base.workload_options)
+    if not s.base.survives:
+        check_workload(s.base.workload, s.base.workload_options)
+    elif values.workload is not None:
+        raise Stop(USAGE, f"{values.SCENARIO} is a restore drill, which has its own workload")
     need_build(values)
     kinds, missing = nemesis.here(values.build)
     plan = s.plan(values.seed, values.time, values.workload, set(kinds))

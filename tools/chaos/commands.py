@@ -131,10 +131,15 @@ COMMANDS = (
             "nodes/*.log. The file run.json is written first and records the seed, the versions and the\n"
             "complete fault schedule.\n"
             "\n"
+            "The scenario all-nodes-lost is a restore drill. It destroys all nodes during a rush, restores\n"
+            "the cluster from a backup, and checks that no known order is missing or sold again. Seeds 1 to\n"
+            "4 run it with and without the archived log, and with and without PostgreSQL.\n"
+            "\n"
             "Press Ctrl-C to end the run early. The tool then heals all faults, stops the cluster, and checks\n"
             "and reports the results so far.",
             "holdfast-chaos run leader-killed-in-the-rush --seed 7 --out /tmp/run-7\n"
-            "holdfast-chaos run my.scenario --workload payments --time 1m\n",
+            "holdfast-chaos run my.scenario --workload payments --time 1m\n"
+            "holdfast-chaos run all-nodes-lost --seed 3\n",
             (Parameter("SCENARIO", "name of a built-in scenario, or a scenario file"), SEED, OUT, TIME,
              Parameter("--workload", "use this workload instead of the scenario's", "NAME"),
              Parameter("--keep", "keep the nodes' data directories in the run directory", kind="flag"))),

@@ -132,9 +132,12 @@ class Conductor:
             raise RuntimeError("none of its faults can be done here: " + "; ".join(gone))
         self.bring_up()
         self.history = history.Writer(self.out / "history.jsonl")
-        options = workload.Options(kind=plan.workload, seed=plan.seed, **plan.workload_options)
-        self.load = workload.Workload(self.stand, options, self.history)
+        self.load = self.make_load()
         self.load.prepare()
+
+    def make_load(self):
+        options = workload.Options(kind=self.plan.workload, seed=self.plan.seed, **self.plan.workload_options)
+        return workload.Workload(self.stand, options, self.history)
 
     def bring_up(self):
         """Once more when it fails: a port can be gone between choosing and using it. Nothing is recorded yet."""

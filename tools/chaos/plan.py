@@ -11,6 +11,7 @@ import re
 
 UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
 ROLES = ("leader", "follower", "any", "majority", "all", "pg", "gateway", "relay", "receiver")
+SURVIVES = ("both", "log", "postgres", "neither")  # of the archived log and PostgreSQL, in the restore drill
 
 
 def duration(text):
@@ -62,6 +63,7 @@ class Plan:
     workload_options: dict = dataclasses.field(default_factory=dict)
     time_s: float = 30.0
     schedule: list = dataclasses.field(default_factory=list)
+    survives: str = ""     # one of SURVIVES: the run is the restore drill (drill.py)
 
     def to_json(self):
         return dataclasses.asdict(self)
@@ -100,6 +102,8 @@ class Plan:
             lines.append("node-options = " + " ".join(self.node_options))
         if self.gateway_options:
             lines.append("gateway-options = " + " ".join(self.gateway_options))
+        if self.survives:
+            return "\n".join([*lines, "", "[disaster]", f"survives = {self.survives}"]) + "\n"
         lines += ["", "[workload]", f"name = {self.workload}"]
         lines += [f"{k} = {v}" for k, v in sorted(self.workload_options.items())]
         lines += ["", "[faults]"] + [e.text() for e in self.schedule]

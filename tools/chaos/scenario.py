@@ -21,6 +21,8 @@
     mean = 3s                            # between two faults
     duration = 500ms..4s
     overlap = 2                          # active at once
+    [disaster]                           # instead of the three sections above: the restore drill
+    survives = by-seed                   # both, log, postgres or neither; by-seed: these in turn
 
 `#` begins a comment. Every mistake is a ScenarioError that names file and line. This module knows the format, not the
 kinds: whoever calls gives a catalogue (kind, target, parameters → complaint or None).
@@ -31,13 +33,15 @@ import re
 import shlex
 
 import nemesis
-from plan import Event, Plan, duration
+from plan import SURVIVES, Event, Plan, duration
 
 FOLDER = pathlib.Path(__file__).resolve().parent / "scenarios"
 SUFFIX = ".scenario"
 KEYS = {"scenario": {"title", "time"},
         "cluster": {"nodes", "gateways", "postgres", "relays", "network", "node-options", "gateway-options"},
-        "nemesis": {"kinds", "mean", "duration", "overlap", "start"}}
+        "nemesis": {"kinds", "mean", "duration", "overlap", "start"},
+        "disaster": {"survives"}}
+SECTIONS = ("scenario", "cluster", "workload", "faults", "nemesis", "disaster")
 NODES_MAX = 9
 
 
@@ -63,6 +67,8 @@ class Scenario:
             plan = plan.stretched(time_s)
         else:
             plan.schedule = [dataclasses.replace(e) for e in plan.schedule]
+        if plan.survives == "by-seed":
+            plan.survives = SURVIVES[(seed - 1) % len(SURVIVES)]
         if workload is not None:
             plan.workload, plan.workload_options = workload, {}
         if self.options is not None:
@@ -124,8 +130,8 @@ class _Reader:
             return
         if found := re.fullmatch(r"\[([a-z]+)\]", text):
             self.section = found[1]
-            if self.section not in ("scenario", "cluster", "workload", "faults", "nemesis"):
-                self.fail(f"no section [{self.section}]; there are [scenario], [cluster], [workload], [faults], [nemesis]")
+            if self.section not in SECTIONS:
+                self.fail(f"no section [{self.section}]; there are {', '.join(f'[{name}]' for name in SECTIONS)}")
             if self.section in self.seen:
                 self.fail(f"[{self.section}] is here twice, first in line {self.seen[self.section]}")
             self.seen[self.section] = number
@@ -184,6 +190,19 @@ class _Reader:
                 if said := self.complain(kind, None, {}):
                     raise ValueError(said)
 
+    def take_disaster(self, _key, value):
+        if value not in (*SURVIVES, "by-seed"):
+            raise ValueError(f"survives is {', '.join(SURVIVES)} or by-seed, not {value}")
+        self.plan.survives = value
+
+    def finish_disaster(self):
+        for section in ("workload", "faults", "nemesis"):
+            if section in self.seen:
+                self.fail(f"[disaster] has its own workload and fault, so it excludes [{section}]", self.seen[section])
+        if not self.plan.postgres or (("cluster", "relays") in self.seen and self.plan.relays):
+            self.fail("[disaster] needs postgres = yes and no relays", self.seen["disaster"])
+        self.plan.survives, self.plan.workload, self.plan.relays = self.plan.survives or "by-seed", "drill", 0
+
     def fault(self, text):
         words = shlex.split(text)
         if len(words) < 4 or words[0] != "at" or words[2] not in ("inject", "heal"):
@@ -222,6 +241,8 @@ class _Reader:
             e.for_s = at_s - e.at_s
 
     def finish(self, text):
+        if "disaster" in self.seen:
+            self.finish_disaster()
         for event, number in self.faults:
             if event.at_s > self.plan.time_s:
                 self.fail(f"{event.at_s:g} s is after the end of the run ([scenario] time = "

@@ -27,3 +27,8 @@ endforeach
 test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', timeout: 900,
   args: [files('chaos_sample.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
+
+# The restore drill, with and without the archived log and PostgreSQL. More seeds: restore_drill.py build --seed 6 --count 40
+test('restore-drill', find_program('/usr/bin/python3'), suite: 'faults', timeout: 600,
+  args: [files('restore_drill.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])

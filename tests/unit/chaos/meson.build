@@ -9,3 +9,4 @@ test('chaos-side-by-side', find_program('/usr/bin/python3'), args: [files('test_
   timeout: 300)
 test('chaos-deliveries', find_program('/usr/bin/python3'), args: [files('test_deliveries.py')], suite: ['unit', 'once'])
 test('chaos-demo', find_program('/usr/bin/python3'), args: [files('test_demo.py')], suite: ['unit', 'once'])
+test('chaos-restore', find_program('/usr/bin/python3'), args: [files('test_restore.py')], suite: ['unit', 'once'])

@@ -169,8 +169,17 @@ class Scenarios(unittest.TestCase):
         for name in scenario.names():
             s = scenario.load(name, nemesis.complain)
             plan = s.plan(1)
-            self.assertTrue(plan.title and s.about and plan.schedule, name)
+            self.assertTrue(plan.title and s.about and (plan.schedule or plan.survives), name)
             self.assertRegex(name, r"^[a-z0-9-]+$")
+
+    def test_disaster(self):
+        plans = [scenario.load("all-nodes-lost").plan(seed) for seed in range(1, 6)]
+        self.assertEqual([plan.survives for plan in plans], ["both", "log", "postgres", "neither", "both"])
+        self.assertEqual(scenario.parse(plans[1].scenario_text(), plans[1].name, "again").plan(2), plans[1])
+        for text, message in (("[disaster]\nsurvives = all", "t:2: survives is"), ("[disaster]\n[faults]", "t:2: .* excludes"),
+                              ("[cluster]\npostgres = no\n[disaster]", "t:3: .* needs postgres")):
+            with self.assertRaisesRegex(scenario.ScenarioError, message):
+                scenario.parse(text, "t", "t")
 
     def test_unknown(self):
         with self.assertRaises(FileNotFoundError) as caught:

@@ -19,19 +19,22 @@ though nothing is broken; 10 each unless given}.
 import json
 import pathlib
 
-from check import acknowledged, invariants, leases, liveness, outbox, postgres, witness
+from check import acknowledged, invariants, leases, liveness, outbox, postgres, restore, witness
 from check.verdict import Case, Result, Verdict, judge
 
 CHECKERS = {"witness": witness.check, "invariants": invariants.check, "acknowledged": acknowledged.check,
             "leases": leases.check, "postgres": postgres.check, "outbox": outbox.check, "liveness": liveness.check}
+OF_A_DRILL = {"hold": restore.check_hold, "losses": restore.check_losses, "stock": restore.check_stock,
+              "audit": restore.check_audit}
 
 
 def check_case(case, only=None):
     """All checkers (or those named) over a Case. Returns the Verdict."""
-    unknown = set(only or ()) - set(CHECKERS)
+    checkers = OF_A_DRILL if case.run.get("plan", {}).get("survives") else CHECKERS
+    unknown = set(only or ()) - set(checkers)
     if unknown:
-        raise ValueError(f"no such checker: {', '.join(sorted(unknown))}; there are {', '.join(CHECKERS)}")
-    return Verdict([judge(name, check, case) for name, check in CHECKERS.items() if only is None or name in only])
+        raise ValueError(f"no such checker: {', '.join(sorted(unknown))}; there are {', '.join(checkers)}")
+    return Verdict([judge(name, check, case) for name, check in checkers.items() if only is None or name in only])
 
 
 def run(directory, only=None):

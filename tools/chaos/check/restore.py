@@ -1,0 +1,226 @@
+"""The checkers of the restore drill (drill.py). They compare the restored cluster with what the clients were told.
+
+A change is *known* if the backup reaches its log index, or if PostgreSQL had it at the disaster. The drill has read both
+before the restore began, so the product's list of losses is only ever the thing that is checked. final.json has:
+
+    survives                      both, log, postgres or neither
+    backup_index                  the last index of the archived log, or that of the snapshot
+    saved_at                      when `snapshot save` began, if it was used (all times are those of the history)
+    events, denied                PostgreSQL's outbox, and the users whose denial was in its audit log
+    destroyed_at                  earlier answers are the old cluster's, and later ones the restored cluster's
+    resumed_at, resumed_by_adopt  when the command began that ended the hold, and whether it was `persist adopt`
+    losses, warning               the output of `cluster resume --dry-run`
+    settled                       orders, payments to refund, denylist and offers after the listed commands
+    orders, audit                 the end, after the crowd has bought the rest
+"""
+import collections
+from collections.abc import Iterable
+from typing import Any
+
+from check.verdict import Case, Result
+from history import Call
+
+BASE32 = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+WAS_PAID = ("paid", "refunded")
+HAS_UNITS = ("pending_payment", *WAS_PAID)  # the units of a refund count as new stock if they are restocked
+REFUND_EVENTS = ("order.refunded", "order.partially_refunded")
+
+
+def index_of_order(order: str) -> int:
+    """An order id contains the log index at which the order was placed."""
+    return sum(BASE32.index(digit) << 5 * place for place, digit in enumerate(reversed(order))) >> 22
+
+
+def lines_of(order: dict[str, Any]) -> list[list[Any]]:
+    return sorted([line["sku"], line["quantity"]] for line in order["lines"])
+
+
+def identify(event: dict[str, Any]) -> tuple[Any, ...]:
+    """Returns what connects an event with the call that caused it."""
+    kind = event["type"]
+    if kind == "order.placed":
+        return "place", event["order"]
+    if kind in REFUND_EVENTS:
+        return "refund", event["order"], event["log_index"]
+    if kind == "order.cancelled":
+        return "cancel", event["order"]
+    if kind == "stock.changed":
+        return "adjust", event.get("reason")
+    if kind == "sale.changed":
+        return "price", event.get("sku"), event["log_index"]
+    return "pay", event.get("payment")
+
+
+class Before:
+    """What the old cluster told the clients, and which part of that survived."""
+
+    def __init__(self, case: Case) -> None:
+        self.final = final = case.final
+        self.in_postgres = {identify(event) for event in final["events"]} | {("deny", user) for user in final["denied"]}
+        calls = [c for c in case.history.calls if c.t_ret is not None and c.t_ret <= final["destroyed_at"]]
+        self.in_doubt = [c for c in calls if c.status == "unknown"]
+        self.acknowledged = [c for c in calls if c.status == "ok" and c.op != "enter" and (not c.is_read or c.said("order"))]
+        self.known = [c for c in self.acknowledged if self.in_backup(c) or self.identify(c) in self.in_postgres]
+
+    def in_backup(self, call: Call) -> bool:
+        index = index_of_order(call.said("order")) if call.said("order") else call.index
+        return bool(index <= self.final["backup_index"])
+
+    @staticmethod
+    def identify(call: Call) -> tuple[Any, ...]:
+        if call.said("order"):
+            return "place", call.said("order")
+        subject = {"refund": (call.get("order"), call.index), "price": (call.get("sku"), call.index),
+                   "cancel": (call.get("order"),), "deny": (call.get("user"),)}
+        return call.op, *subject.get(call.op, (call.key,))
+
+
+# ---- hold ----
+
+def check_hold(case: Case, result: Result) -> None:
+    """Nothing is sold between the disaster and the resume, and the product says what it cannot know."""
+    final = case.final
+    calls = [c for c in case.history.calls if c.t_ret is not None and not c.is_read and
+             final["destroyed_at"] < c.t_ret < final["resumed_at"]]
+    result.looked_at = len(calls)
+    for call in calls:
+        if call.status == "ok":
+            result.wrong(f"accepted before the resume: {call}")
+    for op in ("place", "pay"):
+        if not any(call.op == op and call.code == "ON_HOLD" for call in calls):
+            result.wrong(f"no call of the kind {op} got ON_HOLD")
+    for order in () if final["resumed_by_adopt"] else final["settled"]["orders"]:
+        if index_of_order(order["order_id"]) > final["backup_index"]:
+            result.wrong(f"order {order['order_id']} was placed during the hold")
+    if final["survives"] in ("log", "neither"):
+        if final["resumed_by_adopt"]:
+            result.wrong("PostgreSQL was lost, but selling resumed without a confirmation")
+        if "cannot know" not in final["warning"]:
+            result.wrong(f"PostgreSQL was lost, but `cluster resume` does not say what it cannot know: {final['warning']!r}")
+
+
+# ---- losses ----
+
+class Settled:
+    """The restored cluster after the listed commands, and the list. Each method tells whether a call is back or listed."""
+
+    def __init__(self, before: Before) -> None:
+        state = before.final["settled"]
+        self.before = before
+        self.orders = {order["order_id"]: order for order in state["orders"]}
+        self.to_refund = {payment["payment_id"] for payment in state["payments"]}
+        self.denied = {row["user_id"] for row in state["denylist"]}
+        self.prices = {offer["sku"]: offer["unit_price"] for offer in state["offers"]}
+        self.rows = {(row["kind"], row["id"]): row for row in before.final["losses"]}
+        self.reasons = {word.rstrip(";") for row in before.final["losses"] if row["kind"] == "stock_change"
+                        for word in row["description"].split()}
+
+    def listed_order(self, order: str) -> dict[str, Any]:
+        return dict(self.rows.get(("order", order), {}).get("order", {}))
+
+    def place(self, call: Call) -> bool:
+        id_ = call.said("order")
+        order = self.orders.get(id_) if self.before.in_backup(call) else self.listed_order(id_)
+        return bool(order and order["user_id"] == call.get("user") and lines_of(order) == sorted(call.get("lines")))
+
+    read_turn = place
+
+    def pay(self, call: Call) -> bool:
+        if call.said("state") not in WAS_PAID:
+            return call.key in self.to_refund or ("payment", call.key) in self.rows
+        return self.orders.get(call.get("order"), {}).get("status") in WAS_PAID or \
+            self.listed_order(call.get("order")).get("payment_id") == call.key
+
+    def cancel(self, call: Call) -> bool:
+        order = self.orders.get(call.get("order")) or self.listed_order(call.get("order"))
+        return bool(order) and order["status"] not in HAS_UNITS
+
+    def refund(self, call: Call) -> bool:
+        id_ = call.get("order")
+        if self.listed_order(id_):
+            return bool(self.rows.get(("refund", id_), {}).get("amount") == call.said("refunded"))
+        return bool(self.orders.get(id_, {}).get("refunded_amount") == call.said("refunded"))
+
+    def adjust(self, call: Call) -> bool:
+        return self.before.in_backup(call) or call.key in self.reasons  # check_stock counts the units
+
+    def price(self, call: Call) -> bool:
+        later = [c for c in (*self.before.known, *self.before.in_doubt) if c.op == "price" and c.t >= call.t]
+        return any(c.get("sku") == call.get("sku") and c.get("price") == self.prices[c.get("sku")] for c in later)
+
+    def deny(self, call: Call) -> bool:
+        return call.get("user") in self.denied
+
+
+def check_losses(case: Case, result: Result) -> None:
+    """Every known change is back or listed."""
+    before = Before(case)
+    settled = Settled(before)
+    result.looked_at = len(before.known)
+    for call in before.known:
+        if not getattr(settled, call.op)(call):
+            result.wrong(f"{'the backup' if before.in_backup(call) else 'PostgreSQL'} knew it, but it is neither back nor "
+                         f"listed: {call}")
+    for call in before.acknowledged:
+        if call.t_ret < case.final.get("saved_at", 0) and not before.in_backup(call):
+            result.wrong(f"acknowledged before `snapshot save`, but not in the snapshot: {call}")
+    in_backup = sum(map(before.in_backup, before.known))
+    result.note(f"survives: {case.final['survives']}; acknowledged changes: {in_backup} in the backup, "
+                f"{len(before.known) - in_backup} only in PostgreSQL, {len(before.acknowledged) - len(before.known)} in neither")
+
+
+# ---- stock ----
+
+def supplied(calls: Iterable[Call]) -> list[tuple[str, int]]:
+    """Returns the units that these calls add to the stock or take from it."""
+    return [(sku, units) for call in calls
+            for sku, units in ([(call.get("sku"), call.get("delta"))] if call.op == "adjust" else call.get("restocks", []))]
+
+
+def promised(before: Before) -> dict[str, list[list[Any]]]:
+    """Returns the order lines of every order whose buyer can expect its units, whether or not the cluster has it."""
+    final = before.final
+    last = {event["order"]: event for event in final["events"] if event["type"].startswith("order.")}
+    last.update({order["order_id"]: order for order in final["orders"]})
+    paid = {call.get("order") for call in before.known if call.op == "pay" and call.said("state") in WAS_PAID}
+    paid |= {event["order"] for event in final["events"] if event["type"] == "order.paid"}
+    return {id_: lines_of(order) for id_, order in last.items() if order["status"] in HAS_UNITS or id_ in paid}
+
+
+def check_stock(case: Case, result: Result) -> None:
+    """The known orders of the old cluster and the orders of the new one add up to the stock, and not to more."""
+    before = Before(case)
+    orders = promised(before)
+    result.looked_at = len(orders)
+    present = {order["order_id"] for order in case.final["orders"]}
+    later = [c for c in case.history.calls if c.op == "place" and c.t > case.final["resumed_at"]]
+    for call in later:
+        if call.status == "ok" and call.said("order") not in present:
+            result.wrong(f"the restored cluster has lost its own order: {call}")
+    sold: collections.Counter[str] = collections.Counter()
+    sold_later: collections.Counter[str] = collections.Counter()
+    for id_, lines in orders.items():
+        sold.update(dict(lines))
+        if id_ in present and index_of_order(id_) > case.final["backup_index"]:
+            sold_later.update(dict(lines))
+    known, in_doubt = supplied(before.known), supplied(before.in_doubt)
+    for sku in sorted({sku for sku, _ in known}):
+        stock = sum(units for name, units in known if name == sku)
+        least, most = (stock + sum(pick(units, 0) for name, units in in_doubt if name == sku) for pick in (min, max))
+        last_answer = [call.code for call in later if call.get("lines")[0][0] == sku][-1:]
+        # PostgreSQL can know an order and lack the delivery that it came from. Nothing more may be sold then.
+        if sold[sku] > most and sold_later[sku] > 0:
+            result.wrong(f"{sold[sku]} of {most} units of {sku} are sold, {sold_later[sku]} of them after the restore")
+        elif last_answer == ["SALE_PAUSED"]:
+            result.note(f"the restore paused the sales of {sku}")
+        elif last_answer != ["SOLD_OUT"]:
+            result.wrong(f"the crowd did not buy all of {sku}: its last answer was {last_answer}")
+        elif sold[sku] < least:
+            result.wrong(f"{sku} is sold out after {sold[sku]} of {least} units")
+
+
+def check_audit(case: Case, result: Result) -> None:
+    audit = case.final["audit"]
+    result.looked_at = 1
+    if audit["status"] != 0:
+        result.wrong(f"holdfastctl audit ends with status {audit['status']}: {audit['output']}")
