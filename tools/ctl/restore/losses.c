@@ -107,8 +107,29 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
     return key;
 }
 
+static enum ctl_exit read_refusal(struct losses *l, const struct command *c, struct reply *reply)
+{
+    Holdfast__GetPlaced body = HOLDFAST__GET_PLACED__INIT;
+    Holdfast__Response *response;
+    char scope[SCOPE_SIZE_MAX + 1], key[KEY_SIZE_MAX + 1];
+    (void)str_copy(scope, sizeof scope, c->scope.len > 0 ? c->scope : STR_LITERAL(CTL_SCOPE));
+    (void)str_copy(key, sizeof key, c->key);
+    body.scope = scope;
+    body.key = key;
+    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_PLACED, &body, CLIENT_TARGET_LEADER), &response);
+    if (rv != CTL_OK || response == NULL ||
+        reply_decode(reply, response->placed.data, response->placed.len) < 0) {
+        *reply = (struct reply){.result = RESULT_OK};
+    }
+    ctl_free(response);
+    return rv;
+}
+
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply)
 {
+    if (l->dry) {
+        return read_refusal(l, c, reply);
+    }
     enum ctl_exit rv = ctl_submit_quietly(l->ctl, c, reply);
     l->ctl->has_changed = l->ctl->has_changed || rv == CTL_OK;
     if (rv == CTL_OK && result_is_try_again((enum result)reply->result)) {

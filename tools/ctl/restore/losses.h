@@ -76,7 +76,8 @@ void losses_set_money(json_t *row, const json_t *amount, const json_t *currency)
 
 /* Returns the idempotency key of a step about an object. It is valid until the next call. */
 const char *losses_key(const struct losses *l, const char *step, const char *id);
-/* Sends a command. CTL_OK also if the engine refuses it for good: the reply tells. */
+/* Sends a command. CTL_OK also if the engine refuses it for good: the reply tells. A dry run sends
+ * nothing: it gets the refusal that an earlier run got, or else RESULT_OK. */
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply);
 
 /* Members of a payload; "" and 0 if they are absent. */

@@ -19,6 +19,7 @@ struct history {
     uint64_t number;
     const json_t *events, *last;
     const json_t *placed, *paid, *ended, *updated; /* the last event of each kind, or NULL */
+    bool is_refund_due;                            /* a payment came too late */
 };
 
 static bool is_type(const json_t *event, const char *type)
@@ -42,6 +43,9 @@ static struct history read_history(const char *id, const json_t *events)
         } else if (is_type(h.last, "order.paid")) {
             h.paid = h.last;
             h.ended = NULL; /* a late payment */
+            h.is_refund_due = false;
+        } else if (is_type(h.last, "order.refund_due")) {
+            h.is_refund_due = true;
         } else if (is_type(h.last, "order.cancelled") || is_type(h.last, "order.expired")) {
             h.ended = h.last;
             h.paid = NULL; /* a free order */
@@ -136,6 +140,20 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
     return rv;
 }
 
+/* A dry run has no reply that tells the order's status. */
+static enum ctl_exit read_order_status(struct losses *l, uint64_t order, struct reply *reply)
+{
+    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
+    Holdfast__Response *response;
+    body.id = order;
+    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response);
+    if (rv == CTL_OK && response != NULL) {
+        reply->order_status = (uint8_t)response->orders->items[0]->status;
+    }
+    ctl_free(response);
+    return rv;
+}
+
 /* *paid: the order has its units. */
 static enum ctl_exit replay_payment(struct losses *l, const struct history *h, bool *paid)
 {
@@ -145,10 +163,17 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
         .scope = STR_LITERAL("pay"),
         .key = str_from(payment[0] != '\0' ? payment : losses_key(l, "pay", h->id)),
         .payment = {.order = h->number, .amount = losses_number(h->paid, "amount")}};
-    struct reply reply = {.result = RESULT_OK, .order_status = ORDER_PAID};
+    struct reply reply;
     (void)str_copy(c.payment.currency, sizeof c.payment.currency,
                    str_from(losses_text(h->paid, "currency")));
-    enum ctl_exit rv = l->dry ? CTL_OK : losses_submit(l, &c, &reply);
+    /* An expired order accepts a payment that was sent in time. */
+    if (l->format >= command_kind_format(COMMAND_PAYMENT_REPORT) &&
+        clock_parse_rfc3339(str_from(losses_text(h->paid, "paid_at")), &c.payment.paid_ms) == 0) {
+        c.kind = COMMAND_PAYMENT_REPORT;
+        c.payment.event = c.payment.unreadable = STR_LITERAL("");
+    }
+    enum ctl_exit rv = losses_submit(l, &c, &reply);
+    rv = rv == CTL_OK && l->dry ? read_order_status(l, h->number, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;
     if (*paid) {
         json_t *row = losses_add(l, "payment", h->id, LOSS_REPLAYED, "%s paid with payment %s",
@@ -274,7 +299,8 @@ static enum ctl_exit settle_order(struct losses *l, const struct history *h)
         list_order(l, h, h->ended == NULL);
     }
     /* After the end of a reservation a refund is that of a late payment, which list_returnable has. */
-    for (size_t i = 0; rv == CTL_OK && h->ended == NULL && i < json_array_size(h->events); i++) {
+    bool has_ended = h->ended != NULL || h->is_refund_due;
+    for (size_t i = 0; rv == CTL_OK && !has_ended && i < json_array_size(h->events); i++) {
         const json_t *event = json_array_get(h->events, i);
         if (is_refund(event)) {
             list_refund(l, h, event, in_cluster);

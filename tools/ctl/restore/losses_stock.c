@@ -36,8 +36,8 @@ static enum ctl_exit submit_removal(struct losses *l, const char *sku, int64_t u
 static enum ctl_exit take_off_sale(struct losses *l, const Holdfast__Sku *sku, int64_t units,
                                    int64_t *left)
 {
-    struct reply reply = {.result = RESULT_OK};
-    enum ctl_exit rv = l->dry ? CTL_OK : submit_removal(l, sku->id, units, "hold", &reply);
+    struct reply reply;
+    enum ctl_exit rv = submit_removal(l, sku->id, units, "hold", &reply);
     *left = 0;
     if (rv != CTL_OK || reply.result == RESULT_OK ||
         reply.result == RESULT_IDEMPOTENCY_KEY_REUSED) { /* an earlier run has taken them */
