@@ -5,11 +5,13 @@ Usage: restore_losses.py BUILD [Losses.test_name]
 """
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import unittest
 
 import harness  # noqa: F401
+import first_format
 from cluster import Cluster
 from private_pg import PrivatePostgres
 
@@ -26,6 +28,8 @@ class Losses(unittest.TestCase):
         self.postgres = ["--postgres-url", self.database.url]
         self.options = [*self.postgres, "--shards", "4"]
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
+        if "first_format" in self.id():
+            self.cluster.holdfastd = first_format.program(BUILD)
         self.ctl("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
@@ -247,13 +251,81 @@ class Losses(unittest.TestCase):
         self.cluster.stage.put_sku("A", 1)
         self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
         self.save()
+        self.ctl("sale", "pause", "S")
+        self.ctl("sale", "resume", "S")
         for user in "abcd":
             self.pay(self.order(user))
         self.wait_persisted()
         self.restore()
-        self.assertIn("3 more units", json.dumps(self.adopt()["losses"]))
+        losses = self.adopt()["losses"]
+        self.assertIn("3 more units", json.dumps(losses))
+        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), losses)
+        self.shell(next(row["command"] for row in losses if row["kind"] == "sale"))
         self.assertIn("3 more units", json.dumps(self.resume()))
         self.assertEqual(self.cluster.stage.place("S", "e", "e").code, "SALE_PAUSED")
+
+    def test_late_payments_are_judged_as_before(self):
+        stage = self.cluster.stage
+        self.cluster.shop("S", "A", units=2, payment_timeout_ms=1000, late_payment="refund")
+        self.cluster.shop("lenient", "B", units=1, payment_timeout_ms=1000, late_payment="accept_if_available")
+        in_time, too_late, delivered = orders = [self.order("a"), self.order("b"), self.order("c", "lenient", "B")]
+        self.cluster.wait("the orders expire", lambda: {self.status(order) for order in orders} == {"expired"})
+        self.ctl("sku", "adjust", "--", "B", "-1")
+        self.save()
+        body = json.dumps({"type": "payment.succeeded", "order_id": in_time, "amount": 250, "currency": "EUR",
+                           "paid_at": self.ctl("order", "get", in_time)["created_at"]}).encode()
+        stage.call("POST", "/v1/payments/events", body, headers=stage.signature("in-time", body))
+        self.pay(too_late)
+        self.ctl("order", "refund", too_late)
+        self.ctl("sku", "adjust", "B", "+1")
+        self.pay(delivered)
+        self.assertEqual([self.status(order) for order in orders], ["paid", "refunded", "paid"])
+        self.wait_persisted()
+        self.restore()
+        losses = self.adopt()["losses"]
+        self.assertEqual({(row["id"], row["action"]) for row in losses if row["id"] in orders},
+                         {(in_time, "replayed"), (delivered, "held_back")})
+        self.assertEqual(self.status(in_time), "paid")
+        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), losses)
+
+    def assert_adoption_keeps_hold(self, reason):
+        done = self.run_ctl(OK, "persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+        self.assertIn(reason, done.stderr)
+        self.assertEqual(self.cluster.stage.place("S", "next", "next").code, "ON_HOLD")
+
+    def test_a_database_that_ends_before_the_backup_does_not_end_the_hold(self):
+        self.cluster.shop("S", "A", units=2)
+        self.wait_persisted()
+        self.database.run("stop")
+        self.order("saved")
+        self.ctl("snapshot", "save", self.backup)
+        self.order("unknown")
+        self.restore()
+        self.database.run("start")
+        self.assert_adoption_keeps_hold("ends before the backup")
+
+    def test_a_database_that_was_rebuilt_without_a_dump_does_not_end_the_hold(self):
+        folder = pathlib.Path(self.cluster.path("continuous"))
+        service = self.cluster.start_backup(folder, "--no-postgres")
+        self.cluster.wait("the first snapshot", lambda: list(folder.glob("*/*.snapshot")))
+        self.cluster.shop("S", "A", units=2)
+        index = self.cluster.node(1).status()["applied_index"]
+        self.cluster.wait("the saved log", lambda: self.cluster.ctl(
+            "backup", "restore", folder, self.backup, "--index", index, "--no-postgres", check=False).returncode == OK)
+        service.stop()
+        self.restore(options=["--shards", "4"])
+        self.database.sql("DROP SCHEMA holdfast CASCADE")
+        self.ctl("migrate", "up", *self.postgres)
+        self.ctl("backup", "restore", folder, self.backup, "--index", index, *self.postgres)
+        self.assert_adoption_keeps_hold("was rebuilt")
+
+    def test_the_first_format_does_not_end_the_hold(self):
+        self.cluster.shop("S", "A", units=2)
+        self.order("saved")
+        self.save()
+        self.ctl("sku", "adjust", "--", "A", "-1")
+        self.restore()
+        self.assert_adoption_keeps_hold("changes to stock")
 
     def test_selling_resumes_if_nothing_is_lost(self):
         self.cluster.shop("S", "A", units=3)

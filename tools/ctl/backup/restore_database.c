@@ -203,10 +203,10 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
     }
     if (!is_behind(&database, point)) {
         *outcome = loaded ? "restored" : "unchanged";
-        return loaded ? resume_mark_rebuilt(servers) : CTL_OK;
+        return loaded ? resume_mark_rebuilt(servers, point->folder->cluster_id) : CTL_OK;
     }
     *outcome = loaded ? "restored" : "rolled forward";
     rv = refuse_if_in_use(servers);
-    rv = rv == CTL_OK ? resume_mark_rebuilt(servers) : rv;
+    rv = rv == CTL_OK ? resume_mark_rebuilt(servers, point->folder->cluster_id) : rv;
     return rv == CTL_OK ? roll_forward(ctl, servers, point, &database) : rv;
 }

@@ -186,8 +186,11 @@ static void put_old_orders(const struct engine *e, uint64_t last_index, struct t
 static enum ctl_exit read_number(struct ctl *ctl, struct ctl_servers *s, const char *sql,
                                  const char *const values[2], json_int_t *number)
 {
-    const struct postgres_statement statement = {
-        .sql = sql, .values = values, .count = values != NULL ? 2 : 0};
+    const struct postgres_statement statement = {.sql = sql,
+                                                 .values = values,
+                                                 .count = values == NULL      ? 0
+                                                          : values[1] == NULL ? 1
+                                                                              : 2};
     json_t *records;
     enum ctl_exit rv = servers_change(ctl, s, &statement, ctl->timeout_ms, true, &records);
     if (rv == CTL_OK) {
@@ -240,6 +243,35 @@ static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
     return rv;
 }
 
+/* Whether a database lacks an event that the snapshot has. Then it knows nothing of the time after the snapshot. A watermark
+ * is compared with its own shard's last event, because an idle shard's watermark lags. */
+static enum ctl_exit check_behind(struct ctl *ctl, struct ctl_servers *s, const struct engine *e,
+                                  bool *is_behind)
+{
+    static struct event_view views[64];
+    uint64_t last[SHARDS_MAX] = {0};
+    struct text sequences = TEXT_INIT;
+    json_int_t shards = 0;
+    for (uint64_t next = engine_events_first(e); next < engine_events_next(e);) {
+        size_t count = engine_read_events(e, next, views, ARRAY_COUNT(views));
+        for (size_t i = 0; i < count; i++) {
+            last[views[i].shard] = views[i].sequence;
+        }
+        next += count;
+    }
+    for (size_t i = 0; i < SHARDS_MAX; i++) {
+        text_appendf(&sequences, "%s%" PRIu64, i == 0 ? "{" : ",", last[i]);
+    }
+    text_append(&sequences, "}", 1);
+    enum ctl_exit rv = read_number(
+        ctl, s,
+        "SELECT count(*) AS n FROM holdfast.watermark WHERE sequence < ($1::bigint[])[shard + 1]",
+        (const char *const[]){text_cstring(&sequences), NULL}, &shards);
+    text_close(&sequences);
+    *is_behind = shards > 0;
+    return rv;
+}
+
 #define COLUMNS                                                                                    \
     "cluster_id=CLUSTER, from_cluster_id=FROM CLUSTER, index, last_event, orders=ORDERS SET "      \
     "ASIDE, "                                                                                      \
@@ -247,7 +279,7 @@ static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
 
 /* Takes the record of the adoption. */
 static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
-                             const struct snapshot_header *h, json_t *record)
+                             const struct snapshot_header *h, json_t *record, bool was_behind)
 {
     struct losses l;
     losses_init(&l, ctl,
@@ -255,7 +287,7 @@ static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
                     .time_ms = h->time_ms, .index = h->index, .new_index = restore_first_index(h)},
                 false);
     enum resume_outcome outcome =
-        resume_after_adoption(&l, s, losses_text(record, "from_cluster_id"));
+        resume_after_adoption(&l, s, losses_text(record, "from_cluster_id"), was_behind);
     json_object_set_new(record, "selling", json_boolean(outcome == RESUME_SELLING));
     json_object_set(record, "losses", l.rows);
     ctl_print(ctl, COLUMNS ", selling", record);
@@ -268,7 +300,7 @@ static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
 }
 
 static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct snapshot_header *h,
-                           const struct snapshot_contents *contents, bool dry)
+                           const struct snapshot_contents *contents, bool is_behind, bool dry)
 {
     char from[CTL_CLUSTER_SIZE], sequence[24], index[24];
     struct text acked = TEXT_INIT;
@@ -304,7 +336,7 @@ static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct 
         return CTL_OK;
     }
     (void)ctl_note(ctl, rv, AUDIT_PERSIST_ADOPT, to, "from index %s of cluster %s", index, from);
-    settle_and_print(ctl, s, h, record);
+    settle_and_print(ctl, s, h, record, is_behind);
     return CTL_OK;
 }
 
@@ -341,10 +373,12 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
     rv = rv == CTL_OK ? check_origin(ctl, &header, &contents) : rv;
     rv = rv == CTL_OK && !dry ? confirm(ctl, from) : rv;
     rv = rv == CTL_OK ? check_pruned_orders(ctl, &s, engine) : rv;
+    bool is_behind = false;
+    rv = rv == CTL_OK && !dry ? check_behind(ctl, &s, engine, &is_behind) : rv;
     if (engine != NULL) {
         engine_destroy(engine);
     }
-    rv = rv == CTL_OK ? adopt(ctl, &s, &header, &contents, dry) : rv;
+    rv = rv == CTL_OK ? adopt(ctl, &s, &header, &contents, is_behind, dry) : rv;
     servers_release(&s);
     return rv;
 }

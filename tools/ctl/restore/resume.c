@@ -4,9 +4,12 @@
  * completes its work if it was interrupted or could not reach the cluster. */
 #include "tools/ctl/restore/resume.h"
 
+#include <stdio.h>
 #include <strings.h>
 
 #include "base/clock.h"
+
+#define AUDIT_LOG_FORMAT 4 /* the first data format with an audit log */
 
 static enum ctl_exit settle(struct losses *l)
 {
@@ -38,16 +41,22 @@ static size_t count_rows(const struct losses *l, const char *action)
 /* ---- after persist adopt ---- */
 
 /* The mark is a comment, which every version of the schema can carry. It names the cluster, so an adoption outdates it. */
-#define REBUILT "'rebuilt from a backup of cluster '"
+#define REBUILT "rebuilt from a backup of cluster "
 
-enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s)
+enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
+                                  const uint8_t cluster_id[static CLUSTER_ID_SIZE])
 {
+    char cluster[CTL_CLUSTER_SIZE], sql[256];
+    cluster_id_format(cluster_id, cluster);
+    /* A server that was added after the dump has no schema yet. */
+    snprintf(sql, sizeof sql,
+             "DO $$ BEGIN IF to_regclass('holdfast.cluster') IS NOT NULL THEN"
+             " COMMENT ON TABLE holdfast.cluster IS '" REBUILT "%s'; END IF; END $$",
+             cluster);
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
         PGconn *c = s->connections[i];
-        PGresult *result = PQexec(
-            c, "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE holdfast.cluster IS %L', " REBUILT
-               " || (SELECT cluster_id FROM holdfast.cluster)); END $$");
+        PGresult *result = PQexec(c, sql);
         if (PQresultStatus(result) != PGRES_COMMAND_OK) {
             const char *why = PQerrorMessage(c);
             ctl_say("the database cannot be marked as rebuilt: %.*s", (int)strcspn(why, "\n"), why);
@@ -64,7 +73,7 @@ static bool was_rebuilt(const struct ctl_servers *s, const char *old_cluster)
     for (size_t i = 0; i < s->known.count; i++) {
         if (postgres_value(s->connections[i],
                            "SELECT 1 WHERE obj_description('holdfast.cluster'::regclass, "
-                           "'pg_class') = " REBUILT " || $1",
+                           "'pg_class') = '" REBUILT "' || $1",
                            old_cluster, NULL, 0) != 0) {
             return true;
         }
@@ -95,7 +104,7 @@ static bool ask_leader(struct losses *l, bool *on_hold)
 }
 
 enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *s,
-                                          const char *old_cluster)
+                                          const char *old_cluster, bool was_behind)
 {
     struct ctl *ctl = l->ctl;
     enum output_format format = ctl->output.format;
@@ -108,11 +117,23 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
         outcome = RESUME_LOSSES;
     } else if (on_hold && was_rebuilt(s, old_cluster)) {
         outcome = RESUME_REBUILT;
+    } else if (on_hold && was_behind) {
+        outcome = RESUME_BEHIND;
+    } else if (on_hold && l->format < AUDIT_LOG_FORMAT) {
+        outcome = RESUME_OLD_FORMAT;
     } else if (!on_hold || end_hold(ctl) == CTL_OK) {
         outcome = RESUME_SELLING;
     }
     ctl->output.format = format;
     return outcome;
+}
+
+/* The staff changes that a data format records nowhere in PostgreSQL, or "". */
+static const char *unrecorded_changes(uint32_t format)
+{
+    return format >= AUDIT_LOG_FORMAT ? ""
+           : format > 1               ? "denials and revoked credentials"
+                        : "changes to stock and sales, denials and revoked credentials";
 }
 
 void resume_explain(const struct losses *l, enum resume_outcome outcome)
@@ -133,6 +154,14 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
     case RESUME_REBUILT:
         ctl_say("the cluster stays on hold, because the database was rebuilt from a backup and "
                 "cannot tell what happened afterwards");
+        break;
+    case RESUME_BEHIND:
+        ctl_say("the cluster stays on hold, because the database ends before the backup and "
+                "cannot tell what happened afterwards");
+        break;
+    case RESUME_OLD_FORMAT:
+        ctl_say("the cluster stays on hold, because in data format %u PostgreSQL cannot know of %s",
+                l->format, unrecorded_changes(l->format));
         break;
     }
     ctl_hint("holdfastctl cluster resume");
@@ -200,9 +229,9 @@ static void say_unknown(const struct losses *l, bool asked)
                 time);
     } else {
         ctl_say("the backup ends at %s, and PostgreSQL knows of %s. holdfast cannot know what "
-                "reached neither of them, nor who joined a waiting line later%s",
+                "reached neither of them, nor who joined a waiting line later%s%s",
                 time, l->any ? "the later changes in the list" : "no later change",
-                l->format < 4 ? ", nor later denials and revoked credentials" : "");
+                l->format < AUDIT_LOG_FORMAT ? ", nor later " : "", unrecorded_changes(l->format));
     }
     ctl_say("compare with the payment platform's payments since then, and take their units off "
             "sale with 'sku write-off'");

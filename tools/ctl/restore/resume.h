@@ -2,23 +2,27 @@
 #ifndef TOOLS_CTL_RESTORE_RESUME_H
 #define TOOLS_CTL_RESTORE_RESUME_H
 
+#include "proto/node/cluster_id.h"
 #include "tools/ctl/restore/losses.h"
 
 enum resume_outcome {
     RESUME_SELLING,
     RESUME_UNSETTLED, /* the cluster could not be reached, or refused a command */
     RESUME_LOSSES,
-    RESUME_REBUILT, /* a database was rebuilt from a backup, so it would not know of losses */
+    RESUME_REBUILT,    /* a database was rebuilt from a backup, so it would not know of losses */
+    RESUME_BEHIND,     /* a database ends before the backup, with the same consequence */
+    RESUME_OLD_FORMAT, /* some changes leave no trace in PostgreSQL */
 };
 
 /* Settles the losses after the databases have been adopted, and ends the hold if there are none. The caller has
- * initialized l and prints its rows. */
+ * initialized l and prints its rows. was_behind: a database lacked events that the backup has. */
 enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *s,
-                                          const char *old_cluster);
+                                          const char *old_cluster, bool was_behind);
 /* Says what is left to do. */
 void resume_explain(const struct losses *l, enum resume_outcome outcome);
 
 /* Marks databases that are rebuilt from a backup, so that their adoption does not end the hold. */
-enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s);
+enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
+                                  const uint8_t cluster_id[static CLUSTER_ID_SIZE]);
 
 #endif
