@@ -546,6 +546,24 @@ static void tell_removal(struct driver *d, uint64_t id)
     }
 }
 
+static bool was_just_lost(const struct driver *d, uint64_t id)
+{
+    return id == d->lost_leader_id && d->now_ms < d->lost_leader_ms + DRIVER_QUICK_DURATION_MS;
+}
+
+/* Only a message proves that the network broke and not the leader's process. The two connections
+ * of a dead process close one after the other, and in between the transport falls back on the
+ * second one and reports the peer as connected. */
+void driver_leader_heard(struct driver *d, uint64_t id)
+{
+    d->heard_ms = d->now_ms;
+    driver_quick_end(d);
+    if (was_just_lost(d, id) && driver_peer(d, id) != NULL) {
+        d->quick_not_before_ms = d->now_ms + DRIVER_QUICK_PAUSE_MS;
+        d->lost_leader_id = 0;
+    }
+}
+
 void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t id)
 {
     driver_begin_event(d, now_ms);
@@ -556,10 +574,8 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t id)
     if (p != NULL) {
         *p = (struct driver_peer){.id = id};
     }
-    if (id == d->lost_leader_id && d->now_ms < d->lost_leader_ms + DRIVER_QUICK_DURATION_MS) {
-        /* It is back so soon that the network broke, and not its process. */
-        driver_quick_end(d);
-        d->quick_not_before_ms = d->now_ms + DRIVER_QUICK_PAUSE_MS;
+    if (was_just_lost(d, id)) {
+        driver_quick_end(d); /* It may be back: see driver_leader_heard. */
     }
     if (d->unwilling) {
         driver_send_note(d, id, MESSAGE_WILLING, 0, 0);

@@ -180,6 +180,8 @@ struct driver_peer *driver_peer(struct driver *d, uint64_t id); /* NULL: not con
 _Noreturn void driver_die(const char *what, int rv);
 /* The short election timeout of a quick fail-over ends. */
 void driver_quick_end(struct driver *d);
+/* A message of the current leader has arrived. */
+void driver_leader_heard(struct driver *d, uint64_t id);
 
 /* driver_start.c */
 void driver_core_init(struct driver *d);

@@ -409,8 +409,7 @@ static void receive_core(struct driver *d, uint64_t from_id, const struct messag
         }
         d->receiving_stale = false;
         if (driver_get_state(d).leader_id == from_id) {
-            d->heard_ms = d->now_ms;
-            driver_quick_end(d); /* there is a leader again */
+            driver_leader_heard(d, from_id);
         }
         break;
     }

@@ -357,6 +357,21 @@ static void test_no_quick_failover_after_a_reset(void **state)
     world_destroy(w);
 }
 
+/* The leader dies, and the transport falls back on the connection that has not closed yet. */
+static void test_quick_failover_when_connections_close_in_turn(void **state)
+{
+    (void)state;
+    struct world *w = follower(2, 0);
+    driver_peer_connected(w->driver, w->now_ms, 1);
+    receive_append(w, 1, 1, 1, 1, 1, NULL);
+    make_durable(w);
+    driver_peer_disconnected(w->driver, w->now_ms, 1);
+    driver_peer_connected(w->driver, w->now_ms, 1);
+    driver_peer_disconnected(w->driver, w->now_ms, 1);
+    assert_true(driver_deadline_ms(w->driver) <= w->now_ms + 2 * DRIVER_QUICK_TIMEOUT_MS);
+    world_destroy(w);
+}
+
 static const struct sent *refused_pre_vote(struct world *w)
 {
     receive_vote_request(w, 3, 5, 1);
@@ -421,6 +436,7 @@ int main(void)
         cmocka_unit_test(test_only_voter_begins_a_new_term),
         cmocka_unit_test(test_quick_failover),
         cmocka_unit_test(test_no_quick_failover_after_a_reset),
+        cmocka_unit_test(test_quick_failover_when_connections_close_in_turn),
         cmocka_unit_test(test_refused_pre_vote_tells_the_term),
         cmocka_unit_test(test_refuses_impossible_messages),
     };
