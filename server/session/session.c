@@ -318,6 +318,12 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         bool known = author_of(s, has_given ? &given : NULL, true, &author);
         pass_on_request(s->node->pass_on, &s->requester, request, known ? &author : NULL);
     } else {
+        if (request
+                ->redacted) { /* A read that waits keeps the frame, which still has the filters. */
+            uint8_t *frame = arena_alloc(&all->arena, holdfast__request__get_packed_size(request));
+            size = holdfast__request__pack(request, frame);
+            data = frame;
+        }
         notes_begin(s, request);
         request_dispatch(s, request, data, size, &all->arena);
     }

@@ -126,11 +126,11 @@ def run_tasks(c, server, url, values):
 def check_redacted(c):
     """What the import may read has no buyer, price or text, and no filter reveals one."""
     redacted, list_sales, list_orders, get_order, get_order_money = 9, 23, 25, 24, 52  # node.proto
-    status, orders, forbidden = 2, 22, 78
+    status, orders, forbidden, consistency, local, strong = 2, 22, 78, 4, 0, 2
 
-    def ask(kind, number, body, flag=1):
+    def ask(kind, number, body, flag=1, how=local):
         link = node_link.Link(int(c.node(1).address.rpartition(":")[2]), c.link_keys.credential(f"{kind}/curious"))
-        link.send(node_link.message({1: 1, redacted: flag, number: node_link.message(body)}))
+        link.send(node_link.message({1: 1, consistency: how, redacted: flag, number: node_link.message(body)}))
         answer = link.receive()
         link.close()
         return answer
@@ -144,8 +144,9 @@ def check_redacted(c):
         answer = ask(kind, number, body)
         assert status not in node_link.fields(answer) and not any(secret in answer for secret in secrets), (kind, answer)
         assert forbidden in node_link.fields(ask(kind, number, body, flag=0))
-    items = node_link.fields(node_link.fields(ask("warehouse", list_orders, {4: b"nobody"}))[orders])[1]
-    assert len(items) == len(node_link.fields(node_link.fields(whole)[orders])[1])
+    for how in (local, strong):  # a strong read waits, and is decoded again
+        items = node_link.fields(node_link.fields(ask("warehouse", list_orders, {4: b"nobody"}, how=how))[orders]).get(1, [])
+        assert len(items) == len(node_link.fields(node_link.fields(whole)[orders])[1]), how
     for item in map(node_link.fields, items):
         assert set(item) <= {1, 2, 5, 8, 9, 10, 12, 13} and set(node_link.fields(item[13])) <= {1, 2, 4}, item
     assert forbidden in node_link.fields(ask("warehouse", get_order, {1: order}))
