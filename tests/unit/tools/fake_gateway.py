@@ -32,6 +32,7 @@ for both listeners. --fault NAME plants one fault:
     draw-keep       units that were not paid go to nobody
     copy-late       no fault: the second gateway knows a sale 500 ms after the first, and without work the time is as old
     copy-never      the second gateway belongs to another cluster
+    same-key        no fault: a user's first try before the opening gets retry_same_key, and then another key is an error
     slow            no fault: orders are answered after 50 ms
 
 Prints "listening PORT PORT", of two gateways, and serves until its standard input ends. It stands in for holdfastctl,
@@ -159,6 +160,7 @@ class Shop:
         self.skus, self.sales, self.orders, self.keys, self.payments = {}, {}, {}, {}, {}
         self.numbers, self.asked = itertools.count(1), itertools.count(1)
         self.refusals = {}  # by key: how many are still to come
+        self.kept_keys = {}  # by user: the key that must come next; None: it has come
         self.placed = 0
         self.written_s = 0
 
@@ -308,6 +310,15 @@ class Shop:
         self.refusals[key] = self.refusals.get(key, 0) - 1
         return self.refusals[key] >= 0
 
+    def insist_on_key(self, key, body):
+        user = body["user_id"]
+        if user not in self.kept_keys and self.now() < self.sales[body["sale_id"]]["opens_ms"]:
+            self.kept_keys[user] = key
+            status, problem = self.problem(409, "SALE_NOT_OPEN")
+            return status, {**problem, "retry_same_key": True}
+        wanted, self.kept_keys[user] = self.kept_keys.get(user), None
+        return self.problem(409, "KEY_NOT_KEPT") if wanted not in (None, key) else None
+
     def answer(self, method, path, query, headers, body):
         """(status, body, replayed)"""
         parts = path.strip("/").split("/")[1:]
@@ -330,6 +341,8 @@ class Shop:
             return (*self.show_sale(self.sales[parts[1]]), False)
         if parts[0] == "orders" and len(parts) == 1 and self.is_busy(key):
             return (*self.problem(503, "QUEUE_FULL"), False)
+        if parts == ["orders"] and self.fault == "same-key" and (refusal := self.insist_on_key(key, body)):
+            return (*refusal, False)
         if parts[0] == "orders" and len(parts) == 1:
             return self.once(key, body, lambda: self.place(body))
         if parts[0] == "orders" and parts[2] == "refund":

@@ -60,7 +60,7 @@ CASES = [
     ("pages that show something else", PAGES, "me-wrong", 1, "pages that then showed something else WRONG"),
     ("pages, a unit too many", PAGES, "oversell", 1, "orders granted = min(asked, stock) WRONG: 21"),
     ("pages, the opening is not told", PAGES, "event-lost", 1, "programs that heard of the opening WRONG: 0"),
-    ("rush", RUSH, "", 0, "everybody was served or refused rightly"),
+    ("rush", RUSH, "same-key", 0, "everybody was served or refused rightly"),
     ("rush flaky", RUSH, "flaky", 0, "everybody was served or refused rightly"),
     ("rush for which few come", [*RUSH, "--people", "50"], "", 0, "units sold and reserved = min(stock, asked) ok"),
     ("rush oversell", RUSH, "oversell", 1, "units that people held at one moment beyond the stock WRONG: 1"),

@@ -83,6 +83,12 @@ uint64_t request_scan_number(struct str body, struct str name)
     return n;
 }
 
+bool request_scan_true(struct str body, struct str name)
+{
+    struct str rest = scan(body, name);
+    return rest.len > 0 && rest.ptr[0] == 't';
+}
+
 struct str request_scan_text(struct str body, struct str name)
 {
     struct str rest = scan(body, name);

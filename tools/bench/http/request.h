@@ -42,6 +42,8 @@ struct str request_scan_text(struct str body, struct str name);
 
 /* The same of a number; 0 when it is absent. */
 uint64_t request_scan_number(struct str body, struct str name);
+/* Whether the member is there and true. */
+bool request_scan_true(struct str body, struct str name);
 
 /* The id of the order that an answer to POST /v1/orders gives, 0 when there is none. */
 uint64_t request_order_id(const struct http_reply *reply);

@@ -33,8 +33,9 @@ struct person {
     uint32_t wanted_ms; /* when the request was meant to be sent, the first time */
     uint32_t sent_ms;   /* when that happened */
     uint32_t order;     /* place among the orders; NOBODY: none */
-    uint8_t stage;      /* enum person_stage */
-    uint8_t clicks;     /* orders asked for, each under a key of its own */
+    uint8_t stage : 7;  /* enum person_stage */
+    bool pressed : 1;   /* an order of theirs was granted or refused */
+    uint8_t clicks;     /* numbers the idempotency key: one more after each stored refusal */
     uint8_t attempts;   /* of the same request */
     uint8_t patience;   /* the share of the longest, in 255ths */
 };

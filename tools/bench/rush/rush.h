@@ -5,7 +5,7 @@
  *     LOOKS → WANTS ──→ PAYS → PAID
  *             │  ▲└───→ CANCELS → CANCELLED, or LAPSED: never pays. The unit comes back.
  *             ▼  │
- *     refused: comes again when the answer says so, under a new key, or has no patience left → LEFT
+ *     refused: comes again when the answer says so, or has no patience left → LEFT. The key is new, except after retry_same_key
  *     no answer: the same key again, without the mark of a first try, until the outcome is known
  *
  * People are many and connections few, as behind a proxy: who is due takes the next free connection, to whichever gateway.

@@ -33,7 +33,7 @@ void rush_begin_person(struct rush *r, uint32_t number)
 
 static void end(struct rush *r, struct person *p, enum person_stage stage)
 {
-    p->stage = (uint8_t)stage;
+    p->stage = stage & 0x7f;
     r->busy--;
     r->left += stage == PERSON_LEFT;
 }
@@ -46,7 +46,7 @@ static void plan(struct rush *r, struct person *p, uint32_t due_ms)
 /* A new request, meant to be sent at wanted_ms. */
 static void want(struct rush *r, struct person *p, enum person_stage stage, uint32_t wanted_ms)
 {
-    p->stage = (uint8_t)stage;
+    p->stage = stage & 0x7f;
     p->attempts = 0;
     p->wanted_ms = wanted_ms;
     plan(r, p, wanted_ms);
@@ -130,14 +130,13 @@ static void got_order(struct rush *r, struct person *p, const struct http_reply 
          now_ms + timeout_ms / 20 + chance(r, timeout_ms / 4));
 }
 
-/* Under a new key, if the patience lasts so long. */
+/* If the patience lasts so long. */
 static void come_again(struct rush *r, struct person *p, uint32_t due_ms, bool patient)
 {
     if (r->last_call || !patient || p->clicks == UINT8_MAX) {
         end(r, p, PERSON_LEFT);
         return;
     }
-    p->clicks++;
     want(r, p, PERSON_WANTS, due_ms);
 }
 
@@ -147,6 +146,9 @@ static void refused(struct rush *r, struct person *p, struct str code,
     uint64_t told_ms = request_scan_number(reply->body, STR_LITERAL("\"retry_after_ms\":"));
     bool knew_open =
         p->sent_ms > r->found_open_ms; /* somebody had an answer before this was sent */
+    if (!request_scan_true(reply->body, STR_LITERAL("\"retry_same_key\":"))) {
+        p->clicks++;
+    }
     if (str_equal(code, STR_LITERAL("SALE_NOT_OPEN"))) {
         r->not_open_late += knew_open;
         come_again(r, p, now_ms + (told_ms != 0 ? (uint32_t)told_ms : 100), true);
@@ -171,7 +173,6 @@ void rush_call_person(struct rush *r, uint32_t number, uint32_t now_ms)
     struct person *p = &r->people.list[number];
     r->busy++;
     r->left--;
-    p->clicks++;
     want(r, p, PERSON_WANTS, now_ms);
 }
 
@@ -233,7 +234,8 @@ void rush_take_answer(struct rush *r, const struct visit *v, enum http_failure f
         return;
     }
     histogram_add(&r->latency, waited_ns);
-    r->pressed += p->clicks == 0;
+    r->pressed += !p->pressed;
+    p->pressed = true;
     histogram_add(&r->latency_sent, now_ns - (r->start_ns + p->sent_ms * NS_PER_MS));
     if (verdict == VERDICT_DONE) {
         histogram_add(&r->latency_granted, waited_ns);
