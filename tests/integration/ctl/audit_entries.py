@@ -6,6 +6,7 @@ Usage: audit_entries.py BUILD [TEST]
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -13,6 +14,7 @@ import unittest
 import harness  # noqa: F401
 import node_link
 from cluster import Cluster
+from faultclock import FaultClock
 from private_pg import PrivatePostgres
 from skips import require_postgres
 
@@ -44,8 +46,11 @@ class AuditEntries(unittest.TestCase):
         url = server.database("shop")
         subprocess.run([BUILD / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
                        stdout=subprocess.DEVNULL)
-        c = self.cluster = self.enterContext(
-            Cluster(BUILD, nodes=1, gateway=False, node_options=["--shards", "4", "--postgres-url", url]))
+        c = self.cluster = Cluster(BUILD, nodes=1, gateway=False,
+                                   node_options=["--shards", "4", "--postgres-url", url, "--log-write-deadline", "1h"])
+        clock = FaultClock(BUILD / "tests/faults/libfaultclock.so", c.path(""))
+        c.node(1).environment.update(clock.environment)
+        self.enterContext(c)
         self.variables = {"HOLDFAST_POSTGRES_URL": url, "HOLDFAST_API_KEYS_FILE": c.path("more-keys"),
                           "HOLDFAST_ROOT_KEY_FILE": c.link_keys.node_file}
 
@@ -98,11 +103,15 @@ class AuditEntries(unittest.TestCase):
         self.assertIn("not in the audit log: that needs an admin or operator credential", done.stderr)
         self.assertEqual(self.entries("--by", "vera"), [])
 
-        def status():
+        # The node reports the copy after 20 seconds of its own time.
+        def reported():
             done = c.ctl("status", check=False)
-            return done.stdout + done.stderr
-        c.wait("status reports the copy", lambda: "audit log is not being copied" in status(), PATIENCE_S)
-        self.assertRegex(status(), "(?s)degraded.*broken")
+            if re.search("(?s)degraded.*audit log is not being copied[^\n]*broken", done.stdout + done.stderr):
+                return True
+            clock.set(monotonic_ppm=50_000_000, wall_ppm=50_000_000)
+            clock.set(monotonic_ppm=0, wall_ppm=0)
+            return False
+        c.wait("status reports the copy", reported, PATIENCE_S)
 
         # A cluster that is not running is not waited for: the timeout is longer than this test's.
         c.node(1).stop()

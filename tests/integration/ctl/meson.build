@@ -8,7 +8,7 @@ test('audit-selling', find_program('python3'), args: [files('audit_selling.py'),
 # Whose name each change is recorded under; and each documented task with the credential that it is written for.
 foreach name : ['audit_entries', 'staff_tasks']
   test(name.replace('_', '-'), find_program('python3'), args: [files(name + '.py'), meson.project_build_root()],
-    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 endforeach
 
 # holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
