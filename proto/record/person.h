@@ -1,5 +1,5 @@
 /* person: whose credential a name is, and whether an audit entry is about a member of staff. This is the only definition
- * in C. holdfast.credential_owner and holdfast.is_about_credential (erase.sql) are its counterparts in PostgreSQL. */
+ * in C. holdfast.credential_owner and holdfast.subject_owner (erase.sql) are its counterparts in PostgreSQL. */
 #ifndef PROTO_PERSON_H
 #define PROTO_PERSON_H
 
@@ -13,7 +13,7 @@ struct person_entry {
     struct str action, credential, person, about;
 };
 
-/* Whether the person acted, or the entry is about one of the person's credentials. The name is not empty. */
+/* Whether the person acted, or the entry is about one of the person's credentials or API keys. The name is not empty. */
 bool person_is_staff_in(const struct person_entry *entry, struct str name);
 
 /* Whether COMMAND_AUTHOR_ERASE with PERSON_STAFF rewrites this credential or subject in data format 4: it does so with

@@ -179,9 +179,6 @@ bool audit_writer_tick(struct audit_writer *w, uint64_t now_ms, uint64_t *newest
 /* escaped: memory for the escaped text; NULL: it is written as it is. */
 static void put_text(struct text *t, const char *name, struct str s, struct arena *escaped)
 {
-    while (s.len > 0 && !str_is_utf8(s)) { /* a full entry can end within a character */
-        s.len--;
-    }
     if (s.len > 0) {
         text_appendf(t, ",\"%s\":", name);
         persister_append_text(t, escaped != NULL ? persister_escape_text(s, escaped) : s);

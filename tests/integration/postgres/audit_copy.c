@@ -364,7 +364,7 @@ static void test_a_cut_character(void **unused)
     struct audit_view entry;
     apply(&long_one);
     assert_int_equal(engine_read_audit_log(group.engine, 0, &entry, 1), 1);
-    assert_false(str_is_utf8(entry.texts.reason));
+    assert_true(entry.texts.reason.len < sizeof reason && str_is_utf8(entry.texts.reason));
     struct audit_copy *c = audit_copy_create(&group);
     own_database(HOME);
     copy_all(c);
@@ -557,12 +557,13 @@ static void test_memory_and_postgres_say_the_same(void **unused)
     text_close(&page);
 }
 
-/* Each text appears once as the credential, once as a revoked credential and once as a SKU. */
+/* Each text appears once as the credential, once as a revoked credential, once as a SKU and once as an API key. */
 static void test_c_and_sql_erase_the_same_staff(void **unused)
 {
     static const char *const texts[] = {"warehouse/42", "shoe/42", "gateway/42", "node/42",
                                         "a/b/42",       "/42",     "42",         "admin/142",
                                         "admin/42/",    "a b/42",  "\xc3\xa9/42"};
+    static const char *const actions[] = {"sku.put", "credential.revoke", "sku.put", "key.add"};
     char sql[400];
     long long changed = 0;
     (void)unused;
@@ -571,10 +572,10 @@ static void test_c_and_sql_erase_the_same_staff(void **unused)
     act();
     copy_all(c);
     audit_copy_destroy(c);
-    for (size_t i = 0; i < 3 * ARRAY_COUNT(texts); i++) {
-        const char *action = i % 3 == 1 ? "credential.revoke" : "sku.put";
-        const char *credential = i % 3 == 0 ? texts[i / 3] : "admin/ann",
-                   *about = i % 3 == 0 ? "A" : texts[i / 3];
+    for (size_t i = 0; i < 4 * ARRAY_COUNT(texts); i++) {
+        const char *action = actions[i % 4];
+        const char *credential = i % 4 == 0 ? texts[i / 4] : "admin/ann",
+                   *about = i % 4 == 0 ? "A" : texts[i / 4];
         const struct person_entry entry = {str_from(action), str_from(credential),
                                            STR_LITERAL("ann"), str_from(about)};
         long long named = person_is_staff_in(&entry, STR_LITERAL("42")) ? 1 : 0;
@@ -590,7 +591,8 @@ static void test_c_and_sql_erase_the_same_staff(void **unused)
         assert_int_equal(rows("credential || about LIKE '%/erased-1%'"), named);
         changed += named;
     }
-    assert_int_equal(changed, 4); /* the first two texts, but not as SKUs */
+    /* The first two texts, but not as SKUs; and as keys, the seven whose first slash precedes 42. */
+    assert_int_equal(changed, 4 + 7);
 }
 
 int main(int argc, char **argv)

@@ -169,9 +169,13 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
                 THEN split_part(credential, '/', 2) END
 $$;
 
--- The subject of any other action is a SKU, a sale or the like, even if it looks like a credential.
-CREATE OR REPLACE FUNCTION holdfast.is_about_credential(action text) RETURNS boolean
-LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$ SELECT action LIKE 'credential._%' $$;
+-- Whose credential or API key (ROLE/NAME) an audit entry is about. The subject of any other action is a SKU, a sale or the like,
+-- even if it looks like a credential.
+CREATE OR REPLACE FUNCTION holdfast.subject_owner(action text, about text) RETURNS text
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
+    SELECT CASE WHEN action LIKE 'credential._%' THEN holdfast.credential_owner(about)
+                WHEN action LIKE 'key._%' THEN substring(about FROM '/(.*)') END
+$$;
 
 CREATE OR REPLACE FUNCTION holdfast.rename_owner(of_what text, old_name text, new_name text) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
@@ -189,14 +193,14 @@ BEGIN
     UPDATE holdfast.audit_log a
         SET person = CASE WHEN as_staff AND a.person = old_name THEN new_name ELSE a.person END,
             credential = CASE WHEN as_staff THEN holdfast.rename_owner(a.credential, old_name, new_name) ELSE a.credential END,
-            about = CASE WHEN as_staff AND holdfast.is_about_credential(a.action)
-                         THEN holdfast.rename_owner(a.about, old_name, new_name) ELSE a.about END,
+            about = CASE WHEN as_staff AND holdfast.subject_owner(a.action, a.about) = old_name
+                         THEN split_part(a.about, '/', 1) || '/' || new_name ELSE a.about END,
             user_id = CASE WHEN as_buyer AND a.user_id = old_name THEN new_name ELSE a.user_id END,
             reason = CASE WHEN as_buyer AND a.user_id = old_name THEN NULL ELSE a.reason END
         WHERE as_buyer AND a.user_id = old_name
            OR as_staff AND (a.person = old_name
                OR holdfast.credential_owner(a.credential) = old_name
-               OR holdfast.is_about_credential(a.action) AND holdfast.credential_owner(a.about) = old_name);
+               OR holdfast.subject_owner(a.action, a.about) = old_name);
     GET DIAGNOSTICS entries = ROW_COUNT;
     RETURN entries;
 END $$;
