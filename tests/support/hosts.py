@@ -10,6 +10,7 @@ Needs root. No address is reachable from outside, nor is anything outside reacha
 ends with this process, and nothing stays mounted. `ssh root@ADDRESS COMMAND` works between hosts; so does `systemctl`,
 by stand_in_systemctl.py: no systemd runs there.
 """
+import contextlib
 import os
 import pathlib
 import shutil
@@ -115,6 +116,16 @@ class Host:
         self.run(f"ip address del {self.address}/24 dev eth0; ip address add {address}/24 dev eth0").check_returncode()
         self.address = address
         self._tell_all()
+
+    def destroy(self) -> None:
+        """Cuts the host off the network and kills every process on it, as a power failure would."""
+        self.run("ip link set eth0 down").check_returncode()
+        network = os.readlink(f"/proc/{self.keeper.pid}/ns/net")
+        for process in pathlib.Path("/proc").glob("[0-9]*"):  # enter() leaves only this test's processes visible
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                if os.readlink(process / "ns/net") == network:
+                    os.kill(int(process.name), signal.SIGKILL)
+        self.keeper.wait()
 
     def write(self, path: str, text: str, mode: int = 0o644) -> None:
         """As an editor does: a file that is there keeps its mode and owner."""

@@ -22,6 +22,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import typing
 
 import harness  # noqa: F401
 import hosts
@@ -30,7 +31,7 @@ from skips import skip_part
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PAGE = ROOT / "docs/operations/deploy.md"
 SKIP = 77
-DATABASE = "10.0.0.9"
+ADDRESSES = ("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.9")  # three nodes and the database
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 
@@ -59,10 +60,10 @@ def compare(shown: str, printed: str) -> None:
 class Reader:
     """Who follows the page."""
 
-    def __init__(self, folder: pathlib.Path, package: pathlib.Path) -> None:
-        self.nodes = [hosts.Host(folder / f"host{n}", f"10.0.0.{n}") for n in (1, 2, 3)]
-        self.database = hosts.Host(folder / "database", DATABASE)
+    def __init__(self, folder: pathlib.Path, package: pathlib.Path, addresses: "tuple[str, ...]" = ADDRESSES) -> None:
+        *self.nodes, self.database = [hosts.Host(folder / address, address) for address in addresses]
         self.printed = ""
+        self.audit = ""  # what the last block that ends with an audit printed
         for host in self.nodes:
             shutil.copy(package, host.root / "root")
         self.start_postgres()
@@ -94,11 +95,13 @@ class Reader:
         return [self.nodes[int(named[1]) - 1]]
 
     def follow(self, above: str, language: str, content: str) -> None:
-        file = re.search(r"`(/[^`]+)`.*:$", above)
+        file = re.search(r".*`(/[^`]+)`.*:$", above)  # the last path in the line
         if language == "text" and "shows:" in above:
             compare(content, self.last_output(content))
         elif language == "sh":
             self.do(self.where(above), content)
+            if content.endswith("holdfastctl audit\n"):
+                self.audit = self.printed
         elif language == "sql":
             self.do(self.where(above), f"psql -X -v ON_ERROR_STOP=1 <<'END'\n{content}END", "postgres")
         elif language == "ini" and file:
@@ -110,10 +113,19 @@ class Reader:
         else:
             raise Failure(f"a reader does not know what to do with this ({language or 'no language'}): {above!r}")
 
+    def follow_page(self, page: pathlib.Path) -> None:
+        for number, above, language, content in blocks(page.read_text(encoding="utf-8")):
+            begun = time.monotonic()
+            try:
+                self.follow(above, language, content)
+            except Failure as e:
+                raise Failure(f"{page}:{number}: {e}") from None
+            print(f"{page.name}:{number}: {above[-60:]} {time.monotonic() - begun:.1f} s", flush=True)
+        if "audit: all green" not in self.audit:
+            raise Failure(f"{page} does not lead to a green audit:\n{self.audit}")
+
     def look_around(self) -> None:
         """What the page promises beside its commands, and what the package does for who has only one machine."""
-        if "audit: all green" not in self.printed:
-            raise Failure(f"the page does not end with a green audit:\n{self.printed}")
         one = self.nodes[:1]
         self.do(one, "holdfastctl cluster format | grep -E '^CAN BE RAISED TO +-$'")  # it began with the newest one
         if shutil.which("systemd-analyze"):
@@ -183,12 +195,13 @@ class Reader:
         """The last command's: it prints as many lines as the page shows."""
         return "\n".join(self.printed.rstrip("\n").split("\n")[-shown.count("\n"):])
 
-    def logs(self) -> str:
-        text = ""
-        for host in self.nodes:
-            for log in sorted((host.root / "var/log").glob("holdfast*.log")):
-                text += f"\n== {host.address} {log.name}\n" + "\n".join(log.read_text(errors="replace").splitlines()[-15:])
-        return text
+
+def logs() -> str:
+    text = ""
+    for host in hosts.Host.made:
+        for log in sorted((host.root / "var/log").glob("holdfast*.log")):
+            text += f"\n== {host.address} {log.name}\n" + "\n".join(log.read_text(errors="replace").splitlines()[-15:])
+    return text
 
 
 def make_package(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
@@ -205,7 +218,8 @@ def make_package(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     return folder / done.stdout.split()[-1]
 
 
-def main() -> int:
+def run_with_package(test: "typing.Callable[[pathlib.Path, pathlib.Path], None]") -> int:
+    """Calls test(folder, package) in namespaces of its own, and returns the exit status."""
     needed = ("dh", "apt-get", "unshare", "nsenter", "ip", "setpriv", "openssl", "curl")
     absent = [p for p in needed if shutil.which(p) is None]
     if os.geteuid() != 0 or absent or not glob.glob("/usr/lib/postgresql/*/bin/initdb"):
@@ -225,26 +239,18 @@ def main() -> int:
     hosts.enter()
     folder = pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"])
     try:
-        reader = Reader(folder, next(folder.glob("*.deb")))
+        test(folder, next(folder.glob("*.deb")))
     except Failure as e:
-        print(e)
-        return 1
-    page = PAGE.read_text(encoding="utf-8")
-    for number, above, language, content in blocks(page):
-        begun = time.monotonic()
-        try:
-            reader.follow(above, language, content)
-        except Failure as e:
-            print(f"{PAGE}:{number}: {e}\n{reader.logs()}")
-            return 1
-        print(f"{PAGE.name}:{number}: {above[-60:]} {time.monotonic() - begun:.1f} s", flush=True)
-    try:
-        reader.look_around()
-    except Failure as e:
-        print(f"{e}\n{reader.logs()}")
+        print(f"{e}\n{logs()}")
         return 1
     return 0
 
 
+def deploy(folder: pathlib.Path, package: pathlib.Path) -> None:
+    reader = Reader(folder, package)
+    reader.follow_page(PAGE)
+    reader.look_around()
+
+
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_with_package(deploy))

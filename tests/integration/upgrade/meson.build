@@ -43,4 +43,11 @@ if not sanitized
   test('deploy-page', find_program('/usr/bin/python3'), args: [files('deploy_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 900)
+
+  # The same hosts are destroyed, and restored as docs/operations/all-hosts-lost.md says. It runs alone, because two
+  # tests cannot build the package in one directory at the same time.
+  test('all-hosts-lost-page', find_program('/usr/bin/python3'),
+    args: [files('all_hosts_lost_page.py'), meson.project_build_root()],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
+    suite: 'package', is_parallel: false, timeout: 900)
 endif
