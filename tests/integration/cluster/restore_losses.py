@@ -225,6 +225,23 @@ class Losses(unittest.TestCase):
         self.run_ctl(REFUSED, "order", "refund", refunded)
         self.run_ctl(OK, "audit", *self.postgres)
 
+    def test_a_restocked_unit_that_a_lost_order_took_is_not_sold_again(self):
+        self.cluster.shop("S", "A", units=2)
+        broken, returned = self.order("a"), self.order("b")
+        self.pay(broken)
+        self.pay(returned)
+        self.save()
+        self.ctl("order", "refund", broken)
+        self.ctl("order", "refund", returned, "--restock")
+        self.pay(self.order("lost"))
+        self.wait_persisted()
+        self.restore()
+        for row in self.adopt()["losses"]:
+            if row["command"] is not None:
+                self.shell(row["command"])
+        self.resume()
+        self.assertEqual(self.sellable(), 0)
+
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)
         for user in ("first", "second", "third", "fourth", "fifth"):

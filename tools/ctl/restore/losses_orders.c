@@ -288,7 +288,20 @@ static void list_returnable(struct losses *l, const char *id, const json_t *even
 
 /* ---- all orders ---- */
 
-static enum ctl_exit settle_order(struct losses *l, const struct history *h)
+/* Whether this event or a later one of the order puts units back on sale. */
+static bool restocks_from(const struct history *h, size_t first)
+{
+    for (size_t i = first; i < json_array_size(h->events); i++) {
+        if (json_is_true(json_object_get(json_array_get(h->events, i), "restocked"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Refunds that restock nothing are moved to `last_rows`. If a lost order took a restocked unit, that unit is missing until
+ * its refund is repeated. A refund without restocking would cancel the missing unit, which would then be sold again. */
+static enum ctl_exit settle_order(struct losses *l, const struct history *h, json_t *last_rows)
 {
     bool in_cluster = h->placed == NULL;
     enum ctl_exit rv = CTL_OK;
@@ -303,7 +316,12 @@ static enum ctl_exit settle_order(struct losses *l, const struct history *h)
     for (size_t i = 0; rv == CTL_OK && !has_ended && i < json_array_size(h->events); i++) {
         const json_t *event = json_array_get(h->events, i);
         if (is_refund(event)) {
+            size_t row = json_array_size(l->rows);
             list_refund(l, h, event, in_cluster);
+            if (in_cluster && !restocks_from(h, i)) {
+                json_array_append(last_rows, json_array_get(l->rows, row));
+                json_array_remove(l->rows, row);
+            }
         }
     }
     return rv == CTL_OK && in_cluster && h->updated != NULL ? list_update(l, h) : rv;
@@ -313,7 +331,7 @@ enum ctl_exit losses_settle_orders(struct losses *l)
 {
     enum ctl_exit rv = CTL_OK;
     const char *id;
-    json_t *value;
+    json_t *value, *last_rows = json_array();
     /* Cancellations come first, because a late payment may need their units. */
     json_object_foreach(l->orders, id, value)
     {
@@ -327,9 +345,11 @@ enum ctl_exit losses_settle_orders(struct losses *l)
         struct history h = read_history(id, value);
         /* A lost rehearsal order is no purchase. */
         if (rv == CTL_OK && (h.placed == NULL || json_object_get(h.last, "rehearsal") == NULL)) {
-            rv = settle_order(l, &h);
+            rv = settle_order(l, &h, last_rows);
         }
     }
+    json_array_extend(l->rows, last_rows);
+    json_decref(last_rows);
     json_object_foreach(l->returnable, id, value)
     {
         list_returnable(l, id, value);
