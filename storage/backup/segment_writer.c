@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -59,6 +60,10 @@ int segment_writer_sync(struct segment_writer *w, char error[static BACKUP_ERROR
     }
     if (fdatasync(w->fd) < 0) {
         return fail_errno(w->path, error);
+    }
+    struct stat file;
+    if (fstat(w->fd, &file) == 0 && file.st_nlink == 0) {
+        return backup_fail(error, "%s: was removed", w->path);
     }
     w->written += w->buffer.len;
     text_clear(&w->buffer);

@@ -143,6 +143,22 @@ class Service(unittest.TestCase):
             backup.wait_for("verified .* and the log that leads to it")
             wait_state(c, "ok")
 
+    def test_removed_files_are_replaced(self):
+        def restored_skus():
+            path = c.path(f"{uuid.uuid4()}.snapshot")
+            if c.ctl("backup", "restore", c.path("backup"), path, "--no-postgres", check=False).returncode != 0:
+                return None
+            return json.loads(c.ctl("snapshot", "verify", path, "-o", "json").stdout)["skus"]
+
+        with Cluster(BUILD, nodes=1, gateway=False) as c:
+            c.start_backup(c.path("backup"))
+            for count, pattern in enumerate(("log-*.log", "*.snapshot", "*"), 1):
+                wait_state(c, "ok")
+                for path in files(c, pattern):
+                    pathlib.Path(path).unlink(missing_ok=True)
+                c.ctl("sku", "put", f"sku-{count}")
+                c.wait(f"the newest state can be restored without {pattern}", lambda: restored_skus() == count)
+
     def test_another_cluster_at_the_same_address(self):
         with Cluster(BUILD, nodes=1, gateway=False) as c:
             directory, node = c.path("backup"), c.node(1)

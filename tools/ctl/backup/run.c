@@ -113,6 +113,32 @@ static void open_folder(struct service *s, const uint8_t cluster_id[static CLUST
     warn_without_database(s);
 }
 
+/* A file of the last listing that no longer exists, or NULL. */
+static const char *find_removed_file(const struct backup_folder *folder)
+{
+    for (size_t kind = 0; kind < BACKUP_KINDS; kind++) {
+        for (size_t i = 0; i < folder->files[kind].count; i++) {
+            const char *path = folder->files[kind].items[i].path;
+            if (access(path, F_OK) < 0 && errno == ENOENT) {
+                return path;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* When the folder is opened again, the service verifies what is left, as it does after a start, and
+ * replaces what the newest state needs. */
+static void close_folder_if_files_were_removed(struct service *s)
+{
+    bool is_pruning = s->jobs.child > 0 && s->jobs.running == JOB_PRUNE;
+    const char *removed = s->has_folder && !is_pruning ? find_removed_file(&s->folder) : NULL;
+    if (removed != NULL) {
+        log_warn("%s was removed; the remaining files are checked", removed);
+        close_folder(s);
+    }
+}
+
 /* ---- reports ---- */
 
 static void report_cb(struct client_call *call, enum client_outcome outcome,
@@ -180,6 +206,7 @@ static bool take_turn(struct service *s)
 {
     struct client_info cluster;
     client_get_info(client_sync_client(s->ctl->session), &cluster);
+    close_folder_if_files_were_removed(s);
     open_folder(s, cluster.cluster_id);
     if (!s->has_folder) {
         return false;
