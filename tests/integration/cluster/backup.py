@@ -365,6 +365,9 @@ def take_over(build, database):
                 for options in (["--dry-run"], ["--yes"]):
                     _, said = expect(new, REFUSED, *arguments[:2], wrong, *arguments[3:], *options)
                     assert f"cluster {new.id} was restored from {age} backup than this one" in said, said
+            # With another id, such as one that was generated again, no cluster would own the database.
+            _, said = expect(new, REFUSED, *arguments[:4], "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", *arguments[5:], "--yes")
+            assert f"try: --cluster-id {new.id}" in said, said
             # Nobody can tell while the new cluster does not answer: it is said what to compare.
             alone = [*arguments, "--endpoints", leaderless.address, "--timeout", "1s"]
             _, said = expect(new, USAGE, *alone)
@@ -395,7 +398,7 @@ def take_over(build, database):
             assert "cluster resume" in said, said
             assert database.sql("SELECT count(*) FROM holdfast.set_aside WHERE kind = 'order'") == "7"
             _, said = expect(new, REFUSED, *arguments, "--yes")
-            assert "belongs to" in said, said
+            assert f"belongs to cluster {new.id} already" in said and "cluster resume --dry-run" in said, said
             # No cursor stands where events of the new cluster will be, nor where a relay that still sends left it.
             assert database.sql("SELECT count(*) FROM holdfast.delivered JOIN holdfast.watermark w USING (shard) "
                                 "WHERE delivered.sequence < w.sequence") == "4"

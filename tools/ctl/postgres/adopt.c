@@ -59,6 +59,7 @@ enum origin {
     ORIGIN_THIS,
     ORIGIN_NEWER, /* than the file */
     ORIGIN_OLDER,
+    ORIGIN_OTHER_ID, /* a restored cluster answers, but it does not have --cluster-id */
 };
 
 /* By what PostgreSQL was known to have: that does not change before the cluster has a database. */
@@ -78,8 +79,9 @@ static enum origin compare_events(const Holdfast__PersistStatusResult *s,
 }
 
 /* Where the log of the new cluster's leader begins. It may have dropped its beginning since, so a later one
- * says nothing. 0: no leader of that cluster answers. */
-static uint64_t read_first_index(struct ctl *ctl)
+ * says nothing. 0: no leader of that cluster answers. `held` gets the id of another cluster that answers
+ * instead and is on hold. */
+static uint64_t read_first_index(struct ctl *ctl, char held[static CTL_CLUSTER_SIZE])
 {
     Holdfast__Response *response;
     const char *wrong;
@@ -96,17 +98,23 @@ static uint64_t read_first_index(struct ctl *ctl)
     }
     if (strcasecmp(id, ctl_text(ctl, "cluster-id")) == 0) {
         first = s->first_index;
+    } else if (s->on_hold_since_ms != 0) {
+        memcpy(held, id, sizeof id);
     }
     ctl_free(response);
     return first;
 }
 
 static enum origin find_origin(struct ctl *ctl, const struct snapshot_header *h,
-                               const struct snapshot_contents *contents)
+                               const struct snapshot_contents *contents,
+                               char held[static CTL_CLUSTER_SIZE])
 {
     Holdfast__Response *response;
     const char *wrong;
-    uint64_t first = read_first_index(ctl);
+    uint64_t first = read_first_index(ctl, held);
+    if (held[0] != '\0') {
+        return ORIGIN_OTHER_ID;
+    }
     if (first == 0 || first < restore_first_index(h)) {
         return first == 0 ? ORIGIN_UNKNOWN : ORIGIN_OLDER;
     }
@@ -126,12 +134,18 @@ static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header 
                                   const struct snapshot_contents *contents)
 {
     const char *to = ctl_text(ctl, "cluster-id");
-    char from[CTL_CLUSTER_SIZE];
+    char from[CTL_CLUSTER_SIZE], held[CTL_CLUSTER_SIZE] = "";
     cluster_id_format(h->cluster_id, from);
     if (strcasecmp(from, to) == 0) {
         return CTL_OK; /* no restored cluster: the database says so */
     }
-    enum origin origin = find_origin(ctl, h, contents);
+    enum origin origin = find_origin(ctl, h, contents, held);
+    if (origin == ORIGIN_OTHER_ID) {
+        ctl_say("the restored cluster at the endpoints has the id %s, not %s: nothing was changed",
+                held, to);
+        ctl_hint("--cluster-id %s, or the --endpoints of cluster %s", held, to);
+        return CTL_REFUSED;
+    }
     if (origin == ORIGIN_OLDER || origin == ORIGIN_NEWER) {
         ctl_say("cluster %s was restored from %s backup than this one of index %" PRIu64
                 ": nothing was changed",
@@ -148,6 +162,23 @@ static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header 
             to, h->index);
     }
     return CTL_OK;
+}
+
+/* Refuses a second adoption by the same cluster. The old cluster's own id is left to holdfast.adopt. */
+static enum ctl_exit check_not_adopted(struct ctl *ctl, const struct ctl_servers *s,
+                                       const char *from)
+{
+    const char *to = ctl_text(ctl, "cluster-id");
+    char owner[CTL_CLUSTER_SIZE];
+    for (size_t i = 0; i < s->known.count; i++) {
+        servers_read_cluster(s->connections[i], owner);
+        if (strcasecmp(owner, to) != 0 || strcasecmp(owner, from) == 0) {
+            return CTL_OK;
+        }
+    }
+    ctl_say("the database belongs to cluster %s already: nothing was changed", to);
+    ctl_hint("holdfastctl cluster resume --dry-run, which lists the losses");
+    return CTL_REFUSED;
 }
 
 static enum ctl_exit confirm(struct ctl *ctl, const char *from)
@@ -364,7 +395,8 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
     if (rv != CTL_OK) {
         return rv;
     }
-    rv = warn_if_active(ctl, &s, from);
+    rv = check_not_adopted(ctl, &s, from);
+    rv = rv == CTL_OK ? warn_if_active(ctl, &s, from) : rv;
     struct engine *engine = NULL;
     if (rv == CTL_OK && snapshot_load(path, &header, &contents, &engine, error) < 0) {
         ctl_say("%s", error);

@@ -277,6 +277,10 @@ static enum ctl_exit check_complete(struct ctl *ctl, struct ctl_servers *s, bool
             held, h.count, text_cstring(&others), on_way > 0 ? ", and a move is not finished" : "",
             missed);
         text_close(&others);
+        if (on_way == 0 && json_object_size(h.elsewhere) == 0) {
+            ctl_say("if the cluster is new, its leader is still creating them, which can take a "
+                    "minute");
+        }
         ctl_hint("%s", held + on_way < h.count ? FILE_HINT : "holdfastctl shard list");
         rv = CTL_REFUSED;
     }

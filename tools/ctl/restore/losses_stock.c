@@ -66,8 +66,8 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
     }
     if (rv == CTL_OK && sum < 0 && left < -sum) {
         losses_add(l, "stock", id, LOSS_HELD_BACK,
-                   "%" PRId64 " units are taken off sale for lost orders and stock changes",
-                   -sum - left);
+                   "%" PRId64 " %s taken off sale for lost orders and stock changes", -sum - left,
+                   -sum - left == 1 ? "unit is" : "units are");
     }
     if (rv == CTL_OK && (sum > 0 || response == NULL)) {
         json_t *row = losses_add(l, "stock", id, LOSS_MANUAL,

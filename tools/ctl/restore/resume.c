@@ -164,7 +164,8 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
                 l->format, unrecorded_changes(l->format));
         break;
     }
-    ctl_hint("holdfastctl cluster resume");
+    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, and then the steps of "
+             "'Settle the losses' in docs/operations/backup-and-restore.md");
 }
 
 /* ---- cluster resume ---- */
