@@ -285,6 +285,8 @@ class BackupRestore(unittest.TestCase):
         new.ctl("persist", "adopt", file, "--cluster-id", new.id, "--confirm", new.id, *self.options(urls))
         for url in urls.values():
             self.assertEqual(self.postgres.sql("SELECT count(*) FROM holdfast.set_aside", url), "0")
+        self.assertIn("on hold", new.ctl("status", check=False).stdout)  # the database was rebuilt
+        new.ctl("cluster", "resume", "--yes", *self.options(urls))
         new.wait("the audit passes", lambda: new.ctl("audit", *self.options(urls), check=False).returncode == OK, PATIENCE_S)
         self.check_two_clusters(new)
 
