@@ -213,7 +213,7 @@ class Losses(unittest.TestCase):
         losses = self.adopt()["losses"]
         self.assertLessEqual({("order", gone), ("payment", "wrong-amount"), ("stock_change", "A")},
                              {(row["kind"], row["id"]) for row in losses})
-        self.assertEqual(self.ctl("sku", "get", "A")["available"], 4)  # the write-off did not wait for anybody
+        self.assertEqual(self.ctl("sku", "get", "A")["available"], 5)  # the write-off did not wait for anybody
         for row in losses:
             if row["command"] is not None:
                 self.shell(row["command"])
@@ -226,18 +226,21 @@ class Losses(unittest.TestCase):
         self.run_ctl(OK, "audit", *self.postgres)
 
     def test_a_restocked_unit_that_a_lost_order_took_is_not_sold_again(self):
-        self.cluster.shop("S", "A", units=2)
-        broken, returned = self.order("a"), self.order("b")
-        self.pay(broken)
-        self.pay(returned)
+        self.cluster.shop("S", "A", units=5)
+        broken, returned, both, skipped = self.order("a"), self.order("b"), self.order("c", quantity=2), self.order("d")
+        for order in (broken, returned, skipped):
+            self.pay(order)
+        self.pay(both, 500)
         self.save()
         self.ctl("order", "refund", broken)
-        self.ctl("order", "refund", returned, "--restock")
-        self.pay(self.order("lost"))
+        self.ctl("order", "refund", both, "--line", "A")
+        for order in (returned, both, skipped):
+            self.ctl("order", "refund", order, "--restock")
+        self.pay(self.order("lost", quantity=3), 750)
         self.wait_persisted()
         self.restore()
         for row in self.adopt()["losses"]:
-            if row["command"] is not None:
+            if row["command"] is not None and row["id"] != skipped:
                 self.shell(row["command"])
         self.resume()
         self.assertEqual(self.sellable(), 0)

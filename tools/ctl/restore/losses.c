@@ -21,7 +21,7 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .sale_changes = json_object(),
                          .eligibilities = json_object(),
                          .entries = json_array(),
-                         .held = json_object(),
+                         .units = json_object(),
                          .short_skus = json_object(),
                          .rows = json_array()};
 }
@@ -30,7 +30,7 @@ void losses_close(struct losses *l)
 {
     json_t *const all[] = {l->orders,       l->returnable,    l->stock_changes,
                            l->sale_changes, l->eligibilities, l->entries,
-                           l->held,         l->short_skus,    l->rows};
+                           l->units,        l->short_skus,    l->rows};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

@@ -37,7 +37,7 @@ struct losses {
     int64_t last_index;    /* of the last lost event; it names these losses in idempotency keys */
     bool any;              /* something was lost that the passing of time does not bring back */
 
-    json_t *held;       /* SKU: the units of lost orders */
+    json_t *units;      /* SKU: by how much the losses changed its available units */
     json_t *short_skus; /* SKU: the units that could not be taken off sale */
     json_t *rows;       /* the list */
 };

@@ -3,7 +3,8 @@
  * An order that was placed after the backup cannot be brought back, because its id is its place in a log that is gone. Its
  * units are held back. For an order that the backup has, the end of its reservation is repeated: a cancellation frees
  * units that a lost order may have taken, and a payment keeps them from being sold when the order expires. A refund is only
- * listed, because its event may make a shop send the money a second time. */
+ * listed, because its event may make a shop send the money a second time. The units that it restocked count as a lost
+ * delivery, and its command restocks nothing, so the stock is right whether or not anybody runs that command. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -115,7 +116,7 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
         char step[32];
         if (units > 0) {
             snprintf(step, sizeof step, "release-%zu", i + 1);
-            losses_count(l->held, sku, units);
+            losses_count(l->units, sku, -units);
             losses_add_command(row, "release_command",
                                "sku adjust --reason 'lost order %s' --idempotency-key %s -- %s "
                                "%" PRId64,
@@ -201,11 +202,19 @@ static void write_refund_options(struct text *t, const json_t *event)
     if (partial && !has_units) {
         text_appendf(t, " --amount %" PRId64, losses_number(event, "refunded_now"));
     }
-    if (json_is_true(json_object_get(event, "restocked"))) {
-        text_appendf(t, " --restock");
-    }
     if (losses_text(event, "reason")[0] != '\0') {
         text_appendf(t, " --reason=%s", shell_word(losses_text(event, "reason")));
+    }
+}
+
+static void count_restocked(struct losses *l, const json_t *event)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        if (refunded_units(line) > 0) {
+            losses_count(l->units, losses_text(line, "sku"), refunded_units(line));
+        }
     }
 }
 
@@ -216,10 +225,15 @@ static void list_refund(struct losses *l, const struct history *h, const json_t 
     const json_t *amount = json_object_get(event, "refunded_now");
     bool reversed = json_integer_value(amount) < 0;
     const char *by = losses_text(event, "by");
-    json_t *row = losses_add(l, "refund", h->id, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s",
-                             reversed ? "a refund was reversed: resend the platform's event"
-                                      : "the order was refunded",
-                             by[0] != '\0' && !reversed ? " by " : "", reversed ? "" : by);
+    bool restocked = in_cluster && !reversed && json_is_true(json_object_get(event, "restocked"));
+    json_t *row = losses_add(
+        l, "refund", h->id, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s%s",
+        reversed ? "a refund was reversed: resend the platform's event" : "the order was refunded",
+        by[0] != '\0' && !reversed ? " by " : "", reversed ? "" : by,
+        restocked ? "; its restocked units are included in the stock rows" : "");
+    if (restocked) {
+        count_restocked(l, event);
+    }
     losses_set_money(row, amount != NULL ? amount : json_object_get(event, "amount"),
                      json_object_get(event, "currency"));
     if (in_cluster && !reversed) {
@@ -288,20 +302,7 @@ static void list_returnable(struct losses *l, const char *id, const json_t *even
 
 /* ---- all orders ---- */
 
-/* Whether this event or a later one of the order puts units back on sale. */
-static bool restocks_from(const struct history *h, size_t first)
-{
-    for (size_t i = first; i < json_array_size(h->events); i++) {
-        if (json_is_true(json_object_get(json_array_get(h->events, i), "restocked"))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Refunds that restock nothing are moved to `last_rows`. If a lost order took a restocked unit, that unit is missing until
- * its refund is repeated. A refund without restocking would cancel the missing unit, which would then be sold again. */
-static enum ctl_exit settle_order(struct losses *l, const struct history *h, json_t *last_rows)
+static enum ctl_exit settle_order(struct losses *l, const struct history *h)
 {
     bool in_cluster = h->placed == NULL;
     enum ctl_exit rv = CTL_OK;
@@ -316,12 +317,7 @@ static enum ctl_exit settle_order(struct losses *l, const struct history *h, jso
     for (size_t i = 0; rv == CTL_OK && !has_ended && i < json_array_size(h->events); i++) {
         const json_t *event = json_array_get(h->events, i);
         if (is_refund(event)) {
-            size_t row = json_array_size(l->rows);
             list_refund(l, h, event, in_cluster);
-            if (in_cluster && !restocks_from(h, i)) {
-                json_array_append(last_rows, json_array_get(l->rows, row));
-                json_array_remove(l->rows, row);
-            }
         }
     }
     return rv == CTL_OK && in_cluster && h->updated != NULL ? list_update(l, h) : rv;
@@ -331,7 +327,7 @@ enum ctl_exit losses_settle_orders(struct losses *l)
 {
     enum ctl_exit rv = CTL_OK;
     const char *id;
-    json_t *value, *last_rows = json_array();
+    json_t *value;
     /* Cancellations come first, because a late payment may need their units. */
     json_object_foreach(l->orders, id, value)
     {
@@ -345,11 +341,9 @@ enum ctl_exit losses_settle_orders(struct losses *l)
         struct history h = read_history(id, value);
         /* A lost rehearsal order is no purchase. */
         if (rv == CTL_OK && (h.placed == NULL || json_object_get(h.last, "rehearsal") == NULL)) {
-            rv = settle_order(l, &h, last_rows);
+            rv = settle_order(l, &h);
         }
     }
-    json_array_extend(l->rows, last_rows);
-    json_decref(last_rows);
     json_object_foreach(l->returnable, id, value)
     {
         list_returnable(l, id, value);

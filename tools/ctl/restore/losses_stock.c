@@ -1,6 +1,6 @@
 /* The losses of stock. See losses.h.
  *
- * Lost stock changes and the units of lost orders are added up for each SKU, because a lost order may have taken units of
+ * Lost stock changes, restocked refunds and the units of lost orders are added up for each SKU, because a lost order may have taken units of
  * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed: adding units is never urgent,
  * and PostgreSQL may lack the last orders that took them.
  *
@@ -70,9 +70,10 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
                    -sum - left == 1 ? "unit is" : "units are");
     }
     if (rv == CTL_OK && (sum > 0 || response == NULL)) {
-        json_t *row = losses_add(l, "stock", id, LOSS_MANUAL,
-                                 "%s%" PRId64 " added units are left after lost orders",
-                                 response == NULL ? "the SKU is new; " : "", sum > 0 ? sum : 0);
+        json_t *row =
+            losses_add(l, "stock", id, LOSS_MANUAL,
+                       "%s%" PRId64 " delivered or restocked units are left after lost orders",
+                       response == NULL ? "the SKU is new; " : "", sum > 0 ? sum : 0);
         if (response == NULL) {
             losses_add_command(row, "command", "sku put -- %s", shell_word(id));
         }
@@ -126,7 +127,7 @@ static enum ctl_exit pause_short_sales(struct losses *l)
 
 enum ctl_exit losses_settle_stock(struct losses *l)
 {
-    json_t *sums = json_object(), *value;
+    json_t *value;
     const char *sku;
     for (size_t i = 0; i < json_array_size(l->stock_changes); i++) {
         const json_t *change = json_array_get(l->stock_changes, i);
@@ -135,22 +136,17 @@ enum ctl_exit losses_settle_stock(struct losses *l)
             continue; /* these units were sold, and the refund has its own row */
         }
         sku = losses_text(change, "sku");
-        losses_count(sums, sku, losses_number(change, "change"));
+        losses_count(l->units, sku, losses_number(change, "change"));
         losses_add(l, "stock_change", sku, LOSS_NONE,
                    "%s of %+" PRId64 " by %s%s%s; it is included in the SKU's stock row",
                    losses_text(change, "kind"), losses_number(change, "change"),
                    losses_text(change, "by"), reason[0] != '\0' ? ": " : "", reason);
     }
-    json_object_foreach(l->held, sku, value)
-    {
-        losses_count(sums, sku, -json_integer_value(value));
-    }
     enum ctl_exit rv = CTL_OK;
-    json_object_foreach(sums, sku, value)
+    json_object_foreach(l->units, sku, value)
     {
         rv = rv == CTL_OK ? settle_sku(l, sku, json_integer_value(value)) : rv;
     }
-    json_decref(sums);
     return rv == CTL_OK && !l->dry && json_object_size(l->short_skus) > 0 ? pause_short_sales(l)
                                                                           : rv;
 }

@@ -9,15 +9,22 @@
 
 #include "base/clock.h"
 
-#define AUDIT_LOG_FORMAT 4 /* the first data format with an audit log */
+#define STOCK_EVENTS_FORMAT 2 /* the first data format whose stock changes reach PostgreSQL */
+#define AUDIT_LOG_FORMAT    4 /* the first data format with an audit log */
 
 static enum ctl_exit settle(struct losses *l)
 {
     if (!l->any) {
         return CTL_OK;
     }
+    /* The stock rows need the sums of the orders, but their commands come first: a refund that restocks nothing is taken
+     * for that of a missing unit, as long as the SKU has one. */
     enum ctl_exit rv = losses_settle_orders(l);
+    json_t *order_rows = json_copy(l->rows);
+    json_array_clear(l->rows);
     rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
+    json_array_extend(l->rows, order_rows);
+    json_decref(order_rows);
     return rv == CTL_OK ? losses_list_changes(l) : rv;
 }
 
@@ -119,7 +126,7 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
         outcome = RESUME_REBUILT;
     } else if (on_hold && was_behind) {
         outcome = RESUME_BEHIND;
-    } else if (on_hold && l->format < AUDIT_LOG_FORMAT) {
+    } else if (on_hold && l->format < STOCK_EVENTS_FORMAT) {
         outcome = RESUME_OLD_FORMAT;
     } else if (!on_hold || end_hold(ctl) == CTL_OK) {
         outcome = RESUME_SELLING;
@@ -132,14 +139,19 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
 static const char *unrecorded_changes(uint32_t format)
 {
     return format >= AUDIT_LOG_FORMAT ? ""
-           : format > 1               ? "denials and revoked credentials"
-                        : "changes to stock and sales, denials and revoked credentials";
+           : format >= STOCK_EVENTS_FORMAT
+               ? "denials and revoked credentials"
+               : "changes to stock and sales, denials and revoked credentials";
 }
 
 void resume_explain(const struct losses *l, enum resume_outcome outcome)
 {
     switch (outcome) {
     case RESUME_SELLING:
+        if (l->format < AUDIT_LOG_FORMAT) {
+            ctl_say("warning: in data format %u PostgreSQL cannot know of later %s", l->format,
+                    unrecorded_changes(l->format));
+        }
         return;
     case RESUME_UNSETTLED:
         ctl_say("the database is adopted, but the losses are not settled, and a restored cluster "
