@@ -120,6 +120,19 @@ static void dumps_are_thinned_out(void **state)
           "100 200 300 400 500 600 |1 102 202 302 402 501 602 |100 500 600 |");
 }
 
+static void the_last_dumps_of_all_servers_stay_together(void **state)
+{
+    static const struct postgres_servers two = {.items = {{"main"}, {"b"}}, .count = 2};
+    (void)state;
+    for (unsigned hour = 1; hour <= 6; hour++) {
+        add(BACKUP_DUMP, hour * 100ull, "main", hour);
+    }
+    add(BACKUP_DUMP, 200, "b", 2); /* its later dumps have failed */
+    prune(6, 168, 600, &two,
+          "100 200 300 400 500 600 |1 102 202 302 402 501 602 |100 200 200 500 600 |");
+    prune(1000, 1, 600, &two, "200 300 400 500 600 |102 202 302 402 501 602 |200 200 500 600 |");
+}
+
 int main(void)
 {
     log_init("test_ctl_backup_prune", LOG_LEVEL_ERROR);
@@ -130,6 +143,7 @@ int main(void)
                                         remove_folder),
         cmocka_unit_test_setup_teardown(the_last_dump_keeps_its_snapshot_and_log, create_folder,
                                         remove_folder),
+        cmocka_unit_test_setup_teardown(the_last_dumps_of_all_servers_stay_together, create_folder, remove_folder),
         cmocka_unit_test_setup_teardown(dumps_are_thinned_out, create_folder, remove_folder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

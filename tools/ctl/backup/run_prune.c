@@ -25,6 +25,25 @@ static size_t count_later_dumps(const struct backup_files *dumps, size_t positio
     return count;
 }
 
+/* A restore needs the dumps of all servers at one index. Returns the newest index up to `index_max` at
+ * which most of the needed servers have a dump, or 0. */
+static uint64_t find_complete_set(const struct backup_files *dumps,
+                                  const struct run_retention *retention, uint64_t index_max)
+{
+    uint64_t index = 0;
+    size_t most = 1, count = 0;
+    for (size_t i = 0; i < dumps->count && dumps->items[i].index <= index_max; i++) {
+        const struct backup_file *dump = &dumps->items[i];
+        count = i > 0 && dumps->items[i - 1].index == dump->index ? count : 0;
+        count += is_needed_server(retention, dump->server);
+        if (count >= most) {
+            most = count;
+            index = dump->index;
+        }
+    }
+    return index;
+}
+
 /* The index of the oldest snapshot that stays; 0: all stay. */
 static uint64_t find_oldest_needed(const struct backup_folder *folder,
                                    const struct run_retention *retention)
@@ -40,7 +59,8 @@ static uint64_t find_oldest_needed(const struct backup_folder *folder,
         }
         base = snapshot->index;
     }
-    uint64_t oldest = base;
+    uint64_t complete = find_complete_set(dumps, retention, base);
+    uint64_t oldest = complete != 0 ? complete : base;
     for (size_t i = 0; i < dumps->count; i++) {
         const struct backup_file *dump = &dumps->items[i];
         if (dump->index < oldest && is_needed_server(retention, dump->server) &&
@@ -87,10 +107,12 @@ int run_prune_folder(const struct backup_folder *folder, const struct run_retent
     const struct backup_files *snapshots = &folder->files[BACKUP_SNAPSHOT];
     const struct backup_files *segments = &folder->files[BACKUP_SEGMENT];
     uint64_t oldest = find_oldest_needed(folder, retention);
+    uint64_t newest_set = find_complete_set(dumps, retention, UINT64_MAX);
     int result = 0;
     for (size_t i = 0; result == 0 && i < dumps->count; i++) {
         if (dumps->items[i].index < oldest ||
-            is_surplus_dump(dumps, i, oldest, retention->keep_ms)) {
+            (dumps->items[i].index != newest_set &&
+             is_surplus_dump(dumps, i, oldest, retention->keep_ms))) {
             result = remove_file(&dumps->items[i], error);
         }
     }

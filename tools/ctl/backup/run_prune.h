@@ -2,7 +2,8 @@
  *
  * What stays: the newest verified snapshot; the newest snapshot that is older than `keep_ms`; for each
  * server, the last dump up to that snapshot, and the snapshot that this dump needs; and every snapshot
- * and segment after the oldest of these. Newer dumps are thinned out, because each one is a full copy. */
+ * and segment after the oldest of these. Newer dumps are thinned out, because each one is a full copy,
+ * but the newest index at which all servers have a dump stays. */
 #ifndef TOOLS_CTL_BACKUP_RUN_PRUNE_H
 #define TOOLS_CTL_BACKUP_RUN_PRUNE_H
 
