@@ -147,8 +147,10 @@ static void judge_limits(struct judgement *j, const Holdfast__NodeStatusResult *
 static void judge_refusals(struct judgement *j, const Holdfast__NodeStatusResult *leader)
 {
     if (leader->on_hold_since_ms != 0) {
-        add(j, "the cluster was restored from a backup and is on hold until its losses are "
-               "settled: holdfastctl persist adopt, then holdfastctl cluster resume");
+        add(j,
+            "the cluster was restored from a backup and is on hold until its losses are "
+            "settled: %sholdfastctl cluster resume",
+            leader->persister_configured ? "holdfastctl persist adopt, then " : "");
     }
     judge_disk(j, leader);
     judge_limits(j, leader, true);

@@ -343,8 +343,10 @@ static void let_time_pass(struct group *g)
     if (!engine_initialized(g->engine) || !submit_queue_is_idle(g->queue)) {
         return;
     }
-    bool due = !engine_is_on_hold(g->engine) && engine_next_due_ms(g->engine) <= now_cb(g);
-    if (due || uv_now(g->loop) - g->idle_batch_ms >= NODE_IDLE_BATCH_MS) {
+    uint64_t idle_ms = uv_now(g->loop) - g->idle_batch_ms;
+    if (engine_is_on_hold(g->engine)
+            ? hold_wants_idle_batch(g, idle_ms)
+            : engine_next_due_ms(g->engine) <= now_cb(g) || idle_ms >= NODE_IDLE_BATCH_MS) {
         submit_queue_tick(g->queue);
     }
 }

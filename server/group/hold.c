@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "engine/state/status.h"
 
+#define FILLED_IDLE_BATCH_MS 20000 /* a filled batch takes 45 kB of the log and the backup */
+
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
 {
     if (!engine_is_on_hold(g->engine)) {
@@ -43,6 +45,12 @@ void hold_update_queue(struct group *g)
         CHECK(size > 0);
     }
     submit_queue_set_filler(g->queue, filler, size);
+}
+
+bool hold_wants_idle_batch(const struct group *g, uint64_t idle_ms)
+{
+    return idle_ms >= NODE_IDLE_BATCH_MS &&
+           (idle_ms >= FILLED_IDLE_BATCH_MS || !engine_has_waiting_entries(g->engine));
 }
 
 void hold_release(struct group *g)

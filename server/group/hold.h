@@ -26,6 +26,9 @@ int64_t hold_stamp_ms(const struct group *g, int64_t now_ms);
  * No entry can join a waiting line in between. */
 void hold_update_queue(struct group *g);
 
+/* Whether a leader whose last batch is idle_ms old should propose an empty one. */
+bool hold_wants_idle_batch(const struct group *g, uint64_t idle_ms);
+
 /* Lets the next batch of this leader's term end the hold. */
 void hold_release(struct group *g);
 

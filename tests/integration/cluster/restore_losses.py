@@ -255,6 +255,9 @@ class Losses(unittest.TestCase):
         self.ctl("order", "cancel", orders["first"])  # the unit goes to the third
         self.wait_persisted()
         self.restore()
+        self.cluster.node(1).kill()  # a new leader proposes no batch for a while, and must answer all the same
+        self.cluster.node(1).start()
+        self.cluster.wait_ready()
         self.assertEqual({(row["kind"], row["action"]) for row in self.adopt()["losses"]},
                          {("cancellation", "replayed"), ("order", "held_back"), ("stock", "held_back")})
         self.ctl("sku", "adjust", "A", "+1")
