@@ -143,7 +143,8 @@ int main(void)
                                         remove_folder),
         cmocka_unit_test_setup_teardown(the_last_dump_keeps_its_snapshot_and_log, create_folder,
                                         remove_folder),
-        cmocka_unit_test_setup_teardown(the_last_dumps_of_all_servers_stay_together, create_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(the_last_dumps_of_all_servers_stay_together, create_folder,
+                                        remove_folder),
         cmocka_unit_test_setup_teardown(dumps_are_thinned_out, create_folder, remove_folder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

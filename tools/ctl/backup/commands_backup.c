@@ -34,7 +34,7 @@ static const struct ctl_command commands[] = {
      OPERANDS({"DIR", CTL_DIRECTORY, NULL, "backup directory, or the folder of one cluster in it",
                .flags = CTL_REQUIRED}),
      .role = CTL_LOCAL, .run = backup_verify},
-    {"backup restore", "restore a snapshot file and PostgreSQL from a backup directory",
+    {"backup restore", "get a snapshot and the database from a backup directory",
      "Replays the saved log and writes the newest state, or that of --time or --index, to the\n"
      "snapshot FILE. Continue with 'snapshot restore FILE' on each host and 'persist adopt FILE'.\n"
      "A gap or a damaged log segment is refused, and the message names the newest index before\n"
