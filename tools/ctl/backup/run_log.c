@@ -251,7 +251,7 @@ static void explain_no_source(struct run_log *log, const struct client_info *clu
         has_node = has_node || is_serving(&cluster->nodes[i]);
     }
     if (has_node) {
-        log_repeated(&log->read_failure, LOG_LEVEL_WARN,
+        log_repeated(&log->outdated, LOG_LEVEL_WARN,
                      "the nodes run an earlier release that does not serve its log: only snapshots "
                      "are saved until they are upgraded");
         log->snapshots_only = true;
@@ -270,7 +270,7 @@ static bool continues_backup(struct run_log *log, const Holdfast__LogReadResult 
     bool differs = result->after_crc32c != 0 && log->last_crc32c != 0 &&
                    result->after_crc32c != log->last_crc32c;
     if (differs || (is_behind && is_leader)) {
-        log_repeated(&log->read_failure, LOG_LEVEL_ERROR,
+        log_repeated(&log->other_history, LOG_LEVEL_ERROR,
                      "nothing is saved: %s ends with log entry %" PRIu64 ", which the cluster does "
                      "not have. If the cluster was created again with the same id, move that "
                      "folder away and restart the backup",

@@ -41,7 +41,7 @@ struct run_log {
     uint64_t synced_ms, reopen_ms; /* monotonic */
     uint64_t source_id;
     struct run_source sources[CLIENT_NODES_MAX];
-    struct log_repeat write_failure, read_failure;
+    struct log_repeat write_failure, read_failure, outdated, other_history;
 };
 
 /* One request and its records. It blocks for about two seconds at most, apart from the disk. Returns
