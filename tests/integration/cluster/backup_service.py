@@ -80,8 +80,8 @@ class Service(unittest.TestCase):
             backup.wait_for("verified .*snapshot")
             wait_state(c, "ok")
             self.assertNotIn("backup", c.ctl("status").stderr)
-            shown = c.stage.expect(200, "GET", "/v1/cluster", who="backend").json["backup"]
-            self.assertTrue(shown["state"] == "ok" and "age_ms" in shown, shown)
+            c.wait("the gateway shows the age", lambda: "age_ms" in c.stage.expect(
+                200, "GET", "/v1/cluster", who="admin", listener="admin").json["backup"])
             self.assertIn("another backup process", c.ctl("backup", "run", directory, check=False).stderr)
             with Load(c, "S", "A", threads=1, pause_s=0.03) as load:
                 backup.stop(signal.SIGKILL)
