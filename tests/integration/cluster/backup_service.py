@@ -109,9 +109,6 @@ class Service(unittest.TestCase):
             self.assertEqual(backup.stop(), 0)
             self.assertEqual(len(files(c, "*.snapshot")), 1)
             self.assertEqual(self.restored_orders(c), len(load.placed))
-            # Only the snapshot is in the audit log, and not the reads of the log.
-            entries = json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)
-            self.assertEqual({e["action"] for e in entries if "operator/backup" in json.dumps(e)}, {"snapshot.save"})
             backup = c.start_backup(directory, "--snapshot-every", "1s")
             backup.wait_for("verified .* and the log that leads to it")
 
@@ -228,6 +225,9 @@ class Service(unittest.TestCase):
         for call in wrapper.with_suffix(".calls").read_text().splitlines():
             self.assertEqual((call.count(PASSWORD), call.endswith(f"({PASSWORD})")), (1, True), call)
         self.assertEqual({stat.S_IMODE(os.stat(path).st_mode) for path in files(c, "*")}, {0o600})
+        # Only the snapshots are in the audit log, and not the reads of the log.
+        entries = json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)
+        self.assertEqual({e["action"] for e in entries if "operator/backup" in json.dumps(e)}, {"snapshot.save"})
         c.ctl("backup", "verify", directory)
         empty = database.database("empty")
         c.ctl("backup", "restore", directory, c.path("restored.snapshot"), "--postgres-url", empty)
