@@ -35,7 +35,7 @@ class Proxied(Cluster):
             routes.append(f"{raft_port(node)}={direct}")
         self.control = pathlib.Path(self.path("resets.json"))
         self.set_faults(resetting=False)
-        program = pathlib.Path(__file__).with_name("reset_proxy.py")
+        program = harness.ROOT / "tests/support/reset_proxy.py"
         self.proxy = Process("proxy", [sys.executable, str(program), str(self.control), *routes])
         self.processes.append(self.proxy)
         self.proxy.wait_for("listening")
