@@ -33,9 +33,10 @@ def rows(statement: str) -> list[str]:
 
 
 @contextlib.contextmanager
-def demo(*options: object, node_options: Sequence[str] = ()) -> Iterator[str]:
+def demo(*options: object, node_options: Sequence[str] = (), backup: bool = False) -> Iterator[str]:
     """Runs it meanwhile, with its addresses and secrets in ENVIRONMENT. Gives the directory above its own."""
-    with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base, demo_options(base, *node_options) as quick:
+    with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base, \
+            demo_options(base, *node_options, backup=backup) as quick:
         ctl("demo", "up", "--dir", base + "/demo", "--wait", "120s", *quick, *options)
         try:
             with open(base + "/demo/env") as file:

@@ -11,10 +11,10 @@ SHARDS = 8
 
 
 @contextlib.contextmanager
-def demo_options(folder: str, *node_options: str) -> Iterator[list[str]]:
+def demo_options(folder: str, *node_options: str, backup: bool = False) -> Iterator[list[str]]:
     """For `demo up`, while this lasts. node_options: "idempotency-retention = 2s" and so on."""
     config = os.path.join(folder, "node.ini")
     with open(config, "w") as file:
         file.write("\n".join([f"shards = {SHARDS}", *node_options, ""]))
     with PrivatePostgres() as server:
-        yield ["--no-backup", "--node-config", config, "--postgres-url", server.database("holdfast")]
+        yield [*([] if backup else ["--no-backup"]), "--node-config", config, "--postgres-url", server.database("holdfast")]

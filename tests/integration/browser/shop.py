@@ -189,7 +189,8 @@ def main():
     if len(sys.argv) > 2:
         check_earlier(sys.argv[2])
         return
-    with demo_cluster.demo("--nodes", 1, "--shop", harness.ROOT / "examples/shop/shop.py") as base, browser() as driver:
+    with demo_cluster.demo("--nodes", 1, "--shop", harness.ROOT / "examples/shop/shop.py", backup=True) as base, \
+            browser() as driver:
         url = demo_cluster.ENVIRONMENT["HOLDFAST_SHOP_URL"]
         check_purchase(driver, url)
         check_type(url)
