@@ -18,6 +18,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 PAGE = TOP / "docs/reference/benchmarks.md"
 MEASURE, CROWD = "tests/bench/measure.py --build BUILD --short ", "tests/bench/crowd.py --build BUILD --short "
 OF_OTHER_TESTS = {"tests/integration/cluster/membership.py build --long --only rolling": "membership-rolling",
+                  "tests/integration/cluster/resets.py build": "resets",
                   "holdfast-bench rush --state .demo/demo.json --people 1000000 --units 10000 --within 10s --kill-leader": "rush",
                   "holdfast-bench failover --state .demo/demo.json --cycles 30": "bench-everything, by p6"}
 # {part: {a command of the page: its short form}}

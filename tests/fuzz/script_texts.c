@@ -1,12 +1,13 @@
 #include "tests/fuzz/script_texts.h"
 
+#include "base/check.h"
 #include "proto/credential.h"
 #include "proto/limits.h"
 
 #define TIMES_4(s)   s s s s
 #define TIMES_16(s)  TIMES_4(TIMES_4(s))
 #define TIMES_256(s) TIMES_16(TIMES_16(s))
-#define X64          TIMES_4(TIMES_16("x"))
+#define X64          "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
 
 #define PICK(in, texts) str_from((texts)[fuzz_below(in, ARRAY_COUNT(texts))])
 
@@ -28,8 +29,9 @@ int64_t script_number(struct reader *in, int64_t low, int64_t usual, int64_t hig
 /* The last `size` bytes of a text, less a character that this would cut. */
 static struct str tail_of(struct str text, uint32_t size)
 {
+    CHECK(size <= text.len);
     struct str tail = {text.ptr + text.len - size, size};
-    while ((tail.ptr[0] & 0xC0) == 0x80) {
+    while (tail.len > 0 && (tail.ptr[0] & 0xC0) == 0x80) {
         tail = (struct str){tail.ptr + 1, tail.len - 1};
     }
     return tail;
@@ -73,7 +75,7 @@ struct str script_prose(struct reader *in, uint32_t size_max)
 struct str script_identifier(struct reader *in)
 {
     static const char *const identifiers[] = {"p1", "p2",           "p3",       "p4",
-                                              "p5", "p1-corrected", "p2-again", X64 X64};
+                                              "p5", "p1-corrected", "p2-again", (X64 X64)};
     _Static_assert(sizeof(X64 X64) - 1 == KEY_SIZE_MAX, "the longest");
     return PICK(in, identifiers);
 }

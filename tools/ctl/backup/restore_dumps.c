@@ -183,7 +183,7 @@ enum ctl_exit restore_dumps(struct ctl_servers *servers, const bool is_empty[sta
     const struct postgres_servers *known = &servers->known;
     struct dump_set set;
     *loaded = false;
-    if (memchr(is_empty, true, known->count) == NULL ||
+    if (memchr(is_empty, 1, known->count) == NULL ||
         point->folder->files[BACKUP_DUMP].count == 0) {
         return CTL_OK;
     }

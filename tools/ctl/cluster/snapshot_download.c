@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 
 #define CHUNK_SIZE       (1u << 20)
@@ -124,6 +125,7 @@ static enum ctl_exit wait_ticket(struct snapshot_download *s, const char **wrong
     bool is_old = false, fresh = true; /* until the node writes one: that one is waited for */
     while (rv == CTL_OK) {
         rv = ask_ticket(s, fresh, wrong);
+        CHECK(rv != CTL_OK || s->opened != NULL);
         bool late = s->opened != NULL && s->opened->status == HOLDFAST__STATUS__STATUS_TIMEOUT;
         /* A fresh one is complete even if the log ends with entries that are not batches. */
         is_old = rv == CTL_OK && !fresh && s->opened->snapshot_open->index < s->index;
