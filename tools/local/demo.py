@@ -180,7 +180,7 @@ class Demo(Directory):
         """It keeps little, because a load test writes gigabytes of log."""
         if self.state.get("backup"):
             self.start("backup", [self.holdfastctl, "backup", "run", self.path("backup"), "--keep=1h",
-                                  f"--cluster-key-file={self.link_keys().credential('operator/backup')}",
+                                  "--cluster-key-file", self.link_keys().credential("operator/backup"),
                                   *["--no-postgres"] * (not self.databases())], self.environment())
 
     # ---- readiness ----

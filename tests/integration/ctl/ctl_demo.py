@@ -127,7 +127,7 @@ class TheDemo(Case):
                     with urllib.request.urlopen(url + "/readyz", timeout=30) as answer:
                         self.assertEqual(answer.status, 200)
                 status, out, _ = run("demo", "status", "--dir", demo.dir, "-o", "json")
-                self.assertEqual((status, [p["name"] for p in json.loads(out)]), (OK, ["node-1", *wanted]))
+                self.assertEqual((status, [p["name"] for p in json.loads(out)]), (OK, ["node-1", *wanted, "backup"]))
         finally:
             status, _, err = demo.down()
             self.assertEqual(status, OK, err)

@@ -40,7 +40,7 @@ class Shops(Case):
     def assert_running(self, *names):
         """These processes run, and `demo up` without --shop has nothing to do."""
         status, out, err = run("demo", "status", "--dir", self.demo.dir, "-o", "json")
-        self.assertEqual((status, sorted(p["name"] for p in json.loads(out))), (OK, sorted(["node-1", *names])), err)
+        self.assertEqual((status, sorted(p["name"] for p in json.loads(out))), (OK, sorted(["node-1", "backup", *names])), err)
         self.assertTrue(self.demo.up().info["already_up"])
         self.assertEqual(urllib.request.urlopen(self.demo.info["url"] + "/readyz", timeout=60).status, 200)
 
