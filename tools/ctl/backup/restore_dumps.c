@@ -183,8 +183,7 @@ enum ctl_exit restore_dumps(struct ctl_servers *servers, const bool is_empty[sta
     const struct postgres_servers *known = &servers->known;
     struct dump_set set;
     *loaded = false;
-    if (memchr(is_empty, 1, known->count) == NULL ||
-        point->folder->files[BACKUP_DUMP].count == 0) {
+    if (memchr(is_empty, 1, known->count) == NULL || point->folder->files[BACKUP_DUMP].count == 0) {
         return CTL_OK;
     }
     if (!choose_set(point, known, is_empty, &set)) {
