@@ -49,7 +49,7 @@ def main():
                        stdout=subprocess.DEVNULL)
         cluster.node_options += [*databases, "--shards", "4"]
         with cluster:
-            cluster.wait("the servers are written to", lambda: "false" not in cluster.ctl(
+            cluster.wait("the servers are written to", lambda: '"connected": false' not in cluster.ctl(
                 "persist", "status", "-o", "json", check=False).stdout, 120)
             for first in range(1, options.orders + 1, PART):
                 fill(lambda statement: main_server.sql(statement, url=urls[0]), first, min(first + PART - 1, options.orders))
