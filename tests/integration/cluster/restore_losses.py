@@ -386,8 +386,10 @@ class Losses(unittest.TestCase):
         self.save()
         self.restore(options=["--shards", "4"])
         self.assert_on_hold(unpaid)
-        self.assertIn("cannot know", self.run_ctl(USAGE, "cluster", "resume").stderr)
+        self.assertRegex(self.run_ctl(USAGE, "cluster", "resume").stderr, "(?s)cannot know.*'order pay'.*'sku write-off'")
+        self.ctl("order", "pay", unpaid, "--idempotency-key", f"pay-{unpaid}")
         self.run_ctl(OK, "cluster", "resume", "--confirm", self.cluster.id)
+        self.assertEqual(self.status(unpaid), "paid")
         self.assertEqual(self.sellable(), 2)
 
 

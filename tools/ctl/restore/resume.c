@@ -246,8 +246,9 @@ static void say_unknown(const struct losses *l, bool asked)
                 time, l->any ? "the later changes in the list" : "no later change",
                 l->format < AUDIT_LOG_FORMAT ? ", nor later " : "", unrecorded_changes(l->format));
     }
-    ctl_say("compare with the payment platform's payments since then, and take their units off "
-            "sale with 'sku write-off'");
+    ctl_say("compare with the payment platform's payments since then. Record those of restored "
+            "orders with 'order pay', and take the units of unknown orders off sale with "
+            "'sku write-off'");
 }
 
 static enum ctl_exit resume(struct losses *l, bool has_database, const char *cluster)
