@@ -207,10 +207,15 @@ void gateway_drain(struct gateway *g)
     waiters_wake(&g->log_watch.waiters);
 }
 
+#define INDEX_GRACE_MS 1000 /* for a node that is about to apply the requested log index */
+
 void gateway_end_connections(struct gateway *g)
 {
     http_server_drain(&g->http);
     sale_events_drain(g->sale_events); /* one may have waited behind another answer */
+    if (uv_now(g->http.loop) - g->http.drain_since_ms >= INDEX_GRACE_MS) {
+        waiters_wake(&g->index_reads);
+    }
 }
 
 void gateway_close(struct gateway *g)

@@ -69,6 +69,7 @@ struct gateway {
 
     struct waits waits;
     struct log_watch log_watch;
+    struct waiters index_reads; /* reads with ?min_index; waking them ends their wait */
     struct order_requests *order_requests;
     struct hot_sales *hot_sales;
     struct claims *claims;

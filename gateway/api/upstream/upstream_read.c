@@ -246,12 +246,23 @@ static void finish(struct exchange *x, enum client_outcome outcome, const Holdfa
     }
 }
 
+/* The gateway shuts down, and the log index may never be reached. */
+static void stop_waiting(struct exchange *x)
+{
+    client_call_cancel(x->gateway->client, &x->read.call);
+    exchange_release(x, HELD_BY_CALL);
+    finish(x, CLIENT_UNKNOWN, NULL);
+}
+
 static void call_cb(struct client_call *call, enum client_outcome outcome,
                     const Holdfast__Response *response)
 {
     struct exchange *x = container_of(call, struct exchange, read.call);
     bool told = outcome == CLIENT_OK && is_answer(response, x->read.what);
     exchange_enter(x, HELD_BY_CALL);
+    if (x->wait.list != NULL && x->wait.woken == stop_waiting) {
+        wait_cancel(x);
+    }
     finish(x, outcome, told ? response : NULL);
     exchange_leave(x);
 }
@@ -323,6 +334,17 @@ static bool read_consistency(struct exchange *x, Holdfast__Request *request, uin
     return true;
 }
 
+static void stop_at_shutdown(struct exchange *x, const Holdfast__Request *request)
+{
+    struct gateway *g = x->gateway;
+    if (x->route->method == HTTP_GET &&
+        request->consistency == HOLDFAST__CONSISTENCY__CONSISTENCY_INDEX &&
+        exchange_query(x, "min_index").ptr != NULL) {
+        /* The call's own deadline comes first. */
+        wait_begin(x, x->deadline_ms + g->wait_max_ms, &g->index_reads, stop_waiting);
+    }
+}
+
 static void call(struct exchange *x, Holdfast__Request *request, uint64_t target)
 {
     uint64_t until_ms = x->deadline_ms;
@@ -343,6 +365,7 @@ static void call(struct exchange *x, Holdfast__Request *request, uint64_t target
         client_call(x->gateway->client, &x->read.call, request, target, until_ms, call_cb);
     if (outcome == CLIENT_OK) {
         exchange_hold(x, HELD_BY_CALL);
+        stop_at_shutdown(x, request);
     } else {
         finish(x, outcome, NULL);
     }

@@ -883,6 +883,18 @@ def test_end_finishes_what_was_taken(stage):
     assert stage.place("open", "last", "last-2").body == answers[2].body
 
 
+def test_end_does_not_wait_for_a_log_index(stage):
+    """A caller that has closed its connection looks like one that has only stopped sending."""
+    (gone, waiting), each = crowd(stage, "/v1/skus?min_index=99999999999", wires=2, each=2, Prefer="wait=60")
+    gone.close()
+    stage.gateway.child.send_signal(signal.SIGTERM)
+    assert stage.gateway.child.wait(gateway_harness.PATIENCE_S) == 0  # 1 after --drain-timeout
+    assert [waiting.read().code for _ in range(each)] == ["INDEX_NOT_REACHED"] * each
+    waiting.close()
+    stage.start_gateway()
+    stage.wait_ready()
+
+
 def test_not_ready_before_the_end(stage):
     stage.restart("--drain-delay", "60s")
     stage.gateway.child.send_signal(signal.SIGTERM)
