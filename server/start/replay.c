@@ -91,6 +91,11 @@ int64_t replay_time_ms(const struct replay *r)
     return engine_time_ms(r->engine);
 }
 
+bool replay_is_on_hold(const struct replay *r)
+{
+    return engine_is_on_hold(r->engine);
+}
+
 uint32_t replay_database_shards(const struct replay *r)
 {
     return engine_has_database(r->engine) ? engine_shards(r->engine) : 0;

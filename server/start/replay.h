@@ -54,6 +54,8 @@ struct engine *replay_engine(const struct replay *r);
 /* The position in the log: the index of the last applied entry of any type. */
 uint64_t replay_index(const struct replay *r);
 int64_t replay_time_ms(const struct replay *r); /* cluster time */
+/* Whether the state is that of a restored cluster which has not resumed selling. */
+bool replay_is_on_hold(const struct replay *r);
 /* The number of shards in PostgreSQL. 0: the cluster was told that it has no database. */
 uint32_t replay_database_shards(const struct replay *r);
 /* Writes the state as a snapshot file, and returns its header. No step and no second save may follow.

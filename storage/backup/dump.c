@@ -11,9 +11,8 @@
 #include "base/file.h"
 #include "storage/backup/folder.h"
 
-#define HEX_LENGTH      ((size_t)crypto_hash_sha256_BYTES * 2)
-#define SIDE_PATH_SIZE  (BACKUP_PATH_SIZE + 8)
-#define CHECKSUM_SUFFIX ".sha256"
+#define HEX_LENGTH     ((size_t)crypto_hash_sha256_BYTES * 2)
+#define SIDE_PATH_SIZE (BACKUP_PATH_SIZE + 8)
 
 static int hash_file(const char *path, char hex[static HEX_LENGTH + 1], char *error)
 {
@@ -40,7 +39,7 @@ static int write_checksum(const char *path, const char *hex, char *error)
 {
     char side[SIDE_PATH_SIZE];
     const char *slash = strrchr(path, '/');
-    snprintf(side, sizeof side, "%s" CHECKSUM_SUFFIX, path);
+    snprintf(side, sizeof side, "%s" BACKUP_CHECKSUM_SUFFIX, path);
     int fd = open(side, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
         return backup_fail(error, "%s: %s", side, strerror(errno));
@@ -82,7 +81,7 @@ int backup_dump_verify(const char *path, char error[static BACKUP_ERROR_SIZE])
     char side[SIDE_PATH_SIZE];
     char recorded[SIDE_PATH_SIZE];
     char hex[HEX_LENGTH + 1];
-    snprintf(side, sizeof side, "%s" CHECKSUM_SUFFIX, path);
+    snprintf(side, sizeof side, "%s" BACKUP_CHECKSUM_SUFFIX, path);
     if (file_read_line(side, recorded, sizeof recorded) < 0) {
         return backup_fail(error, "%s: %s", side, strerror(errno));
     }
@@ -98,7 +97,7 @@ int backup_dump_verify(const char *path, char error[static BACKUP_ERROR_SIZE])
 int backup_file_remove(const char *path, char error[static BACKUP_ERROR_SIZE])
 {
     char side[SIDE_PATH_SIZE];
-    snprintf(side, sizeof side, "%s" CHECKSUM_SUFFIX, path);
+    snprintf(side, sizeof side, "%s" BACKUP_CHECKSUM_SUFFIX, path);
     if ((unlink(path) < 0 && errno != ENOENT) || (unlink(side) < 0 && errno != ENOENT)) {
         return backup_fail(error, "%s: cannot be removed: %s", path, strerror(errno));
     }

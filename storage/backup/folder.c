@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/file.h"
@@ -120,6 +121,52 @@ void backup_folder_close(struct backup_folder *folder)
         free(folder->files[kind].items);
         folder->files[kind] = (struct backup_files){0};
     }
+}
+
+/* Whether `name` is the checksum file of a server's last dump, and that dump is gone. */
+static bool is_lost_dump(const struct backup_folder *folder, const char *name,
+                         struct backup_file *dump)
+{
+    const struct backup_files *dumps = &folder->files[BACKUP_DUMP];
+    const char *suffix = strrchr(name, '.');
+    char text[BACKUP_PATH_SIZE + 8];
+    if (suffix == NULL || strcmp(suffix, BACKUP_CHECKSUM_SUFFIX) != 0) {
+        return false;
+    }
+    snprintf(text, sizeof text, "%.*s", (int)(suffix - name), name);
+    if (!parse_name(text, BACKUP_DUMP, dump)) {
+        return false;
+    }
+    for (size_t i = 0; i < dumps->count; i++) {
+        if (strcmp(dumps->items[i].server, dump->server) == 0) {
+            return false;
+        }
+    }
+    /* A running service writes the checksum before it renames the dump. */
+    backup_folder_path(folder, BACKUP_DUMP, dump->index, dump->server, dump->path);
+    snprintf(text, sizeof text, "%s.part", dump->path);
+    return access(text, F_OK) < 0 && access(dump->path, F_OK) < 0;
+}
+
+int backup_folder_check_dumps(const struct backup_folder *folder,
+                              char error[static BACKUP_ERROR_SIZE])
+{
+    struct dirent **entries;
+    int count = scandir(folder->path, &entries, NULL, compare_names);
+    if (count < 0) {
+        return backup_fail(error, "%s: %s", folder->path, strerror(errno));
+    }
+    int result = 0;
+    for (int i = 0; i < count; i++) {
+        struct backup_file dump;
+        if (is_lost_dump(folder, entries[i]->d_name, &dump)) {
+            result = backup_fail(error, "%s: is missing, and the server '%s' has no other dump",
+                                 dump.path, dump.server);
+        }
+        free(entries[i]);
+    }
+    free((void *)entries);
+    return result;
 }
 
 /* Initializes an empty folder at DIRECTORY/NAME, or at DIRECTORY if name is "". */

@@ -17,6 +17,8 @@
 #define BACKUP_SERVER_SIZE 32
 #define BACKUP_ERROR_SIZE  2048
 
+#define BACKUP_CHECKSUM_SUFFIX ".sha256"
+
 enum backup_kind { BACKUP_SNAPSHOT, BACKUP_SEGMENT, BACKUP_DUMP, BACKUP_KINDS };
 
 struct backup_file {
@@ -62,6 +64,9 @@ void backup_folder_path(const struct backup_folder *folder, enum backup_kind kin
 int backup_dump_commit(const char *path, char error[static BACKUP_ERROR_SIZE]);
 /* Compares a dump with its recorded checksum. */
 int backup_dump_verify(const char *path, char error[static BACKUP_ERROR_SIZE]);
+/* Fails if a server has no dump although the checksum file of one is there: the dump was lost. */
+int backup_folder_check_dumps(const struct backup_folder *folder,
+                              char error[static BACKUP_ERROR_SIZE]);
 /* Removes a file of any kind, and its checksum file if it has one. */
 int backup_file_remove(const char *path, char error[static BACKUP_ERROR_SIZE]);
 

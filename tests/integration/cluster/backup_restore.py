@@ -150,6 +150,7 @@ class BackupRestore(unittest.TestCase):
         self.record_history()
         self.check_targets()
         self.check_damage()
+        self.check_missing_dumps()
         self.check_own_backup()
         self.check_refused_databases()
         self.check_lost_database()
@@ -214,6 +215,21 @@ class BackupRestore(unittest.TestCase):
         self.restore(FAILURE, *self.options(self.new_databases("damaged")), directory=copy)
         self.assertIn(str(dump), self.said)
 
+    def check_missing_dumps(self):
+        copy = self.damaged_copy()
+        self.ctl(OK, "backup", "verify", copy)
+        self.assertNotIn("no dump", self.said)
+        dump = self.files_like("*.dump", copy)[0]
+        unfinished = dump.rename(f"{dump}.part")
+        self.ctl(OK, "backup", "verify", copy)
+        unfinished.unlink()
+        self.ctl(FAILURE, "backup", "verify", copy)
+        self.assertIn(f"{dump}: is missing", self.said)
+        for file in self.files_like("postgres-*", copy):  # as with --no-postgres
+            file.unlink()
+        self.ctl(OK, "backup", "verify", copy)
+        self.assertIn(f"warning: {copy}: has no dump of PostgreSQL", self.said)
+
     def check_own_backup(self):
         """A database that is behind is rolled forward, also after an interruption. One that is ahead is left alone."""
         own = self.new_databases("own")
@@ -276,12 +292,7 @@ class BackupRestore(unittest.TestCase):
         self.assertNotIn("s3cret", arguments)
         self.assert_rows(urls, self.end_rows, json.loads(done.stdout)["index"])
 
-        new = Cluster(BUILD, nodes=1, gateway=False, node_options=self.options(urls))
-        self.addCleanup(new.close)
-        node = new.node(1)
-        new.ctl("snapshot", "restore", file, "--data-dir", node.dir, "--id", 1, "--cluster-id", new.id, "--member", node.member())
-        node.start()
-        new.wait("the restored node leads", lambda: (node.status() or {}).get("role") == "leader")
+        new = self.start_restored(file, self.options(urls))
         new.ctl("persist", "adopt", file, "--cluster-id", new.id, "--confirm", new.id, *self.options(urls))
         for url in urls.values():
             self.assertEqual(self.postgres.sql("SELECT count(*) FROM holdfast.set_aside", url), "0")
@@ -289,17 +300,43 @@ class BackupRestore(unittest.TestCase):
         new.ctl("cluster", "resume", "--yes", *self.options(urls))
         new.wait("the audit passes", lambda: new.ctl("audit", *self.options(urls), check=False).returncode == OK, PATIENCE_S)
         self.check_two_clusters(new)
+        self.check_abandoned_restore(new)
 
-    def check_two_clusters(self, new):
+    def start_restored(self, file, node_options):
+        new = Cluster(BUILD, nodes=1, gateway=False, node_options=node_options)
+        self.addCleanup(new.close)
+        node = new.node(1)
+        new.ctl("snapshot", "restore", file, "--data-dir", node.dir, "--id", 1, "--cluster-id", new.id, "--member", node.member())
+        node.start()
+        new.wait("the restored node leads", lambda: (node.status() or {}).get("role") == "leader")
+        return new
+
+    def back_up(self, new):
         service = new.start_backup(self.directory, "--no-postgres")
         new.wait("the new cluster's first snapshot", lambda: self.files_like("*.snapshot", self.directory / new.id), PATIENCE_S)
         self.assertEqual(service.stop(), 0, service.lines)
+
+    def check_two_clusters(self, new):
+        self.back_up(new)
         self.assertEqual([r["cluster_id"] for r in self.ctl(OK, "backup", "verify", self.directory)], [self.cluster.id, new.id])
         self.assertEqual(self.restore(OK)["cluster_id"], new.id)
         self.assertIn(f"restoring {self.directory / new.id}", self.said)
         by_index = self.restore(OK, "--index", self.end["index"])
         self.assertEqual(by_index["digest"], self.end["digest"])
         self.assertEqual(self.restore(OK, "--time", by_index["time"])["cluster_id"], self.cluster.id)
+
+    def check_abandoned_restore(self, first):
+        """A second restore from an earlier state has lower indexes than the first. It stays on hold."""
+        earlier = self.restore(OK, "--index", self.index_of(self.files_like("*.snapshot")[0]))
+        second = self.start_restored(earlier["file"], [])
+        self.back_up(second)
+        self.restore(REFUSED)
+        self.assertIn(f"{first.id} has the highest log index, but {self.directory / second.id} has a later", self.said)
+        shutil.rmtree(self.directory / first.id)
+        self.restore(REFUSED)
+        self.assertIn("still on hold", self.said)
+        for cluster in (self.cluster, second):
+            self.assertEqual(self.restore(OK, directory=self.directory / cluster.id)["cluster_id"], cluster.id)
 
 
 if __name__ == "__main__":

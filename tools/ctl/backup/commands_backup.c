@@ -28,8 +28,8 @@ static const struct ctl_command commands[] = {
      "log from each snapshot to the next and compares the digests, which needs as much memory as\n"
      "a node. Each line of the output is a range in which every moment can be restored.\n"
      "\n"
-     "The exit status is 1 if the log has a gap or a file is damaged. An unfinished last write of\n"
-     "the newest segment is only a warning.",
+     "The exit status is 1 if the log has a gap, a file is damaged, or a server has lost its last\n"
+     "dump. An unfinished last write, or a backup that has no dumps, is only a warning.",
      "holdfastctl backup verify /var/lib/holdfast-backup\n",
      OPERANDS({"DIR", CTL_DIRECTORY, NULL, "backup directory, or the folder of one cluster in it",
                .flags = CTL_REQUIRED}),
@@ -39,7 +39,7 @@ static const struct ctl_command commands[] = {
      "snapshot FILE. Continue with 'snapshot restore FILE' on each host and 'persist adopt FILE'.\n"
      "A gap or a damaged log segment is refused, and the message names the newest index before\n"
      "it. If DIR holds several clusters, the command uses the newest one that had begun at the\n"
-     "requested moment.\n"
+     "requested moment. If that one may be an abandoned restore, you must name a folder.\n"
      "\n"
      "An empty database is loaded from the saved dump with pg_restore, and the role that connects\n"
      "becomes the owner. A database that is older than FILE, such as one from your own backup, is\n"

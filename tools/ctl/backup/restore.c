@@ -79,8 +79,29 @@ static bool began_before(const struct backup_folder *folder, struct replay_targe
            (snapshots->count > 0 && snapshots->items[0].index <= target.index);
 }
 
+/* When the newest snapshot up to the target's time was saved, or 0. */
+static int64_t last_saved_ms(const struct backup_folder *folder, struct replay_target target)
+{
+    const struct backup_files *snapshots = &folder->files[BACKUP_SNAPSHOT];
+    char ignored[BACKUP_ERROR_SIZE];
+    for (size_t i = snapshots->count; i-- > 0;) {
+        struct snapshot_header header;
+        if (replay_read_header(folder, &snapshots->items[i], &header, ignored) == 0 &&
+            header.wall_ms <= target.time_ms) {
+            return header.wall_ms;
+        }
+    }
+    return 0;
+}
+
+static void ask_for_folder(void)
+{
+    ctl_hint("the folder of one cluster as DIR; holdfastctl backup verify DIR lists the clusters");
+}
+
 /* The newest cluster that had begun at the target, or else the oldest one. A restore raises the log
- * index, so a higher index means a newer cluster. */
+ * index, so a higher index means a newer cluster, unless that restore was abandoned. Returns NULL,
+ * with a message, if the times of the snapshots suggest that. */
 static const struct backup_folder *choose_folder(const struct backup_folder *folders, size_t count,
                                                  struct replay_target target)
 {
@@ -92,6 +113,16 @@ static const struct backup_folder *choose_folder(const struct backup_folder *fol
         if (began_before(&folders[i], target) &&
             (chosen == NULL || highest > highest_index(chosen))) {
             chosen = &folders[i];
+        }
+    }
+    for (size_t i = 0; chosen != NULL && i < count; i++) {
+        if (began_before(&folders[i], target) &&
+            last_saved_ms(&folders[i], target) > last_saved_ms(chosen, target)) {
+            ctl_say("%s has the highest log index, but %s has a later snapshot, so one of them may "
+                    "be an abandoned restore: nothing was restored",
+                    chosen->path, folders[i].path);
+            ask_for_folder();
+            return NULL;
         }
     }
     chosen = chosen != NULL ? chosen : oldest;
@@ -129,26 +160,33 @@ static void describe_point(const struct replay *replay, struct restore_point *po
     point->shards = replay_database_shards(replay);
 }
 
-/* point->shards stays 0 if the cluster has no database. */
-static enum ctl_exit write_snapshot(const char *path, struct replay_target target,
+/* point->shards stays 0 if the cluster has no database. is_guess: the user has not said which of
+ * several clusters is meant. */
+static enum ctl_exit write_snapshot(const char *path, struct replay_target target, bool is_guess,
                                     struct restore_point *point, struct snapshot_header *header)
 {
     char error[BACKUP_ERROR_SIZE];
     struct text warnings = TEXT_INIT;
     struct replay *replay;
+    enum ctl_exit rv = CTL_FAILURE;
     int result = replay_to(point->folder, target, &warnings, &replay, error);
     restore_say_lines("warning: ", &warnings);
     if (result < 0) {
         explain_failure(replay, error);
+    } else if (is_guess && replay_is_on_hold(replay)) {
+        ctl_say("that cluster was still on hold after a restore, which may have been abandoned: "
+                "nothing was restored");
+        ask_for_folder();
+        rv = CTL_REFUSED;
     } else {
         describe_point(replay, point);
-        result = replay_save(replay, path, header, error);
-        if (result < 0) {
+        rv = replay_save(replay, path, header, error) < 0 ? CTL_FAILURE : CTL_OK;
+        if (rv != CTL_OK) {
             ctl_say("%s", error);
         }
     }
     replay_close(replay);
-    return result < 0 ? CTL_FAILURE : CTL_OK;
+    return rv;
 }
 
 static void print_result(struct ctl *ctl, const struct restore_point *point,
@@ -168,13 +206,14 @@ static void print_result(struct ctl *ctl, const struct restore_point *point,
 }
 
 static enum ctl_exit restore_folder(struct ctl *ctl, const struct backup_folder *folder,
-                                    struct replay_target target, struct ctl_servers *servers)
+                                    struct replay_target target, bool is_guess,
+                                    struct ctl_servers *servers)
 {
     const char *path = ctl_text(ctl, "FILE");
     const char *postgres = "skipped";
     struct restore_point point = {.folder = folder};
     struct snapshot_header header;
-    enum ctl_exit rv = write_snapshot(path, target, &point, &header);
+    enum ctl_exit rv = write_snapshot(path, target, is_guess, &point, &header);
     if (rv != CTL_OK) {
         return rv;
     }
@@ -213,7 +252,9 @@ enum ctl_exit backup_restore(struct ctl *ctl)
     rv = rv == CTL_OK && !no_postgres ? servers_given(ctl, false, &servers) : rv;
     rv = rv == CTL_OK ? restore_list_folders(ctl, &folders, &count) : rv;
     if (rv == CTL_OK) {
-        rv = restore_folder(ctl, choose_folder(folders, count, target), target, &servers);
+        const struct backup_folder *folder = choose_folder(folders, count, target);
+        bool is_guess = count > 1 && !ctl_given(ctl, "index");
+        rv = folder != NULL ? restore_folder(ctl, folder, target, is_guess, &servers) : CTL_REFUSED;
     }
     backup_folders_close(folders, count);
     servers_release(&servers);

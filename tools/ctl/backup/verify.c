@@ -62,7 +62,8 @@ static void begin_range(struct verify *v, const struct backup_file *snapshot)
     v->snapshots = 1;
 }
 
-static void end_range(struct verify *v)
+/* Returns the number of intact dumps in the range. */
+static json_int_t end_range(struct verify *v)
 {
     const struct backup_files *dumps = &v->folder->files[BACKUP_DUMP];
     char cluster[CTL_CLUSTER_SIZE];
@@ -81,6 +82,22 @@ static void end_range(struct verify *v)
                                     "snapshots", v->snapshots, "dumps", intact));
     replay_close(v->replay);
     v->replay = NULL;
+    return intact;
+}
+
+/* A backup without dumps is no error, because the shop may back up PostgreSQL itself. */
+static void end_newest_range(struct verify *v)
+{
+    if (replay_run(v->replay, REPLAY_NEWEST, v->error) == REPLAY_BROKEN) {
+        add_problem(v);
+    }
+    bool has_database = replay_database_shards(v->replay) > 0;
+    if (end_range(v) == 0 && has_database) {
+        text_appendf(&v->warnings,
+                     "%s: has no dump of PostgreSQL for its newest state. If the database is lost, "
+                     "you need your own backup of it\n",
+                     v->folder->path);
+    }
 }
 
 /* Continues the current range up to a snapshot and compares the two, or starts a new range there. */
@@ -105,7 +122,7 @@ static void check_snapshot(struct verify *v, const struct backup_file *snapshot)
         if (status == REPLAY_REACHED) {
             return;
         }
-        end_range(v);
+        (void)end_range(v);
     }
     begin_range(v, snapshot);
 }
@@ -122,6 +139,9 @@ static void check_folder(struct verify *v)
             add_problem(v);
         }
     }
+    if (backup_folder_check_dumps(v->folder, v->error) < 0) {
+        add_problem(v);
+    }
     if (snapshots->count == 0) {
         backup_fail(v->error, "%s: has no snapshot", v->folder->path);
         add_problem(v);
@@ -130,10 +150,7 @@ static void check_folder(struct verify *v)
         check_snapshot(v, &snapshots->items[i]);
     }
     if (v->replay != NULL) {
-        if (replay_run(v->replay, REPLAY_NEWEST, v->error) == REPLAY_BROKEN) {
-            add_problem(v);
-        }
-        end_range(v);
+        end_newest_range(v);
     }
     for (size_t i = 0; i < segments->count; i++) {
         check_segment(v, &segments->items[i], i + 1 == segments->count);
