@@ -8,7 +8,7 @@ import harness
 PROGRAMS = ("server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl")
 
 
-def make(build: pathlib.Path) -> None:
+def make(build: pathlib.Path, *other_targets: str) -> None:
     """Creates or updates the build. Files without a failpoint come from ccache if the build has the same options and
     directory depth as an earlier one. Tests that run side by side take turns."""
     build.mkdir(parents=True, exist_ok=True)
@@ -17,4 +17,4 @@ def make(build: pathlib.Path) -> None:
         if not (build / "build.ninja").exists():
             subprocess.run(["meson", "setup", str(build), str(harness.ROOT), "-Dfailpoints=true"], check=True,
                            stdout=subprocess.DEVNULL)
-        subprocess.run(["ninja", "-C", str(build), *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["ninja", "-C", str(build), *PROGRAMS, *other_targets], check=True, stdout=subprocess.DEVNULL)

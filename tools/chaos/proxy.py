@@ -16,7 +16,8 @@ that is in force. A rule is for bytes from one node to another:
     {"from": 1, "to": 2, "hold": true}             kept, and passed on when the hold is over
     {"from": 1, "to": 2, "delay_ms": 50, "jitter_ms": 10}
     {"from": 1, "to": 2, "rate": 20000}            bytes in a second
-    {"from": 1, "to": 2, "reset_every_ms": 500}    half of what is at hand passes, then both ends are reset
+    {"from": 1, "to": 2, "reset_every_ms": 500}    half of what is at hand passes, then both ends are reset; never
+                                                   within the first SPARED_READS reads of this way
 
 Several rules for one way: all hold. Failure modes: the node does not listen: the caller's connection is reset, as it
 would be without us. CONTROL is not there or not JSON: the last rules stay.
@@ -24,6 +25,7 @@ would be without us. CONTROL is not there or not JSON: the last rules stay.
 import asyncio
 import ctypes
 import functools
+import itertools
 import json
 import os
 import random
@@ -36,6 +38,8 @@ LOOK_S = 0.01
 HELLO = 24  # bytes by which a node says who it is on a link that is not encrypted
 TLS_HANDSHAKE, TLS_HEADER = 0x16, 5  # the first byte of a ClientHello; the size of a record's header
 CLONE_NEWNET = 0x40000000
+# More than a handshake takes, so that every connection carries some messages, however slow the machine is.
+SPARED_READS = 8
 HELD_MAX = 64 << 20  # bytes kept for one way of one connection; then we stop reading, as a full socket would
 
 
@@ -189,7 +193,7 @@ class Pipe:
         """What waits, one after the other."""
         loop = asyncio.get_running_loop()
         opened = loop.time()
-        while True:
+        for reads in itertools.count(1):
             due, data = await self.waiting.get()
             if not data:
                 return self.end()
@@ -200,7 +204,8 @@ class Pipe:
                 self.hole = True
             elif not self.hole:
                 every = self.rules.of(*self.way, "reset_every_ms")
-                if every and loop.time() - opened > random.uniform(0.5, 1.5) * min(every) / 1000:
+                is_due = every and loop.time() - opened > random.uniform(0.5, 1.5) * min(every) / 1000
+                if is_due and reads > SPARED_READS:
                     self.sink.transport.write(data[:(len(data) + 1) // 2])
                     return self.end(reset=True)
                 await self.write(data)

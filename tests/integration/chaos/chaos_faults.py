@@ -162,17 +162,17 @@ def stall(stand, load):
 def reset(stand, load):
     def lost():
         return sum("connection to node" in line or "is disconnected" in line for n in stand.nodes for line in n.process.lines)
-    before = lost()
-    with faults.make(stand, "reset", every_ms=150).on("network"):
-        seen(stand, "connections break", lambda: lost() >= before + 3)
-        load.wait_for(5)
-        # An election succeeds on such links, too.
-        leader = stand.wait("a leader", lambda: stand.leader_status()[0])
-        os.kill(leader.process.pid, signal.SIGSTOP)
-        time.sleep(2.5)
-        os.kill(leader.process.pid, signal.SIGCONT)
-        load.wait_for(5)
-    stand.wait_ready()
+    for every_ms in (150, 1):  # 1 ms is shorter than a handshake, as 150 ms is on a busy machine
+        before = lost()
+        with faults.make(stand, "reset", every_ms=every_ms).on("network"):
+            seen(stand, "connections break", lambda: lost() >= before + 3)
+            load.wait_for(5)
+            # An election succeeds on such links, too.
+            old = seen(stand, "a leader", stand.leader)
+            with faults.make(stand, "pause").on(old.name):
+                another_leader(stand, old.name)
+            load.wait_for(5)
+        stand.wait_ready()
 
 
 @of("packets", "loss", "duplicate")
@@ -400,6 +400,18 @@ def receiver_failing(stand, load):
 
 # ---- failpoints ----
 
+def recovers(stand, node, may_end):
+    """Waits until the node has a checkpoint of later entries. An error that it got before the heal may end it first."""
+    index = max(r["applied_index"] for r in seen(stand, "a status", stand.statuses).values())
+
+    def has_checkpoint():
+        if not node.running():
+            assert may_end, f"{node.name} ended after the heal"
+            node.start()
+        return stand.statuses().get(node.id, {}).get("checkpoint_index", 0) > index
+    seen(stand, "a new checkpoint", has_checkpoint)
+
+
 @of("failpoints", "failpoint")
 def failpoint(stand, load):
     with faults.make(stand, "failpoint", name="checkpoint/before-begin", action="abort,count=1").on("follower") as f:
@@ -410,11 +422,19 @@ def failpoint(stand, load):
         points = failpoints.Socket(stand.failpoint_socket("n1"))
         seen(stand, "it comes there", lambda: points.list()["checkpoint/before-begin"].fired)
     assert all(p.rule == "off" for p in points.list().values()), points.list()
+    # The fault is healed while its victim is dying: the slow disk keeps it between the failpoint and its end.
+    dying = stand.node(2).process
+    with faults.make(stand, "slow-disk", delay_ms=500).on("n2"):
+        with faults.make(stand, "failpoint", name="wal/before-write", action="torn(512)").on("n2"):
+            dying.wait_for("failpoint wal/before-write fires")
+        assert not dying.running() and stand.node(2).running()
+    stand.wait_ready(stand.nodes)
     for _ in range(5):
         with faults.make(stand, "failpoint").on("any") as f:
             load.wait_for(5)
             print("   ", f.describe(), flush=True)
-        stand.wait_ready()
+        recovers(stand, stand.parts(f.victims)[0], may_end="=return" in f.describe())
+        stand.wait_ready(stand.nodes)
     try:
         faults.make(stand, "failpoint", name="nowhere").inject("n1")
         raise AssertionError("taken")
@@ -612,7 +632,7 @@ def run_part(build, part, only, is_only_part):
         return
     if part == "failpoints" and not failpoints.of_program(build + "/server/holdfastd"):
         build += "-failpoints"
-        failpoints_build.make(pathlib.Path(build))
+        failpoints_build.make(pathlib.Path(build), "tests/faults/libfaultio.so", "tests/faults/libfaultclock.so")
     with Stand(build, nodes=3, node_options=OPTIONS, **PARTS[part]) as stand:
         stand.shop("S", "A", units=1000000)
         front(stand)

@@ -1,13 +1,13 @@
 """Failpoints of nodes and gateways (base/failpoint.h): the one bad moment between two lines."""
-import contextlib
-
 from failpoints import Refused, Socket
+from processes import wait_until
 
 from . import NODE_TARGETS, Fault, Param, kind
 
 # What an action does when a random one is asked for: once, or for a short while.
 ONCE = {"abort": "abort,count=1", "sleep": "sleep(300),count=20", "return": "return(EIO),count=1",
         "torn": "torn(512),count=1", "drop": "drop,count=1"}
+FATAL = ("abort", "torn")
 
 
 @kind
@@ -22,7 +22,7 @@ class Failpoint(Fault):
                     "empty: any one that this moment takes, once"))
 
     def act(self):
-        self.data["set"] = {}
+        self.data.update(set={}, before={})
         for name in self.victims:
             socket = Socket(self.stand.failpoint_socket(name))
             try:
@@ -31,16 +31,32 @@ class Failpoint(Fault):
                 action = self.values["action"] or self.stand.random.choice(
                     [ONCE[a] for a in (known[point].actions if point in known else ["abort"]) if a in ONCE])
                 self.data["set"][name] = [point, action]
+                if point in known:
+                    self.data["before"][name] = [self.stand.parts([name])[0].process.pid, known[point].fired]
                 self.save()
                 socket.set(point, action)
             except (Refused, OSError) as e:
                 raise ValueError(f"failpoint of {name}: {e}") from None
 
     def undo(self):
-        for name, (point, _) in self.data.get("set", {}).items():
-            with contextlib.suppress(Refused, OSError):  # it died of it, or never knew it
-                Socket(self.stand.failpoint_socket(name)).clear(point)
+        for part in self.stand.parts(self.data.get("set", {})):
+            if self.clear(part):
+                wait_until(lambda p=part: not p.running())
         super().undo()
+
+    def clear(self, part) -> bool:
+        """Takes the rule back. Returns whether the process is dying of it: it still runs for a while after it fired."""
+        point, action = self.data["set"][part.name]
+        pid, fired = self.data.get("before", {}).get(part.name, (None, 0))
+        is_fatal = action.startswith(FATAL) and part.process.pid == pid
+        socket = Socket(self.stand.failpoint_socket(part.name))
+        try:
+            socket.clear(point)
+            return is_fatal and socket.list()[point].fired > fired
+        except ConnectionError:
+            return is_fatal
+        except (Refused, OSError):  # it does not know the point, or it is paused
+            return False
 
     def describe(self):
         said = sorted({f"{name}={action}" for name, action in self.data.get("set", {}).values()})

@@ -106,7 +106,7 @@ class Reset(LinkFault):
     doc = ("Connections end in the middle of a frame, again and again: half of it has arrived. Messages are lost and "
            "sent again on a new connection. Stands for loss and duplicates.")
     targets = ("network", *NODE_TARGETS)
-    params = (Param("every_ms", int, 500, "each connection, about"), CLIENTS)
+    params = (Param("every_ms", int, 500, "each connection, about, but not before it has carried a few messages"), CLIENTS)
 
     def rule(self):
         return {"reset_every_ms": self.every_ms}
