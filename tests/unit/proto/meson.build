@@ -13,7 +13,14 @@ test('link-key', executable('test_link_key', 'test_link_key.c', dependencies: [n
   suite: 'unit', timeout: 120)
 test('status-http', executable('test_status_http', 'test_status_http.c', dependencies: [status_http_dep, cmocka]),
   suite: 'unit', timeout: 120)
-foreach name : ['submit_frame', 'client', 'cluster_health', 'currency', 'ids', 'order_id', 'webhook']
+client_fixture = static_library('client_fixture', 'client_fixture.c', include_directories: root_inc,
+  dependencies: [net, libuv, libsodium, cmocka])
+foreach name : ['client', 'client_endpoints', 'client_reads']
+  test('proto-' + name.replace('_', '-'), executable('test_' + name, 'test_' + name + '.c',
+      include_directories: root_inc, link_with: client_fixture, dependencies: [net, libuv, libsodium, cmocka]),
+    suite: 'unit', timeout: 120)
+endforeach
+foreach name : ['submit_frame', 'cluster_health', 'currency', 'ids', 'order_id', 'webhook']
   test('proto-' + name, executable('test_' + name, 'test_' + name + '.c', dependencies: [net, libuv, libsodium, cmocka]),
     suite: 'unit', timeout: 120)
 endforeach

@@ -12,8 +12,13 @@ test('wal-flight', executable('test_wal_flight', 'test_wal_flight.c', dependenci
   suite: 'unit', timeout: 60)
 test('wal-watch', executable('test_wal_watch', 'test_wal_watch.c', dependencies: [raft_dep, cmocka]),
   suite: ['unit', 'threads'], timeout: 60)
-foreach name : ['message', 'transport']
-  test('raft-' + name, executable('test_' + name, 'test_' + name + '.c',
+test('raft-message', executable('test_message', 'test_message.c',
+    dependencies: [raft_dep, libraft, libsodium, cmocka]), suite: 'unit', timeout: 180)
+transport_fixture = static_library('transport_fixture', 'transport_fixture.c', include_directories: root_inc,
+  dependencies: [raft_dep, libraft, libsodium, cmocka])
+foreach name : ['transport', 'transport_order', 'transport_peers']
+  test('raft-' + name.replace('_', '-'), executable('test_' + name, 'test_' + name + '.c',
+      include_directories: root_inc, link_with: transport_fixture,
       dependencies: [raft_dep, libraft, libsodium, cmocka]), suite: 'unit', timeout: 180)
 endforeach
 test('raft-replica', executable('test_replica', 'test_replica.c', dependencies: [raft_dep, libuv, cmocka]),
