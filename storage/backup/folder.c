@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,15 +24,6 @@ static const struct {
     [BACKUP_SEGMENT] = {"log-", ".log"},
     [BACKUP_DUMP] = {"postgres-", ".dump"},
 };
-
-int backup_fail(char error[static BACKUP_ERROR_SIZE], const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(error, BACKUP_ERROR_SIZE, format, arguments);
-    va_end(arguments);
-    return -1;
-}
 
 void backup_folder_path(const struct backup_folder *folder, enum backup_kind kind, uint64_t index,
                         const char *server, char path[static BACKUP_PATH_SIZE])

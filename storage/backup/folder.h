@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "proto/node/cluster_id.h"
+#include "storage/checkpoint/error.h"
 
 #define BACKUP_PATH_SIZE   1024
 #define BACKUP_SERVER_SIZE 32
@@ -71,7 +72,6 @@ int backup_folder_check_dumps(const struct backup_folder *folder,
 int backup_file_remove(const char *path, char error[static BACKUP_ERROR_SIZE]);
 
 /* Writes the line into `error` and returns -1. */
-int backup_fail(char error[static BACKUP_ERROR_SIZE], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define backup_fail(error, ...) error_format(error, BACKUP_ERROR_SIZE, __VA_ARGS__)
 
 #endif

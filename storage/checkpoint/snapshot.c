@@ -2,7 +2,6 @@
  * that it can be restored. */
 #include "storage/checkpoint/snapshot.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,15 +15,6 @@
 #include "engine/views.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 #include "storage/checkpoint/snapshot_internal.h"
-
-int snapshot_fail(char error[static SNAPSHOT_ERROR_SIZE], const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(error, SNAPSHOT_ERROR_SIZE, format, arguments);
-    va_end(arguments);
-    return -1;
-}
 
 size_t snapshot_header_encode(const struct snapshot_header *h,
                               uint8_t out[static SNAPSHOT_HEADER_MAX])

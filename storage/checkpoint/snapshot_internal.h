@@ -4,6 +4,7 @@
 #define STORAGE_SNAPSHOT_INTERNAL_H
 
 #include "engine/store/block.h"
+#include "storage/checkpoint/error.h"
 #include "storage/checkpoint/snapshot.h"
 
 #define SNAPSHOT_MAGIC       "HFSNAP\r\n" /* a transfer as text would change it */
@@ -21,8 +22,7 @@
 #define SNAPSHOT_HASH_SIZE     16u
 
 /* Formats into error and returns -1. */
-int snapshot_fail(char error[static SNAPSHOT_ERROR_SIZE], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+#define snapshot_fail(error, ...) error_format(error, SNAPSHOT_ERROR_SIZE, __VA_ARGS__)
 
 /* Returns the size. */
 size_t snapshot_header_encode(const struct snapshot_header *h,
