@@ -87,3 +87,18 @@ void fuzz_write_file(const char *path, const void *data, size_t size)
     CHECK(size == 0 || write(fd, data, size) == (ssize_t)size);
     CHECK(close(fd) == 0);
 }
+
+size_t fuzz_damage(struct reader *r, uint8_t *file, size_t size)
+{
+    size_t length = size;
+    while (reader_left(r) >= 3) {
+        uint16_t at = reader_u16(r);
+        uint8_t value = reader_u8(r);
+        if (at == UINT16_MAX) {
+            length = length * value / 256;
+        } else {
+            file[at % size] = value;
+        }
+    }
+    return length;
+}

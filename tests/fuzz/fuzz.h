@@ -62,5 +62,8 @@ static inline struct str fuzz_rest(struct reader *r)
 const char *fuzz_directory(void);
 /* Makes, or replaces, a file. */
 void fuzz_write_file(const char *path, const void *data, size_t size);
+/* Changes a file in memory as the rest of the script says, in pairs of (u16 offset, byte); the offset
+ * 65535 cuts the file to byte/256 of its length. Returns the new length. `size` is at least 1. */
+size_t fuzz_damage(struct reader *r, uint8_t *file, size_t size);
 
 #endif

@@ -82,7 +82,6 @@ void fuzz_one(const uint8_t *data, size_t size)
     struct reader r = reader_init(data, size);
     uint8_t mode = reader_u8(&r) % AS_COUNT;
     uint8_t copy[FILE_SIZE_MAX];
-    size_t length = good_size;
     if (mode == AS_FILE) {
         struct str file = fuzz_rest(&r);
         fuzz_write_file(path, file.ptr, file.len);
@@ -90,15 +89,7 @@ void fuzz_one(const uint8_t *data, size_t size)
         return;
     }
     memcpy(copy, good, sizeof copy);
-    while (reader_left(&r) >= 3) {
-        uint16_t at = reader_u16(&r);
-        uint8_t value = reader_u8(&r);
-        if (at == UINT16_MAX) {
-            length = length * value / 256;
-        } else {
-            copy[at % good_size] = value;
-        }
-    }
+    size_t length = fuzz_damage(&r, copy, good_size);
     if (mode == AS_CORRECTED) {
         correct_checksums(copy, length);
     }

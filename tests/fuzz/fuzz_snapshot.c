@@ -189,18 +189,9 @@ void fuzz_one(const uint8_t *data, size_t size)
         return;
     }
     uint8_t *copy = malloc(good.len);
-    size_t length = good.len;
     CHECK(copy != NULL);
-    memcpy(copy, good.data, length);
-    while (reader_left(&r) >= 3) {
-        uint16_t at = reader_u16(&r);
-        uint8_t value = reader_u8(&r);
-        if (at == UINT16_MAX) {
-            length = length * value / 256;
-        } else {
-            copy[at % good.len] = value;
-        }
-    }
+    memcpy(copy, good.data, good.len);
+    size_t length = fuzz_damage(&r, copy, good.len);
     bool changed = length != good.len || memcmp(copy, good.data, length) != 0;
     if (mode == AS_RIGHT) {
         put_checksums_right(copy, length);
