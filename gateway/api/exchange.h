@@ -20,6 +20,7 @@
 #include "proto/json/json_write.h"
 #include "proto/limits.h"
 #include "proto/problem/problem.h"
+#include "proto/record/held_back.h"
 
 #define EXCHANGE_PARAMS_MAX     2
 #define EXCHANGE_QUERY_MAX      12
@@ -124,6 +125,11 @@ struct exchange {
     struct exchange_command command;
     struct exchange_read read;
     struct author author;
+    struct {
+        int64_t counted, unshipped, deducted;
+        struct str reason;
+        struct held_back held;
+    } count;                 /* of a stock count: handlers/stock.c */
     struct json_fault fault; /* the first in the body */
     char scope_text[SCOPE_SIZE_MAX + 1];
     struct {

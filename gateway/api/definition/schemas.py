@@ -208,7 +208,8 @@ SCHEMAS: dict[str, Schema] = {
         "reason": REASON,
     }),
     "Counted": record({"sku!": TEXT, "counted!": INT, "change!": field(INT, "the resulting change of the total"),
-                       "reason!": TEXT}),
+                       "reason!": TEXT,
+                       "held_back": field(INT, "units of orders that a restore has lost; they count as sold")}),
     "WriteOff": body({
         "units!": field(UNITS, "lost units, whether or not orders hold them", minimum=1),
         "reason": REASON,

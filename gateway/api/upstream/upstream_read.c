@@ -52,6 +52,7 @@ static const struct {
     QUESTION(LIST_MISSING, MISSING, false, "sku"),
     QUESTION(LIST_DRAW, DRAW_IDS, false, "sale"),
     QUESTION(LIST_SINKS, SINKS, false, NULL),
+    QUESTION(NODE_STATUS, NODE_STATUS, false, NULL),
     QUESTION(MOVE_LEADER, _NOT_SET, false, NULL),
 };
 

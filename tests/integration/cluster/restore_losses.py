@@ -8,6 +8,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import time
 import unittest
 
 import harness  # noqa: F401
@@ -33,6 +34,7 @@ class Losses(unittest.TestCase):
         self.ctl("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
+        self.reported = []  # what each count said about held-back units
 
     def run_ctl(self, status, *arguments):
         done = self.cluster.ctl(*arguments, check=False)
@@ -244,6 +246,113 @@ class Losses(unittest.TestCase):
                 self.shell(row["command"])
         self.resume()
         self.assertEqual(self.sellable(), 0)
+
+    def lose_orders(self):
+        """Of 10 units of A, 1 is sold, 2 are broken and 4 belong to lost orders: 8 are on the shelf, and 3 may be sold.
+        B and the new SKU N have a lost delivery of 5, and 2 of each belong to a lost order. Returns the list of losses."""
+        self.cluster.shop("S", "A", units=10)
+        self.cluster.shop("T", "B", units=1)
+        self.pay(self.order("kept"))
+        self.save()
+        self.ctl("sku", "write-off", "A", "2")
+        self.ctl("sku", "adjust", "B", "+4")
+        self.cluster.shop("U", "N", units=5)
+        for user, sale, sku in (("a", "S", "A"), ("b", "S", "A"), ("c", "T", "B"), ("d", "U", "N")):
+            self.pay(self.order(user, sale, sku, 2), 500)
+        self.wait_persisted()
+        self.restore()
+        self.adopt()
+        return self.resume()
+
+    def available(self, sku="A"):
+        return self.ctl("sku", "get", sku)["available"]
+
+    def release(self, losses, user):
+        self.shell(next(row["release_command"] for row in losses if row.get("order", {}).get("user_id") == user))
+
+    def check_counts(self, count):
+        """count(sku, units, unshipped, key) returns the code of a refusal, or None."""
+        losses = self.lose_orders()
+        steps = [("A", 8, None, None, 3), ("A", 9, None, None, 4), ("A", 8, 5, None, 3),
+                 ("A", 5, 2, None, 3), ("A", 3, 0, None, 3),  # some are shipped, and then all
+                 ("A", 9, 6, "INVALID_REQUEST", 3), ("A", 4, None, "INSUFFICIENT_STOCK", 3),
+                 ("A", 3, None, "INSUFFICIENT_STOCK", 3), ("B", 5, None, None, 3), ("N", 5, None, None, 3)]
+        for number, (sku, units, unshipped, refusal, available) in enumerate(steps):
+            self.assertEqual((count(sku, units, unshipped, f"count-{number}"), self.available(sku)), (refusal, available),
+                             steps[number])
+        self.pay(self.order("next"))
+        self.assertEqual((count("A", 8, 5, "count-2"), self.available()), (None, 2))  # a retry changes nothing
+        self.release(losses, "a")
+        self.assertEqual((count("A", 8, None, "released"), self.available()), (None, 4))
+
+        for number in range(500):  # the entry of the restore moves to the second page of the ledger
+            self.cluster.stage.expect(201, "POST", "/v1/skus/B/adjustments", {"delta": 1}, who="admin", listener="admin",
+                                      headers={"Idempotency-Key": f"delivery-{number}"})
+        self.assertEqual((count("B", 5, None, "long"), self.available("B")), (None, 3))
+        self.wait_persisted()
+        self.run_ctl(OK, "audit", *self.postgres)
+
+        self.database.run("stop")
+        self.assertIsNotNone(count("A", 8, None, "blind"))
+        self.assertEqual((count("A", 5, 2, "told"), self.available()), (None, 3))
+        self.assertEqual(self.sellable(), 3)
+
+    def count_by_tool(self, sku, units, unshipped, key):
+        done = self.cluster.ctl("sku", "count", sku, units, "--idempotency-key", key, "-o", "json",
+                                *([] if unshipped is None else ["--unshipped", unshipped]), check=False)
+        self.reported.append(done.stderr)
+        return None if done.returncode == OK else json.loads(done.stdout)["code"] if done.stdout else done.stderr
+
+    def count_by_api(self, sku, units, unshipped, key):
+        body = {"counted": units} if unshipped is None else {"counted": units, "unshipped": unshipped}
+        answer = self.cluster.stage.call("POST", f"/v1/skus/{sku}/count", body, who="admin", listener="admin",
+                                         headers={"Idempotency-Key": key})
+        if answer.status != 201:
+            return answer.code
+        self.assertEqual(answer.json["counted"], units)
+        self.reported.append(answer.json.get("held_back"))
+        return None
+
+    def test_sku_count_keeps_the_units_of_lost_orders_off_sale(self):
+        self.check_counts(self.count_by_tool)
+        self.assertIn("held back for lost orders count as sold: 4", self.reported[0])
+
+    def test_a_count_by_the_api_keeps_the_units_of_lost_orders_off_sale(self):
+        self.check_counts(self.count_by_api)
+        self.assertEqual(self.reported[0], 4)
+
+    def test_an_import_keeps_the_units_of_lost_orders_off_sale(self):
+        def load(status, text, *options):
+            path = pathlib.Path(self.cluster.path("stock.csv"))
+            path.write_text(text)
+            os.utime(path, (time.time() + 60,) * 2)  # after everything that has happened
+            return self.run_ctl(status, "sku", "import", path, *options).stderr
+        losses = self.lose_orders()
+        shelf = "sku,stock\nA,8\nB,5\nN,5\n"
+        for _ in range(2):
+            said = load(OK, shelf, "--shipped-until", "-1h")
+            self.assertEqual(self.available(), 3)
+            self.assertIn("8 in 3 rows", said)
+        load(OK, shelf)  # all that was ever received is there
+        self.assertIn("--shipped-until", load(REFUSED, "sku,stock\nB,6\n"))
+        self.assertIn("held back", load(REFUSED, "sku,received\nA,10\n"))
+        self.assertNotIn("held back", load(OK, "sku,stock\nA,3\nB,3\n", "--shipped-until", "now"))
+        self.assertEqual([self.available(sku) for sku in "ABN"], [3, 3, 3])
+        self.release(losses, "a")
+        load(OK, shelf, "--shipped-until", "-1h")
+        self.assertEqual(self.available(), 5)
+        self.database.run("stop")
+        self.assertIn("cannot be read", load(UNREACHABLE, "sku,stock\nB,5\n", "--shipped-until", "now"))
+        self.assertEqual(self.sellable("T", "B"), 3)
+
+    def test_counts_need_no_database_if_the_cluster_was_never_restored(self):
+        self.cluster.shop("S", "A", units=3)
+        self.database.run("stop")
+        self.assertEqual((self.count_by_tool("A", 4, None, "tool"), self.available()), (None, 4))
+        self.assertEqual((self.count_by_api("A", 5, None, "api"), self.available()), (None, 5))
+        pathlib.Path(self.cluster.path("stock.csv")).write_text("sku,stock\nA,6\n")
+        self.ctl("sku", "import", self.cluster.path("stock.csv"))
+        self.assertEqual(self.available(), 6)
 
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)

@@ -135,7 +135,8 @@ static bool may_lower_totals(const struct import *m, const char *path)
         ctl_say("%s: line %u, '%s' has received %" PRId64 " units. The file counts %" PRId64
                 ", and %" PRId64 " were shipped: %" PRId64 " are missing. It is so with %zu %s",
                 path, first->row->line, first->now->id, first->before, counted,
-                first->after - counted, first->before - first->after, COUNTED(count, "row"));
+                first->after + import_held_back(m, first->now) - counted,
+                first->before - first->after, COUNTED(count, "row"));
         ctl_hint("the same command with --lower takes them away; if a delivery came in after the "
                  "file was written, export the file again");
         return false;
@@ -152,6 +153,21 @@ static bool may_lower_totals(const struct import *m, const char *path)
         "holdfastctl sku export, for a new file; or the same command with --lower, to take the "
         "units away");
     return false;
+}
+
+static void say_held_back(const struct import *m, const char *path)
+{
+    int64_t units = 0;
+    size_t rows = 0;
+    for (size_t i = 0; i < m->known.count; i++) {
+        units += m->held_back[i];
+        rows += m->held_back[i] > 0 ? 1 : 0;
+    }
+    if (rows > 0) {
+        ctl_say("%s: units that are held back for lost orders count as sold and not shipped: "
+                "%" PRId64 " in %zu %s",
+                path, units, COUNTED(rows, "row"));
+    }
 }
 
 static enum ctl_exit apply(struct import *m, const char *path)
@@ -261,6 +277,7 @@ static enum ctl_exit import_data(struct import *m, const char *path)
                 path, COUNTED(m->assumed, "row"));
         ctl_hint("for another delivery, export again and enter it there");
     }
+    say_held_back(m, path);
     bool may_lower = may_lower_totals(m, path);
     if (ctl_given(m->ctl, "dry-run")) {
         print_plan(m);
@@ -348,6 +365,7 @@ enum ctl_exit sku_import(struct ctl *ctl)
     }
     known_skus_clear(&m.known);
     free(m.unshipped);
+    free(m.held_back);
     free(m.changes);
     free(m.deliveries);
     stock_file_close(&m.file);

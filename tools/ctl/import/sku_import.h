@@ -47,6 +47,8 @@ struct import {
     int64_t shipped_until_ms;              /* of a count: see sku_import_count.c; 0: not known */
     int64_t *unshipped; /* one a known SKU: units that were paid since then; NULL: not known */
     size_t unclear;     /* rows that need to know it */
+    bool may_hold_back; /* the cluster was restored */
+    int64_t *held_back; /* see import_held_back */
     uint32_t attempt, in_flight;
     bool ledger_away; /* it could not be read: it is not asked again */
     bool replayed, refused, stop;
@@ -75,6 +77,10 @@ enum recorded import_find_record(struct import *m, const struct change *c, int64
                                  int64_t until_s, int64_t *found_ms);
 /* Reads which units were sold and are still part of the count, if it matters for one of the rows. */
 enum ctl_exit import_read_unshipped(struct import *m);
+/* Reads the units that are held back for lost orders, for the rows that could put them on sale. */
+enum ctl_exit import_read_held_back(struct import *m);
+/* Those of one SKU, unless they count as shipped. sku may be NULL. */
+int64_t import_held_back(const struct import *m, const struct known_sku *sku);
 /* Works out c->after of a row of a count. */
 void import_plan_count(struct import *m, struct change *c);
 /* Takes SKUs of a count out of m->changes that would get more units, and lost some after the file was written. */

@@ -9,7 +9,10 @@
  * that nobody has. So the difference is sent as an adjustment.
  *
  * holdfast knows nothing of shipping. The user says until when what was paid has left the count (--shipped-until), and
- * the orders say what was paid since. Without sold units, as before the first sale, nothing needs to be said. */
+ * the orders say what was paid since. Without sold units, as before the first sale, nothing needs to be said.
+ *
+ * Units that are held back for lost orders count as paid at the time of the restore. They are not part of `received`, so
+ * those that are still in the count are subtracted. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -131,7 +134,7 @@ enum ctl_exit import_read_unshipped(struct import *m)
 }
 
 /* Says it once, for the whole file. */
-static void refuse_unclear(struct import *m, const struct change *c)
+static void refuse_unclear(struct import *m, const struct change *c, int64_t held)
 {
     if (m->unclear++ > 0) {
         return;
@@ -143,21 +146,22 @@ static void refuse_unclear(struct import *m, const struct change *c)
         ": are the sold ones still there, or were they shipped? Say until when paid "
         "orders have left the count: --shipped-until '2026-12-24 06:00 +01:00', or now "
         "for all that were paid before the file was written",
-        c->now->id, c->before, c->now->sold, c->row->counted);
+        c->now->id, c->before + held, c->now->sold + held, c->row->counted);
 }
 
 void import_plan_count(struct import *m, struct change *c)
 {
     int64_t counted = c->row->counted, sold = c->now != NULL ? c->now->sold : 0;
-    if (sold == 0) {
-        c->after = counted;
+    int64_t held = import_held_back(m, c->now);
+    if (sold == 0 && (held == 0 || m->shipped_until_ms != 0)) {
+        c->after = counted - held;
     } else if (m->unshipped != NULL) {
         int64_t unshipped = m->unshipped[c->now - m->known.skus];
-        c->after = counted + sold - (unshipped < sold ? unshipped : sold);
+        c->after = counted - held + sold - (unshipped < sold ? unshipped : sold);
     } else {
         c->after = c->before;
-        if (counted != c->before) { /* else the file was imported before the first sale */
-            refuse_unclear(m, c);
+        if (counted != c->before + held) { /* else the file was imported before the first sale */
+            refuse_unclear(m, c, held);
         }
     }
 }

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "proto/record/held_back.h"
 #include "proto/record/new_id.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/import/sku_import.h"
@@ -211,6 +212,16 @@ static bool leave_out_new(struct import *m, const struct stock_row *row)
     return true;
 }
 
+/* A total from before the restore includes the held-back units, and a later one does not. The file does not say which it is. */
+static void refuse_higher_total(struct import *m, const struct change *c)
+{
+    stock_file_fault(&m->file, c->row->line,
+                     "'%s' has received %" PRId64 " units, and %" PRId64
+                     " more are held back for lost orders: a higher total could put them on sale. "
+                     "Export again, and enter new units in the column add",
+                     c->now->id, c->before, import_held_back(m, c->now));
+}
+
 static void plan_row(struct import *m, const struct stock_row *row)
 {
     const struct known_sku *now = known_skus_find(&m->known, row->sku);
@@ -238,6 +249,9 @@ static void plan_row(struct import *m, const struct stock_row *row)
         plan_addition(m, &c);
     } else if (m->file.counts) {
         import_plan_count(m, &c);
+    } else if (import_held_back(m, now) > 0) {
+        refuse_higher_total(m, &c);
+        return;
     } else {
         c.after = row->received.given ? row->received.value : before;
     }
@@ -323,6 +337,7 @@ static enum ctl_exit read_status(struct import *m)
     if (rv == CTL_OK) {
         const Holdfast__NodeStatusResult *status = response->node_status;
         m->format = status->format;
+        m->may_hold_back = held_back_is_possible(status);
         for (size_t i = 0; i < status->n_limits; i++) {
             if (strcmp(status->limits[i]->name, "skus_max") == 0) {
                 m->skus_max = status->limits[i]->max;
@@ -383,6 +398,7 @@ enum ctl_exit import_plan(struct import *m)
         refuse_alike_rows(m);
     }
     rv = m->file.counts ? import_read_unshipped(m) : CTL_OK;
+    rv = rv == CTL_OK ? import_read_held_back(m) : rv;
     if (rv != CTL_OK) {
         return rv;
     }

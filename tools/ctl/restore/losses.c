@@ -22,15 +22,16 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .eligibilities = json_object(),
                          .entries = json_array(),
                          .units = json_object(),
+                         .held_back = json_object(),
                          .short_skus = json_object(),
                          .rows = json_array()};
 }
 
 void losses_close(struct losses *l)
 {
-    json_t *const all[] = {l->orders,       l->returnable,    l->stock_changes,
-                           l->sale_changes, l->eligibilities, l->entries,
-                           l->units,        l->short_skus,    l->rows};
+    json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
+                           l->eligibilities, l->entries,    l->units,         l->held_back,
+                           l->short_skus,    l->rows};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

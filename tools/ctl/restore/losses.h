@@ -38,6 +38,7 @@ struct losses {
     bool any;              /* something was lost that the passing of time does not bring back */
 
     json_t *units;      /* SKU: by how much the losses changed its available units */
+    json_t *held_back;  /* SKU: the units of lost orders */
     json_t *short_skus; /* SKU: the units that could not be taken off sale */
     json_t *rows;       /* the list */
 };

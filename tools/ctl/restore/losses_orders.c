@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "proto/command/reply.h"
+#include "proto/record/held_back.h"
 #include "proto/record/order_id.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
@@ -117,8 +118,10 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
         if (units > 0) {
             snprintf(step, sizeof step, "release-%zu", i + 1);
             losses_count(l->units, sku, -units);
+            losses_count(l->held_back, sku, units);
             losses_add_command(row, "release_command",
-                               "sku adjust --reason 'lost order %s' --idempotency-key %s -- %s "
+                               "sku adjust --reason '" HELD_BACK_RELEASE
+                               "%s' --idempotency-key %s -- %s "
                                "%" PRId64,
                                h->id, losses_key(l, step, h->id), shell_word(sku), units);
         }

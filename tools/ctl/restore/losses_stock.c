@@ -2,16 +2,23 @@
  *
  * Lost stock changes, restocked refunds and the units of lost orders are added up for each SKU, because a lost order may have taken units of
  * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed: adding units is never urgent,
- * and PostgreSQL may lack the last orders that took them.
+ * and PostgreSQL may lack the last orders that took them. The units of lost orders also get a ledger entry of their own,
+ * for later stock counts: proto/record/held_back.h.
  *
  * Failure modes: a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are then paused. */
 #include <inttypes.h>
 
+#include "base/clock.h"
 #include "proto/command/reply.h"
+#include "proto/record/held_back.h"
+#include "server/start/restore.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
 #define REASON "held back after a restore"
+
+_Static_assert(HELD_BACK_INDEX_MIN <= RESTORE_INDEX_GAP && HELD_BACK_TERM_MIN <= RESTORE_TERMS,
+               "stock counts recognize a restored cluster by these");
 
 /* Format 1 has no write-off, so it can only take units that are available. */
 static enum ctl_exit submit_removal(struct losses *l, const char *sku, int64_t units,
@@ -54,12 +61,58 @@ static enum ctl_exit take_off_sale(struct losses *l, const Holdfast__Sku *sku, i
     return rv;
 }
 
-static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
+static enum ctl_exit find_sku(struct losses *l, const char *id, Holdfast__Response **response)
 {
     Holdfast__GetSku body = HOLDFAST__GET_SKU__INIT;
-    Holdfast__Response *response;
     body.id = ctl_lend(id);
-    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), &response);
+    return ctl_find(l->ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), response);
+}
+
+/* Records the units of lost orders in the ledger, with a count that changes nothing. A SKU that was lost too is created. */
+static enum ctl_exit record_held_back(struct losses *l, const char *id, int64_t units)
+{
+    Holdfast__Response *response;
+    struct reply reply;
+    enum ctl_exit rv = find_sku(l, id, &response);
+    if (rv == CTL_OK && response == NULL) {
+        struct command put = {
+            .kind = COMMAND_SKU_PUT,
+            .key = str_from(losses_key(l, "put", id)),
+            .sku_put = {.sku = str_from(id), .title = STR_LITERAL(""), .expected_version = 0}};
+        rv = losses_submit(l, &put, &reply);
+        rv = rv == CTL_OK ? find_sku(l, id, &response) : rv;
+    }
+    if (rv != CTL_OK || response == NULL) {
+        return rv;
+    }
+    const Holdfast__Sku *sku = response->skus->items[0];
+    char reason[REASON_SIZE_MAX + 1];
+    held_back_write_reason(reason, units, clock_wall_ms());
+    struct command c = {.kind = COMMAND_STOCK_COUNT,
+                        .key = str_from(losses_key(l, "record", id)),
+                        .if_version =
+                            l->format >= 3 ? command_if_stock(sku->version, sku->received) : 0,
+                        .stock_count = {.sku = str_from(id),
+                                        .reason = str_from(reason),
+                                        .counted = sku->available + sku->reserved + sku->sold,
+                                        .unshipped = -1}};
+    rv = losses_submit(l, &c, &reply);
+    if (rv == CTL_OK && reply.result != RESULT_OK &&
+        reply.result != RESULT_IDEMPOTENCY_KEY_REUSED) { /* an earlier run has recorded them */
+        ctl_refused(l->ctl, &reply, &c);
+        rv = CTL_REFUSED;
+    }
+    ctl_free(response);
+    return rv;
+}
+
+static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
+{
+    Holdfast__Response *response = NULL;
+    int64_t held = l->format > 1 ? losses_number(l->held_back, id) : 0;
+    enum ctl_exit rv = held > 0 && !l->dry ? record_held_back(l, id, held) : CTL_OK;
+    rv = rv == CTL_OK ? find_sku(l, id, &response) : rv;
+    bool is_new = response == NULL && (held <= 0 || !l->dry);
     int64_t left = sum < 0 ? -sum : 0;
     if (rv == CTL_OK && response != NULL && sum < 0) {
         rv = take_off_sale(l, response->skus->items[0], -sum, &left);
@@ -69,12 +122,12 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
                    "%" PRId64 " %s taken off sale for lost orders and stock changes", -sum - left,
                    -sum - left == 1 ? "unit is" : "units are");
     }
-    if (rv == CTL_OK && (sum > 0 || response == NULL)) {
+    if (rv == CTL_OK && (sum > 0 || is_new)) {
         json_t *row =
             losses_add(l, "stock", id, LOSS_MANUAL,
                        "%s%" PRId64 " delivered or restocked units are left after lost orders",
-                       response == NULL ? "the SKU is new; " : "", sum > 0 ? sum : 0);
-        if (response == NULL) {
+                       is_new ? "the SKU is new; " : "", sum > 0 ? sum : 0);
+        if (is_new) {
             losses_add_command(row, "command", "sku put -- %s", shell_word(id));
         }
         if (sum > 0) {
@@ -125,6 +178,19 @@ static enum ctl_exit pause_short_sales(struct losses *l)
     return rv != CTL_OK ? rv : pages.rv;
 }
 
+/* The lost entries may include those of an earlier restore. */
+static void count_held_back(struct losses *l, const char *sku, const json_t *change)
+{
+    const char *kind = losses_text(change, "kind");
+    struct held_back held = {0};
+    if (strcmp(kind, "write_off") != 0) {
+        held_back_add_entry(&held, strcmp(kind, "count") == 0 ? STOCK_COUNT : STOCK_ADJUSTMENT,
+                            losses_number(change, "change"),
+                            str_from(losses_text(change, "reason")));
+    }
+    losses_count(l->held_back, sku, held.units);
+}
+
 enum ctl_exit losses_settle_stock(struct losses *l)
 {
     json_t *value;
@@ -137,6 +203,7 @@ enum ctl_exit losses_settle_stock(struct losses *l)
         }
         sku = losses_text(change, "sku");
         losses_count(l->units, sku, losses_number(change, "change"));
+        count_held_back(l, sku, change);
         losses_add(l, "stock_change", sku, LOSS_NONE,
                    "%s of %+" PRId64 " by %s%s%s; it is included in the SKU's stock row",
                    losses_text(change, "kind"), losses_number(change, "change"),

@@ -44,7 +44,8 @@ static const struct ctl_command rows[] = {
      "Corrects the stock of a SKU to match a physical count. The units on the shelf should\n"
      "equal the available units, plus the reserved units, plus the sold units that have not\n"
      "been shipped. Any difference is added to or removed from the available units. The count\n"
-     "is refused if it is lower than the number of units that orders hold.",
+     "is refused if it is lower than the number of units that orders hold. After a restore,\n"
+     "units that are held back for lost orders count as sold.",
      "holdfastctl sku count phone-x 37 --unshipped 5\n"
      "holdfastctl sku count phone-x 37 --reason 'yearly count'\n",
      OPERANDS(

@@ -3,8 +3,63 @@
 
 #include "base/check.h"
 #include "proto/command/command.h"
+#include "proto/record/held_back.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
+
+/* Reads the units that are held back for lost orders. Only a restored cluster is asked for its ledger. */
+static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held_back *held)
+{
+    Holdfast__Response *status;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &status);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    bool more = held_back_is_possible(status->node_status);
+    ctl_free(status);
+    Holdfast__ListStockChanges body = HOLDFAST__LIST_STOCK_CHANGES__INIT;
+    struct ctl_pages pages = {
+        .question = {HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &body, CLIENT_TARGET_LEADER},
+        .quiet = true};
+    body.sku = ctl_lend(id);
+    body.limit = HELD_BACK_PAGE_ITEMS;
+    while (more && ctl_next_page(ctl, &pages)) {
+        more = held_back_add_page(held, pages.page);
+    }
+    ctl_free(pages.page);
+    if (pages.rv == CTL_OK || held_back_has_no_ledger(pages.status)) {
+        return CTL_OK;
+    }
+    *held = (struct held_back){0};
+    ctl_say("this cluster was restored, and the stock history cannot be read from PostgreSQL: "
+            "the count may include units that are held back for lost orders");
+    if (ctl_given(ctl, "unshipped")) {
+        return CTL_OK;
+    }
+    ctl_hint("--unshipped N, with the units of paid and of lost orders that are on the shelf");
+    return CTL_UNREACHABLE;
+}
+
+/* Takes the held-back units out of the command, and says so. *units is their number. */
+static enum ctl_exit deduct_held_back(struct ctl *ctl, const char *id, struct command *c,
+                                      int64_t *units)
+{
+    struct held_back held = {0};
+    enum ctl_exit rv = read_held_back(ctl, id, &held);
+    *units = held_back_deduct(&held, &c->stock_count.counted, &c->stock_count.unshipped);
+    if (held_back_units(&held) > 0) {
+        ctl_say("units that are held back for lost orders count as sold: %" PRId64 "%s",
+                held_back_units(&held),
+                ctl_given(ctl, "unshipped") ? "; --unshipped must include those on the shelf" : "");
+    }
+    if (c->stock_count.counted < 0) {
+        ctl_print_problem(ctl, PROBLEM_INSUFFICIENT_STOCK);
+        ctl_say("the count is lower than the number of units that are sold and not shipped");
+        ctl_hint("--unshipped N, with those of the sold units that are still on the shelf");
+        return CTL_REFUSED;
+    }
+    return rv;
+}
 
 enum ctl_exit sku_count(struct ctl *ctl)
 {
@@ -16,16 +71,21 @@ enum ctl_exit sku_count(struct ctl *ctl)
     command.stock_count.unshipped = unshipped->given ? (int64_t)unshipped->u64 : -1;
     command.stock_count.reason = ctl_str(ctl, "reason");
     struct reply reply;
-    enum ctl_exit rv = ctl_submit_unless(ctl, &command, &reply, RESULT_INVALID);
+    int64_t held;
+    enum ctl_exit rv = deduct_held_back(ctl, id, &command, &held);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    rv = ctl_submit_unless(ctl, &command, &reply, RESULT_INVALID);
     if (rv == CTL_OK) {
         sku_print_reply(ctl, id, &reply, NULL);
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INVALID) {
         ctl_print_problem(ctl, PROBLEM_INVALID_REQUEST);
         ctl_say("--unshipped %" PRIu64 " is too much: only %" PRId64 " units of %s are sold",
-                unshipped->u64, reply.sold, id);
+                unshipped->u64, reply.sold + held, id);
         ctl_hint("holdfastctl sku get %s", shell_word(id));
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INSUFFICIENT_STOCK) {
-        int64_t sold = unshipped->given ? (int64_t)unshipped->u64 : reply.sold;
+        int64_t sold = unshipped->given ? (int64_t)unshipped->u64 : reply.sold + held;
         int64_t promised = reply.reserved + sold;
         ctl_say("%" PRId64 " units should be there at least: %" PRId64 " are reserved, and %" PRId64
                 " %s",

@@ -1,0 +1,58 @@
+/* held_back: the units of orders that a restore has lost, as the stock ledger records them. docs/internals/adr/0070
+ *
+ * The state machine has no figure for these units, but they are on the shelf until they are shipped. So everything that
+ * sends a count treats them as sold units, by the rules here. Two kinds of ledger entries give their number:
+ *
+ *     a count that changes nothing   "7 held back for lost orders at 2026-12-20T13:31:02.114Z"
+ *     an adjustment that adds units  "lost order 0000A1C000R07"
+ *
+ * The first is separate from the write-off, which also includes other losses and may not be needed at all. It names the
+ * time, because entries that are made during the hold have the time of the backup. */
+#ifndef PROTO_HELD_BACK_H
+#define PROTO_HELD_BACK_H
+
+#include "proto/command/command.h"
+#include "proto/node.pb-c.h"
+
+/* Every restored cluster begins at a higher log index and at least at this term. */
+#define HELD_BACK_INDEX_MIN (1ull << 32)
+#define HELD_BACK_TERM_MIN  65536u
+
+#define HELD_BACK_PAGE_ITEMS 500
+#define HELD_BACK_RELEASE    "lost order " /* and the order's id */
+
+/* Sums over the ledger of one SKU. Begin with zeros, and set after_ms if it is needed. */
+struct held_back {
+    int64_t after_ms;
+    int64_t units;       /* held back and not released */
+    int64_t units_after; /* held back later than after_ms */
+};
+
+/* Writes the reason of the entry that records held-back units. */
+void held_back_write_reason(char out[static REASON_SIZE_MAX + 1], int64_t units, int64_t now_ms);
+
+/* Adds one entry of the ledger. */
+void held_back_add_entry(struct held_back *h, enum stock_change_kind kind, int64_t change,
+                         struct str reason);
+
+/* Whether the ledger must be read. False for a cluster that was never restored. */
+bool held_back_is_possible(const Holdfast__NodeStatusResult *leader);
+
+/* Adds a response to ListStockChanges that has STATUS_OK. Returns whether the next page is needed. */
+bool held_back_add_page(struct held_back *h, const Holdfast__Response *page);
+
+/* Whether a response to ListStockChanges says that there is no such ledger, as opposed to one that cannot be read now. */
+bool held_back_has_no_ledger(Holdfast__Status status);
+
+/* The units that were held back after h->after_ms and may not be released. */
+int64_t held_back_units(const struct held_back *h);
+
+/* Takes the held-back units out of the numbers of a stock count, and returns how many those are. If *counted becomes
+ * negative, the count is too low and must not be sent. The result does not depend on the SKU's figures, so a retry sends
+ * the same command.
+ *
+ * A count with `unshipped` leads to the same stock with and without this step, so it may be sent as it is if the ledger
+ * cannot be read. A count without it must wait. */
+int64_t held_back_deduct(const struct held_back *h, int64_t *counted, int64_t *unshipped);
+
+#endif
