@@ -34,7 +34,8 @@ RUNS = {
     "everything": {"tests/bench/measure.py --out results.jsonl": MEASURE + "--out EMPTY/results.jsonl p6 p7"},
     "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients", "batch")} | {
         "tests/bench/crowd.py --build build-demo pages": CROWD + "pages"},
-    "database": {"tests/bench/old_orders.py build-demo --reads 5000": "tests/bench/old_orders.py BUILD --orders 6400 --reads 50",
+    "database": {"tests/bench/backup_cycle.py build-demo": "tests/bench/backup_cycle.py BUILD --short --rate 1000",
+                 "tests/bench/old_orders.py build-demo --reads 5000": "tests/bench/old_orders.py BUILD --orders 6400 --reads 50",
                  "tests/bench/moving_shard.py build --orders 300000": "tests/bench/moving_shard.py BUILD --orders 100",
                  "tests/bench/relay_bench.py build-demo": "tests/bench/relay_bench.py BUILD --events 500",
                  "build-demo/tests/bench/persister_bench --orders 500000": "BUILD/tests/bench/persister_bench --orders 1000"},

@@ -10,7 +10,9 @@
 
 #include "base/clock.h"
 
-#define LOG_SIZE_MAX   (256ull << 20) /* more log than this after a snapshot makes a restore slow */
+/* More log than this after a snapshot makes a restore slow. With much less, snapshots would be a
+ * large part of the cost of a rush. */
+#define LOG_SIZE_MAX   (2ull << 30)
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS   300000
 #define OVERDUE_MS     600000 /* on top of two intervals */
