@@ -30,6 +30,7 @@
 #include "gateway/api/request/admit.h"
 #include "gateway/api/secrets.h"
 #include "gateway/pages/server/pages.h"
+#include "gateway/tls/tls_server.h"
 #include "net/client/client.h"
 #include "net/link/address.h"
 #include "proto/format.h"
@@ -43,6 +44,7 @@ static struct {
     uint64_t trace_one_in;
     const char *listen, *listen_admin, *listen_monitoring, *log_level;
     const char *words_dir, *time_zone;
+    const char *tls_cert_file, *tls_key_file;
     struct option_list nodes, picture_hosts;
     bool reuse_port;
     uint64_t drain_delay_ms, drain_timeout_ms, queue_max, window_frames;
@@ -69,6 +71,12 @@ static const struct option table[] = {
      "address of the administration listener, which also serves all public routes", 0, 0},
     {"listen-monitoring", 0, OPTION_TEXT, &given.listen_monitoring, NULL, "ADDR",
      "address of a listener that serves only /metrics, /livez, /readyz and /version", 0, 0},
+    {"tls-cert-file", 0, OPTION_TEXT, &given.tls_cert_file, NULL, "FILE",
+     "serve HTTPS with the certificate and the intermediate certificates in this PEM file; "
+     "reloaded when it changes",
+     0, 0, true},
+    {"tls-key-file", 0, OPTION_TEXT, &given.tls_key_file, NULL, "FILE",
+     "PEM file with the private key of --tls-cert-file; reloaded when it changes", 0, 0, true},
     {"reuse-port", 0, OPTION_FLAG, &given.reuse_port, NULL, NULL,
      "share the port of --listen with other gateways on this host; all of them need this option", 0,
      0},
@@ -249,6 +257,21 @@ static int set_origins(struct gateway *g)
     return 0;
 }
 
+/* Sets *tls, to NULL if the options ask for plain HTTP. Returns 0, or -1 after logging. */
+static int open_tls(struct tls_server **tls)
+{
+    *tls = NULL;
+    if (given.tls_cert_file == NULL && given.tls_key_file == NULL) {
+        return 0;
+    }
+    if (given.tls_cert_file == NULL || given.tls_key_file == NULL) {
+        log_error("HTTPS needs both tls-cert-file and tls-key-file; they may name the same file");
+        return -1;
+    }
+    *tls = tls_server_open(given.tls_cert_file, given.tls_key_file);
+    return *tls != NULL ? 0 : -1;
+}
+
 /* What keeps this user from opening the file to append to it, as errno. 0: nothing. Makes no file: it would belong to
  * whoever checks, and the gateway could not write it. */
 static int append_error(const char *path, const char *directory)
@@ -296,11 +319,15 @@ static void reload_cb(uv_signal_t *handle, int number)
         return;
     }
     struct pages *pages = pages_create(given.words_dir, &given.picture_hosts);
+    struct tls_server *tls = NULL;
     if (pages == NULL) {
         log_error("not reloaded: words-dir or picture-hosts cannot be used; the previous settings "
                   "stay in force");
     } else if (secrets_read(&next, &secret_files) != 0) {
         log_error("not reloaded: a secret cannot be used; the previous settings stay in force");
+    } else if (open_tls(&tls) != 0) {
+        log_error(
+            "not reloaded: the certificate cannot be used; the previous settings stay in force");
     } else if (set_origins(NULL) != 0) {
         log_error("not reloaded: an origin cannot be used; the previous settings stay in force");
     } else if (!can_write("trace file", given.trace_file)) {
@@ -313,6 +340,9 @@ static void reload_cb(uv_signal_t *handle, int number)
         struct pages *before = g->pages;
         g->pages = pages;
         pages = before;
+        struct tls_server *tls_before = g->http.tls;
+        g->http.tls = tls;
+        tls = tls_before;
         secrets_use(g, &next);
         jwks_watch_set(&jwks_watch, secret_files.user_jwks);
         client_set_key(g->client, &next.cluster);
@@ -322,6 +352,7 @@ static void reload_cb(uv_signal_t *handle, int number)
                  given.trace_file != NULL ? given.trace_file : "none");
     }
     pages_destroy(pages);
+    tls_server_close(tls);
     secrets_close(&next);
 }
 
@@ -461,9 +492,11 @@ static int check_config(void)
     uint16_t port;
     int rv = secrets_read(&secrets, &secret_files);
     secrets_close(&secrets);
-    if (rv != 0) {
+    struct tls_server *tls;
+    if (rv != 0 || open_tls(&tls) != 0) {
         return 1;
     }
+    tls_server_close(tls);
     char why[256];
     if (address_resolve(given.listen, host, &port, why, sizeof why) != 0 ||
         address_resolve(given.listen_admin, host, &port, why, sizeof why) != 0 ||
@@ -500,7 +533,7 @@ static int start(struct gateway *g)
         .window_frames = (uint32_t)given.window_frames,
     };
     static struct secrets secrets;
-    if (secrets_read(&secrets, &secret_files) != 0) {
+    if (secrets_read(&secrets, &secret_files) != 0 || open_tls(&g->http.tls) != 0) {
         return -1;
     }
     config.keys = secrets.cluster;

@@ -26,11 +26,14 @@ pages_c = custom_target('pages', output: 'page_files.c',
     find_program('esbuild'), find_program('zopfli'), meson.current_source_dir() / 'pages', '@OUTPUT@'])
 
 # Without what only the API needs: http/ links alone.
-gateway_http_deps = [base, proto, net, libuv, libllhttp, liburing, libxxhash]
+gateway_http_deps = [base, proto, net, libuv, libllhttp, liburing, libxxhash, libssl, libcrypto, libsodium]
 gateway_http_lib = static_library('gateway_http',
   'http/budget.c',
   'http/connection.c',
+  'http/connection_accept.c',
+  'http/connection_tls.c',
   'http/connection_write.c',
+  'http/handshakes.c',
   'http/http_authority.c',
   'http/http_chunked.c',
   'http/http_exchange.c',
@@ -42,6 +45,10 @@ gateway_http_lib = static_library('gateway_http',
   'http/proxy_header.c',
   'http/socket_batch.c',
   'http/write_watch.c',
+  'tls/certificate.c',
+  'tls/tickets.c',
+  'tls/tls_server.c',
+  'tls/tls_session.c',
   include_directories: root_inc, dependencies: gateway_http_deps)
 gateway_http_dep = declare_dependency(link_with: gateway_http_lib, include_directories: root_inc,
   dependencies: gateway_http_deps)

@@ -17,6 +17,7 @@
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/cluster_watch.h"
 #include "gateway/api/upstream/order_requests.h"
+#include "gateway/tls/tls_server.h"
 
 #define OVERLOAD_BODY                                                                              \
     "{\"type\":\"/problems/queue-full\",\"title\":\"Too many requests are waiting\","              \
@@ -134,7 +135,8 @@ static void closed(struct http_server *s, const uint8_t address[static PEER_ADDR
                    enum http_end why)
 {
     bool by_us = why == HTTP_END_IDLE || why == HTTP_END_UNREAD || why == HTTP_END_DISPLACED ||
-                 why == HTTP_END_NO_ROOM || why == HTTP_END_PROXY || why == HTTP_END_BUFFERS;
+                 why == HTTP_END_NO_ROOM || why == HTTP_END_PROXY || why == HTTP_END_BUFFERS ||
+                 why == HTTP_END_TLS;
     if (by_us) {
         access_log_connection(container_of(s, struct gateway, http)->access_log, address,
                               http_end_name(why));
@@ -149,6 +151,12 @@ static bool sends_proxy_header(const struct listener *l,
                             address);
 }
 
+/* The certificate rarely names the loopback address, and what stays on the host needs no encryption. */
+static bool admits_plain(const struct listener *l, const uint8_t address[static PEER_ADDRESS_SIZE])
+{
+    return l->number != LISTENER_PUBLIC && peer_is_loopback(address);
+}
+
 static const struct http_callbacks callbacks = {
     .exchange_size = sizeof(struct exchange),
     .begin = begin,
@@ -159,6 +167,7 @@ static const struct http_callbacks callbacks = {
     .end = end,
     .closed = closed,
     .sends_proxy_header = sends_proxy_header,
+    .admits_plain = admits_plain,
     .stream_opened = sale_events_opened,
     .stream_ready = sale_events_ready,
     .stream_closed = sale_events_closed,
@@ -229,6 +238,7 @@ void gateway_close(struct gateway *g)
 void gateway_free(struct gateway *g)
 {
     http_server_free(&g->http);
+    tls_server_close(g->http.tls);
     waits_free(&g->waits);
     order_requests_destroy(g->order_requests);
     hot_sales_destroy(g->hot_sales);

@@ -43,7 +43,8 @@ void budget_charge(struct connection *c)
     if (c->state == CONNECTION_CLOSING) {
         set_charge(c, 0);
     } else if (!c->dirty) { /* otherwise its answers are about to be written */
-        set_charge(c, c->kept_memory + c->held_size + c->unread_size +
+        set_charge(c, c->kept_memory + c->held_size + c->unread_size + c->hello_size +
+                          (c->tls != NULL ? tls_session_buffered_size(c->tls) : 0) +
                           (c->reading != NULL ? budget_exchange_size(c->reading) : 0));
     }
 }

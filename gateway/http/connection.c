@@ -1,4 +1,5 @@
-/* Owns: the socket, reading, the time limits, the end. Writing: connection_write.c.
+/* Owns: the socket, reading, the time limits, the end. Accepting: connection_accept.c. Decrypting:
+ * connection_tls.c. Writing: connection_write.c.
  *
  *     state        event                        → state         function
  *     OPEN         bytes                          OPEN          connection_feed
@@ -7,7 +8,7 @@
  *     OPEN         idle too long, not reading     CLOSING       connections_tick
  *     OPEN         an answer without an end       STREAMING     http_stream.c
  *     OPEN         its memory is needed           CLOSING       connection_evict
- *     STREAMING    EOF, not reading               CLOSING       read_ended, connections_tick
+ *     STREAMING    EOF, not reading               CLOSING       connection_read_ended, connections_tick
  *     LINGERING    EOF or CONNECTION_LINGER_MS    CLOSING       connection_close
  *     CLOSING      handle closed                  (freed)       close_cb
  *
@@ -26,16 +27,12 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "gateway/http/budget.h"
-#include "gateway/http/listener.h"
 #include "gateway/http/peers.h"
 #include "gateway/http/proxy_header.h"
 #include "gateway/http/socket_batch.h"
-
-#define IDLE_SEARCH_MAX 16 /* connections looked at for one that can make room */
 
 /* ---- time limits ---- */
 
@@ -90,7 +87,15 @@ static enum wait_kind wait_kind_now(const struct connection *c)
         return c->parser.phase == HTTP_PHASE_BODY ? WAIT_BODY : WAIT_HEAD;
     }
     /* the wait for an outcome has its own limit */
-    return c->first == NULL ? WAIT_IDLE : WAIT_KINDS;
+    if (c->first != NULL) {
+        return WAIT_KINDS;
+    }
+    return connection_tls_is_incomplete(c) ? WAIT_HEAD : WAIT_IDLE;
+}
+
+void connection_restart_wait(struct connection *c)
+{
+    wait_leave(c);
 }
 
 void connection_choose_wait(struct connection *c)
@@ -128,6 +133,8 @@ static void close_cb(uv_handle_t *handle)
     free(c->held);
     free(c->unread); /* a write that could not even begin */
     free(c->proxy_header);
+    free(c->hello);
+    tls_session_destroy(c->tls);
     free(c);
 }
 
@@ -161,7 +168,11 @@ void connection_close(struct connection *c, enum http_end why)
     if (c->state == CONNECTION_CLOSING) {
         return;
     }
+    if (c->state != CONNECTION_LINGERING && why != HTTP_END_LOST && why != HTTP_END_CALLER) {
+        connection_write_tls_end(c);
+    }
     c->state = CONNECTION_CLOSING;
+    handshakes_remove(&s->handshakes, &c->turn);
     wait_leave(c);
     budget_charge(c);
     if (c->dirty) {
@@ -198,11 +209,15 @@ static void shutdown_cb(uv_shutdown_t *request, int status)
 
 void connection_linger(struct connection *c)
 {
+    if (c->state == CONNECTION_CLOSING) {
+        return;
+    }
+    connection_write_tls_end(c);
+    c->state = CONNECTION_LINGERING;
     if (c->ended || uv_shutdown(&c->shutdown, (uv_stream_t *)&c->tcp, shutdown_cb) != 0) {
         connection_close(c, HTTP_END_ANSWERED);
         return;
     }
-    c->state = CONNECTION_LINGERING;
     free(c->held);
     c->held = NULL;
     c->held_size = 0;
@@ -221,7 +236,7 @@ static void alloc_cb(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 
 static void readable_cb(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer);
 
-static void pause_reading(struct connection *c)
+void connection_pause(struct connection *c)
 {
     if (!c->paused) {
         c->paused = true;
@@ -229,7 +244,7 @@ static void pause_reading(struct connection *c)
     }
 }
 
-static void resume_reading(struct connection *c)
+void connection_resume(struct connection *c)
 {
     if (c->paused && !c->ended) {
         c->paused = false;
@@ -399,12 +414,9 @@ static bool feed_proxy_header(struct connection *c, const char **data, size_t *s
 }
 
 /* Parses as many requests as there are. What is left because no more may run now is kept. */
-static void connection_feed(struct connection *c, const char *data, size_t size)
+void connection_feed(struct connection *c, const char *data, size_t size)
 {
     struct http_server *s = c->server;
-    if (c->proxy_header != NULL && !feed_proxy_header(c, &data, &size)) {
-        return;
-    }
     bool had_begun = c->reading != NULL; /* a request, before these bytes */
     c->feeding = true;
     while (c->state == CONNECTION_OPEN && !c->last) {
@@ -413,7 +425,7 @@ static void connection_feed(struct connection *c, const char *data, size_t size)
                 break;
             }
             if (!may_run(c)) {
-                pause_reading(c);
+                connection_pause(c);
                 c->held = check_malloc(size);
                 memcpy(c->held, data, size);
                 c->held_size = size;
@@ -425,6 +437,10 @@ static void connection_feed(struct connection *c, const char *data, size_t size)
                 break;
             }
             http_parser_begin(&c->parser, &c->reading->request);
+            if (c->security == SECURITY_MISSING) {
+                refuse_and_end(c, 400, NULL, "This port serves HTTPS. Use an https:// URL.");
+                break;
+            }
         }
         size_t taken;
         enum http_event event = http_parser_feed(&c->parser, data, size, &taken);
@@ -455,13 +471,16 @@ static void connection_feed(struct connection *c, const char *data, size_t size)
     connection_choose_wait(c);
 }
 
-static void read_ended(struct connection *c)
+void connection_read_ended(struct connection *c)
 {
     c->ended = true;
-    pause_reading(c);
+    connection_pause(c);
     if (c->state != CONNECTION_OPEN) {
         connection_close(c, c->state == CONNECTION_LINGERING ? HTTP_END_ANSWERED : HTTP_END_CALLER);
         return;
+    }
+    if (c->hello != NULL && c->tls != NULL && tls_session_has_replied(c->tls)) {
+        return; /* the end of the handshake waits for its turn, and a request may follow it */
     }
     if (c->reading != NULL && !c->last) {
         refuse_and_end(c, 400, NULL, "The request ended in the middle.");
@@ -472,7 +491,7 @@ static void read_ended(struct connection *c)
 
 void connection_feed_held(struct connection *c)
 {
-    if (c->state != CONNECTION_OPEN || c->last || !may_run(c)) {
+    if (c->state != CONNECTION_OPEN || c->last || c->hello != NULL || !may_run(c)) {
         return;
     }
     if (c->held != NULL) {
@@ -484,9 +503,9 @@ void connection_feed_held(struct connection *c)
         free(held);
     }
     if (c->held == NULL && c->state == CONNECTION_OPEN) {
-        resume_reading(c);
+        connection_resume(c);
         if (c->ended) {
-            read_ended(c);
+            connection_read_ended(c);
         }
     }
 }
@@ -497,7 +516,7 @@ static void readable_cb(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
     struct http_server *s = c->server;
     (void)buffer;
     if (size == UV_EOF) {
-        read_ended(c);
+        connection_read_ended(c);
     } else if (size != UV_ENOBUFS) {
         connection_close(c, HTTP_END_LOST);
     } else if (!c->readable) {
@@ -508,20 +527,32 @@ static void readable_cb(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffe
     }
 }
 
+static void take_bytes(struct connection *c, const char *data, size_t size)
+{
+    c->server->bytes_in += c->security == SECURITY_PLAIN ? size : 0;
+    if (c->proxy_header != NULL && !feed_proxy_header(c, &data, &size)) {
+        return;
+    }
+    if (c->security == SECURITY_PLAIN) {
+        connection_feed(c, data, size);
+    } else {
+        connection_tls_receive(c, data, size);
+    }
+}
+
 static void received(struct connection *c, const char *data, ssize_t size)
 {
     if (c->state == CONNECTION_CLOSING) {
         return; /* since its bytes were received */
     }
     if (size == 0) {
-        read_ended(c);
+        connection_read_ended(c);
     } else if (size == -EAGAIN) {
         return; /* it is told again when there is something */
     } else if (size < 0) {
         connection_close(c, HTTP_END_LOST);
     } else if (c->state == CONNECTION_OPEN) {
-        c->server->bytes_in += (uint64_t)size;
-        connection_feed(c, data, (size_t)size);
+        take_bytes(c, data, (size_t)size);
     }
 }
 
@@ -556,115 +587,15 @@ void connections_receive(struct http_server *s)
     }
 }
 
-/* ---- life ---- */
-
-/* The oldest idle connection of a client that has as many as the newcomer had; NULL: none of the first ones. */
-static struct connection *find_idle(const struct http_server *s, unsigned others)
-{
-    struct connection *c = s->waits[WAIT_IDLE].first;
-    for (unsigned i = 0; i < IDLE_SEARCH_MAX && c != NULL && peers_connections(c) < others; i++) {
-        c = c->wait_next;
-    }
-    return c != NULL && peers_connections(c) >= others ? c : NULL;
-}
-
-/* All places are taken: closes another connection, or else this one, which is refused with a word.
- * Returns whether it stays. */
-static bool make_room(struct connection *c)
-{
-    struct http_server *s = c->server;
-    static struct log_repeat repeat;
-    unsigned others = peers_connections(c) - 1;
-    struct connection *victim = peers_choose_victim(s->peers, c);
-    if (victim == NULL) { /* who has most uses them all: streams, for example */
-        victim = find_idle(s, others);
-    }
-    log_repeated(&repeat, LOG_LEVEL_WARN,
-                 "connections-max is reached: %s connections=%llu listener=%s",
-                 victim != NULL ? "idle connections are closed for new ones"
-                                : "new connections are refused, for no other is idle",
-                 (unsigned long long)s->limits.connections_max, c->listener->name);
-    if (victim != NULL) {
-        connection_close(victim, HTTP_END_DISPLACED);
-        return true;
-    }
-    connection_write_constant(c, s->callbacks->overload_answer);
-    s->connections_shed++;
-    connection_close(c, HTTP_END_NO_ROOM);
-    return false;
-}
-
-static void enter_peers(struct connection *c)
-{
-    struct sockaddr_storage from = {0};
-    int size = sizeof from;
-    (void)uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&from, &size); /* gone already: nobody */
-    peer_address((const struct sockaddr *)&from, c->address);
-    peers_enter(c->server->peers, c);
-}
-
-static int take_socket(struct connection *c, int socket)
-{
-    if (socket == CONNECTION_ACCEPTED) {
-        return uv_accept((uv_stream_t *)&c->listener->tcp, (uv_stream_t *)&c->tcp);
-    }
-    int result = uv_tcp_open(&c->tcp, socket);
-    if (result != 0) {
-        close(socket);
-    }
-    return result;
-}
-
-int connection_accept(struct listener *l, int socket)
-{
-    struct http_server *s = l->server;
-    uint64_t places = s->limits.connections_max + l->reserve;
-    if (s->connections_count >= places) {
-        connections_receive(s); /* process pending EOFs first: they free places */
-    }
-    struct connection *c = check_calloc(1, sizeof *c);
-    int result = uv_tcp_init(s->loop, &c->tcp);
-    if (result != 0) {
-        free(c);
-        if (socket != CONNECTION_ACCEPTED) {
-            close(socket);
-        }
-        return result;
-    }
-    c->tcp.data = c;
-    c->server = s;
-    c->listener = l;
-    c->waiting = WAIT_KINDS;
-    c->next = s->connections;
-    if (s->connections != NULL) {
-        s->connections->prev = c;
-    }
-    s->connections = c;
-    s->connections_count++;
-    result = take_socket(c, socket);
-    enter_peers(c);
-    if (result != 0) {
-        connection_close(c, HTTP_END_LOST);
-        return result;
-    }
-    if (s->connections_count > places && !make_room(c)) {
-        return 0;
-    }
-    if (s->callbacks->sends_proxy_header != NULL &&
-        s->callbacks->sends_proxy_header(l, c->address)) {
-        c->proxy_header = check_calloc(1, sizeof *c->proxy_header);
-    }
-    uv_tcp_nodelay(&c->tcp, 1);
-    uv_read_start((uv_stream_t *)&c->tcp, alloc_cb, readable_cb);
-    connection_choose_wait(c);
-    return 0;
-}
+/* ---- timeouts and the end of the process ---- */
 
 static void timed_out(struct connection *c)
 {
     enum wait_kind kind = c->waiting;
     if (c->proxy_header != NULL) {
         refuse_proxy(c, "it did not arrive in time");
+    } else if (kind == WAIT_HEAD && c->reading == NULL) {
+        connection_close(c, HTTP_END_TLS);
     } else if (kind == WAIT_HEAD || kind == WAIT_BODY) {
         refuse_and_end(c, 408, NULL,
                        kind == WAIT_HEAD ? "The head of the request did not arrive in time."

@@ -7,6 +7,7 @@
 #include "gateway/http/http_server.h"
 #include "gateway/http/peers.h"
 #include "gateway/http/write_watch.h"
+#include "gateway/tls/tls_session.h"
 
 /* With so many connections, each runs more only while its answers take less than this. */
 #define CONNECTION_CROWD              1024
@@ -21,6 +22,13 @@ enum connection_state {
     CONNECTION_STREAMING, /* the last answer has no end: http_stream.h */
     CONNECTION_LINGERING, /* the last answer is written: only reading until the caller ends */
     CONNECTION_CLOSING,
+};
+
+enum connection_security {
+    SECURITY_PLAIN,
+    SECURITY_EXPECTED, /* the listener serves HTTPS, and the first byte has not arrived */
+    SECURITY_TLS,
+    SECURITY_MISSING, /* plain HTTP where HTTPS is required: its first request is refused */
 };
 
 struct connection {
@@ -40,6 +48,11 @@ struct connection {
     bool readable; /* there is something to receive */
     struct connection *next_readable;
     struct proxy_header *proxy_header; /* that is being read, before the first request; or NULL */
+    enum connection_security security;
+    struct tls_session *tls; /* NULL until the handshake's first turn */
+    char *hello;             /* received bytes that wait for the handshake's next turn */
+    size_t hello_size;
+    struct handshake_turn turn;
     struct http_parser parser;
     struct http_exchange *reading;      /* the request that is being read; NULL between two */
     struct http_exchange *first, *tail; /* to be answered, in order; reading is not among them */
@@ -78,6 +91,8 @@ void connection_answered(struct connection *c, struct http_exchange *x);
 void connections_receive(struct http_server *s);
 /* Writes all that is ready, and enforces the budget. Once after connections_receive and once before the loop waits. */
 void connections_flush(struct http_server *s);
+/* Advances one waiting TLS handshake, and further ones until uv_hrtime reaches until_ns. */
+void connections_shake_hands(struct http_server *s, uint64_t until_ns);
 /* Ends what took too long. Every HTTP_TICK_MS. */
 void connections_tick(struct http_server *s);
 /* Closes those on which nothing has been going on for CONNECTION_LAST_CHANCE_MS. */
@@ -85,13 +100,30 @@ void connections_drain(struct http_server *s);
 /* Closes all, at once. */
 void connections_close(struct http_server *s);
 
-/* ---- between connection.c, connection_write.c and budget.c ---- */
+/* ---- between the connection's files and budget.c ---- */
 
 void connection_close(struct connection *c, enum http_end why);
 /* Frees what the connection is charged for: refuses the request that is being read, or closes. */
 void connection_evict(struct connection *c);
 /* Writes a few constant bytes as far as the socket takes them now. No answer may be waiting. */
 void connection_write_constant(struct connection *c, struct str bytes);
+/* Sends what TLS has left to say, as far as the socket takes it now. Nothing can follow. */
+void connection_write_tls_end(struct connection *c);
+/* The next flush writes what the connection has, and goes on reading. */
+void connection_mark_dirty(struct connection *c);
+/* Stops and starts reading from the socket. */
+void connection_pause(struct connection *c);
+void connection_resume(struct connection *c);
+/* Parses plain or decrypted bytes. */
+void connection_feed(struct connection *c, const char *data, size_t size);
+/* The client will send nothing more. */
+void connection_read_ended(struct connection *c);
+/* Takes received bytes of a connection whose security is not SECURITY_PLAIN. */
+void connection_tls_receive(struct connection *c, const char *data, size_t size);
+/* Whether a handshake or a record has begun and is not complete. */
+bool connection_tls_is_incomplete(const struct connection *c);
+/* The next time limit starts anew, even if it is of the same kind. */
+void connection_restart_wait(struct connection *c);
 /* Its requests get no answers any more. */
 void connection_abandon(struct connection *c);
 /* The last answer is written: reads until the caller has understood, then closes. */

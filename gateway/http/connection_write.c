@@ -4,6 +4,9 @@
  * this turn of the loop or when many are dirty, writes all answers of each connection at once, and
  * for many connections in one system call (socket_batch).
  *
+ * On a TLS connection, the answers that are ready are encrypted into one piece first. They count as
+ * written only when that piece has left, or has been copied like the rest of a plain answer.
+ *
  * Failure modes: the socket is full → libuv writes the rest when it can, and nothing is run for this
  * connection meanwhile. The rest is copied, as far as it is small: an exchange has ten times the memory
  * of its answer, and its place is somebody else's again. The caller does not go on taking
@@ -17,8 +20,10 @@
 
 #define FLUSH_BUFFERS_MAX 64    /* in one write; two an answer */
 #define UNREAD_SIZE_MAX   65536 /* copied; a larger answer stays where it is */
+#define BATCH_ENCRYPTED_MAX                                                                        \
+    262144 /* a batch of writes ends when it has this many encrypted bytes */
 
-static void mark_dirty(struct connection *c)
+void connection_mark_dirty(struct connection *c)
 {
     if (!c->dirty && c->state == CONNECTION_OPEN && !c->writing) {
         c->dirty = true;
@@ -35,16 +40,41 @@ void connection_answered(struct connection *c, struct http_exchange *x)
     x->answer_size = size;
     budget_keep(x, budget_exchange_size(x));
     c->server->unflushed_size += x->kept_memory;
-    mark_dirty(c);
+    connection_mark_dirty(c);
     if (c->writing) {
         budget_charge(c);
     }
 }
 
+static int try_write(struct connection *c, const char *data, size_t size)
+{
+    uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)data, (unsigned)size);
+    return uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
+}
+
 void connection_write_constant(struct connection *c, struct str bytes)
 {
-    uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)bytes.ptr, bytes.len);
-    (void)uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
+    if (c->tls != NULL) { /* a record must not be dropped, so it waits for the flush */
+        (void)tls_session_write(c->tls, bytes, NULL);
+        connection_mark_dirty(c);
+    } else {
+        (void)try_write(c, bytes.ptr, bytes.len);
+    }
+}
+
+void connection_write_tls_end(struct connection *c)
+{
+    if (c->tls == NULL || c->writing) {
+        return;
+    }
+    char memory[512];
+    struct out wire;
+    out_init(&wire, memory, sizeof memory);
+    tls_session_shutdown(c->tls, &wire);
+    if (wire.size > 0) {
+        (void)try_write(c, wire.data, wire.size);
+    }
+    out_close(&wire);
 }
 
 /* Buffers of the answers that are ready and next in order, from where they were left. */
@@ -110,11 +140,10 @@ static bool advance(struct connection *c, size_t size)
     return false;
 }
 
-/* Copies the answers that are ready, up to the first that is large, ends the connection or has no end, and lets their
- * exchanges go. Returns the size of the copy; 0: there is none. */
-static size_t set_aside(struct connection *c)
+/* The size of the answers that are ready, up to the first that is large, ends the connection or has no end. */
+static size_t detachable_size(const struct connection *c)
 {
-    size_t size = 0, copied = 0;
+    size_t size = 0;
     for (const struct http_exchange *x = c->first;
          x != NULL && x->answered && !x->close && x->stream == NULL; x = x->next) {
         size_t left = x->head.size + x->body.size - x->written;
@@ -123,6 +152,13 @@ static size_t set_aside(struct connection *c)
         }
         size += left;
     }
+    return size;
+}
+
+/* Copies the detachable answers and lets their exchanges go. Returns the size of the copy; 0: there is none. */
+static size_t set_aside(struct connection *c)
+{
+    size_t size = detachable_size(c), copied = 0;
     if (size == 0) {
         return 0;
     }
@@ -161,8 +197,20 @@ static void write_cb(uv_write_t *request, int status)
         connection_linger(c);
         return;
     }
-    mark_dirty(c);
+    connection_mark_dirty(c);
     budget_charge(c); /* a stream is not flushed */
+}
+
+/* The socket is full, so libuv writes these buffers when it can. False: the connection is closed. */
+static bool write_later(struct connection *c, const uv_buf_t *buffers, unsigned count)
+{
+    c->write.data = c;
+    if (uv_write(&c->write, (uv_stream_t *)&c->tcp, buffers, count, write_cb) != 0) {
+        connection_close(c, HTTP_END_LOST);
+        return false;
+    }
+    connection_write_began(c);
+    return true;
 }
 
 /* What became of a write of `total` bytes: so many went, or -errno. Returns false when nothing more
@@ -178,7 +226,6 @@ static bool wrote(struct connection *c, ssize_t size, size_t total)
         return false;
     }
     if (size < 0 || (size_t)size < total) {
-        /* The socket is full: libuv waits for it. */
         uv_buf_t buffers[FLUSH_BUFFERS_MAX];
         unsigned count = 1;
         size_t copied = set_aside(c);
@@ -188,38 +235,184 @@ static bool wrote(struct connection *c, ssize_t size, size_t total)
         } else {
             count = gather(c, buffers, &c->writing_size);
         }
-        c->write.data = c;
-        if (uv_write(&c->write, (uv_stream_t *)&c->tcp, buffers, count, write_cb) != 0) {
-            connection_close(c, HTTP_END_LOST);
-            return false;
-        }
-        connection_write_began(c);
+        return write_later(c, buffers, count);
     }
     return true;
 }
 
-static void connection_flush(struct connection *c)
+/* ---- TLS ---- */
+
+/* Collects small pieces into one record, because each record has a fixed cost. */
+struct record {
+    struct tls_session *session;
+    struct out *wire;
+    size_t size, total; /* of this record, and of all since the beginning */
+    char data[TLS_RECORD_SIZE];
+};
+
+static void record_end(struct record *r)
+{
+    /* After a failure nothing is written, and the client's next bytes or a timeout close the connection. */
+    (void)tls_session_write(r->session, (struct str){r->data, (uint32_t)r->size}, r->wire);
+    r->size = 0;
+}
+
+/* Adds the part from `skip` on, up to a total of UNREAD_SIZE_MAX. */
+static void record_add(struct record *r, const struct out *part, size_t skip)
+{
+    _Static_assert(UNREAD_SIZE_MAX % TLS_RECORD_SIZE == 0, "the total ends with a record");
+    while (skip < part->size && r->total < UNREAD_SIZE_MAX) {
+        size_t left = part->size - skip, room = sizeof r->data - r->size;
+        size_t size = left < room ? left : room;
+        memcpy(r->data + r->size, part->data + skip, size);
+        skip += size;
+        r->size += size;
+        r->total += size;
+        if (r->size == sizeof r->data) {
+            record_end(r);
+        }
+    }
+}
+
+/* Appends TLS's own output and the answers that are ready. Returns the plain size of these. */
+static size_t encrypt_answers(struct connection *c, struct out *wire)
+{
+    struct record r;
+    r.session = c->tls;
+    r.wire = wire;
+    r.size = r.total = 0;
+    for (const struct http_exchange *x = c->first; x != NULL && x->answered; x = x->next) {
+        record_add(&r, &x->head, x->written);
+        record_add(&r, &x->body, x->written > x->head.size ? x->written - x->head.size : 0);
+        if (x->close || x->stream != NULL || r.total == UNREAD_SIZE_MAX) {
+            break;
+        }
+    }
+    record_end(&r);
+    return r.total;
+}
+
+/* As wrote, for encrypted bytes that carry `answered` bytes of answers. */
+static bool wrote_encrypted(struct connection *c, ssize_t size, struct str wire, size_t answered)
+{
+    if (size == (ssize_t)wire.len || (size < 0 && size != -EAGAIN)) {
+        return wrote(c, size < 0 ? size : (ssize_t)answered, answered);
+    }
+    size_t sent = size > 0 ? (size_t)size : 0, detached = detachable_size(c);
+    detached = detached < answered ? detached : answered;
+    c->unread_size = wire.len - sent;
+    c->unread = check_malloc(c->unread_size);
+    memcpy(c->unread, wire.ptr + sent, c->unread_size);
+    (void)advance(c, detached);
+    c->writing_size = answered - detached;
+    uv_buf_t buffer = uv_buf_init(c->unread, (unsigned)c->unread_size);
+    return write_later(c, &buffer, 1);
+}
+
+/* ---- flushing ---- */
+
+/* Makes one write. Returns 1, 0 if there was nothing to write, or -1 when nothing more will be written. */
+static int write_plain(struct connection *c)
 {
     uv_buf_t buffers[FLUSH_BUFFERS_MAX];
     size_t total;
-    while (c->state == CONNECTION_OPEN && !c->writing) {
-        unsigned count = gather(c, buffers, &total);
-        if (count == 0) {
-            break;
-        }
-        if (!wrote(c, uv_try_write((uv_stream_t *)&c->tcp, buffers, count), total)) {
-            return;
-        }
+    unsigned count = gather(c, buffers, &total);
+    if (count == 0) {
+        return 0;
+    }
+    return wrote(c, uv_try_write((uv_stream_t *)&c->tcp, buffers, count), total) ? 1 : -1;
+}
+
+/* As write_plain. */
+static int write_encrypted(struct connection *c)
+{
+    char memory[2048];
+    struct out wire;
+    int result = 0;
+    out_init(&wire, memory, sizeof memory);
+    size_t answered = encrypt_answers(c, &wire);
+    if (wire.size > 0) {
+        struct str bytes = {wire.data, (uint32_t)wire.size};
+        result = wrote_encrypted(c, try_write(c, wire.data, wire.size), bytes, answered) ? 1 : -1;
+    }
+    out_close(&wire);
+    return result;
+}
+
+static void connection_flush(struct connection *c)
+{
+    int result = 1;
+    while (result > 0 && c->state == CONNECTION_OPEN && !c->writing) {
+        result = c->tls != NULL ? write_encrypted(c) : write_plain(c);
+    }
+    if (result < 0) {
+        return;
     }
     connection_feed_held(c);
     bool idle =
         c->state == CONNECTION_OPEN && !c->writing && c->first == NULL && c->reading == NULL;
     if (idle && c->last) {
         connection_linger(c);
-    } else if (idle && c->ended && c->held == NULL) {
+    } else if (idle && c->ended && c->held == NULL && c->hello == NULL) {
         connection_close(c, HTTP_END_CALLER);
     }
     connection_choose_wait(c);
+}
+
+/* The writes of one system call. */
+struct flush_batch {
+    unsigned count;
+    struct connection *to[SOCKET_BATCH_MAX];
+    struct socket_call calls[SOCKET_BATCH_MAX];
+    size_t answered
+        [SOCKET_BATCH_MAX]; /* of a TLS connection: bytes of answers that its call carries */
+};
+
+/* Adds the connection's output to the batch. False: it has none, or not in one piece. */
+static bool batch_add(struct flush_batch *b, struct connection *c)
+{
+    struct socket_call call = {.socket = &c->tcp, .send = true};
+    uv_buf_t buffers[FLUSH_BUFFERS_MAX];
+    if (c->state != CONNECTION_OPEN || c->writing) {
+        return false;
+    }
+    if (c->tls != NULL) {
+        struct out *wire = &c->server->encrypted;
+        size_t before = wire->size;
+        b->answered[b->count] = encrypt_answers(c, wire);
+        call.size = wire->size - before; /* call.data is set later, because the buffer may move */
+    } else if (gather(c, buffers, &call.size) == 1) {
+        call.data = buffers[0].base;
+    } else {
+        return false;
+    }
+    if (call.size > 0) {
+        b->calls[b->count] = call;
+        b->to[b->count++] = c;
+    }
+    return call.size > 0;
+}
+
+static void batch_send(struct flush_batch *b, struct http_server *s)
+{
+    char *next = s->encrypted.data;
+    for (unsigned i = 0; i < b->count; i++) {
+        if (b->to[i]->tls != NULL) {
+            b->calls[i].data = next;
+            next += b->calls[i].size;
+        }
+    }
+    socket_batch_run(s->sockets, b->calls, b->count);
+    for (unsigned i = 0; i < b->count; i++) {
+        struct connection *c = b->to[i];
+        const struct socket_call *call = &b->calls[i];
+        struct str wire = {call->data, (uint32_t)call->size};
+        if (c->tls != NULL ? wrote_encrypted(c, call->result, wire, b->answered[i])
+                           : wrote(c, call->result, call->size)) {
+            connection_flush(c);
+        }
+    }
+    s->encrypted.size = 0;
 }
 
 void connections_flush(struct http_server *s)
@@ -228,29 +421,24 @@ void connections_flush(struct http_server *s)
      * shrink. */
     budget_enforce(s);
     while (s->dirty != NULL) {
-        struct connection *to[SOCKET_BATCH_MAX];
-        struct socket_call calls[SOCKET_BATCH_MAX];
-        unsigned count = 0;
-        for (unsigned taken = 0; s->dirty != NULL && taken < SOCKET_BATCH_MAX; taken++) {
+        struct flush_batch batch;
+        struct connection *others[SOCKET_BATCH_MAX];
+        unsigned others_count = 0;
+        batch.count = 0;
+        /* No request runs until the batch is sent, so no connection gets into it twice. */
+        while (s->dirty != NULL && batch.count + others_count < SOCKET_BATCH_MAX &&
+               s->encrypted.size < BATCH_ENCRYPTED_MAX) {
             struct connection *c = s->dirty;
-            uv_buf_t buffers[FLUSH_BUFFERS_MAX];
-            size_t total;
             s->dirty = c->next_dirty;
             s->dirty_count--;
             c->dirty = false;
-            if (c->state == CONNECTION_OPEN && !c->writing && gather(c, buffers, &total) == 1) {
-                calls[count] = (struct socket_call){
-                    .socket = &c->tcp, .send = true, .data = buffers[0].base, .size = total};
-                to[count++] = c;
-            } else {
-                connection_flush(c);
+            if (!batch_add(&batch, c)) {
+                others[others_count++] = c;
             }
         }
-        socket_batch_run(s->sockets, calls, count);
-        for (unsigned i = 0; i < count; i++) {
-            if (wrote(to[i], calls[i].result, calls[i].size)) {
-                connection_flush(to[i]);
-            }
+        batch_send(&batch, s);
+        for (unsigned i = 0; i < others_count; i++) {
+            connection_flush(others[i]);
         }
         budget_enforce(s);
     }

@@ -28,6 +28,7 @@ struct http_exchange *http_exchange_take(struct http_server *s, struct connectio
     x->held = HTTP_HELD_BY_CONNECTION;
     x->started_ns = uv_hrtime();
     memcpy(x->address, c->address, sizeof x->address);
+    x->encrypted = c->tls != NULL;
     x->answer_size = HTTP_ANSWER_SIZE;
     out_init(&x->head, x->head_memory, sizeof x->head_memory);
     out_init(&x->fields, x->fields_memory, sizeof x->fields_memory);

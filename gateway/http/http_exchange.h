@@ -39,6 +39,7 @@ struct http_exchange {
     unsigned held;
     uint64_t started_ns;
     uint8_t address[PEER_ADDRESS_SIZE]; /* of the connection */
+    bool encrypted;                     /* the connection uses TLS */
     struct http_client client;          /* the owner may set it in head_complete */
     size_t body_charge, kept_memory;    /* what the budget counts for it */
 

@@ -15,8 +15,8 @@
 const char *http_end_name(enum http_end why)
 {
     static const char *const names[HTTP_ENDS] = {
-        "caller",    "lost",    "answered", "idle",         "unread",
-        "displaced", "no_room", "stopping", "proxy_header", "buffers"};
+        "caller",  "lost",     "answered",     "idle",    "unread", "displaced",
+        "no_room", "stopping", "proxy_header", "buffers", "tls"};
     return names[why];
 }
 
@@ -36,17 +36,37 @@ static void tick_cb(uv_timer_t *timer)
     s->tick_due_ns = now + HTTP_TICK_MS * 1000000ull;
     renew_date(s);
     connections_tick(s);
+    if (s->tls != NULL) {
+        tls_server_tick(s->tls, now / 1000000);
+    }
 }
 
+/* Requests come first. Handshakes then get as much time as the requests took, and at least one turn,
+ * so that neither can starve the other. */
 static void check_cb(uv_check_t *handle)
 {
-    connections_receive(handle->data);
-    connections_flush(handle->data);
+    struct http_server *s = handle->data;
+    uint64_t began_ns = s->tls != NULL ? uv_hrtime() : 0;
+    connections_receive(s);
+    connections_flush(s);
+    if (s->handshakes.waiting_count > 0) {
+        uint64_t now_ns = uv_hrtime();
+        connections_shake_hands(s, now_ns + (now_ns - began_ns));
+    }
+}
+
+static void no_sleep_cb(uv_timer_t *timer)
+{
+    (void)timer;
 }
 
 static void prepare_cb(uv_prepare_t *handle)
 {
-    connections_flush(handle->data);
+    struct http_server *s = handle->data;
+    connections_flush(s);
+    if (s->handshakes.waiting_count > 0) {
+        CHECK(uv_timer_start(&s->no_sleep, no_sleep_cb, 0, 0) == 0);
+    }
 }
 
 void http_server_start(struct http_server *s)
@@ -55,6 +75,10 @@ void http_server_start(struct http_server *s)
     s->peers = peers_create(s->limits.connections_max + HTTP_RESERVE_MAX + 1);
     s->tick_due_ns = uv_hrtime() + HTTP_TICK_MS * 1000000ull;
     renew_date(s);
+    handshakes_init(&s->handshakes);
+    out_init(&s->decrypted, s->tls_memory[0], sizeof s->tls_memory[0]);
+    out_init(&s->encrypted, s->tls_memory[1], sizeof s->tls_memory[1]);
+    CHECK(uv_timer_init(s->loop, &s->no_sleep) == 0);
     CHECK(uv_check_init(s->loop, &s->check) == 0);
     CHECK(uv_prepare_init(s->loop, &s->prepare) == 0);
     CHECK(uv_timer_init(s->loop, &s->tick) == 0);
@@ -83,12 +107,15 @@ void http_server_close(struct http_server *s)
     uv_close((uv_handle_t *)&s->check, NULL);
     uv_close((uv_handle_t *)&s->prepare, NULL);
     uv_close((uv_handle_t *)&s->tick, NULL);
+    uv_close((uv_handle_t *)&s->no_sleep, NULL);
 }
 
 void http_server_free(struct http_server *s)
 {
     CHECK(s->connections_count == 0 && s->requests_count == 0);
     http_exchange_pool_close(s);
+    out_close(&s->decrypted);
+    out_close(&s->encrypted);
     peers_destroy(s->peers);
     socket_batch_destroy(s->sockets);
 }

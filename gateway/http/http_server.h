@@ -17,7 +17,9 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "base/out.h"
 #include "base/str.h"
+#include "gateway/http/handshakes.h"
 
 #define HTTP_READ_SIZE      262144 /* shared evenly by those who are read from at once */
 #define HTTP_READ_SHARE_MAX 16384  /* of one connection: what cannot run yet is kept in memory */
@@ -30,6 +32,7 @@ struct http_server;
 struct listener;
 struct peers;
 struct socket_batch;
+struct tls_server;
 
 /* Why a connection ended. */
 enum http_end {
@@ -43,6 +46,7 @@ enum http_end {
     HTTP_END_STOPPING,  /* this process ends */
     HTTP_END_PROXY,     /* it did not begin as the proxy's connections must */
     HTTP_END_BUFFERS,   /* its memory was needed: budget.h */
+    HTTP_END_TLS,       /* a TLS error, or a handshake or record that did not arrive in time */
     HTTP_ENDS
 };
 const char *http_end_name(enum http_end why); /* "idle" */
@@ -68,6 +72,8 @@ struct http_callbacks {
     /* Whether who connects from here to this listener is a proxy that begins with a header of the PROXY
      * protocol (proxy_header.h). NULL: nobody does. */
     bool (*sends_proxy_header)(const struct listener *l, const uint8_t address[static 16]);
+    /* Whether this address may use plain HTTP at this listener although it serves HTTPS. NULL: nobody may. */
+    bool (*admits_plain)(const struct listener *l, const uint8_t address[static 16]);
     /* A complete answer, sent when limits.requests_max are out, or no connection can make room for a
      * new one: nothing composes one then. */
     struct str overload_answer;
@@ -99,6 +105,8 @@ struct http_server {
     uv_loop_t *loop;
     struct http_limits limits;
     const struct http_callbacks *callbacks;
+    /* NULL: plain HTTP. The owner may replace it between two turns of the loop, and closes it. */
+    struct tls_server *tls;
     /* set by the owner when the process is to end: a connection ends when the requests that have come are answered */
     bool draining;
 
@@ -106,15 +114,19 @@ struct http_server {
     uint64_t connections_count, requests_count;                 /* now */
     uint64_t connections_shed, requests_shed, requests_refused; /* since the start */
     uint64_t ends[HTTP_ENDS];                                   /* of connections */
-    uint64_t bytes_in, bytes_out;
-    uint64_t buffered_size; /* now, of limits.buffers_max */
-    uint64_t buffers_shed;  /* requests refused and connections closed for that limit */
-    uint64_t loop_lag_ns;   /* how late the last tick was */
+    uint64_t bytes_in, bytes_out;                               /* without TLS's own */
+    uint64_t handshakes_done[2];                                /* full and resumed ones */
+    uint64_t buffered_size;                                     /* now, of limits.buffers_max */
+    uint64_t buffers_shed; /* requests refused and connections closed for that limit */
+    uint64_t loop_lag_ns;  /* how late the last tick was */
 
     /* private */
     uv_check_t check;     /* after I/O: reads from all, then one write a connection */
     uv_prepare_t prepare; /* after timers: writes */
     uv_timer_t tick;
+    uv_timer_t no_sleep; /* due at once while handshakes wait, so that polling does not block */
+    struct handshakes handshakes;
+    struct out decrypted, encrypted; /* lent during one read, and during one batch of writes */
     uint64_t tick_due_ns;
     struct connection *connections, *dirty;
     size_t dirty_count;
@@ -129,6 +141,7 @@ struct http_server {
     char date[40];           /* "Date: …\r\n", renewed by the tick */
     size_t date_size;
     struct socket_batch *sockets;
+    char tls_memory[2][4096];         /* where decrypted and encrypted begin */
     char read_buffer[HTTP_READ_SIZE]; /* lent during connections_receive */
 };
 

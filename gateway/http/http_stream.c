@@ -26,19 +26,14 @@ static void rest_written_cb(uv_write_t *request, int status)
     c->server->callbacks->stream_ready(c->stream);
 }
 
-bool http_stream_write(struct connection *c, struct str bytes)
+static void send_bytes(struct connection *c, struct str bytes)
 {
-    CHECK(c->state == CONNECTION_STREAMING);
-    if (c->writing) {
-        return false;
-    }
     uv_buf_t buffer = uv_buf_init((char *)(uintptr_t)bytes.ptr, bytes.len);
     int sent = uv_try_write((uv_stream_t *)&c->tcp, &buffer, 1);
     if (sent < 0 && sent != UV_EAGAIN) {
-        return true;
+        return;
     }
     uint32_t size = sent > 0 ? (uint32_t)sent : 0;
-    c->server->bytes_out += size;
     if (size < bytes.len) {
         c->held_size = bytes.len - size;
         c->held = check_malloc(c->held_size);
@@ -50,6 +45,26 @@ bool http_stream_write(struct connection *c, struct str bytes)
         }
         connection_choose_wait(c);
     }
+}
+
+bool http_stream_write(struct connection *c, struct str bytes)
+{
+    CHECK(c->state == CONNECTION_STREAMING);
+    if (c->writing) {
+        return false;
+    }
+    c->server->bytes_out += bytes.len;
+    if (c->tls == NULL) {
+        send_bytes(c, bytes);
+        return true;
+    }
+    char memory[2048];
+    struct out wire;
+    out_init(&wire, memory, sizeof memory);
+    if (tls_session_write(c->tls, bytes, &wire)) {
+        send_bytes(c, (struct str){wire.data, (uint32_t)wire.size});
+    }
+    out_close(&wire);
     return true;
 }
 

@@ -10,6 +10,7 @@ struct listener {
     const char *name; /* for the log */
     unsigned reserve; /* connections that only this listener may have beyond connections_max */
     bool shared;      /* other processes may listen at this port too; all of them must say so */
+    bool plain;       /* it serves plain HTTP even if the server has a certificate */
     uv_tcp_t tcp;
     bool open;
 };

@@ -22,6 +22,7 @@ struct peer {
     struct peer *prev, *next; /* with as many connections */
     unsigned count;
     struct connection *first, *last;
+    struct handshake_queue handshakes;
 };
 
 struct peers {
@@ -69,6 +70,14 @@ const char *peer_address_text(const uint8_t address[static PEER_ADDRESS_SIZE],
     CHECK(inet_ntop(is_ipv4 ? AF_INET : AF_INET6, address + (is_ipv4 ? sizeof ipv4_prefix : 0),
                     text, PEER_ADDRESS_TEXT_SIZE) != NULL);
     return text;
+}
+
+bool peer_is_loopback(const uint8_t address[static PEER_ADDRESS_SIZE])
+{
+    if (memcmp(address, ipv4_prefix, sizeof ipv4_prefix) == 0) {
+        return address[sizeof ipv4_prefix] == IN_LOOPBACKNET;
+    }
+    return memcmp(address, &in6addr_loopback, PEER_ADDRESS_SIZE) == 0;
 }
 
 void peer_truncate(uint8_t address[static PEER_ADDRESS_SIZE])
@@ -191,6 +200,11 @@ void peers_leave(struct peers *all, struct connection *c)
 unsigned peers_connections(const struct connection *c)
 {
     return c->peer->count;
+}
+
+struct handshake_queue *peers_handshakes(const struct connection *c)
+{
+    return &c->peer->handshakes;
 }
 
 struct connection *peers_choose_victim(struct peers *all, const struct connection *newcomer)

@@ -19,6 +19,7 @@
 #define PEER_ADDRESS_SIZE 16
 
 struct connection;
+struct handshake_queue;
 struct peer;
 struct peers;
 
@@ -30,6 +31,7 @@ bool peer_address_read(struct str text, uint8_t address[static PEER_ADDRESS_SIZE
 #define PEER_ADDRESS_TEXT_SIZE 46
 const char *peer_address_text(const uint8_t address[static PEER_ADDRESS_SIZE],
                               char text[static PEER_ADDRESS_TEXT_SIZE]);
+bool peer_is_loopback(const uint8_t address[static PEER_ADDRESS_SIZE]);
 /* Keeps the part that tells peers apart. */
 void peer_truncate(uint8_t address[static PEER_ADDRESS_SIZE]);
 
@@ -43,6 +45,9 @@ void peers_leave(struct peers *all, struct connection *c);
 
 /* Connections of the peer that c belongs to. */
 unsigned peers_connections(const struct connection *c);
+
+/* Where the handshakes of c's peer wait. It must be empty when the peer's last connection leaves. */
+struct handshake_queue *peers_handshakes(const struct connection *c);
 
 /* Which connection is to end so that newcomer, which has entered, can stay; NULL: none of those that
  * may. */

@@ -34,10 +34,11 @@ EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "sto
               ("tools", "raft/log/wal_inspect.h"), ("tools", "raft/record.h"), ("tools", "relay/probe.h")}
 # Within a folder: a subfolder named here may include of its own folder only these subfolders, and what is below them.
 MAY_INCLUDE_INSIDE = {
-    "gateway/http": {"gateway/http"},
+    "gateway/tls": {"gateway/tls"},
+    "gateway/http": {"gateway/http", "gateway/tls"},
     "gateway/admission": {"gateway/admission", "gateway/http"},
     "gateway/auth": {"gateway/auth", "gateway/http"},
-    "gateway/api": {"gateway/admission", "gateway/api", "gateway/auth", "gateway/http"},
+    "gateway/api": {"gateway/admission", "gateway/api", "gateway/auth", "gateway/http", "gateway/tls"},
     "gateway/pages": {"gateway/api", "gateway/http", "gateway/pages"},
     "server/group": {"server/group"},
     "storage/backup": {"storage/backup", "storage/checkpoint"},

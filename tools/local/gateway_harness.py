@@ -19,6 +19,7 @@ import traceback
 import uuid
 
 import programs
+from certificates import Authority
 from link_keys import LinkKeys
 from processes import PATIENCE_S, Process, free_port, wait_until
 
@@ -41,17 +42,19 @@ class Answer:
 class Wire:
     """One connection. Reads answers strictly; a byte that should not be there is an error."""
 
-    def __init__(self, port, source="127.0.0.1", host="127.0.0.1"):
-        """source: any address of 127.0.0.0/8, to be another client; "" for another host."""
+    def __init__(self, port, source="127.0.0.1", host="127.0.0.1", tls=None):
+        """source: any address of 127.0.0.0/8, to be another client; "" for another host. tls: an SSLContext."""
         self.socket = socket.create_connection((host, port), PATIENCE_S, (source, 0))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if tls is not None:
+            self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         self.buffer = b""
 
     def send(self, data):
         self.socket.sendall(data)
 
     def end(self):
-        self.socket.shutdown(socket.SHUT_WR)
+        socket.socket.shutdown(self.socket, socket.SHUT_WR)  # an SSLSocket's own method would stop decrypting
 
     def close(self):
         self.socket.close()
@@ -135,6 +138,15 @@ class Stage:
         self.raft_port = free_port()
         self.processes = []
         self.node = self.gateway = None
+        self.authority = self.tls = None
+
+    def use_https(self):
+        """Gateways that start from now on serve HTTPS, and connect() uses it."""
+        self.authority = Authority(self.path("authority"))
+        if not os.path.exists(self.path("tls.pem")):
+            self.authority.issue(self.path("tls.pem"), self.path("tls.key"))
+        self.options = [*self.options, "--tls-cert-file", self.path("tls.pem"), "--tls-key-file", self.path("tls.key")]
+        self.tls = self.authority.client_context()
 
     def secrets(self):
         """All that another process needs to be this stage: JSON."""
@@ -229,8 +241,8 @@ class Stage:
 
     # ---- calls ----
 
-    def connect(self, listener):
-        return Wire(self.ports[listener])
+    def connect(self, listener, source="127.0.0.1"):
+        return Wire(self.ports[listener], source, tls=self.tls)
 
     def request_bytes(self, method, path, body=None, headers=None):
         lines = [f"{method} {path} HTTP/1.1", "Host: localhost"]
@@ -314,7 +326,7 @@ class RestartingStage(Stage):
         self.wait_ready()
 
 
-def run_tests(names, prepare):
+def run_tests(names, prepare, https=False):
     """A run for main: all functions test_… among the names (globals()) with one stage, prepared once."""
     def run(gateway, node, only):
         tests = {n[5:]: f for n, f in names.items() if n.startswith("test_")}
@@ -323,6 +335,8 @@ def run_tests(names, prepare):
         failed = []
         stage = RestartingStage(gateway, node)
         try:
+            if https:
+                stage.use_https()
             stage.start_node()
             stage.start_gateway()
             stage.wait_ready()

@@ -13,6 +13,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/sales/sale_events.h"
+#include "gateway/tls/tls_server.h"
 
 void metrics_init(struct gateway *g)
 {
@@ -117,6 +118,26 @@ static void write_connections(const struct gateway *g, struct text *t)
     }
 }
 
+static void write_tls(const struct gateway *g, struct text *t)
+{
+    const struct http_server *s = &g->http;
+    if (s->tls == NULL) {
+        return;
+    }
+    metrics_single(t, "holdfast_tls_certificate_expiry_timestamp_seconds", "gauge",
+                   "When the certificate in use expires.",
+                   (double)tls_server_expires_ms(s->tls) / 1000);
+    metrics_single(t, "holdfast_tls_certificate_reload_failed", "gauge",
+                   "1 when the certificate's files have changed and cannot be used.",
+                   tls_server_reload_failed(s->tls) ? 1 : 0);
+    metrics_family(t, "holdfast_tls_handshakes_total", "counter", "Completed TLS handshakes.");
+    metrics_sample_u64(t, "holdfast_tls_handshakes_total", "kind=\"full\"", s->handshakes_done[0]);
+    metrics_sample_u64(t, "holdfast_tls_handshakes_total", "kind=\"resumed\"",
+                       s->handshakes_done[1]);
+    metrics_single(t, "holdfast_tls_handshakes_waiting", "gauge",
+                   "TLS handshakes that wait for CPU time.", (double)s->handshakes.waiting_count);
+}
+
 static void write_hot_sales(const struct gateway *g, struct text *t)
 {
     uint64_t answers, renewals;
@@ -191,6 +212,7 @@ void metrics_get(struct exchange *x)
                        "version=\"" HOLDFAST_VERSION "\",program=\"holdfast-gateway\"", 1);
     write_routes(x->gateway, &t);
     write_connections(x->gateway, &t);
+    write_tls(x->gateway, &t);
     write_hot_sales(x->gateway, &t);
     write_loop(x->gateway, &t);
     write_orders(x->gateway, &t);

@@ -16,7 +16,7 @@ test('refusals', find_program('python3'), args: [files('refusals.py'), meson.pro
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # The gateway in front of a real node. Again, one of them: tests/integration/gateway/gateway_http.py GATEWAY NODE NAME
-foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_tokens', 'gateway_traces']
+foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_tokens', 'gateway_traces', 'gateway_tls', 'gateway_certificates']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
     suite: ['main', 'threads'], timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
 endforeach

@@ -1,0 +1,19 @@
+/* tickets: the keys that encrypt TLS session tickets.
+ *
+ * The first key is random. Each later one is derived from its predecessor, which is erased one period
+ * later. Processes that were forked after tickets_enable therefore agree on the keys without
+ * communicating, and a stolen key reveals no session that is older than two periods. */
+#ifndef GATEWAY_TLS_TICKETS_H
+#define GATEWAY_TLS_TICKETS_H
+
+#include <openssl/types.h>
+#include <stdint.h>
+
+#define TICKETS_PERIOD_MS (6 * 3600 * 1000ull) /* also the lifetime of a ticket */
+
+/* Lets the context issue and accept tickets. All contexts of a process use the same keys. */
+void tickets_enable(SSL_CTX *context, uint64_t monotonic_ms);
+/* Advances the keys to the period that contains this time. */
+void tickets_rotate(uint64_t monotonic_ms);
+
+#endif
