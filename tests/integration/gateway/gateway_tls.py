@@ -187,7 +187,8 @@ def test_responses_that_fill_the_socket(stage):
     for request, body in (OPENAPI, document), (stage.request_bytes("GET", "/holdfast-sale.js"), page):
         filling, count = (8 << 20) // len(document), 30
         wire = stage.connect("public")
-        wire.send(OPENAPI * filling + (request + LIVE) * count + stage.request_bytes("GET", "/openapi.json", headers={"Connection": "close"}))
+        last = stage.request_bytes("GET", "/openapi.json", headers={"Connection": "close"})
+        wire.send(OPENAPI * filling + (request + LIVE) * count + last)
         assert wait_until(lambda: metric(stage, "holdfast_http_buffered_bytes") > 0)
         assert all(wire.read().body == document for _ in range(filling))
         for _ in range(count):
