@@ -14,6 +14,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/sales/sale_events.h"
+#include "gateway/api/shared_state.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/cluster_watch.h"
 #include "gateway/api/upstream/order_requests.h"
@@ -186,6 +187,12 @@ void gateway_start(struct gateway *g)
         g->listeners[i].number = i;
         g->listeners[i].name = names[i];
     }
+    g->owns_shared = g->shared == NULL;
+    if (g->owns_shared) {
+        g->shared = shared_state_create(1);
+        g->worker = 0;
+        g->workers = 1;
+    }
     pace_init(&g->pace, random);
     /* Who mends things gets in, and who watches. */
     g->listeners[LISTENER_ADMIN].reserve = HTTP_RESERVE_MAX;
@@ -249,6 +256,10 @@ void gateway_free(struct gateway *g)
     auth_cache_destroy(g->auth_cache);
     admission_close(&g->admission);
     metrics_close(g);
+    if (g->owns_shared) {
+        shared_state_destroy(g->shared);
+        g->shared = NULL;
+    }
     tracing_close(g->tracing);
     jwks_free(g->tokens.jwks);
     sodium_memzero(&g->tokens, sizeof g->tokens);

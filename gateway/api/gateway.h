@@ -28,6 +28,7 @@ struct order_history;
 struct sale_events;
 struct order_requests;
 struct pages;
+struct shared_state;
 struct tracing;
 
 enum listener_kind { LISTENER_PUBLIC, LISTENER_ADMIN, LISTENER_MONITORING, LISTENERS };
@@ -54,6 +55,9 @@ struct gateway {
     struct http_server http;
     struct listener listeners[LISTENERS]; /* by enum listener_kind */
     struct client *client;
+    struct shared_state *shared; /* NULL before gateway_start: it makes one for a single worker */
+    unsigned worker, workers;    /* this one, from 0, and how many there are; set with shared */
+    bool owns_shared;
     uint64_t wait_ms;     /* for an outcome, unless Prefer: wait says otherwise: 504 */
     uint64_t wait_max_ms; /* what Prefer: wait and ?wait may ask for */
     struct api_keys keys;
