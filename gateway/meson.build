@@ -148,4 +148,8 @@ gateway_lib = static_library('gateway',
 gateway_dep = declare_dependency(link_with: gateway_lib, include_directories: root_inc,
   dependencies: [gateway_http_dep, proto_json, libsodium, libcrypto, libjansson, libxxhash, zlib])
 
-holdfast_gateway = executable('holdfast-gateway', 'main.c', commit_of_build, dependencies: [gateway_dep], install: true)
+holdfast_gateway = executable('holdfast-gateway', 'main.c',
+  'process/options.c',
+  'process/serve.c',
+  'process/settings.c',
+  commit_of_build, dependencies: [gateway_dep], install: true)

@@ -40,6 +40,8 @@ MAY_INCLUDE_INSIDE = {
     "gateway/auth": {"gateway/auth", "gateway/http"},
     "gateway/api": {"gateway/admission", "gateway/api", "gateway/auth", "gateway/http", "gateway/tls"},
     "gateway/pages": {"gateway/api", "gateway/http", "gateway/pages"},
+    "gateway/process": {"gateway/admission", "gateway/api", "gateway/http", "gateway/pages", "gateway/process",
+                        "gateway/tls"},
     "server/group": {"server/group"},
     "storage/backup": {"storage/backup", "storage/checkpoint"},
     "storage/checkpoint": {"storage/checkpoint"},
