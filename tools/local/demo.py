@@ -210,8 +210,9 @@ class Demo(Directory):
         self.wait_http_ready([n for n in self.wanted() if n.startswith(("gateway", "relay"))])
 
     def wait_http_ready(self, names: list[str]) -> None:
+        """A gateway's administration listener accepts plain HTTP from this host, also if it has a certificate."""
         for name in names:
-            while not is_ready(self.state[name]["port"]):
+            while not is_ready(self.state[name].get("admin_port", self.state[name]["port"])):
                 self.pause(name, "is not ready in time")
 
     def settle(self) -> None:
@@ -313,7 +314,7 @@ class Demo(Directory):
         gateways = {name: s[name] for name in demo_gateways.names(self)}
         monitoring = {**{name: f"127.0.0.1:{g['admin_port']}" for name, g in gateways.items()}, **relays,
                       **{name: f"127.0.0.1:{n['http_port']}" for name, n in nodes.items() if "http_port" in n}}
-        addresses = {**{name: f"http://127.0.0.1:{g['port']}" for name, g in gateways.items()},
+        addresses = {**{name: demo_gateways.url(self, name) for name in gateways},
                      "shop": self.text("addresses", "shop_url"), **relays,
                      **{name: f"127.0.0.1:{n['node_port']}" for name, n in nodes.items()}}
         rows = [{"name": name, "pid": p["pid"], "alive": self.is_up(name), "address": addresses.get(name, ""), "log": p["log"],

@@ -21,6 +21,8 @@ KEYS = ("admin", "backend", "viewer", "payments")
 SECRETS = {"api_keys_file": "api-keys", **{f"{k}_key_file": f"{k}.key" for k in KEYS},
            "user_token_secret_file": "user-token", "payment_secret_file": "payment-webhook", "checkout_secret_file": "checkout",
            "shop_webhook_secret_file": "shop-webhook"}  # the last: of the sink that tools/demo adds
+# Options that the state keeps, and their keys there. A key that begins with "gateway-" would name a gateway.
+KEPT = {"bin": "bin", "node-config": "node-config", "gateway-config": "gateway_config"}
 CLUSTER_KEY = "secrets/cluster-key"  # a demo that has this file uses it instead of a root key
 # What shells and programs of the demo are told, and where the state has it.
 VARIABLES = {
@@ -131,9 +133,9 @@ class Directory:
 
     def keep_given(self) -> None:
         """What is given counts from now on, also when the cluster is started again without it."""
-        given = {name: os.path.realpath(self.options[name]) for name in ("bin", "node-config") if name in self.options}
+        given = {key: os.path.realpath(self.options[name]) for name, key in KEPT.items() if name in self.options}
         if self.state["processes"] and not given.items() <= self.state.items():
-            say("nodes that run already keep their programs and configuration until they are started again")
+            say("nodes and gateways that run already keep their programs and configuration until they are started again")
         self.state.update(given)
         if "monitoring" not in self.state["addresses"]:  # new, or of an earlier version
             for node in self.state["nodes"]:

@@ -16,6 +16,7 @@ from overheard import enter_network, overheard
 
 CAN_CAPTURE = enter_network()  # before ctl_case takes its argument
 
+from certificates import Authority  # noqa: E402
 from ctl_case import BASE, OK, Case, Demo, main, remove_all  # noqa: E402
 from link_keys import LinkKeys  # noqa: E402
 from processes import start_time, wait_until  # noqa: E402
@@ -28,12 +29,13 @@ def tearDownModule():
     remove_all()
 
 
-def place_order(demo, url, number):
+def place_order(demo, url, number, tls=None):
     key = pathlib.Path(demo.info["secrets"]["backend_key_file"]).read_text().strip()
     body = {"sale_id": "S", "user_id": f"{BUYER}-{number}", "lines": [{"sku": "A", "quantity": 1}]}
     headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json", "Idempotency-Key": f'"{number}"'}
     request = urllib.request.Request(url + "/v1/orders", json.dumps(body).encode(), headers)
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as answer:
+    handlers = [urllib.request.ProxyHandler({}), *([urllib.request.HTTPSHandler(context=tls)] if tls else [])]
+    with urllib.request.build_opener(*handlers).open(request, timeout=60) as answer:
         assert answer.status == 201
 
 
@@ -95,6 +97,24 @@ class Links(Case):
         self.assertIn("not encrypted", demo.run("demo", "up", "--dir", demo.dir)[2])
         for heard in self.capture(demo):
             self.assertTrue(BUYER.encode() in heard)
+
+    def test_a_certificate_in_the_gateway_configuration(self):
+        """The URLs describe the gateways that run, and not what the file says now."""
+        authority = Authority(os.path.join(BASE, "authority"))
+        chain, key, config = (os.path.join(BASE, name) for name in ("tls.pem", "tls.key", "gateway.ini"))
+        authority.issue(chain, key)
+        write_private(config, f"[holdfast-gateway]\ntls-cert-file = {chain}\ntls-key-file = {key}\n")
+        demo = self.start(Demo("https", "--no-postgres", "--no-backup", "--nodes", "1", "--gateways", "2",
+                               "--gateway-config", config))
+        for number, url in enumerate(demo.info["urls"].split(",")):
+            self.assertRegex(url, "^https://")
+            place_order(demo, url, number, authority.client_context())
+        for name in ("HOLDFAST_URL", "HOLDFAST_ADMIN_URL"):
+            self.assertIn(f"export {name}=https://", pathlib.Path(demo.info["env"]).read_text())
+        write_private(config, f"[holdfast-gateway]\n# tls-cert-file = {chain}\n")
+        kill(demo, "gateway")
+        self.assertRegex(demo.up().info["urls"], "^http://[^,]*,https://")
+        place_order(demo, demo.info["url"], 2)
 
     def test_a_root_key_in_the_node_configuration(self):
         """It takes effect in a new demo, and in a demo that had its own root key and was stopped."""

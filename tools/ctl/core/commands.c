@@ -127,6 +127,8 @@ static const struct ctl_command demo_commands[] = {
         "directory of the holdfast programs, if they are not found automatically"},
        {"node-config", CTL_FILE, "FILE",
         "additional node options, in the format of holdfastd --config"},
+       {"gateway-config", CTL_FILE, "FILE",
+        "additional gateway options, in the format of holdfast-gateway --config"},
        {"shop", CTL_FILE, "FILE|URL",
         "the shop where buyers pay: an executable or a Python file to run, such as "
         "examples/shop/shop.py, or the URL of a shop that you run yourself"},
