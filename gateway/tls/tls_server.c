@@ -22,9 +22,10 @@
 /* Forward secrecy and authenticated encryption only, the cheapest first. */
 #define SUITES_TLS13 "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 #define SUITES_TLS12 "ECDHE+AES128+AESGCM:ECDHE+AES256+AESGCM:ECDHE+CHACHA20"
-/* No finite-field groups, with which a client could make a handshake cost many milliseconds. The
- * hybrid group, which resists quantum computers, needs OpenSSL 3.5. */
-#define GROUPS         "X25519:P-256:P-384"
+/* Only groups with fast implementations: with P-384 or a finite-field group, a client could make a
+ * handshake cost ten times as much. The hybrid group, which resists quantum computers, needs
+ * OpenSSL 3.5. */
+#define GROUPS         "X25519:P-256"
 #define GROUPS_HYBRID  "X25519MLKEM768:" GROUPS
 #define SECURITY_LEVEL 2 /* 112 bits, as in RSA keys of 2048 bits */
 

@@ -110,9 +110,11 @@ def test_both_versions_and_resumption(stage):
 
 def test_weak_clients_get_an_alert(stage):
     cbc, http2 = context_for(stage, ssl.TLSVersion.TLSv1_2), stage.authority.client_context()
+    costly = stage.authority.client_context()
+    costly.set_ecdh_curve("secp384r1")
     cbc.set_ciphers("ECDHE-ECDSA-AES128-SHA256")
     http2.set_alpn_protocols(["h2"])
-    for context in cbc, http2:
+    for context in cbc, http2, costly:
         try:
             Wire(stage.ports["public"], tls=context)
         except ssl.SSLError as error:
