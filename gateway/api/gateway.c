@@ -10,6 +10,7 @@
 #include "gateway/api/monitor/metrics.h"
 #include "gateway/api/monitor/order_history.h"
 #include "gateway/api/monitor/trace.h"
+#include "gateway/api/request/redirect.h"
 #include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
@@ -79,6 +80,12 @@ static bool head_complete(struct http_exchange *http)
 {
     struct exchange *x = exchange_of(http);
     const struct http_request *r = &http->request;
+    if (http->listener->number == LISTENER_REDIRECT) {
+        /* The client goes on at another port, so neither a body nor another request is read. */
+        http->request.keep_alive = false;
+        http->close = true;
+        return false;
+    }
     route_check(x);
     /* A caller without permission does not get to send a large body. */
     if (x->refusal == PROBLEM_UNAUTHENTICATED || x->refusal == PROBLEM_FORBIDDEN) {
@@ -90,6 +97,10 @@ static bool head_complete(struct http_exchange *http)
 static void message_complete(struct http_exchange *http)
 {
     struct exchange *x = exchange_of(http);
+    if (http->listener->number == LISTENER_REDIRECT) {
+        redirect_respond(x);
+        return;
+    }
     trace_begin(x);
     route_run(x);
     /* The tree of a refused body can be many times its size, and the answer may stay unread. */
@@ -177,7 +188,7 @@ static const struct http_callbacks callbacks = {
 
 void gateway_start(struct gateway *g)
 {
-    static const char *const names[LISTENERS] = {"public", "admin", "monitoring"};
+    static const char *const names[LISTENERS] = {"public", "admin", "monitoring", "redirect"};
     uint64_t random;
     randombytes_buf(&random, sizeof random);
     snprintf(g->request_id_prefix, sizeof g->request_id_prefix, "%016llx",
@@ -193,6 +204,7 @@ void gateway_start(struct gateway *g)
         g->worker = 0;
         g->workers = 1;
     }
+    g->listeners[LISTENER_REDIRECT].plain = true;
     pace_init(&g->pace, random);
     /* Who mends things gets in, and who watches. */
     g->listeners[LISTENER_ADMIN].reserve = HTTP_RESERVE_MAX;

@@ -31,7 +31,13 @@ struct pages;
 struct shared_state;
 struct tracing;
 
-enum listener_kind { LISTENER_PUBLIC, LISTENER_ADMIN, LISTENER_MONITORING, LISTENERS };
+enum listener_kind {
+    LISTENER_PUBLIC,
+    LISTENER_ADMIN,
+    LISTENER_MONITORING,
+    LISTENER_REDIRECT,
+    LISTENERS
+};
 
 /* What became of a payment event. */
 enum payment_outcome {
@@ -70,6 +76,8 @@ struct gateway {
     struct networks header_proxies;  /* they begin connections with a PROXY protocol header */
     struct networks trusted_proxies; /* they tell the client's address, … */
     enum http_field client_field;    /* … in this field */
+    const char *acme_dir;            /* NULL: the redirect listener serves no challenges */
+    char hsts[32];                   /* the value of Strict-Transport-Security; empty: none */
 
     struct waits waits;
     struct log_watch log_watch;

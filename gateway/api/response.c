@@ -29,6 +29,9 @@ static void write_common_fields(struct exchange *x)
     out_literal(h, "\r\nHoldfast-Log-Index: ");
     out_u64(h, x->log_index != 0 ? x->log_index : client_shown_index(x->gateway->client));
     out_literal(h, "\r\nX-Content-Type-Options: nosniff\r\n");
+    if (x->http.encrypted && x->gateway->hsts[0] != '\0') {
+        response_field(x, "Strict-Transport-Security", str_from(x->gateway->hsts));
+    }
     request_id_put_trace(x);
     cors_write_fields(x);
     if (x->replayed) {

@@ -90,7 +90,8 @@ int listener_open(struct listener *l, const char *address)
         uv_close((uv_handle_t *)&l->tcp, NULL);
         return -1;
     }
-    log_info("listening kind=%s address=%s port=%u", l->name, host, port_of(l));
+    l->port = port_of(l);
+    log_info("listening kind=%s address=%s port=%u", l->name, host, l->port);
     return 0;
 }
 

@@ -13,7 +13,8 @@ struct given {
     uint64_t trace_one_in;
     const char *listen, *listen_admin, *listen_monitoring, *log_level;
     const char *words_dir, *time_zone;
-    const char *tls_cert_file, *tls_key_file;
+    const char *tls_cert_file, *tls_key_file, *listen_redirect, *acme_dir;
+    uint64_t hsts_ms;
     struct option_list nodes, picture_hosts;
     bool reuse_port;
     uint64_t drain_delay_ms, drain_timeout_ms, queue_max, window_frames;

@@ -184,11 +184,16 @@ static int start(struct gateway *g)
     jwks_watch_start(&jwks_watch, g);
     jwks_watch_set(&jwks_watch, given.secret_files.user_jwks);
     g->listeners[LISTENER_PUBLIC].shared = given.reuse_port;
+    g->listeners[LISTENER_REDIRECT].shared = given.reuse_port;
+    g->acme_dir = given.acme_dir;
+    set_hsts(g);
     start_signals(g); /* before anybody is told that we listen: from then on SIGTERM drains */
     if (listener_open(&g->listeners[LISTENER_PUBLIC], given.listen) != 0 ||
         listener_open(&g->listeners[LISTENER_ADMIN], given.listen_admin) != 0 ||
         (given.listen_monitoring != NULL &&
          listener_open(&g->listeners[LISTENER_MONITORING], given.listen_monitoring) != 0) ||
+        (given.listen_redirect != NULL &&
+         listener_open(&g->listeners[LISTENER_REDIRECT], given.listen_redirect) != 0) ||
         client_create(&config, &g->client) != 0) {
         return -1;
     }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <libgen.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -69,10 +70,50 @@ int set_origins(struct gateway *g)
     return 0;
 }
 
+static bool has_hsts(void)
+{
+    return option_is_given(&gateway_options, &given.hsts_ms);
+}
+
+/* Validates the options that accompany a certificate. */
+static bool check_https_options(void)
+{
+    if (given.tls_cert_file == NULL && (given.listen_redirect != NULL || has_hsts())) {
+        log_error("%s needs HTTPS; set tls-cert-file and tls-key-file",
+                  has_hsts() ? "hsts" : "listen-redirect");
+        return false;
+    }
+    if (given.acme_dir == NULL) {
+        return true;
+    }
+    if (given.listen_redirect == NULL) {
+        log_error("acme-dir needs listen-redirect, which serves the challenges");
+        return false;
+    }
+    struct stat status;
+    bool is_file = stat(given.acme_dir, &status) == 0 && !S_ISDIR(status.st_mode);
+    if (is_file || access(given.acme_dir, X_OK) != 0) {
+        log_error("acme-dir %s: %s", given.acme_dir, strerror(is_file ? ENOTDIR : errno));
+        return false;
+    }
+    return true;
+}
+
+void set_hsts(struct gateway *g)
+{
+    g->hsts[0] = '\0';
+    if (has_hsts()) {
+        snprintf(g->hsts, sizeof g->hsts, "max-age=%llu", (unsigned long long)given.hsts_ms / 1000);
+    }
+}
+
 /* Sets *tls, to NULL if the options ask for plain HTTP. Returns 0, or -1 after logging. */
 int open_tls(struct tls_server **tls)
 {
     *tls = NULL;
+    if (!check_https_options()) {
+        return -1;
+    }
     if (given.tls_cert_file == NULL && given.tls_key_file == NULL) {
         return 0;
     }
@@ -147,6 +188,7 @@ void settings_reload(struct gateway *g, struct jwks_watch *jwks_watch)
     } else {
         (void)tracing_set(g->tracing, given.trace_file, given.trace_one_in);
         CHECK(set_origins(g) == 0);
+        set_hsts(g);
         struct pages *before = g->pages;
         g->pages = pages;
         pages = before;
@@ -193,7 +235,9 @@ int settings_check(void)
     if (address_resolve(given.listen, host, &port, why, sizeof why) != 0 ||
         address_resolve(given.listen_admin, host, &port, why, sizeof why) != 0 ||
         (given.listen_monitoring != NULL &&
-         address_resolve(given.listen_monitoring, host, &port, why, sizeof why) != 0)) {
+         address_resolve(given.listen_monitoring, host, &port, why, sizeof why) != 0) ||
+        (given.listen_redirect != NULL &&
+         address_resolve(given.listen_redirect, host, &port, why, sizeof why) != 0)) {
         log_error("cannot listen: %s", why);
         return 1;
     }

@@ -10,6 +10,8 @@ int set_origins(struct gateway *g);
 int open_tls(struct tls_server **tls);
 bool choose_access_log_format(void);
 
+void set_hsts(struct gateway *g);
+
 /* Reads all settings again and replaces them together, or not at all. */
 void settings_reload(struct gateway *g, struct jwks_watch *jwks_watch);
 /* --check-config. Returns the exit status. */

@@ -116,6 +116,7 @@ static bool check_leaf(const struct source *from, X509 *leaf, int64_t wall_ms)
 {
     char when[CLOCK_RFC3339_SIZE];
     int64_t begins_ms = time_ms(X509_get0_notBefore(leaf));
+    from->info->begins_ms = begins_ms;
     from->info->expires_ms = time_ms(X509_get0_notAfter(leaf));
     copy_name(leaf, from->info);
     if (from->info->expires_ms <= wall_ms) {

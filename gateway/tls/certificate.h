@@ -9,9 +9,9 @@
 #define CERTIFICATE_FILE_SIZE_MAX 65536
 
 struct certificate_info {
-    int64_t expires_ms; /* of the server's own certificate, on the wall clock */
-    char name[256];     /* its first DNS name, or else its common name; for the log */
-    char error[1024];   /* a sentence that names the file and the cure */
+    int64_t begins_ms, expires_ms; /* of the server's own certificate, on the wall clock */
+    char name[256];                /* its first DNS name, or else its common name; for the log */
+    char error[1024];              /* a sentence that names the file and the cure */
 };
 
 /* Reads both PEM files, which may be the same file, and installs them in the context. Returns false

@@ -29,6 +29,11 @@
 #define GROUPS_HYBRID  "X25519MLKEM768:" GROUPS
 #define SECURITY_LEVEL 2 /* 112 bits, as in RSA keys of 2048 bits */
 
+/* ACME clients renew when a third of the lifetime, or 30 days, remain. */
+#define EXPIRY_MARGIN_FRACTION 5
+#define EXPIRY_MARGIN_MAX_MS   (14 * 86400000ll)
+#define EXPIRY_REMINDER_MS     3600000
+
 /* Identifies a version of both files. */
 struct versions {
     int64_t values[2][4];
@@ -37,7 +42,8 @@ struct versions {
 struct tls_server {
     char *paths[2]; /* the chain and the key */
     SSL_CTX *context;
-    int64_t expires_ms;
+    int64_t expires_ms, warn_from_ms; /* on the wall clock */
+    uint64_t next_warning_ms;
     uint64_t next_poll_ms;
     struct versions loaded, refused;
     unsigned failures; /* consecutive polls that could not use the refused versions */
@@ -93,6 +99,21 @@ static SSL_CTX *create_context(void)
     return c;
 }
 
+static void warn_of_expiry(struct tls_server *t, uint64_t monotonic_ms)
+{
+    if (monotonic_ms < t->next_warning_ms || !tls_server_expires_soon(t)) {
+        return;
+    }
+    char expires[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(t->expires_ms, expires);
+    t->next_warning_ms = monotonic_ms + EXPIRY_REMINDER_MS;
+    if (clock_wall_ms() >= t->expires_ms) {
+        log_error("the TLS certificate expired at %s, so clients refuse it", expires);
+    } else {
+        log_warn("the TLS certificate expires soon, at %s, and has not been renewed", expires);
+    }
+}
+
 /* versions: of the files before they are read, so that a change meanwhile causes another load. */
 static bool load(struct tls_server *t, const struct versions *versions,
                  struct certificate_info *info)
@@ -105,11 +126,16 @@ static bool load(struct tls_server *t, const struct versions *versions,
     SSL_CTX_free(t->context);
     t->context = next;
     t->expires_ms = info->expires_ms;
+    int64_t margin_ms = (info->expires_ms - info->begins_ms) / EXPIRY_MARGIN_FRACTION;
+    t->warn_from_ms =
+        info->expires_ms - (margin_ms < EXPIRY_MARGIN_MAX_MS ? margin_ms : EXPIRY_MARGIN_MAX_MS);
+    t->next_warning_ms = 0;
     t->loaded = *versions;
     t->failures = 0;
     char expires[CLOCK_RFC3339_SIZE];
     clock_format_rfc3339(info->expires_ms, expires);
     log_info("loaded the TLS certificate name=%s expires=%s", info->name, expires);
+    warn_of_expiry(t, clock_monotonic_ms());
     return true;
 }
 
@@ -162,6 +188,7 @@ void tls_server_tick(struct tls_server *t, uint64_t monotonic_ms)
     if (monotonic_ms >= t->next_poll_ms) {
         t->next_poll_ms = monotonic_ms + TLS_SERVER_POLL_MS;
         poll_files(t);
+        warn_of_expiry(t, monotonic_ms);
     }
 }
 
@@ -173,6 +200,11 @@ SSL_CTX *tls_server_context(const struct tls_server *t)
 int64_t tls_server_expires_ms(const struct tls_server *t)
 {
     return t->expires_ms;
+}
+
+bool tls_server_expires_soon(const struct tls_server *t)
+{
+    return clock_wall_ms() >= t->warn_from_ms;
 }
 
 bool tls_server_reload_failed(const struct tls_server *t)

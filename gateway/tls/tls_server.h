@@ -24,6 +24,9 @@ void tls_server_tick(struct tls_server *t, uint64_t monotonic_ms);
 SSL_CTX *tls_server_context(const struct tls_server *t);
 /* When the certificate in use expires, on the wall clock. */
 int64_t tls_server_expires_ms(const struct tls_server *t);
+/* Whether its renewal is overdue: less than a fifth of its lifetime, and less than 14 days, remain.
+ * The log warns of that when the certificate is loaded, and then once an hour. */
+bool tls_server_expires_soon(const struct tls_server *t);
 /* Whether the files have changed and cannot be used. */
 bool tls_server_reload_failed(const struct tls_server *t);
 

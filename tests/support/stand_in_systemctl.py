@@ -4,7 +4,8 @@
     systemctl enable --now UNIT...    systemctl stop|restart|reload|try-reload-or-restart UNIT...
 
 What of a unit counts here: ConditionPathExists, User, Group, StateDirectory and LogsDirectory with their modes, UMask,
-LimitNOFILE, EnvironmentFile, ExecStart, ExecReload, no capabilities and no new ones. Output goes to /var/log/UNIT.log.
+LimitNOFILE, EnvironmentFile, ExecStart, ExecReload, AmbientCapabilities, and no new privileges.
+Output goes to /var/log/UNIT.log.
 """
 import os
 import pathlib
@@ -56,8 +57,9 @@ def start(unit: str) -> None:
     environment = read_values(pathlib.Path(values["EnvironmentFile"])) if "EnvironmentFile" in values else {}
     command = [part for word in shlex.split(values["ExecStart"])
                for part in (shlex.split(environment.get(word[1:], "")) if word.startswith("$") else [word])]
-    words = ["setpriv", f"--reuid={user}", f"--regid={group}", "--init-groups", "--no-new-privs", "--bounding-set=-all",
-             "--inh-caps=-all", *command]
+    kept = ",".join(["-all", *(f"+{name[4:].lower()}" for name in values.get("AmbientCapabilities", "").split())])
+    words = ["setpriv", f"--reuid={user}", f"--regid={group}", "--init-groups", "--no-new-privs", f"--bounding-set={kept}",
+             f"--inh-caps={kept}", f"--ambient-caps={kept}", *command]
     if "LimitNOFILE" in values:
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]  # in a container root may not raise it
         words = ["prlimit", f"--nofile={min(int(values['LimitNOFILE']), most)}", *words]

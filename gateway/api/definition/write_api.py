@@ -17,7 +17,8 @@ ROLES = ["user", "viewer", "payments", "backend", "support", "finance", "manager
 STATUS = {200: "done", 201: "created", 202: "accepted", 204: "done", 304: "not modified"}
 OF_PROBLEMS = ["Retry-After", "RateLimit", "RateLimit-Policy", "WWW-Authenticate", "Allow"]
 SERVERS = [{"url": "http://127.0.0.1:8080", "description": "public"},
-           {"url": "http://127.0.0.1:8081", "description": "administration"}]
+           {"url": "http://127.0.0.1:8081", "description": "administration"},
+           {"url": "/", "description": "the listener that served this document, over HTTP or HTTPS"}]
 FIELD_TYPES = {"order_id": schema_of("OrderId"), "date-time": TIME, "integer": INT, "string": TEXT}
 
 HEAD = "/* Made from gateway/api/definition/routes.py. */\n"

@@ -105,6 +105,8 @@ void access_log_answer(struct access_log *log, const struct exchange *x, int sta
     out_init(&path, path_memory, sizeof path_memory);
     if (x->route != NULL) {
         response_path(&path, x->route->pattern, x->params, true);
+    } else if (status == 308) {
+        out_char(&path, '*'); /* the path of a redirect may contain a user ID */
     } else {
         write_unknown_path(x, &path);
     }

@@ -127,6 +127,9 @@ static void write_tls(const struct gateway *g, struct text *t)
     metrics_single(t, "holdfast_tls_certificate_expiry_timestamp_seconds", "gauge",
                    "When the certificate in use expires.",
                    (double)tls_server_expires_ms(s->tls) / 1000);
+    metrics_single(t, "holdfast_tls_certificate_expires_soon", "gauge",
+                   "1 when less than a fifth of its lifetime, and less than 14 days, remain.",
+                   tls_server_expires_soon(s->tls) ? 1 : 0);
     metrics_single(t, "holdfast_tls_certificate_reload_failed", "gauge",
                    "1 when the certificate's files have changed and cannot be used.",
                    tls_server_reload_failed(s->tls) ? 1 : 0);

@@ -201,6 +201,24 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} answers {{ $value }} requests a second with a server error"
+      - alert: HoldfastCertificateNotRenewed
+        # The gateway's margin depends on the certificate's lifetime, so a short-lived one does not always fire.
+        expr: holdfast_tls_certificate_expires_soon == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires soon and has not been renewed"
+      - alert: HoldfastCertificateExpires
+        expr: holdfast_tls_certificate_expiry_timestamp_seconds - time() < 86400 and holdfast_tls_certificate_expires_soon == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within a day, or has expired: renew it now"
+      - alert: HoldfastCertificateUnusable
+        expr: holdfast_tls_certificate_reload_failed == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its new certificate files and would not start again: see its log"
 
   - name: holdfast-relays
     interval: 5s

@@ -9,6 +9,9 @@ scrape_configs:
     static_configs:
       - targets: ["10.0.0.1:7201", "10.0.0.2:7201", "10.0.0.3:7201"]
   - job_name: holdfast-gateway # listen-monitoring of each holdfast-gateway
+    # If the gateways serve HTTPS, with a name from their certificate:
+    # scheme: https
+    # tls_config: {server_name: shop.example}
     static_configs:
       - targets: ["10.0.0.1:8082", "10.0.0.2:8082"]
   - job_name: holdfast-relay # listen of each holdfast-relay

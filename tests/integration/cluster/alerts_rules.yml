@@ -205,3 +205,36 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations: {summary: "The backup is 5m 0s old: see the log of the backup service"}
+  - name: certificates that are not renewed
+    interval: 1m
+    input_series:
+      # a expires after 24 hours and 15 minutes. b lives for only 10 hours, and its renewal is not due yet.
+      - {series: 'holdfast_tls_certificate_expiry_timestamp_seconds{instance="a"}', values: '87300x20'}
+      - {series: 'holdfast_tls_certificate_expires_soon{instance="a"}', values: '1x20'}
+      - {series: 'holdfast_tls_certificate_expiry_timestamp_seconds{instance="b"}', values: '36000x20'}
+      - {series: 'holdfast_tls_certificate_expires_soon{instance="b"}', values: '0x20'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: HoldfastCertificateNotRenewed, exp_alerts: []}
+      - eval_time: 11m
+        alertname: HoldfastCertificateNotRenewed
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations: {summary: "The certificate of a expires soon and has not been renewed"}
+      - {eval_time: 14m, alertname: HoldfastCertificateExpires, exp_alerts: []}
+      - eval_time: 16m
+        alertname: HoldfastCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations: {summary: "The certificate of a expires within a day, or has expired: renew it now"}
+  - name: the files of one certificate are wrong for a moment, and those of another stay wrong
+    interval: 5s
+    input_series:
+      - {series: 'holdfast_tls_certificate_reload_failed{instance="a"}', values: '0x12 1x6 0x100'}
+      - {series: 'holdfast_tls_certificate_reload_failed{instance="b"}', values: '0x12 1x106'}
+    alert_rule_test:
+      - {eval_time: 90s, alertname: HoldfastCertificateUnusable, exp_alerts: []}
+      - eval_time: 7m
+        alertname: HoldfastCertificateUnusable
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: b}
+            exp_annotations: {summary: "b cannot use its new certificate files and would not start again: see its log"}

@@ -21,6 +21,9 @@ foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_tokens', 'gateway_
     suite: ['main', 'threads'], timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
 endforeach
 
+test('gateway_https', find_program('python3'), args: [files('gateway_https.py'), holdfast_gateway, holdfastd],
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+
 # They measure memory and time, which thread sanitizers change.
 foreach name : ['gateway_shares', 'gateway_hot_sales', 'gateway_refuses']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],

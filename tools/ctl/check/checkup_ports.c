@@ -82,11 +82,14 @@ static void judge_address(struct checkup *c, const struct checkup_program *p, co
     }
     const struct listener l = {host, port};
     int error = 0;
-    if (port != 0 && !checkup_run_as(p->user, look, &l, &error, sizeof error)) {
+    /* Only the gateway's unit has CAP_NET_BIND_SERVICE, which its user alone lacks. */
+    const struct passwd *user = strcmp(p->name, "holdfast-gateway") == 0 ? NULL : p->user;
+    if (port != 0 && !checkup_run_as(user, look, &l, &error, sizeof error)) {
         error = EPERM;
     }
-    if (error == EACCES) { /* the services have no capabilities */
-        snprintf(cure, sizeof cure, "a port above 1023 for %s, with a proxy in front", option);
+    if (error == EACCES) {
+        snprintf(cure, sizeof cure, "a port above 1023 for %s%s", option,
+                 geteuid() != 0 ? ", or sudo holdfastctl check if it runs as a service" : "");
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s may not listen at %s", p->name, address);
     } else if (error == EADDRINUSE) {
         judge_holder(c, p, option, address, &l);
@@ -121,8 +124,9 @@ static void judge_member(struct checkup *c, const struct checkup_program *node)
 
 void checkup_ports(struct checkup *c, const struct checkup_program *p)
 {
-    static const char *const options[] = {"listen-raft", "listen-node", "listen-http", "listen",
-                                          "listen-admin"};
+    static const char *const options[] = {"listen-raft",    "listen-node",  "listen-http",
+                                          "listen",         "listen-admin", "listen-monitoring",
+                                          "listen-redirect"};
     for (size_t i = 0; i < ARRAY_COUNT(options); i++) {
         const char *address = checkup_value(p, options[i]);
         if (address != NULL && strcmp(address, "off") != 0) {

@@ -16,6 +16,7 @@
 
 #define SUBJECT       "configuration"
 #define ANSWER_SIZE   65536
+#define MESSAGE_SIZE  512
 #define SERVICE_FILES "/etc/holdfast/"
 
 /* The file and the user are those of its systemd unit; the places are beside holdfastctl, and in a build directory. */
@@ -59,7 +60,8 @@ static void forget_environment(void)
     }
 }
 
-static void ask(const char *path, const char *file, const struct passwd *user, struct answer *a)
+static void ask(const char *path, const char *file, const struct passwd *user, bool is_gateway,
+                struct answer *a)
 {
     int out = memfd_create("out", MFD_CLOEXEC), error = memfd_create("error", MFD_CLOEXEC);
     int status = -1;
@@ -68,7 +70,9 @@ static void ask(const char *path, const char *file, const struct passwd *user, s
         if (checkup_become(user) && dup2(out, STDOUT_FILENO) >= 0 &&
             dup2(error, STDERR_FILENO) >= 0) {
             forget_environment();
-            execl(path, path, "--config", file, "--check-config", (char *)NULL);
+            /* A gateway reports on its certificate in the log, which its file may silence. */
+            execl(path, path, "--config", file, "--check-config",
+                  is_gateway ? "--log-level=info" : (char *)NULL, (char *)NULL);
         }
         _exit(127);
     }
@@ -115,6 +119,30 @@ static char *first_line(char *error, const char *program)
                                                                     : error;
 }
 
+/* Removes the line of the log whose message begins like this, and copies that message; it is empty if there is none. */
+static void take_message(char *log, const char *beginning, char message[static MESSAGE_SIZE])
+{
+    char *found = strstr(log, beginning);
+    message[0] = '\0';
+    if (found == NULL) {
+        return;
+    }
+    char *before = memrchr(log, '\n', (size_t)(found - log)), *next = strchrnul(found, '\n');
+    snprintf(message, MESSAGE_SIZE, "%.*s", (int)(next - found), found);
+    next += *next == '\n' ? 1 : 0;
+    memmove(before != NULL ? before + 1 : log, next, strlen(next) + 1);
+}
+
+static void report_certificate(struct checkup *c, const char *loaded, const char *expiring)
+{
+    if (expiring[0] != '\0') {
+        checkup_tell(c, VERDICT_WARNING, "certificate", "renew it; see docs/operations/https.md",
+                     "%s", expiring);
+    } else if (loaded[0] != '\0') {
+        checkup_tell(c, VERDICT_OK, "certificate", NULL, "holdfast-gateway %s", loaded);
+    }
+}
+
 /* False: the program does not take the file, and that was not told because of `quiet`. */
 static bool look_at(struct checkup *c, const struct program *p, const char *file, bool quiet)
 {
@@ -133,7 +161,10 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
         *kept = *user;
         kept->pw_name = ctl_lend(p->user);
     }
-    ask(path, file, kept, &a);
+    ask(path, file, kept, strcmp(p->name, "holdfast-gateway") == 0, &a);
+    char loaded[MESSAGE_SIZE], expiring[MESSAGE_SIZE];
+    take_message(a.error, "loaded the TLS certificate ", loaded);
+    take_message(a.error, "the TLS certificate expire", expiring);
     if (a.status != 0 && quiet) {
         free(kept);
         return false;
@@ -160,6 +191,7 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
                      p->name, first_line(a.error, p->name));
     }
     checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s accepts %s", p->name, file);
+    report_certificate(c, loaded, expiring);
     if (c->programs_count < CHECKUP_PROGRAMS_MAX) {
         c->programs[c->programs_count++] =
             (struct checkup_program){p->name, file, kept, read_values(a.out)};
