@@ -50,14 +50,14 @@ class Sizes:
 class Cluster:
     """A local cluster by holdfastctl demo."""
 
-    def __init__(self, build, *options, orders_max=4000000, encrypted=True):
+    def __init__(self, build, *options, orders_max=4000000, encrypted=True, settle=True):
         self.ctl = build / "tools/ctl/holdfastctl"
         self.bench = build / "tools/bench/holdfast-bench"
         self.dir = tempfile.mkdtemp(prefix="holdfast-measure.", dir="/var/tmp")
         os.chmod(self.dir, 0o711)
         # Without PostgreSQL events stay: room for those of all runs, each order keeps two places.
         config = pathlib.Path(self.dir, "node.conf")
-        config.write_text(f"events-max = 16000000\norders-max = {orders_max}\n")
+        config.write_text(f"events-max = {max(16000000, 2 * orders_max)}\norders-max = {orders_max}\n")
         if not encrypted:  # a demo that finds a cluster key uses it
             os.mkdir(f"{self.dir}/secrets", 0o700)
             key = pathlib.Path(self.dir, "secrets/cluster-key")
@@ -68,7 +68,7 @@ class Cluster:
         self.demo("up", "--node-config", config, *["--no-backup"] * ("--no-backup" in usage), *options)
         self.state = json.loads(pathlib.Path(self.dir, "demo.json").read_text())
         self.encrypted = os.path.exists(f"{self.dir}/secrets/root.key")  # the demos of earlier releases are not
-        time.sleep(Sizes.settle_seconds)
+        time.sleep(Sizes.settle_seconds * settle)
 
     def demo(self, command, *options):
         subprocess.run([self.ctl, "demo", command, "--dir", self.dir, *options], check=True, stdout=subprocess.DEVNULL,
@@ -107,6 +107,14 @@ class Cluster:
             self.control("cluster", "format", "raise", "--to", newest, "--yes")
             self.control("cluster", "database", "none", "--yes")
 
+    def placed(self, sale):
+        """The number of orders that the cluster has for a sale."""
+        request = urllib.request.Request(f"{self.state['addresses']['admin_url']}/v1/sales/{sale}",
+                                         headers={"Authorization": "Bearer " + self.secret("admin_key_file")})
+        with urllib.request.urlopen(request, timeout=20) as answer:
+            return json.load(answer)["orders_placed"]
+
+    @functools.cache
     def secret(self, name):
         return pathlib.Path(self.state["secrets"][name]).read_text().strip()
 

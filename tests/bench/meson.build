@@ -13,6 +13,8 @@ benches += executable('checkpoint_bench', 'checkpoint_bench.c', dependencies: [s
 benches += executable('log_bench', 'log_bench.c', dependencies: [raft_dep, libsodium, libuv, threads])
 # What checking a user token costs.
 benches += executable('token_bench', 'token_bench.c', dependencies: [gateway_dep])
+# The load generator of whole_path.py.
+benches += executable('http_load', 'http_load.c', dependencies: [bench_dep])
 
 # Each command of docs/reference/benchmarks.md. One part: tests/bench/short_runs.py BUILD peers
 benchmarked = [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, benches]

@@ -142,13 +142,13 @@ class Address(str):
 
 
 @contextlib.contextmanager
-def nginx_server(config=NGINX, **values):
+def nginx_server(config=NGINX, scheme="http", **values):
     with folder() as d:
         (port,) = free_ports(1)
         (d / "nginx.conf").write_text(config.format(d=d, port=port, **values))
         with running("nginx", "-c", d / "nginx.conf") as server:
             wait_port(port)
-            yield Address(f"http://127.0.0.1:{port}", server.pid)
+            yield Address(f"{scheme}://127.0.0.1:{port}", server.pid)
 
 
 def nginx(seconds, connections=64):
@@ -174,14 +174,14 @@ class Redis:
 
 
 @contextlib.contextmanager
-def redis_server() -> Iterator[Redis]:
+def redis_server(script: str = LUA) -> Iterator[Redis]:
     with folder() as d:
         (port,) = free_ports(1)
         with running("redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", d, "--appendonly", "yes",
                      "--appendfsync", "everysec", "--save", "") as server:
             wait_port(port)
             found = Redis(port, server.pid)
-            found.script = found.ask("script", "load", LUA)
+            found.script = found.ask("script", "load", script)
             yield found
 
 

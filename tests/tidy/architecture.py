@@ -56,7 +56,7 @@ LIBRARY_HEADERS = {
     "nats/nats.h": {"relay"},
     "microhttpd.h": {"net"},
     "llhttp.h": {"gateway", "tools", "tests"},
-    "openssl/ssl.h": {"gateway", "net", "tests"},
+    "openssl/ssl.h": {"gateway", "net", "tools", "tests"},
     "uv.h": {"net", "raft", "storage", "server", "gateway", "tools", "tests"},
 }
 FOLDER_SOURCES_MAX = 40

@@ -4,6 +4,7 @@ bench_lib = static_library('bench',
   'gateways.c',
   'http/http_client.c',
   'http/http_reply.c',
+  'http/http_tls.c',
   'http/listeners.c',
   'load.c',
   'load_check.c',
@@ -16,9 +17,9 @@ bench_lib = static_library('bench',
   'usage.c',
   'user_tokens.c',
   'rush/witness.c',
-  include_directories: root_inc, dependencies: [base, proto, net, libuv, libjansson, libsodium])
+  include_directories: root_inc, dependencies: [base, proto, net, libuv, libjansson, libsodium, libssl, libcrypto])
 bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_inc,
-  dependencies: [base, proto, net, libuv, libjansson, libsodium])
+  dependencies: [base, proto, net, libuv, libjansson, libsodium, libssl, libcrypto])
 holdfast_bench = executable('holdfast-bench', commit_of_build,
   'sale/buyer.c', 'draw/draw.c', 'draw/draw_check.c', 'draw/draw_crowd.c', 'draw/draw_stage.c', 'failover.c', 'main.c', 'orders.c',
   'page.c', 'pages.c', 'rush/rush.c', 'rush/rush_check.c', 'rush/rush_person.c', 'rush/rush_report.c',

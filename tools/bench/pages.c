@@ -86,8 +86,7 @@ static int prepare(struct pages *all)
     user_tokens_close(&tokens);
     snprintf(path, sizeof path, "/v1/sales/%s/events", all->catalog.sale);
     all->listeners =
-        listeners_create(all->target.loop, http_client_address(all->client),
-                         http_client_host(all->client), path, (unsigned)o->listeners, all->open_ns);
+        listeners_create(all->target.loop, all->client, path, (unsigned)o->listeners, all->open_ns);
     report_tell(&all->report, "%d pages open, and %d programs listen; the sale opens in %.1f s",
                 (int)o->pages, (int)o->listeners,
                 (double)(all->open_ns - clock_monotonic_ns()) / 1e9);

@@ -299,7 +299,7 @@ static void test_urls(void **state)
 {
     struct fixture *f = *state;
     static const char *const bad[] = {
-        "",        "127.0.0.1:80",          "https://127.0.0.1",
+        "",        "127.0.0.1:80",          "ftp://127.0.0.1",
         "http://", "http://127.0.0.1/path", "http://127.0.0.1:notaport"};
     for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         assert_null(http_client_create(&f->loop, bad[i], 1, 1000));

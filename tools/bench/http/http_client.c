@@ -8,10 +8,11 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "net/link/address.h"
+#include "tools/bench/http/http_tls.h"
 #include "tools/bench/loop.h"
 
-#define READ_SIZE_MIN     4096U /* room offered to each read: an order's answer fits many times */
-#define SWEEP_INTERVAL_MS 20    /* how late a timeout may be noticed */
+#define READ_SIZE         65536
+#define SWEEP_INTERVAL_MS 20 /* how late a timeout may be noticed */
 #define HOST_SIZE_MAX     256
 
 enum connection_state {
@@ -31,8 +32,9 @@ struct http_connection {
     bool writing;                   /* the kernel did not take the whole request at once */
     struct http_exchange *exchange; /* CONNECTING (may be NULL) and BUSY */
     struct http_reply reply;
-    char *in;
-    size_t in_size, in_capacity;
+    struct http_tls *tls;               /* NULL for http:// */
+    struct text in;                     /* the response so far */
+    struct text out;                    /* encrypted bytes to send */
     STAILQ_ENTRY(http_connection) next; /* of `idle` */
 };
 
@@ -41,6 +43,7 @@ struct http_client {
     struct sockaddr_storage address;
     unsigned addresses; /* of our own; 0: the kernel chooses */
     char host[HOST_SIZE_MAX];
+    char tls_name[ADDRESS_HOST_SIZE]; /* what the certificate must name; empty for http:// */
     uint64_t timeout_ns;
     uv_timer_t sweep;
     bool sweeping, destroying;
@@ -66,6 +69,11 @@ const char *http_client_host(const struct http_client *c)
 unsigned http_client_in_flight(const struct http_client *c)
 {
     return c->in_flight;
+}
+
+const char *http_client_tls_name(const struct http_client *c)
+{
+    return c->tls_name[0] != '\0' ? c->tls_name : NULL;
 }
 
 static struct http_connection *idle_pop(struct http_client *c)
@@ -110,6 +118,9 @@ static void connection_release(struct http_connection *k)
 static void connection_close_cb(uv_handle_t *handle)
 {
     struct http_connection *k = handle->data;
+    http_tls_destroy(k->tls);
+    k->tls = NULL;
+    text_clear(&k->out);
     k->state = CONNECTION_CLOSED;
     k->client->open--;
     connection_release(k);
@@ -135,50 +146,82 @@ static void connection_fail(struct http_connection *k, enum http_failure failure
 
 static void connection_alloc_cb(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
+    (void)handle;
     (void)suggested;
-    struct http_connection *k = handle->data;
-    if (k->in_capacity - k->in_size < READ_SIZE_MIN) {
-        k->in_capacity = k->in_capacity == 0 ? (size_t)READ_SIZE_MIN * 2 : k->in_capacity * 2;
-        k->in = check_realloc(k->in, k->in_capacity);
-    }
-    buf->base = k->in + k->in_size;
-    buf->len = k->in_capacity - k->in_size;
+    static char shared[READ_SIZE]; /* connection_read_cb keeps nothing in it */
+    *buf = uv_buf_init(shared, sizeof shared);
 }
 
-static void connection_read_cb(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
+static void connection_established(struct http_connection *k);
+
+/* Sends a flight of the handshake, which always fits into the empty buffer of a new socket. */
+static bool connection_send_flight(struct http_connection *k)
 {
-    (void)buf;
-    struct http_connection *k = stream->data;
-    if (nread == 0) {
-        return;
+    uv_buf_t buf = {.base = k->out.data, .len = k->out.len};
+    bool sent = buf.len == 0 || uv_try_write((uv_stream_t *)&k->tcp, &buf, 1) == (int)buf.len;
+    text_clear(&k->out);
+    return sent;
+}
+
+static void connection_continue_handshake(struct http_connection *k, struct str received)
+{
+    enum http_tls_result result = http_tls_receive(k->tls, received, &k->in, &k->out);
+    if (result == HTTP_TLS_FAILED || !connection_send_flight(k)) {
+        connection_fail(k, HTTP_UNREACHABLE);
+    } else if (result == HTTP_TLS_ESTABLISHED) {
+        connection_established(k);
     }
-    if (nread < 0) {
-        connection_fail(k, HTTP_BROKEN);
-        return;
-    }
-    k->in_size += (size_t)nread;
+}
+
+static void connection_parse(struct http_connection *k)
+{
     if (k->state != CONNECTION_BUSY) {
         connection_fail(k, HTTP_BROKEN); /* an answer to nothing */
         return;
     }
-    long size = http_reply_parse(&k->reply, k->in, k->in_size);
+    long size = http_reply_parse(&k->reply, k->in.data, k->in.len);
     if (size == 0) {
         return;
     }
-    if (size < 0 || (size_t)size != k->in_size) {
+    if (size < 0 || (size_t)size != k->in.len) {
         connection_fail(k, HTTP_MALFORMED);
         return;
     }
     struct http_exchange *x = k->exchange;
     k->exchange = NULL;
     exchange_finish(k->client, x, HTTP_ANSWERED, &k->reply);
-    k->in_size = 0;
+    text_clear(&k->in);
     if (k->reply.close || k->writing) { /* answered before the request was sent: it was refused */
         k->state = CONNECTION_CLOSING;
         uv_close((uv_handle_t *)&k->tcp, connection_close_cb);
     } else {
         k->state = CONNECTION_IDLE;
         connection_release(k);
+    }
+}
+
+static void connection_read_cb(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
+{
+    struct http_connection *k = stream->data;
+    if (nread == 0) {
+        return;
+    }
+    if (nread < 0) {
+        connection_fail(k, k->state == CONNECTION_CONNECTING ? HTTP_UNREACHABLE : HTTP_BROKEN);
+        return;
+    }
+    struct str received = {buf->base, (uint32_t)nread};
+    if (k->tls == NULL) {
+        text_append_str(&k->in, received);
+    } else if (k->state == CONNECTION_CONNECTING) {
+        connection_continue_handshake(k, received);
+        return;
+    } else if (http_tls_receive(k->tls, received, &k->in, &k->out) == HTTP_TLS_FAILED) {
+        connection_fail(k, HTTP_BROKEN);
+        return;
+    }
+    if (k->in.len > 0) { /* a session ticket is no response */
+        connection_parse(k);
     }
 }
 
@@ -195,10 +238,17 @@ static void connection_send(struct http_connection *k)
 {
     struct http_exchange *x = k->exchange;
     k->state = CONNECTION_BUSY;
-    k->in_size = 0;
+    text_clear(&k->in);
     uv_buf_t buf = {.base = (char *)(uintptr_t)x->request, .len = x->request_size};
+    if (k->tls != NULL) {
+        text_clear(&k->out);
+        if (!http_tls_send(k->tls, (struct str){x->request, (uint32_t)x->request_size}, &k->out)) {
+            return; /* the end of the socket or the deadline reports it */
+        }
+        buf = (uv_buf_t){.base = k->out.data, .len = k->out.len};
+    }
     int sent = uv_try_write((uv_stream_t *)&k->tcp, &buf, 1);
-    if (sent == (int)x->request_size) {
+    if (sent == (int)buf.len) {
         return;
     }
     /* All of it, the rest of it, or an error that the callback will tell: never from within submit.
@@ -210,6 +260,17 @@ static void connection_send(struct http_connection *k)
     k->writing = true;
     int rc = uv_write(&k->write, (uv_stream_t *)&k->tcp, &buf, 1, connection_write_cb);
     CHECK(rc == 0);
+}
+
+static void connection_established(struct http_connection *k)
+{
+    text_clear(&k->in);
+    if (k->exchange != NULL) {
+        connection_send(k);
+    } else {
+        k->state = CONNECTION_IDLE;
+        connection_release(k);
+    }
 }
 
 static void connection_connect_cb(uv_connect_t *request, int status)
@@ -224,11 +285,13 @@ static void connection_connect_cb(uv_connect_t *request, int status)
     }
     uv_tcp_nodelay(&k->tcp, 1);
     uv_read_start((uv_stream_t *)&k->tcp, connection_alloc_cb, connection_read_cb);
-    if (k->exchange != NULL) {
-        connection_send(k);
-    } else {
-        k->state = CONNECTION_IDLE;
-        connection_release(k);
+    if (k->client->tls_name[0] == '\0') {
+        connection_established(k);
+        return;
+    }
+    k->tls = http_tls_create(k->client->tls_name, &k->out);
+    if (!connection_send_flight(k)) {
+        connection_fail(k, HTTP_UNREACHABLE);
     }
 }
 
@@ -331,22 +394,23 @@ void http_client_submit(struct http_client *c, struct http_exchange *x)
     STAILQ_INSERT_TAIL(&c->waiting, x, next);
 }
 
-/* "http://host:port" or "http://host" into c->host and c->address. */
+/* "http://host:port" or "http://host", or the same with https, into c->host and c->address. */
 static int url_resolve(struct http_client *c, const char *url)
 {
-    static const char scheme[] = "http://";
+    bool encrypted = strncmp(url, "https://", strlen("https://")) == 0;
+    const char *scheme = encrypted ? "https://" : "http://";
     const char *from = url;
-    if (strncmp(from, scheme, sizeof scheme - 1) != 0) {
-        fprintf(stderr, "%s: only http:// URLs are understood\n", url);
+    if (strncmp(from, scheme, strlen(scheme)) != 0) {
+        fprintf(stderr, "%s: only http:// and https:// URLs are understood\n", url);
         return -1;
     }
-    from += sizeof scheme - 1;
+    from += strlen(scheme);
     size_t size = strlen(from);
     if (size > 0 && from[size - 1] == '/') {
         size--;
     }
     if (size == 0 || size >= sizeof c->host || memchr(from, '/', size) != NULL) {
-        fprintf(stderr, "%s: expected http://host:port and no path\n", url);
+        fprintf(stderr, "%s: expected %shost:port and no path\n", url, scheme);
         return -1;
     }
     memcpy(c->host, from, size);
@@ -354,10 +418,14 @@ static int url_resolve(struct http_client *c, const char *url)
     uint16_t port;
     const char *colon = strrchr(c->host, ':');
     bool has_port = colon != NULL && strchr(colon, ']') == NULL;
-    snprintf(whole, sizeof whole, "%s%s", c->host, has_port ? "" : ":80");
+    const char *default_port = encrypted ? ":443" : ":80";
+    snprintf(whole, sizeof whole, "%s%s", c->host, has_port ? "" : default_port);
     if (address_parse(whole, name, &port) != 0) {
         fprintf(stderr, "%s: no host and port\n", url);
         return -1;
+    }
+    if (encrypted) {
+        snprintf(c->tls_name, sizeof c->tls_name, "%s", name);
     }
     snprintf(service, sizeof service, "%u", port);
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
@@ -439,7 +507,8 @@ void http_client_destroy(struct http_client *c)
     }
     loop_close(&c->sweep);
     for (unsigned i = 0; i < c->count; i++) {
-        free(c->connections[i].in);
+        text_close(&c->connections[i].in);
+        text_close(&c->connections[i].out);
     }
     free(c->connections);
     free(c);

@@ -51,8 +51,8 @@ struct http_exchange {
 
 struct http_client;
 
-/* Prepares `connections` connections to url ("http://host:port", nothing after it); they are opened
- * when first needed. Returns NULL after saying on stderr what is wrong with the url. */
+/* Prepares `connections` connections to url ("http://host:port" or "https://host:port", nothing
+ * after it); they are opened when first needed. Returns NULL after saying on stderr what is wrong with the url. */
 struct http_client *http_client_create(uv_loop_t *loop, const char *url, unsigned connections,
                                        uint64_t timeout_ms);
 /* Closes everything and runs the loop until that is done; nothing may be in flight. Frees. */
@@ -78,6 +78,8 @@ void http_client_finish(struct http_client *c);
 
 const char *
 http_client_host(const struct http_client *c); /* "127.0.0.1:8080", for the Host header */
+/* The name that the server's certificate must have; NULL for http://. */
+const char *http_client_tls_name(const struct http_client *c);
 unsigned http_client_in_flight(const struct http_client *c); /* waiting ones included */
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "tools/bench/http/http_tls.h"
 
 #define PART_SIZE 65536
 #define KEPT_SIZE 32 /* of the end of a part: a word can be cut in two */
@@ -20,19 +21,21 @@ struct listener {
     struct listeners *all;
     uv_tcp_t tcp;
     uv_connect_t connect;
-    uv_write_t write;
-    bool closed, begun, heard;
+    struct http_tls *tls; /* NULL for http:// */
+    bool requested, closed, begun, heard;
     char kept[KEPT_SIZE];
     size_t kept_size;
 };
 
 struct listeners {
     struct listeners_account account;
+    const char *tls_name;
     struct text request;
+    struct text in, out; /* of the listener that is being served */
     struct listener *list;
     unsigned count, open; /* open: handles */
     uint64_t open_ns;
-    char part[KEPT_SIZE + PART_SIZE];
+    char part[PART_SIZE];
 };
 
 const struct listeners_account *listeners_account(const struct listeners *l)
@@ -43,6 +46,7 @@ const struct listeners_account *listeners_account(const struct listeners *l)
 static void close_cb(uv_handle_t *handle)
 {
     struct listener *l = handle->data;
+    http_tls_destroy(l->tls);
     l->all->open--;
 }
 
@@ -59,7 +63,7 @@ static void alloc_cb(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 {
     (void)suggested;
     struct listener *l = handle->data;
-    *buf = uv_buf_init(l->all->part + KEPT_SIZE, PART_SIZE);
+    *buf = uv_buf_init(l->all->part, PART_SIZE);
 }
 
 /* How often a word ends in text[from..size). */
@@ -73,26 +77,64 @@ static unsigned count_words(const char *text, size_t size, size_t from, const ch
     return n;
 }
 
+/* Sends all->out, and then the request if it is due. Both always fit into the socket's buffer. */
+static bool flush(struct listener *l, bool established)
+{
+    struct listeners *all = l->all;
+    bool good = true;
+    if (established && !l->requested) {
+        struct str request = {all->request.data, (uint32_t)all->request.len};
+        l->requested = true;
+        if (l->tls != NULL) {
+            good = http_tls_send(l->tls, request, &all->out);
+        } else {
+            text_append_str(&all->out, request);
+        }
+    }
+    uv_buf_t buf = uv_buf_init(all->out.data, (unsigned)all->out.len);
+    good = good && (buf.len == 0 || uv_try_write((uv_stream_t *)&l->tcp, &buf, 1) == (int)buf.len);
+    text_clear(&all->out);
+    return good;
+}
+
+/* Leaves in all->in what was kept, followed by the new part. */
+static bool receive(struct listener *l, struct str received)
+{
+    struct listeners *all = l->all;
+    text_clear(&all->in);
+    text_append(&all->in, l->kept, l->kept_size);
+    if (l->tls == NULL) {
+        text_append_str(&all->in, received);
+        return true;
+    }
+    enum http_tls_result result = http_tls_receive(l->tls, received, &all->in, &all->out);
+    return flush(l, result == HTTP_TLS_ESTABLISHED) && result != HTTP_TLS_FAILED;
+}
+
 static void read_cb(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
 {
     struct listener *l = stream->data;
     struct listeners *all = l->all;
-    if (nread < 0) {
+    if (nread == 0) {
+        return;
+    }
+    if (nread < 0 || !receive(l, (struct str){buf->base, (uint32_t)nread})) {
         end(l);
         return;
     }
-    if (!l->begun && nread > 0) {
-        if ((size_t)nread < sizeof OK || memcmp(buf->base, OK, sizeof OK - 1) != 0) {
+    const char *text = all->in.data;
+    size_t size = all->in.len;
+    if (size == l->kept_size) {
+        return;
+    }
+    if (!l->begun) {
+        if (size < sizeof OK || memcmp(text, OK, sizeof OK - 1) != 0) {
             end(l);
             return;
         }
         l->begun = true;
         all->account.listening++;
     }
-    /* What was kept stands right before the new part. */
-    char *text = buf->base - l->kept_size;
-    size_t size = l->kept_size + (size_t)nread;
-    memcpy(text, l->kept, l->kept_size);
     all->account.events += count_words(text, size, l->kept_size, EVENT);
     if (!l->heard && count_words(text, size, l->kept_size, OPEN) > 0) {
         uint64_t now = clock_monotonic_ns();
@@ -104,12 +146,6 @@ static void read_cb(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
     memcpy(l->kept, text + size - l->kept_size, l->kept_size);
 }
 
-static void write_cb(uv_write_t *request, int status)
-{
-    (void)request;
-    (void)status; /* reading tells */
-}
-
 static void connect_cb(uv_connect_t *request, int status)
 {
     struct listener *l = request->data;
@@ -119,19 +155,23 @@ static void connect_cb(uv_connect_t *request, int status)
         }
         return;
     }
-    uv_buf_t buf = uv_buf_init(l->all->request.data, (unsigned)l->all->request.len);
     uv_read_start((uv_stream_t *)&l->tcp, alloc_cb, read_cb);
-    CHECK(uv_write(&l->write, (uv_stream_t *)&l->tcp, &buf, 1, write_cb) == 0);
+    if (l->all->tls_name != NULL) {
+        l->tls = http_tls_create(l->all->tls_name, &l->all->out);
+    }
+    if (!flush(l, l->tls == NULL)) {
+        end(l);
+    }
 }
 
-struct listeners *listeners_create(uv_loop_t *loop, const struct sockaddr *address,
-                                   const char *host, const char *path, unsigned count,
-                                   uint64_t open_ns)
+struct listeners *listeners_create(uv_loop_t *loop, const struct http_client *client,
+                                   const char *path, unsigned count, uint64_t open_ns)
 {
     struct listeners *all = check_calloc(1, sizeof *all);
     histogram_init(&all->account.heard);
     text_appendf(&all->request, "GET %s HTTP/1.1\r\nHost: %s\r\nAccept: text/event-stream\r\n\r\n",
-                 path, host);
+                 path, http_client_host(client));
+    all->tls_name = http_client_tls_name(client);
     all->list = calloc(count, sizeof *all->list);
     CHECK(all->list != NULL || count == 0);
     all->count = count;
@@ -142,7 +182,7 @@ struct listeners *listeners_create(uv_loop_t *loop, const struct sockaddr *addre
         CHECK(uv_tcp_init(loop, &l->tcp) == 0);
         l->tcp.data = l->connect.data = l;
         all->open++;
-        if (uv_tcp_connect(&l->connect, &l->tcp, address, connect_cb) != 0) {
+        if (uv_tcp_connect(&l->connect, &l->tcp, http_client_address(client), connect_cb) != 0) {
             end(l);
         }
     }
@@ -158,6 +198,8 @@ void listeners_destroy(struct listeners *l)
         uv_run(l->list[0].tcp.loop, UV_RUN_ONCE);
     }
     text_close(&l->request);
+    text_close(&l->in);
+    text_close(&l->out);
     free(l->list);
     free(l);
 }

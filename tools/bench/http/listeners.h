@@ -6,10 +6,10 @@
 #ifndef TOOLS_BENCH_LISTENERS_H
 #define TOOLS_BENCH_LISTENERS_H
 
-#include <sys/socket.h>
 #include <uv.h>
 
 #include "base/histogram.h"
+#include "tools/bench/http/http_client.h"
 
 struct listeners;
 
@@ -20,10 +20,9 @@ struct listeners_account {
     struct histogram heard; /* ns from open_ns until they did */
 };
 
-/* Opens `count` streams. path: of the events; host: for the header. */
-struct listeners *listeners_create(uv_loop_t *loop, const struct sockaddr *address,
-                                   const char *host, const char *path, unsigned count,
-                                   uint64_t open_ns);
+/* Opens `count` streams to the server of `client`. path: of the events. */
+struct listeners *listeners_create(uv_loop_t *loop, const struct http_client *client,
+                                   const char *path, unsigned count, uint64_t open_ns);
 const struct listeners_account *listeners_account(const struct listeners *l);
 /* Closes all and runs the loop until that is done. Frees. */
 void listeners_destroy(struct listeners *l);
