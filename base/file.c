@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/file_tape.h"
 
 int file_sync(const char *path)
 {
@@ -58,6 +59,9 @@ bool file_find(const char *const *places, char *to, size_t size)
 
 ssize_t file_read(const char *path, char *to, size_t size)
 {
+    if (file_tape_is_replaying()) {
+        return file_tape_next(to, size);
+    }
     FILE *f = fopen(path, "re");
     if (f == NULL) {
         return -1;
@@ -66,6 +70,9 @@ ssize_t file_read(const char *path, char *to, size_t size)
     int wrong = ferror(f) != 0 ? errno : got == size ? EFBIG : 0;
     fclose(f);
     to[wrong == 0 ? got : 0] = '\0';
+    if (wrong == 0) {
+        file_tape_add(to, got);
+    }
     errno = wrong;
     return wrong == 0 ? (ssize_t)got : -1;
 }

@@ -7,8 +7,10 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "gateway/pages/server/pages.h"
-#include "gateway/process/serve.h"
 #include "gateway/process/settings.h"
+#include "gateway/process/shares.h"
+#include "gateway/process/single.h"
+#include "gateway/process/supervisor.h"
 
 int main(int argc, char **argv)
 {
@@ -38,6 +40,12 @@ int main(int argc, char **argv)
                       "must be error, warn, info or debug");
         return 2;
     }
+    unsigned workers = shares_count_workers();
+    if (workers == 0) {
+        option_refuse(&gateway_options, &given.workers, given.workers,
+                      "must be a number from 1 to 64, or auto");
+        return 2;
+    }
     log_init("holdfast-gateway", level);
     CHECK(sodium_init() >= 0);
     if (pages_set_time_zone(given.time_zone) != 0) {
@@ -48,5 +56,10 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     signal(SIGHUP, SIG_IGN); /* until there is something to reload */
-    return serve();
+    if (!settings_load()) {
+        return 1;
+    }
+    shares_prepare(workers);
+    settings_log_starting();
+    return workers == 1 ? single_run() : supervisor_run(workers);
 }

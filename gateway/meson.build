@@ -66,6 +66,7 @@ gateway_lib = static_library('gateway',
   'api/upstream/author.c',
   'api/request/body.c',
   'api/sales/buyer_state.c',
+  'api/monitor/board.c',
   'api/monitor/change_log.c',
   'api/upstream/cluster_watch.c',
   'api/sales/checkout.c',
@@ -150,7 +151,14 @@ gateway_dep = declare_dependency(link_with: gateway_lib, include_directories: ro
   dependencies: [gateway_http_dep, proto_json, libsodium, libcrypto, libjansson, libxxhash, zlib])
 
 holdfast_gateway = executable('holdfast-gateway', 'main.c',
+  'process/channel.c',
+  'process/dispatch.c',
   'process/options.c',
+  'process/pool.c',
   'process/serve.c',
   'process/settings.c',
+  'process/shares.c',
+  'process/single.c',
+  'process/supervisor.c',
+  'process/worker.c',
   commit_of_build, dependencies: [gateway_dep], install: true)

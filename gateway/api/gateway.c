@@ -186,17 +186,22 @@ static const struct http_callbacks callbacks = {
     .overload_answer = {overload_answer, sizeof overload_answer - 1},
 };
 
-void gateway_start(struct gateway *g)
+const char *listener_kind_name(enum listener_kind kind)
 {
     static const char *const names[LISTENERS] = {"public", "admin", "monitoring", "redirect"};
+    return names[kind];
+}
+
+void gateway_start(struct gateway *g)
+{
     uint64_t random;
     randombytes_buf(&random, sizeof random);
     snprintf(g->request_id_prefix, sizeof g->request_id_prefix, "%016llx",
              (unsigned long long)random);
-    for (unsigned i = 0; i < ARRAY_COUNT(names); i++) {
+    for (unsigned i = 0; i < LISTENERS; i++) {
         g->listeners[i].server = &g->http;
         g->listeners[i].number = i;
-        g->listeners[i].name = names[i];
+        g->listeners[i].name = listener_kind_name((enum listener_kind)i);
     }
     g->owns_shared = g->shared == NULL;
     if (g->owns_shared) {

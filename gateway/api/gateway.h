@@ -20,6 +20,7 @@
 #include "proto/command/reply.h"
 
 struct access_log;
+struct board;
 struct claims;
 struct client;
 struct cluster_watch;
@@ -38,6 +39,8 @@ enum listener_kind {
     LISTENER_REDIRECT,
     LISTENERS
 };
+
+const char *listener_kind_name(enum listener_kind kind); /* "admin" */
 
 /* What became of a payment event. */
 enum payment_outcome {
@@ -99,6 +102,7 @@ struct gateway {
     char request_id_prefix[17];
     uint64_t request_id_next;
 
+    struct board *board; /* set by the owner of several workers; otherwise gateway_start makes it */
     struct route_stats *stats; /* by route, one more for what met none */
     uint64_t idempotency_replays, orders[RESULT_MAX + 1];
     uint64_t refused_early;              /* of these: early_refusal.h */

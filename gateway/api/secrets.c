@@ -140,43 +140,10 @@ void secrets_close(struct secrets *s)
     sodium_memzero(s, sizeof *s);
 }
 
-/* ---- keys that change ---- */
-
-#define LOOK_MS 2000
-
-static void changed_cb(uv_fs_poll_t *poll, int status, const uv_stat_t *before,
-                       const uv_stat_t *now)
+void secrets_use_jwks(struct gateway *g, struct secrets *s)
 {
-    struct jwks_watch *w = poll->data;
-    (void)before;
-    (void)now;
-    if (status != 0) {
-        log_warn("%s: %s; the keys that were read stay in force", w->path, uv_strerror(status));
-        return;
-    }
-    struct jwks *next = jwks_read(w->path);
-    if (next == NULL) {
-        log_warn("the keys that were read before stay in force");
-        return;
-    }
-    jwks_free(w->gateway->tokens.jwks);
-    w->gateway->tokens.jwks = next;
-    forget_callers(w->gateway);
-    log_info("keys of user tokens have changed file=%s keys=%zu", w->path, jwks_count(next));
-}
-
-void jwks_watch_start(struct jwks_watch *w, struct gateway *g)
-{
-    CHECK(uv_fs_poll_init(g->http.loop, &w->poll) == 0);
-    w->poll.data = w;
-    w->gateway = g;
-}
-
-void jwks_watch_set(struct jwks_watch *w, const char *path)
-{
-    uv_fs_poll_stop(&w->poll);
-    w->path = path;
-    if (path != NULL) {
-        CHECK(uv_fs_poll_start(&w->poll, changed_cb, path, LOOK_MS) == 0);
-    }
+    jwks_free(g->tokens.jwks);
+    g->tokens.jwks = s->tokens.jwks;
+    s->tokens.jwks = NULL;
+    forget_callers(g);
 }

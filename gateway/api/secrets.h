@@ -34,15 +34,7 @@ void secrets_use(struct gateway *g, struct secrets *s);
 /* Forgets what was read, and was not used. */
 void secrets_close(struct secrets *s);
 
-/* Reads the identity provider's keys again whenever their file changes, until the loop's handles are
- * closed. A file that cannot be used changes nothing. */
-struct jwks_watch {
-    uv_fs_poll_t poll;
-    struct gateway *gateway;
-    const char *path; /* NULL: none */
-};
-void jwks_watch_start(struct jwks_watch *w, struct gateway *g);
-/* path NULL: no file. */
-void jwks_watch_set(struct jwks_watch *w, const char *path);
+/* As secrets_use, for the identity provider's keys alone. */
+void secrets_use_jwks(struct gateway *g, struct secrets *s);
 
 #endif

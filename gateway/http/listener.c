@@ -11,13 +11,18 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/log.h"
 #include "gateway/http/connection.h"
 #include "net/link/address.h"
 
-#define LISTEN_BACKLOG 1024
+union address {
+    struct sockaddr any;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+};
 
 static void accept_cb(uv_stream_t *server, int status)
 {
@@ -32,66 +37,71 @@ static void accept_cb(uv_stream_t *server, int status)
     }
 }
 
-/* The port it listens at. */
-static unsigned port_of(const struct listener *l)
+static union address address_of(int socket)
 {
-    struct sockaddr_storage name;
-    int size = sizeof name;
-    if (uv_tcp_getsockname(&l->tcp, (struct sockaddr *)&name, &size) != 0) {
-        return 0;
-    }
-    /* The port stands at the same place in both families. */
-    const struct sockaddr_in *in = (const struct sockaddr_in *)(const void *)&name;
-    return (unsigned)((in->sin_port & 0xFF) << 8 | in->sin_port >> 8);
+    union address at = {.v6 = {0}};
+    socklen_t size = sizeof at;
+    CHECK(getsockname(socket, &at.any, &size) == 0);
+    return at;
 }
 
-static int share_port(struct listener *l)
+unsigned listener_port(int socket)
 {
-    int fd, on = 1;
-    int result = uv_fileno((uv_handle_t *)&l->tcp, &fd);
-    if (result == 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0) {
-        result = -errno;
-    }
-    return result;
+    union address at = address_of(socket);
+    return ntohs(at.any.sa_family == AF_INET ? at.v4.sin_port : at.v6.sin6_port);
 }
 
-int listener_open(struct listener *l, const char *address)
+void listener_announce(int socket, const char *name)
 {
     char host[ADDRESS_HOST_SIZE];
+    union address at = address_of(socket);
+    CHECK(uv_ip_name(&at.any, host, sizeof host) == 0);
+    log_info("listening kind=%s address=%s port=%u", name, host, listener_port(socket));
+}
+
+static bool set_option(int socket, int level, int name, int value)
+{
+    return setsockopt(socket, level, name, &value, sizeof value) == 0;
+}
+
+int listener_bind(const char *address, bool shared)
+{
+    char host[ADDRESS_HOST_SIZE], why[256];
     uint16_t port;
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-    } at;
-    char why[256];
+    union address at;
     if (address_resolve(address, host, &port, why, sizeof why) != 0) {
         log_error("cannot listen: %s", why);
         return -1;
     }
     CHECK(uv_ip4_addr(host, port, &at.v4) == 0 || uv_ip6_addr(host, port, &at.v6) == 0);
-    int result = uv_tcp_init_ex(l->server->loop, &l->tcp, at.any.sa_family);
-    if (result != 0) {
-        log_error("cannot listen at %s: %s", address, uv_strerror(result));
+    bool v6 = at.any.sa_family == AF_INET6;
+    int fd = socket(at.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+        (!shared || set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1)) &&
+        (!v6 || set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0)) &&
+        bind(fd, &at.any, v6 ? sizeof at.v6 : sizeof at.v4) == 0 &&
+        listen(fd, LISTEN_BACKLOG) == 0) {
+        return fd;
+    }
+    log_error("cannot listen at %s: %s", address, uv_strerror(-errno));
+    if (fd >= 0) {
+        close(fd);
+    }
+    return -1;
+}
+
+int listener_open(struct listener *l, const char *address)
+{
+    int fd = listener_bind(address, l->shared);
+    if (fd < 0) {
         return -1;
     }
+    CHECK(uv_tcp_init(l->server->loop, &l->tcp) == 0 && uv_tcp_open(&l->tcp, fd) == 0);
+    CHECK(uv_listen((uv_stream_t *)&l->tcp, LISTEN_BACKLOG, accept_cb) == 0);
     l->tcp.data = l;
     l->open = true;
-    result = l->shared ? share_port(l) : 0;
-    if (result == 0) {
-        result = uv_tcp_bind(&l->tcp, &at.any, 0);
-    }
-    if (result == 0) {
-        result = uv_listen((uv_stream_t *)&l->tcp, LISTEN_BACKLOG, accept_cb);
-    }
-    if (result != 0) {
-        log_error("cannot listen at %s: %s", address, uv_strerror(result));
-        l->open = false;
-        uv_close((uv_handle_t *)&l->tcp, NULL);
-        return -1;
-    }
-    l->port = port_of(l);
-    log_info("listening kind=%s address=%s port=%u", l->name, host, l->port);
+    l->port = listener_port(fd);
+    listener_announce(fd, l->name);
     return 0;
 }
 

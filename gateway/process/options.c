@@ -31,6 +31,8 @@ static const struct option table[] = {
     {"reuse-port", 0, OPTION_FLAG, &given.reuse_port, NULL, NULL,
      "share the port of --listen with other gateways on this host; all of them need this option", 0,
      0},
+    {"workers", 0, OPTION_TEXT, &given.workers, "1", "N",
+     "number of processes that serve requests, at most 64; auto means one per CPU", 0, 0},
     {"nodes", 'n', OPTION_LIST, &given.nodes, "127.0.0.1:7101", "ADDR",
      "address of a node; repeatable; one reachable node is enough", 0, 0},
     {"cluster-key-file", 'k', OPTION_TEXT, &given.secret_files.cluster_key, NULL, "FILE",
@@ -89,7 +91,7 @@ static const struct option table[] = {
      1, 1000000},
     {"buffers-max", 0, OPTION_SIZE, &given.http.buffers_max, "64MiB", "SIZE",
      "maximum memory for incomplete requests, request bodies and unread responses of all clients",
-     8 << 20, 1ull << 40},
+     BUFFERS_SIZE_MIN, 1ull << 40},
     {"limit", 0, OPTION_LIST, &given.limits, NULL, "LIMIT",
      "limit for each client, such as \"user POST /v1/orders 1/s burst 5\"; repeatable", 0, 0, true},
     {"trusted-proxies", 0, OPTION_LIST, &given.trusted_proxies, NULL, "NETWORK",
@@ -156,3 +158,15 @@ const struct options gateway_options = {
     .checkable = true,
     .format_newest = FORMAT_NEWEST,
 };
+
+const char *options_listen_address(enum listener_kind kind)
+{
+    const char *addresses[LISTENERS] = {given.listen, given.listen_admin, given.listen_monitoring,
+                                        given.listen_redirect};
+    return addresses[kind];
+}
+
+bool options_listen_shared(enum listener_kind kind)
+{
+    return given.reuse_port && (kind == LISTENER_PUBLIC || kind == LISTENER_REDIRECT);
+}

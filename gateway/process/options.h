@@ -6,6 +6,8 @@
 #include "gateway/api/monitor/access_log.h"
 #include "gateway/api/secrets.h"
 
+#define BUFFERS_SIZE_MIN (8 << 20) /* of one process: room for the largest requests */
+
 struct given {
     struct option_list limits, trusted_proxies, header_proxies,
         origins[LISTENER_MONITORING] /* by enum listener_kind */;
@@ -16,6 +18,7 @@ struct given {
     const char *tls_cert_file, *tls_key_file, *listen_redirect, *acme_dir;
     uint64_t hsts_ms;
     struct option_list nodes, picture_hosts;
+    const char *workers;
     bool reuse_port;
     uint64_t drain_delay_ms, drain_timeout_ms, queue_max, window_frames;
     uint64_t wait_ms, wait_max_ms, requests_max;
@@ -28,5 +31,10 @@ struct given {
 
 extern struct given given;
 extern const struct options gateway_options;
+
+/* NULL: the gateway has no such listener. */
+const char *options_listen_address(enum listener_kind kind);
+/* Whether other gateways may listen at its port. */
+bool options_listen_shared(enum listener_kind kind);
 
 #endif

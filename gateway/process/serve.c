@@ -1,31 +1,26 @@
-/* Owns: the loop, signals, and the start and end of a process that serves.
+/* Owns: the loop, and the start and end of a process that serves.
  *
- * Happy path: options → secrets → listeners → client → loop. SIGTERM or SIGINT: readiness fails,
- * after --drain-delay no connection is accepted and idle ones are closed, every request that was
- * taken gets its answer, exit 0. A second signal, or --drain-timeout, ends it at once. SIGHUP reads
- * secrets and log level again. */
+ * Happy path: settings → the parts of the gateway → client → loop. When it drains, readiness fails; after drain-delay
+ * idle connections are closed, every request that was taken gets its response, and the exit status is 0. drain-timeout
+ * ends it with status 1. */
 #include "gateway/process/serve.h"
 
 #include <sodium.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/pages.h"
-#include "gateway/api/monitor/trace.h"
 #include "gateway/pages/server/pages.h"
 #include "gateway/process/settings.h"
+#include "gateway/process/shares.h"
 #include "net/client/client.h"
 
 #define HEAP_SIZE (16 << 20) /* for about a thousand requests at once */
 
-static struct gateway gateway; /* one a process; everything else gets it passed */
-static uv_signal_t signals[2], reload_signal;
 static uv_timer_t drain_timer;
-static struct jwks_watch jwks_watch;
 static uint64_t drain_until_ms;
+static bool ended;
 static int exit_code;
 
 static void client_closed(void *ctx)
@@ -45,6 +40,7 @@ static void close_listeners(struct gateway *g)
 /* The end, in order: nothing is being answered any more, or it must not be waited for. */
 static void finish(struct gateway *g)
 {
+    ended = true;
     uv_timer_stop(&drain_timer);
     close_listeners(g);
     client_destroy(g->client, client_closed, g);
@@ -67,47 +63,22 @@ static void drain_timer_cb(uv_timer_t *timer)
     finish(g);
 }
 
-static void stop_accepting_cb(uv_timer_t *timer)
+void serve_drain(struct gateway *g)
 {
-    struct gateway *g = timer->data;
-    close_listeners(g);
-    gateway_end_connections(g);
-    uv_timer_start(timer, drain_timer_cb, 0, 20);
-}
-
-static void signal_cb(uv_signal_t *handle, int number)
-{
-    struct gateway *g = handle->data;
-    if (g->http.draining) {
-        log_warn("second signal: ending at once");
-        _exit(128 + number);
-    }
-    log_info("draining signal=%d requests=%llu", number,
-             (unsigned long long)g->http.requests_count);
     gateway_drain(g);
     drain_until_ms = uv_now(g->http.loop) + given.drain_delay_ms + given.drain_timeout_ms;
-    uv_timer_start(&drain_timer, stop_accepting_cb, given.drain_delay_ms, 0);
 }
 
-static void reload_cb(uv_signal_t *handle, int number)
+void serve_end_connections(struct gateway *g)
 {
-    (void)number;
-    settings_reload(handle->data, &jwks_watch);
+    close_listeners(g);
+    gateway_end_connections(g);
+    uv_timer_start(&drain_timer, drain_timer_cb, 0, 20);
 }
 
-static void start_signals(struct gateway *g)
+bool serve_has_ended(void)
 {
-    uv_timer_init(g->http.loop, &drain_timer);
-    drain_timer.data = g;
-    const int numbers[] = {SIGTERM, SIGINT};
-    for (size_t i = 0; i < ARRAY_COUNT(numbers); i++) {
-        uv_signal_init(g->http.loop, &signals[i]);
-        signals[i].data = g;
-        uv_signal_start(&signals[i], signal_cb, numbers[i]);
-    }
-    uv_signal_init(g->http.loop, &reload_signal);
-    reload_signal.data = g;
-    uv_signal_start(&reload_signal, reload_cb, SIGHUP);
+    return ended;
 }
 
 static void close_handle_cb(uv_handle_t *handle, void *arg)
@@ -129,78 +100,6 @@ static void close_gateway(struct gateway *g)
     gateway_free(g);
 }
 
-#define FILES_OF_OWN 64 /* nodes, listeners, the loop's */
-
-/* Each connection is a file: takes as many as this process may have. With fewer, connections-max is lower, too:
- * else new connections would be dropped instead of taking an idle one's place. */
-static void raise_files_limit(struct gateway *g)
-{
-    struct rlimit limit;
-    uint64_t others = HTTP_RESERVE_MAX + FILES_OF_OWN;
-    uint64_t needed = g->http.limits.connections_max + others;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) {
-        return;
-    }
-    struct rlimit raised = {.rlim_cur = needed < limit.rlim_max ? needed : limit.rlim_max,
-                            .rlim_max = limit.rlim_max};
-    uint64_t files = setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : limit.rlim_cur;
-    if (files < needed) {
-        g->http.limits.connections_max = files > others ? files - others : 1;
-        log_warn("the limit of open files allows fewer connections than connections-max: "
-                 "connections=%llu files=%llu",
-                 (unsigned long long)g->http.limits.connections_max, (unsigned long long)files);
-    }
-}
-
-static int start(struct gateway *g)
-{
-    struct client_config config = {
-        .loop = g->http.loop,
-        .endpoints = given.nodes.items,
-        .endpoints_count = given.nodes.count,
-        .queue_commands_max = (uint32_t)given.queue_max,
-        .window_frames = (uint32_t)given.window_frames,
-    };
-    static struct secrets secrets;
-    if (secrets_read(&secrets, &given.secret_files) != 0 || open_tls(&g->http.tls) != 0) {
-        return -1;
-    }
-    config.keys = secrets.cluster;
-    raise_files_limit(g);
-    /* One request of each connection may be on its way in, or be answered with a refusal. */
-    g->http.limits.requests_max = g->admission.places + g->http.limits.connections_max;
-    gateway_start(g);
-    g->pages = pages_create(given.words_dir, &given.picture_hosts);
-    if (g->pages == NULL || set_admission(g) != 0 || set_origins(g) != 0 ||
-        !choose_access_log_format() ||
-        access_log_open(&g->access_log, g->http.loop, &given.access_log) != 0 ||
-        tracing_set(g->tracing, given.trace_file, given.trace_one_in) != 0) {
-        return -1;
-    }
-    log_info("starting api_keys=%zu user_secrets=%zu credential=%s", secrets.keys.count,
-             secrets_count_user(&secrets.tokens), secrets_credential(&secrets));
-    secrets_use(g, &secrets);
-    secrets_close(&secrets);
-    jwks_watch_start(&jwks_watch, g);
-    jwks_watch_set(&jwks_watch, given.secret_files.user_jwks);
-    g->listeners[LISTENER_PUBLIC].shared = given.reuse_port;
-    g->listeners[LISTENER_REDIRECT].shared = given.reuse_port;
-    g->acme_dir = given.acme_dir;
-    set_hsts(g);
-    start_signals(g); /* before anybody is told that we listen: from then on SIGTERM drains */
-    if (listener_open(&g->listeners[LISTENER_PUBLIC], given.listen) != 0 ||
-        listener_open(&g->listeners[LISTENER_ADMIN], given.listen_admin) != 0 ||
-        (given.listen_monitoring != NULL &&
-         listener_open(&g->listeners[LISTENER_MONITORING], given.listen_monitoring) != 0) ||
-        (given.listen_redirect != NULL &&
-         listener_open(&g->listeners[LISTENER_REDIRECT], given.listen_redirect) != 0) ||
-        client_create(&config, &g->client) != 0) {
-        return -1;
-    }
-    sodium_memzero(&config.keys, sizeof config.keys);
-    return 0;
-}
-
 /* What requests need is spread over a few megabytes and touched at random. In huge pages the processor
  * finds it at once, in small ones it looks up most addresses anew. */
 static void gather_heap(void)
@@ -212,19 +111,52 @@ static void gather_heap(void)
     }
 }
 
-int serve(void)
+static int start_client(struct gateway *g, const struct link_keys *keys, uint64_t commands_max)
 {
-    gateway.wait_ms = given.wait_ms;
-    gateway.wait_max_ms = given.wait_max_ms;
-    gateway.http.limits = given.http;
-    gateway.admission.places = given.requests_max;
+    struct client_config config = {
+        .loop = g->http.loop,
+        .endpoints = given.nodes.items,
+        .endpoints_count = given.nodes.count,
+        .keys = *keys,
+        .queue_commands_max = (uint32_t)commands_max,
+        .window_frames = (uint32_t)given.window_frames,
+    };
+    int result = client_create(&config, &g->client);
+    sodium_memzero(&config.keys, sizeof config.keys);
+    return result;
+}
+
+int serve_start(struct gateway *g, bool replacement)
+{
+    struct share share = shares_get(g->worker, g->workers);
     gather_heap();
-    gateway.http.loop = uv_default_loop();
-    if (start(&gateway) != 0) {
-        return 1;
+    g->acme_dir = given.acme_dir;
+    g->wait_ms = given.wait_ms;
+    g->wait_max_ms = given.wait_max_ms;
+    g->admission.places = share.requests;
+    g->http.loop = uv_default_loop();
+    g->http.limits = given.http;
+    g->http.limits.connections_max = share.connections;
+    g->http.limits.buffers_max = share.buffers_size;
+    /* One request of each connection may be on its way in, or be answered with a refusal. */
+    g->http.limits.requests_max = share.requests + share.connections;
+    gateway_start(g);
+    for (struct listener *l = g->listeners; l < g->listeners + LISTENERS; l++) {
+        l->reserve = (unsigned)shares_divide(l->reserve, l->reserve > 0, g->worker, g->workers);
     }
-    uv_run(gateway.http.loop, UV_RUN_DEFAULT);
-    close_gateway(&gateway);
-    log_info("ended exit=%d", exit_code);
+    uv_timer_init(g->http.loop, &drain_timer);
+    drain_timer.data = g;
+    struct link_keys keys = *settings_cluster_keys();
+    bool opened = settings_use(g) == 0;
+    opened = access_log_open(&g->access_log, g->http.loop, &given.access_log) == 0 && opened;
+    int result = opened || replacement ? start_client(g, &keys, share.commands) : -1;
+    sodium_memzero(&keys, sizeof keys);
+    return result;
+}
+
+int serve_run(struct gateway *g)
+{
+    uv_run(g->http.loop, UV_RUN_DEFAULT);
+    close_gateway(g);
     return exit_code;
 }

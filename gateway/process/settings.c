@@ -1,8 +1,11 @@
-/* Owns: validating the settings, and replacing them in a gateway that runs. */
+/* Owns: validating and holding the settings, and replacing them in a gateway that runs. See settings.h.
+ *
+ * What needs no parsing stays in `given`, which a failed reload restores. */
 #include "gateway/process/settings.h"
 
 #include <errno.h>
 #include <libgen.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "gateway/api/monitor/trace.h"
 #include "gateway/api/request/admit.h"
@@ -18,6 +22,36 @@
 #include "gateway/tls/tls_server.h"
 #include "net/client/client.h"
 #include "net/link/address.h"
+
+#define JWKS_POLL_MS 2000
+
+/* Identifies a version of a file. */
+struct version {
+    int64_t error, inode, size, seconds, nanoseconds;
+};
+
+struct settings {
+    struct secrets secrets;
+    struct tls_server *tls;
+    struct pages *pages;
+    bool has_hsts;
+};
+
+static struct settings held;
+static struct version jwks_version; /* that was read last */
+static char summary[256];           /* of the secrets in force, for the log */
+
+/* ---- the parts ---- */
+
+static struct version read_version(const char *path)
+{
+    struct stat st;
+    if (path == NULL || stat(path, &st) != 0) {
+        return (struct version){.error = path != NULL ? errno : 0};
+    }
+    return (struct version){0, (int64_t)st.st_ino, st.st_size, st.st_ctim.tv_sec,
+                            st.st_ctim.tv_nsec};
+}
 
 static int read_networks(const char *option, const struct option_list *texts,
                          struct networks *networks)
@@ -33,7 +67,7 @@ static int read_networks(const char *option, const struct option_list *texts,
 }
 
 /* Who may have how much. g NULL: only looks whether the options can be used. */
-int set_admission(struct gateway *g)
+static int set_admission(struct gateway *g)
 {
     struct networks trusted = {0}, with_header = {0};
     bool forwarded = strcasecmp(given.client_address, "forwarded") == 0;
@@ -56,7 +90,7 @@ int set_admission(struct gateway *g)
 }
 
 /* Which web pages may call. g NULL: only looks whether the options can be used. */
-int set_origins(struct gateway *g)
+static int set_origins(struct gateway *g)
 {
     struct cors next[ARRAY_COUNT(given.origins)];
     for (size_t i = 0; i < ARRAY_COUNT(next); i++) {
@@ -99,16 +133,8 @@ static bool check_https_options(void)
     return true;
 }
 
-void set_hsts(struct gateway *g)
-{
-    g->hsts[0] = '\0';
-    if (has_hsts()) {
-        snprintf(g->hsts, sizeof g->hsts, "max-age=%llu", (unsigned long long)given.hsts_ms / 1000);
-    }
-}
-
 /* Sets *tls, to NULL if the options ask for plain HTTP. Returns 0, or -1 after logging. */
-int open_tls(struct tls_server **tls)
+static int open_tls(struct tls_server **tls)
 {
     *tls = NULL;
     if (!check_https_options()) {
@@ -136,8 +162,7 @@ static int append_error(const char *path, const char *directory)
     return errno != ENOENT || access(directory, W_OK | X_OK) != 0 ? errno : 0;
 }
 
-/* what: "access log". */
-static bool can_write(const char *what, const char *path)
+bool settings_can_write(const char *what, const char *path)
 {
     if (path == NULL || strcmp(path, "-") == 0) {
         return true;
@@ -154,61 +179,7 @@ static bool can_write(const char *what, const char *path)
     return error == 0;
 }
 
-/* SIGHUP: secrets, limits, origins, sentences, log level and what is traced are read again, and replaced together or not at all.
- * The access log is opened again in any case: logrotate has moved it away. */
-void settings_reload(struct gateway *g, struct jwks_watch *jwks_watch)
-{
-    static struct secrets next;
-    enum log_level level;
-    if (g->client == NULL) {
-        return; /* ending */
-    }
-    access_log_reopen(g->access_log);
-    if (options_reload(&gateway_options, given.arguments_count, given.arguments) != OPTIONS_OK ||
-        log_parse_level(given.log_level, &level) != 0) {
-        log_error("not reloaded: the options are wrong; the previous ones stay in force");
-        return;
-    }
-    struct pages *pages = pages_create(given.words_dir, &given.picture_hosts);
-    struct tls_server *tls = NULL;
-    if (pages == NULL) {
-        log_error("not reloaded: words-dir or picture-hosts cannot be used; the previous settings "
-                  "stay in force");
-    } else if (secrets_read(&next, &given.secret_files) != 0) {
-        log_error("not reloaded: a secret cannot be used; the previous settings stay in force");
-    } else if (open_tls(&tls) != 0) {
-        log_error(
-            "not reloaded: the certificate cannot be used; the previous settings stay in force");
-    } else if (set_origins(NULL) != 0) {
-        log_error("not reloaded: an origin cannot be used; the previous settings stay in force");
-    } else if (!can_write("trace file", given.trace_file)) {
-        log_error("not reloaded; the previous settings stay in force");
-    } else if (set_admission(g) != 0) {
-        log_error("not reloaded: a limit cannot be used; the previous settings stay in force");
-    } else {
-        (void)tracing_set(g->tracing, given.trace_file, given.trace_one_in);
-        CHECK(set_origins(g) == 0);
-        set_hsts(g);
-        struct pages *before = g->pages;
-        g->pages = pages;
-        pages = before;
-        struct tls_server *tls_before = g->http.tls;
-        g->http.tls = tls;
-        tls = tls_before;
-        secrets_use(g, &next);
-        jwks_watch_set(jwks_watch, given.secret_files.user_jwks);
-        client_set_key(g->client, &next.cluster);
-        log_set_level(level);
-        log_info("reloaded api_keys=%zu user_secrets=%zu credential=%s traces=%s", next.keys.count,
-                 secrets_count_user(&g->tokens), secrets_credential(&next),
-                 given.trace_file != NULL ? given.trace_file : "none");
-    }
-    pages_destroy(pages);
-    tls_server_close(tls);
-    secrets_close(&next);
-}
-
-bool choose_access_log_format(void)
+static bool choose_access_log_format(void)
 {
     given.access_log.text = strcasecmp(given.access_log_format, "text") == 0;
     if (!given.access_log.text && strcasecmp(given.access_log_format, "json") != 0) {
@@ -218,42 +189,208 @@ bool choose_access_log_format(void)
     return true;
 }
 
-/* What start would refuse, without a socket. */
+/* ---- loading ---- */
+
+static void close_settings(struct settings *s)
+{
+    pages_destroy(s->pages);
+    tls_server_close(s->tls);
+    secrets_close(&s->secrets);
+    s->pages = NULL;
+    s->tls = NULL;
+}
+
+/* Returns NULL, or which part cannot be used. */
+static const char *read_settings(struct settings *s)
+{
+    if (secrets_read(&s->secrets, &given.secret_files) != 0) {
+        return "a secret";
+    }
+    if (open_tls(&s->tls) != 0) {
+        return "the certificate";
+    }
+    s->has_hsts = has_hsts();
+    s->pages = pages_create(given.words_dir, &given.picture_hosts);
+    if (s->pages == NULL) {
+        return "words-dir or picture-hosts";
+    }
+    if (set_admission(NULL) != 0) {
+        return "a limit";
+    }
+    if (set_origins(NULL) != 0) {
+        return "an origin";
+    }
+    return settings_can_write("trace file", given.trace_file) ? NULL : "the trace file";
+}
+
+static const char *replace_held(void)
+{
+    static struct settings next;
+    struct version version = read_version(given.secret_files.user_jwks);
+    const char *unusable = read_settings(&next);
+    if (unusable == NULL) {
+        close_settings(&held);
+        held = next;
+        sodium_memzero(&next, sizeof next);
+        jwks_version = version;
+        snprintf(summary, sizeof summary, "api_keys=%zu user_secrets=%zu credential=%s",
+                 held.secrets.keys.count, secrets_count_user(&held.secrets.tokens),
+                 secrets_credential(&held.secrets));
+    }
+    close_settings(&next);
+    return unusable;
+}
+
+bool settings_load(void)
+{
+    return replace_held() == NULL && choose_access_log_format() &&
+           settings_can_write("access log", given.access_log.path);
+}
+
+bool settings_reload(void)
+{
+    struct given before = given;
+    enum log_level level;
+    const char *unusable;
+    if (options_reload(&gateway_options, given.arguments_count, given.arguments) != OPTIONS_OK ||
+        log_parse_level(given.log_level, &level) != 0) {
+        log_error("not reloaded: the options are wrong; the previous ones stay in force");
+    } else if ((unusable = replace_held()) != NULL) {
+        log_error("not reloaded: %s cannot be used; the previous settings stay in force", unusable);
+    } else {
+        log_set_level(level);
+        return true;
+    }
+    given = before;
+    return false;
+}
+
+bool settings_load_certificate(void)
+{
+    struct tls_server *next = tls_server_open(given.tls_cert_file, given.tls_key_file);
+    if (next != NULL) {
+        tls_server_close(held.tls);
+        held.tls = next;
+    }
+    return next != NULL;
+}
+
+bool settings_load_jwks(void)
+{
+    const char *path = given.secret_files.user_jwks;
+    struct jwks *next = jwks_read(path);
+    if (next == NULL) {
+        log_warn("the keys that were read before stay in force");
+        return false;
+    }
+    jwks_free(held.secrets.tokens.jwks);
+    held.secrets.tokens.jwks = next;
+    log_info("keys of user tokens have changed file=%s keys=%zu", path, jwks_count(next));
+    return true;
+}
+
+bool settings_poll_jwks(void)
+{
+    static uint64_t due_ms;
+    const char *path = given.secret_files.user_jwks;
+    if (path == NULL || clock_monotonic_ms() < due_ms) {
+        return false;
+    }
+    due_ms = clock_monotonic_ms() + JWKS_POLL_MS;
+    struct version version = read_version(path);
+    if (memcmp(&version, &jwks_version, sizeof version) == 0) {
+        return false;
+    }
+    jwks_version = version;
+    if (version.error != 0) {
+        log_warn("%s: %s; the keys that were read stay in force", path,
+                 uv_strerror((int)-version.error));
+        return false;
+    }
+    return settings_load_jwks();
+}
+
+/* ---- using ---- */
+
+void settings_use_certificate(struct gateway *g)
+{
+    tls_server_close(g->http.tls);
+    g->http.tls = held.tls;
+    held.tls = NULL;
+}
+
+void settings_use_jwks(struct gateway *g)
+{
+    secrets_use_jwks(g, &held.secrets);
+}
+
+int settings_use(struct gateway *g)
+{
+    CHECK(set_admission(g) == 0 && set_origins(g) == 0);
+    g->hsts[0] = '\0';
+    if (held.has_hsts) {
+        snprintf(g->hsts, sizeof g->hsts, "max-age=%llu", (unsigned long long)given.hsts_ms / 1000);
+    }
+    pages_destroy(g->pages);
+    g->pages = held.pages;
+    held.pages = NULL;
+    settings_use_certificate(g);
+    secrets_use(g, &held.secrets);
+    if (g->client != NULL) {
+        client_set_key(g->client, &held.secrets.cluster);
+    }
+    settings_close();
+    return tracing_set(g->tracing, given.trace_file, given.trace_one_in);
+}
+
+const struct link_keys *settings_cluster_keys(void)
+{
+    return &held.secrets.cluster;
+}
+
+struct tls_server *settings_certificate(void)
+{
+    return held.tls;
+}
+
+void settings_log_starting(void)
+{
+    log_info("starting %s", summary);
+}
+
+void settings_log_reloaded(void)
+{
+    log_info("reloaded %s traces=%s", summary,
+             given.trace_file != NULL ? given.trace_file : "none");
+}
+
+void settings_close(void)
+{
+    close_settings(&held);
+}
+
+/* What a start would refuse, without a socket. */
 int settings_check(void)
 {
-    static struct secrets secrets;
-    char host[ADDRESS_HOST_SIZE];
+    char host[ADDRESS_HOST_SIZE], why[256];
     uint16_t port;
-    int rv = secrets_read(&secrets, &given.secret_files);
-    secrets_close(&secrets);
-    struct tls_server *tls;
-    if (rv != 0 || open_tls(&tls) != 0) {
+    bool loaded = settings_load();
+    settings_close();
+    if (!loaded) {
         return 1;
     }
-    tls_server_close(tls);
-    char why[256];
-    if (address_resolve(given.listen, host, &port, why, sizeof why) != 0 ||
-        address_resolve(given.listen_admin, host, &port, why, sizeof why) != 0 ||
-        (given.listen_monitoring != NULL &&
-         address_resolve(given.listen_monitoring, host, &port, why, sizeof why) != 0) ||
-        (given.listen_redirect != NULL &&
-         address_resolve(given.listen_redirect, host, &port, why, sizeof why) != 0)) {
-        log_error("cannot listen: %s", why);
-        return 1;
+    for (unsigned i = 0; i < LISTENERS; i++) {
+        const char *address = options_listen_address((enum listener_kind)i);
+        if (address != NULL && address_resolve(address, host, &port, why, sizeof why) != 0) {
+            log_error("cannot listen: %s", why);
+            return 1;
+        }
     }
     for (size_t i = 0; i < given.nodes.count; i++) {
         if (address_parse(given.nodes.items[i], host, &port) != 0 || port == 0) {
             log_error("'%s' is not an address; write HOST:PORT", given.nodes.items[i]);
             return 1;
         }
-    }
-    struct pages *pages = pages_create(given.words_dir, &given.picture_hosts);
-    bool pages_work = pages != NULL;
-    pages_destroy(pages);
-    if (!pages_work || set_admission(NULL) != 0 || set_origins(NULL) != 0 ||
-        !choose_access_log_format() || !can_write("access log", given.access_log.path) ||
-        !can_write("trace file", given.trace_file)) {
-        return 1;
     }
     options_print_values(&gateway_options);
     return 0;

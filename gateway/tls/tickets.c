@@ -59,7 +59,7 @@ static int ticket_cb(SSL *ssl, unsigned char *name, unsigned char *iv, EVP_CIPHE
     return use_key(key, iv, cipher, mac, 0) ? TICKET_GOOD_RENEW : TICKET_FAILED;
 }
 
-void tickets_enable(SSL_CTX *context, uint64_t monotonic_ms)
+void tickets_create(uint64_t monotonic_ms)
 {
     if (keys.algorithm == NULL) {
         keys.algorithm = EVP_CIPHER_fetch(NULL, "AES-256-CBC", NULL);
@@ -68,6 +68,11 @@ void tickets_enable(SSL_CTX *context, uint64_t monotonic_ms)
         randombytes_buf(&keys.previous, sizeof keys.previous);
         keys.period_ends_ms = monotonic_ms + TICKETS_PERIOD_MS;
     }
+}
+
+void tickets_enable(SSL_CTX *context, uint64_t monotonic_ms)
+{
+    tickets_create(monotonic_ms);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_timeout(context, TICKETS_PERIOD_MS / 1000);
     CHECK(SSL_CTX_set_num_tickets(context, 1) == 1 &&

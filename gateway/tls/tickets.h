@@ -1,7 +1,7 @@
 /* tickets: the keys that encrypt TLS session tickets.
  *
  * The first key is random. Each later one is derived from its predecessor, which is erased one period
- * later. Processes that were forked after tickets_enable therefore agree on the keys without
+ * later. Processes that were forked after tickets_create therefore agree on the keys without
  * communicating, and a stolen key reveals no session that is older than two periods. */
 #ifndef GATEWAY_TLS_TICKETS_H
 #define GATEWAY_TLS_TICKETS_H
@@ -11,6 +11,8 @@
 
 #define TICKETS_PERIOD_MS (6 * 3600 * 1000ull) /* also the lifetime of a ticket */
 
+/* Creates the keys of this process, unless it has them. */
+void tickets_create(uint64_t monotonic_ms);
 /* Lets the context issue and accept tickets. All contexts of a process use the same keys. */
 void tickets_enable(SSL_CTX *context, uint64_t monotonic_ms);
 /* Advances the keys to the period that contains this time. */

@@ -164,32 +164,40 @@ void tls_server_close(struct tls_server *t)
     }
 }
 
-static void poll_files(struct tls_server *t)
+static bool poll_files(struct tls_server *t)
 {
     struct certificate_info info;
     struct versions versions = read_versions(t);
     if (memcmp(&versions, &t->loaded, sizeof versions) == 0) {
         t->failures = 0;
-        return;
+        return false;
     }
     if (load(t, &versions, &info)) {
-        return;
+        return true;
     }
     t->failures = memcmp(&versions, &t->refused, sizeof versions) == 0 ? t->failures + 1 : 1;
     t->refused = versions;
     if (t->failures == 2) {
         log_error("%s; the previous certificate stays in use", info.error);
     }
+    return false;
 }
 
-void tls_server_tick(struct tls_server *t, uint64_t monotonic_ms)
+bool tls_server_tick(struct tls_server *t, uint64_t monotonic_ms)
 {
     tickets_rotate(monotonic_ms);
     if (monotonic_ms >= t->next_poll_ms) {
         t->next_poll_ms = monotonic_ms + TLS_SERVER_POLL_MS;
-        poll_files(t);
+        bool loaded = poll_files(t);
         warn_of_expiry(t, monotonic_ms);
+        return loaded;
     }
+    return false;
+}
+
+void tls_server_stop_polling(struct tls_server *t)
+{
+    t->next_poll_ms = UINT64_MAX;
 }
 
 SSL_CTX *tls_server_context(const struct tls_server *t)

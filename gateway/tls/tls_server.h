@@ -17,8 +17,11 @@ struct tls_server *tls_server_open(const char *chain_path, const char *key_path)
 void tls_server_close(struct tls_server *t);
 
 /* Rotates the ticket keys, and loads the files if they have changed. If they cannot be used, that
- * is logged once and the previous certificate stays in use. Call it at least once a second. */
-void tls_server_tick(struct tls_server *t, uint64_t monotonic_ms);
+ * is logged once and the previous certificate stays in use. Call it at least once a second.
+ * Returns whether it has loaded a certificate. */
+bool tls_server_tick(struct tls_server *t, uint64_t monotonic_ms);
+/* From now on tls_server_tick does not look at the files. */
+void tls_server_stop_polling(struct tls_server *t);
 
 /* The context for a new session. */
 SSL_CTX *tls_server_context(const struct tls_server *t);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/config/file_tape.h"
 #include "base/log.h"
 #include "base/str.h"
 #include "net/link/link.h"
@@ -26,6 +27,9 @@ static bool is_private(const struct stat *st)
 /* Reads the whole file as text. Returns where it begins, or NULL after logging. */
 static const char *read_private(const char *path, char file[static FILE_SIZE])
 {
+    if (file_tape_is_replaying()) {
+        return file_tape_next(file, FILE_SIZE) >= 0 ? file + str_mark_size(str_from(file)) : NULL;
+    }
     struct stat st;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &st) != 0) {
@@ -46,6 +50,7 @@ static const char *read_private(const char *path, char file[static FILE_SIZE])
         return NULL;
     }
     file[n > 0 ? n : 0] = '\0';
+    file_tape_add(file, strlen(file));
     return file + str_mark_size(str_from(file));
 }
 

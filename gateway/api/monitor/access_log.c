@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
+#include "gateway/api/monitor/board.h"
 #include "gateway/api/monitor/log_file.h"
 #include "gateway/api/request/routes.h"
 #include "gateway/api/response_fields.h"
@@ -14,21 +15,26 @@ struct access_log {
     struct access_log_config config;
     uv_loop_t *loop;
     struct log_file *file;
-    uint64_t second, in_second;
 };
 
-/* 0: not logged; else for how many requests this one stands. */
-static unsigned sample(struct access_log *log, int status)
+/* Counts a request of this second, for all workers. The word has the second in its upper half. */
+static uint64_t count_in_second(_Atomic uint64_t *word, uint64_t second)
 {
-    uint64_t second = uv_now(log->loop) / 1000;
-    if (second != log->second) {
-        log->second = second;
-        log->in_second = 0;
-    }
-    if (status >= 400 || ++log->in_second <= log->config.full) {
+    uint64_t before = atomic_load(word), after;
+    do {
+        after = (before >> 32 < second ? second << 32 : before) + 1;
+    } while (!atomic_compare_exchange_weak(word, &before, after));
+    return after & UINT32_MAX;
+}
+
+/* 0: not logged; else for how many requests this one stands. */
+static unsigned sample(const struct access_log *log, struct board *board, int status)
+{
+    uint64_t count = status < 400 ? count_in_second(&board->logged, uv_now(log->loop) / 1000) : 0;
+    if (count <= log->config.full) {
         return 1;
     }
-    return (log->in_second - log->config.full) % ACCESS_LOG_SAMPLE == 0 ? ACCESS_LOG_SAMPLE : 0;
+    return (count - log->config.full) % ACCESS_LOG_SAMPLE == 0 ? ACCESS_LOG_SAMPLE : 0;
 }
 
 /* A path that no route has, as it was sent: whoever looks for the mistake needs it. */
@@ -95,7 +101,7 @@ static void write_text(struct out *line, const struct entry *e)
 
 void access_log_answer(struct access_log *log, const struct exchange *x, int status)
 {
-    unsigned stands_for = log != NULL ? sample(log, status) : 0;
+    unsigned stands_for = log != NULL ? sample(log, x->gateway->board, status) : 0;
     if (stands_for == 0) {
         return;
     }

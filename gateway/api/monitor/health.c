@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/commit.h"
+#include "gateway/api/monitor/board.h"
 #include "gateway/api/openapi.h"
 #include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
@@ -59,12 +60,13 @@ void health_ready(struct exchange *x)
 {
     struct client_info info;
     client_get_info(x->gateway->client, &info);
-    bool connected = false;
+    board_report(x->gateway);
+    bool leader = board_has_leader(x->gateway->board), serving = !x->gateway->http.draining;
+    bool connected = leader; /* this worker may be a replacement that is still connecting */
     for (size_t i = 0; i < info.nodes_count; i++) {
         connected = connected || info.nodes[i].connected;
     }
     const char *revoked = client_revoked(x->gateway->client);
-    bool leader = info.leader_serves, serving = !x->gateway->http.draining;
     if (exchange_query(x, "verbose").ptr != NULL) {
         put_check(&x->http.body, connected, "nodes");
         for (size_t i = 0; i < info.nodes_count; i++) {

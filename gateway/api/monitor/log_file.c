@@ -9,6 +9,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -23,9 +25,10 @@ struct log_file {
     int fd, next_fd; /* -1: none; next_fd takes the place of fd when nothing is being written */
     bool changes;    /* next_fd counts */
     char *next, *writing;
-    size_t next_size;
+    size_t next_size, writing_size;
     bool busy;
-    uv_fs_t request;
+    int error; /* of the last write, as errno */
+    uv_work_t request;
     uv_timer_t timer;
     uint64_t lost;
     struct log_repeat repeat;
@@ -47,16 +50,50 @@ static void change(struct log_file *f)
     }
 }
 
-static void flush(struct log_file *f);
+/* The whole lines that fit into PIPE_BUF, or else the first line. */
+static size_t atomic_size(const char *lines, size_t size)
+{
+    if (size <= PIPE_BUF) {
+        return size;
+    }
+    const char *end = memrchr(lines, '\n', PIPE_BUF);
+    end = end != NULL ? end : memchr(lines, '\n', size);
+    return end != NULL ? (size_t)(end - lines) + 1 : size;
+}
 
-static void written_cb(uv_fs_t *request)
+/* Other processes may write to the same file. The kernel keeps a write to a regular file in one piece, but to a pipe or
+ * socket only a small one. Returns 0 or errno. */
+static int write_lines(int fd, const char *lines, size_t size)
+{
+    struct stat status;
+    bool regular = fstat(fd, &status) == 0 && S_ISREG(status.st_mode);
+    for (size_t done = 0; done < size;) {
+        size_t left = size - done;
+        ssize_t n = write(fd, lines + done, regular ? left : atomic_size(lines + done, left));
+        if (n < 0 && errno != EINTR) {
+            return errno;
+        }
+        done += n > 0 ? (size_t)n : 0;
+    }
+    return 0;
+}
+
+static void write_cb(uv_work_t *request)
 {
     struct log_file *f = request->data;
-    if (request->result < 0) {
+    f->error = write_lines(f->fd, f->writing, f->writing_size);
+}
+
+static void flush(struct log_file *f);
+
+static void written_cb(uv_work_t *request, int status)
+{
+    struct log_file *f = request->data;
+    (void)status;
+    if (f->error != 0) {
         log_repeated(&f->repeat, LOG_LEVEL_ERROR, "cannot write the %s %s: %s", f->what,
-                     f->path != NULL ? f->path : "", uv_strerror((int)request->result));
+                     f->path != NULL ? f->path : "", uv_strerror(-f->error));
     }
-    uv_fs_req_cleanup(request);
     f->busy = false;
     change(f);
     if (f->next_size > BUFFER_SIZE / 2) {
@@ -74,13 +111,13 @@ static void flush(struct log_file *f)
         return;
     }
     char *full = f->next;
-    uv_buf_t buffer = uv_buf_init(full, (unsigned)f->next_size);
+    f->writing_size = f->next_size;
     f->next = f->writing;
     f->writing = full;
     f->next_size = 0;
     f->busy = true;
     f->request.data = f;
-    CHECK(uv_fs_write(f->loop, &f->request, f->fd, &buffer, 1, -1, written_cb) == 0);
+    CHECK(uv_queue_work(f->loop, &f->request, write_cb, written_cb) == 0);
 }
 
 static void timer_cb(uv_timer_t *timer)
@@ -90,7 +127,7 @@ static void timer_cb(uv_timer_t *timer)
 
 void log_file_add(struct log_file *f, const struct out *lines)
 {
-    if (f->next_size + lines->size > BUFFER_SIZE) {
+    if (f->next == NULL || f->next_size + lines->size > BUFFER_SIZE) {
         f->lost++;
         return;
     }
@@ -161,13 +198,9 @@ void log_file_close(struct log_file *f)
         return;
     }
     CHECK(!f->busy && !f->changes);
-    for (size_t done = 0; f->fd >= 0 && done < f->next_size;) {
-        ssize_t n = write(f->fd, f->next + done, f->next_size - done);
-        if (n <= 0) {
-            log_error("the %s %s lacks its last lines: %s", f->what, f->path, strerror(errno));
-            break;
-        }
-        done += (size_t)n;
+    int error = f->fd >= 0 ? write_lines(f->fd, f->next, f->next_size) : 0;
+    if (error != 0) {
+        log_error("the %s %s lacks its last lines: %s", f->what, f->path, strerror(error));
     }
     close_file(f->fd);
     free(f->path);

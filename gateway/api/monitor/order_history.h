@@ -9,6 +9,11 @@
 #define HISTORY_STEP_MS 5000
 #define HISTORY_STEPS   120
 
+/* The steps are on the board. A supervisor adds one every HISTORY_STEP_MS; a single process has a timer for it. */
+struct order_steps *order_steps_create(void);
+void order_steps_destroy(struct order_steps *s);
+void order_steps_add(struct board *b);
+
 struct order_history *order_history_create(struct gateway *g);
 void order_history_start(struct order_history *h);
 void order_history_close(struct order_history *h);

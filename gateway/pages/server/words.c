@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/config/file_tape.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "gateway/api/gzip.h"
@@ -196,8 +197,24 @@ static int by_tag(const struct dirent **a, const struct dirent **b)
     return order != 0 ? order : strcmp((*a)->d_name, (*b)->d_name);
 }
 
+/* On a tape each file follows its name, and an empty name ends the folder. */
+static int replay_folder(struct words *w, const char *folder)
+{
+    char name[NAME_MAX + 1];
+    ssize_t size;
+    while ((size = file_tape_next(name, sizeof name)) > 0) {
+        if (add_file(w, folder, name) != 0) {
+            return -1;
+        }
+    }
+    return (int)size;
+}
+
 static int add_folder(struct words *w, const char *folder)
 {
+    if (file_tape_is_replaying()) {
+        return replay_folder(w, folder);
+    }
     struct dirent **names;
     int count = scandir(folder, &names, is_visible, by_tag), rv = 0;
     if (count < 0) {
@@ -205,9 +222,11 @@ static int add_folder(struct words *w, const char *folder)
         return -1;
     }
     for (int i = 0; i < count; i++) {
+        file_tape_add(names[i]->d_name, strlen(names[i]->d_name));
         rv = add_file(w, folder, names[i]->d_name) == 0 ? rv : -1;
         free(names[i]);
     }
+    file_tape_add("", 0);
     free(names);
     return rv;
 }

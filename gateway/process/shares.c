@@ -1,0 +1,81 @@
+#include "gateway/process/shares.h"
+
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#include "base/config/host_cpus.h"
+#include "base/log.h"
+#include "gateway/process/options.h"
+
+#define FILES_OF_OWN 64 /* nodes, listeners, the loop's */
+
+static uint64_t connections_per_process_max = UINT64_MAX; /* by the limit of open files */
+
+unsigned shares_count_workers(void)
+{
+    if (strcmp(given.workers, "auto") == 0) {
+        unsigned cpus = host_cpus("");
+        return cpus < WORKERS_MAX ? cpus : WORKERS_MAX;
+    }
+    unsigned long count = strtoul(given.workers, NULL, 10);
+    bool digits = given.workers[strspn(given.workers, "0123456789")] == '\0';
+    return digits && count <= WORKERS_MAX ? (unsigned)count : 0;
+}
+
+uint64_t shares_divide(uint64_t total, uint64_t least, unsigned worker, unsigned workers)
+{
+    uint64_t part = total / workers + (worker < total % workers ? 1 : 0);
+    return part > least ? part : least;
+}
+
+struct share shares_get(unsigned worker, unsigned workers)
+{
+    uint64_t connections = shares_divide(given.http.connections_max, 1, worker, workers);
+    return (struct share){
+        .connections =
+            connections < connections_per_process_max ? connections : connections_per_process_max,
+        .requests = shares_divide(given.requests_max, 1, worker, workers),
+        .buffers_size = shares_divide(given.http.buffers_max, BUFFERS_SIZE_MIN, worker, workers),
+        .commands = shares_divide(given.queue_max, 1, worker, workers),
+    };
+}
+
+/* Each connection is a file: takes as many as a process may have. With fewer, connections-max is lower, too:
+ * else new connections would be dropped instead of taking an idle one's place. */
+static void raise_files_limit(unsigned workers)
+{
+    struct rlimit limit;
+    uint64_t others = HTTP_RESERVE_MAX + FILES_OF_OWN;
+    uint64_t needed = shares_get(0, workers).connections + others;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) {
+        return;
+    }
+    struct rlimit raised = {.rlim_cur = needed < limit.rlim_max ? needed : limit.rlim_max,
+                            .rlim_max = limit.rlim_max};
+    uint64_t files = setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : limit.rlim_cur;
+    if (files < needed) {
+        connections_per_process_max = files > others ? files - others : 1;
+        log_warn("the limit of open files allows fewer connections than connections-max: "
+                 "connections=%llu files=%llu",
+                 (unsigned long long)connections_per_process_max * workers,
+                 (unsigned long long)files);
+    }
+}
+
+static void warn_if_too_small(const char *name, const uint64_t *total, uint64_t least,
+                              unsigned workers)
+{
+    if (*total < least * workers && option_is_given(&gateway_options, total)) {
+        log_warn("%s is too small to be divided among %u workers: the limit in force is %llu", name,
+                 workers, (unsigned long long)least * workers);
+    }
+}
+
+void shares_prepare(unsigned workers)
+{
+    raise_files_limit(workers);
+    warn_if_too_small("connections-max", &given.http.connections_max, 1, workers);
+    warn_if_too_small("requests-max", &given.requests_max, 1, workers);
+    warn_if_too_small("buffers-max", &given.http.buffers_max, BUFFERS_SIZE_MIN, workers);
+    warn_if_too_small("queue-max", &given.queue_max, 1, workers);
+}

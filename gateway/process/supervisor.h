@@ -1,0 +1,8 @@
+/* supervisor: the first process of a gateway with several workers. It answers no request. docs/internals/adr/0072 */
+#ifndef GATEWAY_PROCESS_SUPERVISOR_H
+#define GATEWAY_PROCESS_SUPERVISOR_H
+
+/* The settings are loaded. Returns the exit status of the gateway. */
+int supervisor_run(unsigned workers);
+
+#endif
