@@ -24,6 +24,8 @@ static SSL_CTX *context(void)
         CHECK(shared != NULL && SSL_CTX_set_default_verify_paths(shared) == 1);
         SSL_CTX_set_verify(shared, SSL_VERIFY_PEER, NULL);
         SSL_CTX_set_read_ahead(shared, 1);
+        /* As a browser: with another first choice, a handshake may take a second round trip. */
+        CHECK(SSL_CTX_set1_groups_list(shared, "X25519:P-256:P-384") == 1);
     }
     return shared;
 }
