@@ -197,8 +197,13 @@ static void write_cb(uv_write_t *request, int status)
         connection_linger(c);
         return;
     }
+    if (c->state == CONNECTION_STREAMING) {
+        connection_choose_wait(
+            c); /* a stream is not flushed, which would end the wait for this write */
+        return;
+    }
     connection_mark_dirty(c);
-    budget_charge(c); /* a stream is not flushed */
+    budget_charge(c);
 }
 
 /* The socket is full, so libuv writes these buffers when it can. False: the connection is closed. */
