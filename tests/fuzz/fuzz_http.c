@@ -33,42 +33,6 @@ static size_t cut(void *ctx, size_t left)
     return size < left ? size : left;
 }
 
-static bool holds(const uint8_t *data, size_t size, const char *word)
-{
-    return data != NULL && memmem(data, size, word, strlen(word)) != NULL;
-}
-
-/* What answers may differ in: numbers that count answers of the process, and the index that answers
- * which are not of the state carry, the newest one seen. */
-static void mask(struct text *t, const char *field)
-{
-    size_t size = strlen(field);
-    for (size_t i = 0; i + size < t->len; i++) {
-        if (memcmp(t->data + i, field, size) == 0) {
-            for (i += size; i < t->len && t->data[i] != '\r'; i++) {
-                t->data[i] = '#';
-            }
-        }
-    }
-}
-
-static void mask_all(struct text *t)
-{
-    mask(t, "\nX-Request-Id: 0123456789abcdef");
-    mask(t, "\ntraceparent: 00-0123456789abcdef");
-    size_t len = 0;
-    for (size_t i = 0; i < t->len; i++) { /* of any number of digits */
-        static const char field[] = "\nHoldfast-Log-Index: ";
-        if (t->len - i > sizeof field && memcmp(t->data + i, field, sizeof field - 1) == 0) {
-            while (i < t->len && t->data[i] != '\r') {
-                i++;
-            }
-        }
-        t->data[len++] = t->data[i];
-    }
-    t->len = len;
-}
-
 void fuzz_one(const uint8_t *data, size_t size)
 {
     struct text whole = TEXT_INIT, pieces = TEXT_INIT;
@@ -97,12 +61,9 @@ void fuzz_one(const uint8_t *data, size_t size)
         answers++;
     }
     CHECK(answers <= size / 4 + 1); /* "GET" and something */
-    /* Figures of the process are of its moment; 100 Continue depends on what was there already, and
-     * what becomes of an order that was answered with 202 on who asks sooner. */
-    if (!holds(data, size, "metrics") && !holds(data, size, "xpect") &&
-        !holds(data, size, "order-req")) {
-        mask_all(&whole);
-        mask_all(&pieces);
+    if (http_world_is_repeatable((struct str){(const char *)data, (uint32_t)size})) {
+        http_answers_mask(&whole);
+        http_answers_mask(&pieces);
         if (!str_equal((struct str){text_cstring(&whole), (uint32_t)whole.len},
                        (struct str){text_cstring(&pieces), (uint32_t)pieces.len})) {
             fprintf(stderr, "whole:\n%s\nin pieces:\n%s\n", text_cstring(&whole),

@@ -377,6 +377,8 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     order_history_start(g->order_history);
     memory_uv_tap(answer);
     memory_uv_limit_writes(in->write_size);
+    memory_uv_limit_drain(in->drain_size > 0 ? in->drain_size : SIZE_MAX);
+    g->http.tls = in->tls;
     memory_uv_offer();
     CHECK(connection_accept(l, CONNECTION_ACCEPTED) == 0);
     uv_tcp_t *tcp = memory_uv_tcp(0);
@@ -388,6 +390,11 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
         at += piece;
         settle(g);
     }
+    for (struct str piece;
+         in->next != NULL && memory_uv_tcp(0) == tcp && (piece = in->next(in->ctx)).len > 0;) {
+        memory_uv_give(tcp, piece.ptr, piece.len);
+        settle(g);
+    }
     if (in->end && memory_uv_tcp(0) == tcp) {
         memory_uv_give(tcp, NULL, 0);
     }
@@ -395,11 +402,17 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     /* Time goes on until everything has its answer or its limit. */
     for (unsigned i = 0; g->http.connections_count > 0 || g->http.requests_count > 0; i++) {
         CHECK(i < 4000);
+        if (i == 3000 && g->http.connections != NULL &&
+            g->http.connections->state == CONNECTION_STREAMING) {
+            memory_uv_give(tcp, NULL, 0); /* a stream has no limit */
+        }
         memory_uv_now_ms += HTTP_TICK_MS;
         settle(g);
     }
     CHECK(pending_count == 0);
     CHECK(g->waits.heap.count == 0 && g->http.dirty == NULL && g->http.connections == NULL);
+    CHECK(g->http.buffered_size == 0 && g->http.bodies_size == 0);
+    CHECK(g->http.handshakes.waiting_count == 0);
     end_handles(g);
     arena_reset(&arena);
     if (engine != NULL) {
@@ -413,6 +426,49 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
 }
 
 /* ---- answers ---- */
+
+static bool holds(struct str sent, const char *word)
+{
+    return sent.len > 0 && memmem(sent.ptr, sent.len, word, strlen(word)) != NULL;
+}
+
+/* Figures of the process are of its moment; 100 Continue depends on what was there already, and
+ * what becomes of an order that was answered with 202 on who asks sooner. */
+bool http_world_is_repeatable(struct str sent)
+{
+    return !holds(sent, "metrics") && !holds(sent, "xpect") && !holds(sent, "order-req");
+}
+
+/* What answers may differ in: numbers that count answers of the process, and the index that answers
+ * which are not of the state carry, the newest one seen. */
+static void mask(struct text *t, const char *field)
+{
+    size_t size = strlen(field);
+    for (size_t i = 0; i + size < t->len; i++) {
+        if (memcmp(t->data + i, field, size) == 0) {
+            for (i += size; i < t->len && t->data[i] != '\r'; i++) {
+                t->data[i] = '#';
+            }
+        }
+    }
+}
+
+void http_answers_mask(struct text *t)
+{
+    mask(t, "\nX-Request-Id: 0123456789abcdef");
+    mask(t, "\ntraceparent: 00-0123456789abcdef");
+    size_t len = 0;
+    for (size_t i = 0; i < t->len; i++) { /* of any number of digits */
+        static const char field[] = "\nHoldfast-Log-Index: ";
+        if (t->len - i > sizeof field && memcmp(t->data + i, field, sizeof field - 1) == 0) {
+            while (i < t->len && t->data[i] != '\r') {
+                i++;
+            }
+        }
+        t->data[len++] = t->data[i];
+    }
+    t->len = len;
+}
 
 static struct str field_of(struct str head, const char *name)
 {

@@ -26,8 +26,12 @@ struct http_world_input {
     bool admin;        /* on the listener for administration */
     bool end;          /* the caller ends its side behind the last byte */
     size_t write_size; /* bytes that one write takes at most; SIZE_MAX: all */
+    size_t drain_size; /* bytes that the caller takes in one turn after a short write; 0: all */
+    struct tls_server *tls; /* NULL: plain HTTP */
     /* In which pieces the bytes come: called with what is left until it is 0. NULL: in one. */
     size_t (*piece)(void *ctx, size_t left);
+    /* Further pieces, of a caller that reads the answer meanwhile: called until one is empty. May be NULL. */
+    struct str (*next)(void *ctx);
     void *ctx;
 };
 
@@ -49,6 +53,11 @@ struct http_answer {
 /* Takes the next answer off text. Returns false at the end. Aborts when it is none: status line,
  * fields, Content-Length, JSON of bodies and the status in problems are checked. */
 bool http_answer_next(struct str *text, struct http_answer *out);
+
+/* Whether these bytes get the same answers, after http_answers_mask, however they are divided. */
+bool http_world_is_repeatable(struct str sent);
+/* Removes from answers what may differ between two runs. */
+void http_answers_mask(struct text *t);
 
 /* ---- for seeds ---- */
 

@@ -30,6 +30,7 @@ fuzz_targets = [
   ['segment', [storage_dep], '5000', '2048', []],
   ['snapshot', [storage_dep, engine_test_dep, libxxhash], '2000', '4096', ['state.c']],
   ['stock_file', [ctl_dep], '20000', '1024', []],
+  ['tls', [gateway_dep, server_dep, engine_test_dep], '600', '1024', [http_world, '../unit/gateway/tls_client.c']],
   ['token', [gateway_dep], '300000', '1024', []],
   ['wal', [raft_dep], '5000', '512', ['../unit/raft/memory_disk.c']],
   ['webhook', [net], '300000', '1024', []],

@@ -1,11 +1,17 @@
 # unit tests of gateway/
-foreach name : ['http_parse', 'http_server', 'socket_batch']
+foreach name : ['handshakes', 'http_parse', 'http_server', 'socket_batch']
   test('gateway-' + name, executable('test_gateway_' + name, 'test_' + name + '.c',
     dependencies: [gateway_http_dep, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 foreach name : ['admission', 'auth', 'buyer', 'jwks', 'forwarded', 'json', 'json_order', 'json_payment', 'seen_by', 'token_claim']
   test('gateway-' + name, executable('test_gateway_' + name, 'test_' + name + '.c',
     dependencies: [gateway_dep, cmocka]), suite: 'unit', timeout: 120)
+endforeach
+
+# With an OpenSSL client in memory.
+foreach name : ['tickets', 'tls_session']
+  test('gateway-' + name, executable('test_gateway_' + name, 'test_' + name + '.c', 'tls_client.c',
+    dependencies: [gateway_http_dep, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 
 # With a clock of its own, and sockets in memory.
