@@ -21,12 +21,12 @@ struct handshake_turn {
 
 /* A zeroed queue is empty. Each peer has one. */
 struct handshake_queue {
-    TAILQ_HEAD(, handshake_turn) turns;
+    TAILQ_HEAD(handshake_turns, handshake_turn) turns;
     TAILQ_ENTRY(handshake_queue) link;
 };
 
 struct handshakes {
-    TAILQ_HEAD(, handshake_queue) peers; /* those that have a waiting connection */
+    TAILQ_HEAD(handshake_queues, handshake_queue) peers; /* those that have a waiting connection */
     struct handshake_queue answered;
     uint64_t waiting_count, taken_count;
 };

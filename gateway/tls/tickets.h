@@ -9,7 +9,7 @@
 #include <openssl/types.h>
 #include <stdint.h>
 
-#define TICKETS_PERIOD_MS (6 * 3600 * 1000ull) /* also the lifetime of a ticket */
+#define TICKETS_PERIOD_MS (6ull * 3600 * 1000) /* also the lifetime of a ticket */
 
 /* Creates the keys of this process, unless it has them. */
 void tickets_create(uint64_t monotonic_ms);
