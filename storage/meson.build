@@ -30,6 +30,7 @@ persister_sources = files(
   'postgres/writer/persister_figures.c',
   'postgres/writer/persister_json.c',
   'postgres/writer/persister_merge.c',
+  'postgres/writer/persister_pace.c',
   'postgres/writer/persister_queue.c',
   'postgres/writer/persister_rows.c',
   'postgres/writer/persister_start.c',

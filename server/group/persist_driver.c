@@ -8,13 +8,17 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "engine/cluster/limits.h"
+#include "engine/state/stats.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/command/command.h"
+#include "storage/postgres/writer/persister_pace.h"
 
 #define CONNECT_BACKOFF_MIN_MS 100
 #define CONNECT_BACKOFF_MAX_MS 5000
 #define REWRITTEN_TOLD_MS      86400000
+#define BACKLOG_SPARE          (8 * PACE_EVENTS_MAX) /* windows of orders: gathered, written, acknowledged */
 
 struct feed { /* of one server */
     struct persist_driver *driver;
@@ -236,6 +240,18 @@ static bool is_believed(struct persist_driver *d, const struct engine *e, struct
     return state == PERSIST_LOSS_NONE;
 }
 
+/* Whether gathering more events for a window could cause BACKLOG_FULL. An unpaid order takes a second place, for its
+ * end, and the last part of the backlog is kept for payments. */
+static bool is_backlog_tight(const struct engine *e)
+{
+    struct command_limits limits;
+    struct engine_stats stats;
+    engine_get_limits(e, &limits);
+    engine_get_stats(e, &stats);
+    return stats.events + stats.orders_pending + BACKLOG_SPARE >
+           limits.events_max - limits.events_max / 8;
+}
+
 /* Events that another server has, and that have left the engine, are passed over. */
 static void offer(struct persist_driver *d, struct engine *e)
 {
@@ -256,6 +272,9 @@ static void offer(struct persist_driver *d, struct engine *e)
         size_t taken = persister_offer(d->persisters[i], d->views, d->views_count);
         persist_loss_count(&feed->loss, d->views, taken, d->servers->items[i].name);
         feed->want = taken < d->views_count ? 0 : from + taken; /* not all: want is called again */
+        if (is_backlog_tight(e)) {
+            persister_hurry(d->persisters[i]);
+        }
     }
 }
 

@@ -160,6 +160,11 @@ size_t persister_offer(struct persister *p, const struct event_view *events, siz
     return taken;
 }
 
+void persister_hurry(struct persister *p)
+{
+    worker_hurry(p->worker);
+}
+
 void persister_get_status(const struct persister *p, struct persister_status *out)
 {
     worker_get_status(p->worker, out);

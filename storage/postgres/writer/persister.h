@@ -92,6 +92,8 @@ void persister_note_loss(struct persister *p);
  * Returns how many were taken: fewer than count when the queue is full (want is called again when
  * there is room), 0 when not leading or not ready. */
 size_t persister_offer(struct persister *p, const struct event_view *events, size_t count);
+/* What was offered so far is written without waiting for more events (persister_pace.h). */
+void persister_hurry(struct persister *p);
 
 /* A shard that the server gave up for another one, and whose rows it still keeps: its move is not finished. */
 struct persister_leaving {

@@ -1,5 +1,8 @@
 /* See persister_json.h. Written straight into reserved room: this is most of the persister's own
- * work. */
+ * work.
+ *
+ * jsonb keeps keys by length, then alphabetically, and PostgreSQL sorts them unless they arrive that way. So the keys
+ * that every order has are written in that order. Nobody else sees it. */
 #include "storage/postgres/writer/persister_json.h"
 
 #include <inttypes.h>
@@ -183,13 +186,13 @@ static char *put_texts(char *at, const struct persister_event *e)
 
 static char *put_order(char *at, const struct persister_event *e)
 {
-    at = put_order_id(PUT(at, "\"order\":"), e->order);
+    at = put_lines(PUT(at, ",\"lines\":"), e);
+    at = put_order_id(PUT(at, ",\"order\":"), e->order);
+    at = put_number(PUT(at, ",\"amount\":"), e->order_amount);
+    at = put_time(PUT(at, ",\"pay_by\":"), e->pay_by_ms);
     at = put_plain(PUT(at, ",\"status\":"), str_from(order_status_name(e->status)));
     at = put_number(PUT(at, ",\"version\":"), (int64_t)e->version);
-    at = put_lines(PUT(at, ",\"lines\":"), e);
-    at = put_number(PUT(at, ",\"amount\":"), e->order_amount);
     at = put_plain(PUT(at, ",\"currency\":"), str_from(e->order_currency));
-    at = put_time(PUT(at, ",\"pay_by\":"), e->pay_by_ms);
     at = e->from_line ? PUT(at, ",\"from_line\":true") : at;
     at = put_texts(at, e);
     at = e->replaces != 0 ? put_order_id(PUT(at, ",\"replaces\":"), e->replaces) : at;
@@ -211,7 +214,6 @@ static char *put_order(char *at, const struct persister_event *e)
     if (e->reason.len > 0) {
         at = put_text(PUT(at, ",\"reason\":"), e->reason);
     }
-    *at++ = ',';
     return at;
 }
 
@@ -242,13 +244,11 @@ static char *put_stock(char *at, const struct persister_event *e)
 /* Of everything that belongs to a sale. */
 static char *put_sale(char *at, const struct persister_event *e)
 {
-    bool order = persister_event_has_order(e);
-    at = order ? put_order(at, e) : at;
     at = put_id(PUT(at, "\"sale\":"), e->sale);
     at = put_id(PUT(at, ",\"user\":"), e->user);
     at = e->rehearsal ? PUT(at, ",\"rehearsal\":true") : at;
-    if (order) {
-        return at;
+    if (persister_event_has_order(e)) {
+        return put_order(at, e);
     }
     bool granted = e->kind == EVENT_ELIGIBILITY_GRANTED;
     at = granted ? PUT(at, ",\"granted\":true") : PUT(at, ",\"granted\":false");
@@ -259,9 +259,9 @@ static char *put_sale(char *at, const struct persister_event *e)
 /* What all payloads end with. */
 static char *put_end(char *at, const struct persister_event *e)
 {
-    at = put_time(PUT(at, ",\"occurred_at\":"), e->time_ms);
-    at = put_number(PUT(at, ",\"log_index\":"), (int64_t)e->index);
     at = put_number(PUT(at, ",\"sequence\":"), (int64_t)e->sequence);
+    at = put_number(PUT(at, ",\"log_index\":"), (int64_t)e->index);
+    at = put_time(PUT(at, ",\"occurred_at\":"), e->time_ms);
     *at++ = '}';
     return at;
 }

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "storage/postgres/schema/migrate.h"
 #include "storage/postgres/writer/persister_figures.h"
+#include "storage/postgres/writer/persister_pace.h"
 #include "storage/postgres/writer/persister_queue.h"
 #include "storage/postgres/writer/persister_stream.h"
 #include "storage/postgres/writer/persister_thread.h"
@@ -41,6 +42,7 @@ struct worker {
         struct persister_queue queue;
         size_t wake_at;       /* the thread wants to be woken at so many */
         bool starved;         /* an offer found no room */
+        bool hurry;           /* worker_hurry was called for events that are still in the queue */
         uint64_t *watermarks; /* of each shard when the stream was opened, or SHARD_ELSEWHERE */
         uint64_t seen_sequence, seen_index; /* the last event offered, of whichever shard */
         /* news */
@@ -60,8 +62,8 @@ struct worker {
     bool leading, keeps;
     size_t
         window_max; /* events; shrinks when transactions fail, so that a slow server gets through */
-    uint64_t window_at_ms; /* when the last was built */
-    uint64_t whole_at_ms;  /* when the last whole one was */
+    struct pace pace;
+    uint64_t whole_at_ms;  /* when the last whole window was built */
     uint64_t whole_end;    /* the last event that it covers */
     uint64_t whole_due_ms; /* when a small window is whole again */
     uint64_t look_at_ms;   /* when to look for other shards */
@@ -133,8 +135,8 @@ size_t worker_offer(struct worker *w, uint64_t stream, const struct event_view *
             w->shared.seen_sequence = e->sequence;
             w->shared.seen_index = e->index;
         }
+        wake = w->shared.queue.events >= w->shared.wake_at || (taken < count && !w->shared.starved);
         w->shared.starved = w->shared.starved || taken < count;
-        wake = w->shared.queue.events >= w->shared.wake_at;
         w->shared.wake_at = wake ? SIZE_MAX : w->shared.wake_at; /* once */
     }
     pthread_mutex_unlock(&w->mutex);
@@ -142,6 +144,17 @@ size_t worker_offer(struct worker *w, uint64_t stream, const struct event_view *
         persister_thread_wake(w->thread);
     }
     return taken;
+}
+
+void worker_hurry(struct worker *w)
+{
+    pthread_mutex_lock(&w->mutex);
+    bool wake = !w->shared.hurry && w->shared.queue.events > 0;
+    w->shared.hurry = w->shared.hurry || wake;
+    pthread_mutex_unlock(&w->mutex);
+    if (wake) {
+        persister_thread_wake(w->thread);
+    }
 }
 
 void worker_take_news(struct worker *w, struct worker_news *news, uint64_t *watermarks)
@@ -295,6 +308,7 @@ static void publish_open(struct worker *w)
     pthread_mutex_unlock(&w->mutex);
     w->creating = w->start_failed = false;
     w->whole_end = persisted;
+    pace_init(&w->pace, w->config.shards, shards);
     raise_floors(w, wanted);
     log_info("persister: writing to PostgreSQL (%s) term=%" PRIu64 " sequence=%" PRIu64
              " shards=%u",
@@ -376,14 +390,6 @@ static void give_up(struct worker *w, uint64_t now_ms)
     w->window_max = w->window_max / 2 > WINDOW_EVENTS_MIN ? w->window_max / 2 : WINDOW_EVENTS_MIN;
 }
 
-/* How long small windows are held back, so that a trickle of events does not become a stream of
- * transactions. */
-static uint64_t linger_ms(const struct worker *w)
-{
-    uint64_t by_shards = w->config.shards / 8;
-    return by_shards > PERSISTER_LINGER_MS ? by_shards : PERSISTER_LINGER_MS;
-}
-
 /* The oldest events in the queue as a window, if there are at least so many; else one with 0 events.
  * All of them together also cover the events of other servers' shards that came after them. */
 static struct window peek_window(struct worker *w, size_t least)
@@ -412,33 +418,35 @@ static void build_window(struct worker *w, struct window *window, uint64_t now_m
         w->whole_end = window->last_sequence;
     }
     stream_build(&w->stream, w->peeked, window, now_ms); /* blocks stay until they are released */
-    w->window_at_ms = now_ms;
+    pace_note_window(&w->pace, window->events, now_ms);
     pthread_mutex_lock(&w->mutex);
     persister_queue_release(&w->shared.queue, window->events);
     pthread_mutex_unlock(&w->mutex);
 }
 
 /* Builds windows while there are events to build them of: a full one if there is room, a small one
- * if nothing else is under way and it was held back long enough. Returns when to look again; sets
+ * if nothing else is under way and it is due (persister_pace.h). Returns when to look again; sets
  * what number of events should wake the thread before. */
 static uint64_t build_windows(struct worker *w, uint64_t now_ms)
 {
-    uint64_t due_ms = w->window_at_ms + linger_ms(w);
     for (;;) {
-        bool room = stream_has_room(&w->stream);
-        bool hurry = room && stream_is_idle(&w->stream) && now_ms >= due_ms;
-        size_t least = !room ? SIZE_MAX : hurry ? 1 : w->window_max;
+        bool room = stream_has_room(&w->stream), idle = room && stream_is_idle(&w->stream);
         pthread_mutex_lock(&w->mutex);
         size_t waiting = w->shared.queue.events;
+        uint64_t due_ms = pace_due_ms(&w->pace, waiting, w->shared.hurry || w->shared.starved);
+        size_t least = !room ? SIZE_MAX : idle && now_ms >= due_ms ? 1 : w->window_max;
         struct window window = peek_window(w, least);
-        w->shared.wake_at = !room ? SIZE_MAX : waiting > 0 ? least : 1;
+        bool gathering = idle && waiting < w->pace.enough && w->pace.enough < least;
+        w->shared.wake_at = !room          ? SIZE_MAX
+                            : waiting == 0 ? 1
+                            : gathering    ? w->pace.enough
+                                           : least;
+        w->shared.hurry = w->shared.hurry && window.events < waiting;
         pthread_mutex_unlock(&w->mutex);
         if (window.events == 0) {
-            bool lingering = room && waiting > 0 && stream_is_idle(&w->stream);
-            return lingering ? due_ms : UINT64_MAX;
+            return idle && waiting > 0 ? due_ms : UINT64_MAX;
         }
         build_window(w, &window, now_ms);
-        due_ms = now_ms + linger_ms(w);
     }
 }
 
@@ -543,7 +551,7 @@ static uint64_t advance(struct worker *w, uint32_t ready, uint64_t now_ms)
         publish_creating(w);
     }
     if (state == STREAM_OPEN && opening) {
-        w->window_at_ms = w->whole_due_ms = 0;
+        w->whole_due_ms = 0;
         publish_open(w);
     }
     if (stream_take_looked(s)) {

@@ -32,7 +32,6 @@
 
 #define PERSISTER_LANES         2    /* connections */
 #define PERSISTER_WINDOWS       2    /* built and not yet persisted */
-#define PERSISTER_LINGER_MS     10   /* between small transactions; longer with many shards */
 #define PERSISTER_WHOLE_MS      200  /* from one whole window to the next among small ones */
 #define PERSISTER_WHOLE_MAX_MS  2000 /* the same while they are slow */
 #define PERSISTER_EVICTIONS_MAX 3    /* attempts to end what holds up the fence, per stream */
@@ -65,6 +64,7 @@ void worker_note_loss(struct worker *w);
 /* Copies events into the queue; returns how many. 0 when stream is not the open one. */
 size_t worker_offer(struct worker *w, uint64_t stream, const struct event_view *events,
                     size_t count);
+void worker_hurry(struct worker *w);
 /* watermarks: of each shard, or SHARD_ELSEWHERE; filled when the stream is new. */
 void worker_take_news(struct worker *w, struct worker_news *news, uint64_t *watermarks);
 void worker_get_status(struct worker *w, struct persister_status *out);

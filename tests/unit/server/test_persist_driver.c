@@ -22,6 +22,7 @@ static struct played {
     uint64_t term;
     uint64_t offered; /* the last event */
     bool away;
+    unsigned hurried;
     unsigned losses;                  /* noted */
     struct persister_leaving leaving; /* target "": none */
 } played[2];
@@ -60,6 +61,11 @@ size_t persister_offer(struct persister *p, const struct event_view *events, siz
     return count;
 }
 
+void persister_hurry(struct persister *p)
+{
+    ((struct played *)(void *)p)->hurried++;
+}
+
 void persister_get_status(const struct persister *p, struct persister_status *out)
 {
     memset(out, 0, sizeof *out);
@@ -84,14 +90,19 @@ void persister_destroy(struct persister *p, void (*done)(void *ctx), void *ctx)
 
 /* ---- */
 
-static struct engine *initialized_engine(void)
+static struct engine *engine_with_backlog(uint32_t events_max)
 {
     struct command c = {.kind = COMMAND_INIT};
     c.init.shards = 2;
-    c.init.limits = (struct command_limits){1, 1, 8, 8, 8, 8, 1, 64, 8, 0};
+    c.init.limits = (struct command_limits){1, 1, 8, 8, 8, 8, 1, events_max, 8, 0};
     struct engine *e = engine_create();
     assert_int_equal(apply_command(e, 1, 1000, &c).result, RESULT_OK);
     return e;
+}
+
+static struct engine *initialized_engine(void)
+{
+    return engine_with_backlog(64);
 }
 
 static unsigned proposals;
@@ -176,6 +187,34 @@ static void make_event(struct engine *e)
     right.eligibility.user = STR_LITERAL("u");
     assert_int_equal(apply_command(e, 4, 1000, &right).result, RESULT_OK);
     assert_int_equal(engine_events_next(e), 2);
+}
+
+static bool is_hurried(uint32_t events_max)
+{
+    static const uint8_t cluster[16] = {1};
+    static const struct postgres_servers servers = {.items = {{"main", "host=x"}}, .count = 1};
+    struct persist_driver *d;
+    struct engine *e = engine_with_backlog(events_max);
+    make_event(e);
+    assert_int_equal(persist_driver_create(NULL, &servers, cluster, propose_cb, NULL, &d), 0);
+    assert_int_equal(persist_driver_start(d, 2), 0);
+    persist_driver_lead(d, 1);
+    persist_driver_step(d, e, 10000);
+    played[0].callbacks.opened(played[0].ctx, (const uint64_t[]){0, 0});
+    played[0].callbacks.want(played[0].ctx, 1);
+    persist_driver_step(d, e, 10010);
+    assert_int_equal(played[0].offered, 1);
+    bool done = false;
+    persist_driver_destroy(d, done_cb, &done);
+    engine_destroy(e);
+    return played[0].hurried > 0;
+}
+
+static void test_events_are_not_gathered_in_a_small_backlog(void **unused)
+{
+    (void)unused;
+    assert_true(is_hurried(10000));
+    assert_false(is_hurried(20000));
 }
 
 /* A server was restored from a backup of before its shard moved: written to both, orders would be there twice.
@@ -337,6 +376,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_an_earlier_lead_heard_is_not_acknowledged),
+        cmocka_unit_test(test_events_are_not_gathered_in_a_small_backlog),
         cmocka_unit_test(test_a_shard_on_two_servers),
         cmocka_unit_test(test_lost_events_are_written_again),
         cmocka_unit_test(test_a_shard_on_no_server),

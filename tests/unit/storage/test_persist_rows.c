@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <jansson.h>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -219,8 +220,36 @@ static void expect_payload(const struct event_view *v, const char *type, const c
     keep(v);
     struct text t = TEXT_INIT;
     persister_write_payload(&t, events[0]);
-    assert_string_equal(text_cstring(&t), payload);
+    json_t *expected = json_loads(payload, 0, NULL);
+    json_t *written = json_loads(text_cstring(&t), JSON_REJECT_DUPLICATES, NULL);
+    if (!json_equal(written, expected) || t.len != strlen(payload)) { /* jsonb orders the keys */
+        fail_msg("%s is not %s", text_cstring(&t), payload);
+    }
+    json_decref(written);
+    json_decref(expected);
     assert_string_equal(event_kind_name(events[0]->kind), type);
+    text_close(&t);
+}
+
+/* PostgreSQL need not sort them. */
+static void test_keys_of_a_new_order_are_in_the_order_of_jsonb(void **unused)
+{
+    (void)unused;
+    count = 0;
+    struct event_view v = add(EVENT_ORDER_PLACED, 1, ORDER_PENDING_PAYMENT, 1);
+    keep(&v);
+    struct text t = TEXT_INIT;
+    persister_write_payload(&t, events[0]);
+    json_t *payload = json_loads(text_cstring(&t), 0, NULL);
+    assert_int_equal(json_object_size(payload), 12);
+    const char *before = "";
+    for (void *i = json_object_iter(payload); i != NULL; i = json_object_iter_next(payload, i)) {
+        const char *key = json_object_iter_key(i);
+        assert_true(strlen(before) < strlen(key) ||
+                    (strlen(before) == strlen(key) && strcmp(before, key) < 0));
+        before = key;
+    }
+    json_decref(payload);
     text_close(&t);
 }
 
@@ -580,10 +609,15 @@ static void test_event_id(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_merging),     cmocka_unit_test(test_largest_batch),
-        cmocka_unit_test(test_payload),     cmocka_unit_test(test_partial_refund),
-        cmocka_unit_test(test_sale_change), cmocka_unit_test(test_payments),
-        cmocka_unit_test(test_details),     cmocka_unit_test(test_event_id),
+        cmocka_unit_test(test_merging),
+        cmocka_unit_test(test_largest_batch),
+        cmocka_unit_test(test_payload),
+        cmocka_unit_test(test_keys_of_a_new_order_are_in_the_order_of_jsonb),
+        cmocka_unit_test(test_partial_refund),
+        cmocka_unit_test(test_sale_change),
+        cmocka_unit_test(test_payments),
+        cmocka_unit_test(test_details),
+        cmocka_unit_test(test_event_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
