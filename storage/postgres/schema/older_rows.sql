@@ -31,4 +31,10 @@ BEGIN
             COMMIT;
         END LOOP;
     END IF;
+    IF before < 32 THEN -- neither readers nor writers wait for this
+        FOR home IN SELECT w.shard FROM holdfast.watermark w ORDER BY w.shard LOOP
+            PERFORM holdfast.limit_statistics(home);
+            COMMIT;
+        END LOOP;
+    END IF;
 END $$;

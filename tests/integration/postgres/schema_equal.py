@@ -21,6 +21,8 @@ SHARDS = 256  # as many for so few locks as 1,024 for those of an ordinary serve
 SKIPPED = 77
 FUNCTIONS = """SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'holdfast'::regnamespace
     ORDER BY oid::regprocedure::text"""
+UNLIMITED = """SELECT count(*) FROM pg_inherits JOIN pg_attribute ON attrelid = inhrelid
+    WHERE inhparent = 'holdfast.outbox'::regclass AND attnum > 0 AND coalesce(attstattarget, -1) NOT BETWEEN 0 AND 10"""
 
 
 def schema(url: str) -> list[str]:
@@ -54,6 +56,8 @@ def main() -> None:
         new = server.database("new")
         expected = migrate(new)
         assert "CREATE TABLE holdfast.orders (" in expected
+        server.sql("SELECT holdfast.create_shards(0, 1)", new)
+        assert server.sql(UNLIMITED, new) == "0"
         newest = server.sql("SELECT max(version) FROM holdfast.schema_migrations", new)
         others = {f"migration {stage}": server.database(f"migration{stage}") for stage in STAGES}
         for stage, url in zip(STAGES, others.values()):
@@ -72,6 +76,7 @@ def main() -> None:
                 LANGUAGE sql AS 'SELECT NULL'; COMMENT ON TABLE holdfast.schema_migrations IS 'of another release'""", url)
             differences = "\n".join(difflib.unified_diff(expected, migrate(url), "a new database", name, lineterm="", n=1))
             assert not differences, differences
+            assert server.sql(UNLIMITED, url) == "0", name
             print(f"{name}: as a new database", flush=True)
 
 

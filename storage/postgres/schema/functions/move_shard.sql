@@ -82,6 +82,7 @@ BEGIN
             EXECUTE format('DROP TABLE holdfast.%I', part);
         END IF;
     END LOOP;
+    PERFORM holdfast.limit_statistics(of_shard);
     INSERT INTO holdfast.delivered (sink, shard, sequence)
         SELECT s.name, of_shard, last_sequence FROM holdfast.sinks s ON CONFLICT DO NOTHING;
     SELECT min(x.sequence) INTO first FROM holdfast.outbox x WHERE x.shard = of_shard;

@@ -18,6 +18,16 @@ LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$ SELECT of_table || '_' || to_c
 CREATE OR REPLACE FUNCTION holdfast.moving_name(of_table text, of_shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$ SELECT 'moving_' || holdfast.part_name(of_table, of_shard) $$;
 
+-- In a rush, autovacuum analyzes every partition every minute: 30,000 rows of each by default, whose payloads it sorts. For the
+-- outbox, which is read by its key, a tenth is enough. Partitions do not inherit this setting.
+CREATE OR REPLACE FUNCTION holdfast.limit_statistics(of_shard integer) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    EXECUTE format('ALTER TABLE holdfast.%I ', holdfast.part_name('outbox', of_shard))
+        || (SELECT string_agg(format('ALTER %I SET STATISTICS %s', a.attname, CASE a.attname WHEN 'payload' THEN 0 ELSE 10 END), ', ')
+            FROM pg_attribute a WHERE a.attrelid = 'holdfast.outbox'::regclass AND a.attnum > 0 AND NOT a.attisdropped);
+END $$;
+
 -- Creates what shards first..last need, where it is missing and did not leave for another server. With the owner's rights, so
 -- that the persister itself needs no right to create tables.
 CREATE OR REPLACE FUNCTION holdfast.create_shards(first_shard integer, last_shard integer) RETURNS void
@@ -33,6 +43,7 @@ BEGIN
             EXECUTE format('CREATE TABLE holdfast.%I PARTITION OF holdfast.%I FOR VALUES IN (%s)',
                            holdfast.part_name(parent, s), parent, s);
         END LOOP;
+        PERFORM holdfast.limit_statistics(s);
         INSERT INTO holdfast.watermark (shard, term, sequence, log_index) VALUES (s, 0, 0, 0);
     END LOOP;
 END $$;
