@@ -1,24 +1,76 @@
 #include "gateway/admission/admission.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 #include <xxhash.h>
 
 #include "base/check.h"
+#include "gateway/admission/shared_memory.h"
+#include "net/shared_lock.h"
 
-void admission_init(struct admission *a)
+#define AT_ONCE_SLOTS (1u << 20) /* of each worker; half of them can be used */
+
+struct admission_shared {
+    uint64_t seed;
+    unsigned workers;
+    struct rates *rates;
+    struct tally_slot *slots; /* of at_once */
+    struct shared_lock lock;  /* for rates and at_once */
+    struct tally at_once[];   /* by worker, so that a dead one's can be dropped */
+};
+
+static size_t shared_size(unsigned workers)
 {
+    return sizeof(struct admission_shared) + workers * sizeof(struct tally);
+}
+
+static size_t slots_size(unsigned workers)
+{
+    return (size_t)workers * AT_ONCE_SLOTS * sizeof(struct tally_slot);
+}
+
+struct admission_shared *admission_shared_create(unsigned workers)
+{
+    struct admission_shared *s = shared_memory_create(shared_size(workers));
+    CHECK(uv_random(NULL, NULL, &s->seed, sizeof s->seed, 0, NULL) == 0);
+    s->workers = workers;
+    s->rates = rates_create();
+    s->slots = shared_memory_create(slots_size(workers));
+    shared_lock_init(&s->lock);
+    for (unsigned i = 0; i < workers; i++) {
+        admission_shared_forget_worker(s, i);
+    }
+    return s;
+}
+
+void admission_shared_forget_worker(struct admission_shared *s, unsigned worker)
+{
+    CHECK(worker < s->workers);
+    (void)shared_lock_take(&s->lock);
+    tally_init_in(&s->at_once[worker], s->slots + (size_t)worker * AT_ONCE_SLOTS, AT_ONCE_SLOTS);
+    shared_lock_release(&s->lock);
+}
+
+void admission_shared_destroy(struct admission_shared *s)
+{
+    rates_destroy(s->rates);
+    shared_memory_destroy(s->slots, slots_size(s->workers));
+    shared_memory_destroy(s, shared_size(s->workers));
+}
+
+void admission_init(struct admission *a, struct admission_shared *shared, unsigned worker)
+{
+    CHECK(worker < shared->workers);
     tally_init(&a->clients);
-    tally_init(&a->at_once);
-    a->rates = rates_create();
-    CHECK(uv_random(NULL, NULL, &a->seed, sizeof a->seed, 0, NULL) == 0);
+    a->shared = shared;
+    a->at_once = &shared->at_once[worker];
+    a->seed = shared->seed;
 }
 
 void admission_close(struct admission *a)
 {
     tally_close(&a->clients);
-    tally_close(&a->at_once);
-    rates_destroy(a->rates);
 }
 
 void admission_set_limits(struct admission *a, const struct limit *limits, size_t count)
@@ -26,10 +78,7 @@ void admission_set_limits(struct admission *a, const struct limit *limits, size_
     CHECK(count <= LIMITS_MAX);
     memcpy(a->limits, limits, count * sizeof *limits);
     a->limits_count = count;
-    /* Requests under way are not counted among the new ones. */
     a->generation++;
-    tally_close(&a->at_once);
-    tally_init(&a->at_once);
 }
 
 uint64_t admission_name(const struct admission *a, unsigned kind, const void *name, size_t size)
@@ -96,55 +145,98 @@ static enum admission_verdict put_off(struct admission *a, struct admission_tick
                                       const struct limit *l, uint64_t now_ns)
 {
     uint64_t name = name_under(a, l, subject_of(l, t));
-    struct rate_state state = rates_look(a->rates, name, &l->rate, now_ns);
+    struct rate_state state = rates_look(a->shared->rates, name, &l->rate, now_ns);
     if (l->subject != LIMIT_USER) {
-        state.wait_ns = rates_put_off(a->rates, name, &l->rate, now_ns);
+        state.wait_ns = rates_put_off(a->shared->rates, name, &l->rate, now_ns);
     }
     return refuse(a, t, ADMISSION_TOO_FAST, l, state);
 }
 
-/* All limits are asked before any counts the request. */
-static enum admission_verdict enter_limits(struct admission *a, struct admission_ticket *t,
-                                           struct str sale, bool sale_only, uint64_t now_ns)
+/* A limit that applies to a request, and the request's name under it. */
+struct match {
+    const struct limit *limit;
+    uint64_t name;
+};
+
+static bool is_full(const struct admission *a, const struct match *m, size_t names)
 {
-    uint64_t matching = 0;
+    uint64_t count = 0;
+    for (unsigned i = 0; i < a->shared->workers; i++) {
+        count += tally_count(&a->shared->at_once[i], m->name);
+    }
+    return count >= m->limit->at_once || !tally_has_room(a->at_once, names);
+}
+
+/* With the lock. All limits are asked before any counts the request. */
+static enum admission_verdict enter_matches(struct admission *a, struct admission_ticket *t,
+                                            const struct match *matches, size_t count,
+                                            uint64_t now_ns)
+{
+    struct rates *rates = a->shared->rates;
     const struct limit *too_fast = NULL;
-    for (size_t i = 0; i < a->limits_count; i++) {
-        const struct limit *l = &a->limits[i];
-        if (!applies(l, t, sale, sale_only)) {
-            continue;
-        }
-        matching |= 1ull << i;
-        uint64_t name = name_under(a, l, subject_of(l, t));
-        if (l->at_once != 0 && tally_count(&a->at_once, name) >= l->at_once) {
+    for (const struct match *m = matches; m < matches + count; m++) {
+        const struct limit *l = m->limit;
+        if (l->at_once != 0 && is_full(a, m, count)) {
             return refuse(a, t, ADMISSION_CLIENT_FULL, l, (struct rate_state){0});
         }
         /* Who exceeds a limit of its own does not stand in the way of those who wait for one they share. */
         if (l->rate.interval_ns != 0 && (too_fast == NULL || l->subject == LIMIT_USER) &&
-            rates_look(a->rates, name, &l->rate, now_ns).wait_ns != 0) {
+            rates_look(rates, m->name, &l->rate, now_ns).wait_ns != 0) {
             too_fast = l;
         }
     }
     if (too_fast != NULL) {
         return put_off(a, t, too_fast, now_ns);
     }
-    for (size_t i = 0; i < a->limits_count; i++) {
-        const struct limit *l = &a->limits[i];
-        if (!(matching >> i & 1)) {
-            continue;
-        }
-        uint64_t name = name_under(a, l, subject_of(l, t));
+    for (const struct match *m = matches; m < matches + count; m++) {
+        const struct limit *l = m->limit;
         if (l->at_once != 0) {
-            tally_add(&a->at_once, name);
-            t->counted |= 1ull << i;
+            tally_add(a->at_once, m->name);
         }
         if (l->rate.interval_ns != 0) {
-            rates_take(a->rates, name, &l->rate, now_ns);
-            struct rate_state state = rates_look(a->rates, name, &l->rate, now_ns);
+            rates_take(rates, m->name, &l->rate, now_ns);
+            struct rate_state state = rates_look(rates, m->name, &l->rate, now_ns);
             note_nearest(t, l, &state);
         }
     }
     return ADMISSION_GRANTED;
+}
+
+static enum admission_verdict enter_limits(struct admission *a, struct admission_ticket *t,
+                                           struct str sale, bool sale_only, uint64_t now_ns)
+{
+    struct match matches[LIMITS_MAX];
+    size_t count = 0;
+    for (const struct limit *l = a->limits; l < a->limits + a->limits_count; l++) {
+        if (applies(l, t, sale, sale_only)) {
+            matches[count++] = (struct match){l, name_under(a, l, subject_of(l, t))};
+        }
+    }
+    if (count == 0) {
+        return ADMISSION_GRANTED;
+    }
+    (void)shared_lock_take(&a->shared->lock);
+    enum admission_verdict verdict = enter_matches(a, t, matches, count, now_ns);
+    shared_lock_release(&a->shared->lock);
+    /* The names are kept, because the limits may be others when the request leaves. */
+    for (size_t i = 0; verdict == ADMISSION_GRANTED && i < count; i++) {
+        if (matches[i].limit->at_once != 0) {
+            t->counted = check_realloc(t->counted, (t->counted_count + 1) * sizeof *t->counted);
+            t->counted[t->counted_count++] = matches[i].name;
+        }
+    }
+    return verdict;
+}
+
+static void leave_limits(struct admission *a, struct admission_ticket *t)
+{
+    (void)shared_lock_take(&a->shared->lock);
+    while (t->counted_count > 0) {
+        tally_remove(a->at_once, t->counted[--t->counted_count]);
+    }
+    shared_lock_release(&a->shared->lock);
+    free(t->counted);
+    t->counted = NULL;
 }
 
 /* ---- shares ---- */
@@ -207,9 +299,7 @@ void admission_leave(struct admission *a, struct admission_ticket *t)
     a->count--;
     a->class_count[t->class]--;
     tally_remove(&a->clients, client_of(t));
-    for (size_t i = 0; t->generation == a->generation && i < a->limits_count; i++) {
-        if (t->counted >> i & 1) {
-            tally_remove(&a->at_once, name_under(a, &a->limits[i], subject_of(&a->limits[i], t)));
-        }
+    if (t->counted != NULL) {
+        leave_limits(a, t);
     }
 }

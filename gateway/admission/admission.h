@@ -5,6 +5,9 @@
  * somebody who has little finds room. API keys are the shop's own programs, and may use up what a class has.
  * A client is whoever has authenticated, else an address. Limits are what an operator adds.
  *
+ * Workers count limits together, in shared memory. Each has its own places and shares them out by itself, so a request
+ * that meets no limit touches nothing shared.
+ *
  * Happy path: admission_enter when the head of a request is there → it runs → admission_leave.
  *
  * Knows no route and no HTTP: routes are numbers, names are hashes. */
@@ -36,27 +39,35 @@ struct admission_ticket {
     /* its own */
     bool entered;
     unsigned generation;
-    uint64_t counted; /* limits whose at_once counts it: bits */
+    unsigned counted_count;
+    uint64_t *counted; /* the names under which at-once limits count it */
 };
 
 struct admission {
-    uint64_t places; /* set by the owner */
+    uint64_t places; /* of this worker; set by the owner */
     /* for the owner to read */
     uint64_t count, class_count[CLASSES];
     uint64_t refused[ADMISSION_VERDICTS];
     /* private */
     uint64_t seed;
-    struct tally clients, at_once;
-    struct rates *rates;
+    struct tally clients;
+    struct admission_shared *shared;
+    struct tally *at_once; /* this worker's, in shared */
     struct limit limits[LIMITS_MAX];
     size_t limits_count;
     unsigned generation; /* of the limits */
 };
 
-void admission_init(struct admission *a);
+/* Before the first fork. */
+struct admission_shared *admission_shared_create(unsigned workers);
+/* The worker has ended: its requests no longer count against at-once limits. */
+void admission_shared_forget_worker(struct admission_shared *s, unsigned worker);
+void admission_shared_destroy(struct admission_shared *s);
+
+void admission_init(struct admission *a, struct admission_shared *shared, unsigned worker);
 void admission_close(struct admission *a);
 
-/* From now on these limits count. Rates that stay go on where they were. */
+/* From now on these limits count. Limits that stay go on with what they have counted. */
 void admission_set_limits(struct admission *a, const struct limit *limits, size_t count);
 
 /* The hash by which a client is known. Never 0. kind keeps addresses, users and keys apart. */

@@ -1,9 +1,8 @@
 /* Owns: a table of fixed size. A name has WAYS places; of these the least useful is given up. */
 #include "gateway/admission/rates.h"
 
-#include <stdlib.h>
-
-#include "base/check.h"
+#include "gateway/admission/shared_memory.h"
+#include "net/shared_lock.h"
 
 #define SETS 16384u /* a power of two: 1.5 MiB */
 #define WAYS 4u
@@ -20,13 +19,12 @@ struct rates {
 
 struct rates *rates_create(void)
 {
-    struct rates *r = check_calloc(1, sizeof *r);
-    return r;
+    return shared_memory_create(sizeof(struct rates));
 }
 
 void rates_destroy(struct rates *r)
 {
-    free(r);
+    shared_memory_destroy(r, sizeof *r);
 }
 
 /* When the name has its whole burst again. */
@@ -81,6 +79,11 @@ void rates_take(struct rates *r, uint64_t name, const struct rate *rate, uint64_
             place = &set[i];
         }
     }
-    uint64_t told_ns = place->name == name ? place->told_ns : 0;
-    *place = (struct entry){name, whole_ns, told_ns};
+    if (place->name != name) { /* no name ever has the times of another one */
+        place->whole_ns = place->told_ns = 0;
+        shared_lock_order_stores();
+        place->name = name;
+        shared_lock_order_stores();
+    }
+    place->whole_ns = whole_ns;
 }

@@ -18,6 +18,7 @@ struct rate {
     uint32_t burst;       /* requests at once, at least 1 */
 };
 
+/* In shared memory. Workers use it under a lock, and it is valid after each single store. */
 struct rates;
 struct rates *rates_create(void);
 void rates_destroy(struct rates *r);

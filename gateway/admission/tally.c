@@ -2,8 +2,10 @@
 #include "gateway/admission/tally.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
+#include "net/shared_lock.h"
 
 #define CAPACITY_MIN 64
 
@@ -13,8 +15,20 @@ void tally_init(struct tally *t)
     t->slots = check_calloc(t->capacity, sizeof *t->slots);
 }
 
+void tally_init_in(struct tally *t, struct tally_slot *slots, size_t capacity_max)
+{
+    memset(slots, 0, CAPACITY_MIN * sizeof *slots);
+    *t = (struct tally){.slots = slots, .capacity = CAPACITY_MIN, .capacity_max = capacity_max};
+}
+
+bool tally_has_room(const struct tally *t, size_t names)
+{
+    return t->capacity_max == 0 || (t->used + names) * 2 <= t->capacity_max;
+}
+
 void tally_close(struct tally *t)
 {
+    CHECK(t->capacity_max == 0);
     free(t->slots);
     *t = (struct tally){0};
 }
@@ -43,8 +57,18 @@ static void grow(struct tally *t)
             larger.slots[find(&larger, t->slots[i].name)] = t->slots[i];
         }
     }
-    free(t->slots);
-    *t = larger;
+    if (t->capacity_max == 0) {
+        free(t->slots);
+        *t = larger;
+        return;
+    }
+    CHECK(larger.capacity <= t->capacity_max);
+    memset(t->slots, 0, larger.capacity * sizeof *t->slots);
+    shared_lock_order_stores();
+    t->capacity = larger.capacity;
+    shared_lock_order_stores();
+    memcpy(t->slots, larger.slots, larger.capacity * sizeof *t->slots);
+    free(larger.slots);
 }
 
 void tally_add(struct tally *t, uint64_t name)

@@ -109,9 +109,10 @@ struct exchange {
     /* on its way to the answer */
     uint64_t deadline_ms; /* by then the cluster must have answered */
     struct wait wait;
-    struct order_request *tracked; /* the command's outcome is kept for whoever asks; or NULL */
-    unsigned claims_tries;         /* how often the cluster has asked for claims: claims.h */
-    bool wishes_less;              /* no node had in time all that a read wished for */
+    struct order_request_slot
+        *tracked;          /* the command's outcome is kept for whoever asks; or NULL */
+    unsigned claims_tries; /* how often the cluster has asked for claims: claims.h */
+    bool wishes_less;      /* no node had in time all that a read wished for */
 
     /* kept by handlers */
     json_t *document;             /* the body, parsed: body.h; or NULL */

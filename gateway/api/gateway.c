@@ -15,7 +15,6 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/sales/sale_events.h"
-#include "gateway/api/shared_state.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/cluster_watch.h"
 #include "gateway/api/upstream/order_requests.h"
@@ -210,13 +209,12 @@ void gateway_start(struct gateway *g)
         g->workers = 1;
     }
     g->listeners[LISTENER_REDIRECT].plain = true;
-    pace_init(&g->pace, random);
+    pace_init(&g->pace, random, g->workers);
     /* Who mends things gets in, and who watches. */
     g->listeners[LISTENER_ADMIN].reserve = HTTP_RESERVE_MAX;
     g->listeners[LISTENER_MONITORING].reserve = HTTP_RESERVE_MAX / 2;
     g->auth_cache = auth_cache_create();
-    admission_init(&g->admission);
-    g->order_requests = order_requests_create();
+    admission_init(&g->admission, g->shared->admission, g->worker);
     g->hot_sales = hot_sales_create(g);
     g->claims = claims_create();
     g->sale_events = sale_events_create(g);
@@ -235,7 +233,7 @@ void gateway_start(struct gateway *g)
 void gateway_drain(struct gateway *g)
 {
     g->http.draining = true;
-    order_requests_wake(g->order_requests);
+    order_requests_wake(g->shared->order_requests);
     sale_events_drain(g->sale_events);
     waiters_wake(&g->log_watch.waiters);
 }
@@ -264,7 +262,6 @@ void gateway_free(struct gateway *g)
     http_server_free(&g->http);
     tls_server_close(g->http.tls);
     waits_free(&g->waits);
-    order_requests_destroy(g->order_requests);
     hot_sales_destroy(g->hot_sales);
     claims_destroy(g->claims);
     sale_events_destroy(g->sale_events);

@@ -8,7 +8,8 @@
 #include "gateway/api/request/cors.h"
 #include "gateway/api/sales/checkout.h"
 #include "gateway/api/sales/pace.h"
-#include "gateway/api/sales/seen_by.h"
+#include "gateway/api/sales/sales_shown.h"
+#include "gateway/api/shared_state.h"
 #include "gateway/api/upstream/log_watch.h"
 #include "gateway/api/upstream/refusal_note.h"
 #include "gateway/api/upstream/wait.h"
@@ -27,9 +28,7 @@ struct cluster_watch;
 struct hot_sales;
 struct order_history;
 struct sale_events;
-struct order_requests;
 struct pages;
-struct shared_state;
 struct tracing;
 
 enum listener_kind {
@@ -85,20 +84,15 @@ struct gateway {
     struct waits waits;
     struct log_watch log_watch;
     struct waiters index_reads; /* reads with ?min_index; waking them ends their wait */
-    struct order_requests *order_requests;
     struct hot_sales *hot_sales;
     struct claims *claims;
     struct sale_events *sale_events;
     struct cluster_watch *cluster_watch;
     struct order_history *order_history;
     struct pace pace;              /* of buyers' pages */
-    struct seen_by seen_by;        /* users */
-    struct seen_by changed_by;     /* users, by the last thing that they did */
-    struct seen_by sales_seen;     /* by sale: what others than users were shown */
     struct access_log *access_log; /* NULL: none; opened and closed by the owner */
     struct pages *pages; /* gateway/pages/server/pages.h; made and destroyed by the owner */
     struct tracing *tracing;
-    struct refusal_notes refusal_notes;
     char request_id_prefix[17];
     uint64_t request_id_next;
 

@@ -1,26 +1,45 @@
 /* See shared_state.h. */
 #include "gateway/api/shared_state.h"
 
-#include "base/check.h"
-#include "gateway/admission/shared_memory.h"
+#include <stdlib.h>
 
-struct shared_state {
-    unsigned workers;
-};
+#include "base/check.h"
+#include "gateway/admission/admission.h"
+#include "gateway/admission/shared_memory.h"
+#include "gateway/api/sales/sale_copies.h"
+#include "gateway/api/sales/sales_shown.h"
+#include "gateway/api/upstream/order_requests.h"
+#include "gateway/api/upstream/refusal_note.h"
+#include "net/client/client_shared.h"
 
 struct shared_state *shared_state_create(unsigned workers)
 {
-    struct shared_state *s = shared_memory_create(sizeof *s);
-    s->workers = workers;
+    struct shared_state *s = check_malloc(sizeof *s);
+    *s = (struct shared_state){.admission = admission_shared_create(workers),
+                               .client = shared_memory_create(sizeof *s->client),
+                               .sales_shown = shared_memory_create(sizeof *s->sales_shown),
+                               .sale_copies = sale_copies_create(),
+                               .order_requests = order_requests_create(workers),
+                               .refusal_notes = shared_memory_create(sizeof *s->refusal_notes)};
+    shared_lock_init(&s->client->lock);
+    shared_lock_init(&s->sales_shown->lock);
+    shared_lock_init(&s->refusal_notes->lock);
     return s;
 }
 
 void shared_state_forget_worker(struct shared_state *s, unsigned worker)
 {
-    CHECK(worker < s->workers);
+    admission_shared_forget_worker(s->admission, worker);
+    order_requests_forget_worker(s->order_requests, worker);
 }
 
 void shared_state_destroy(struct shared_state *s)
 {
-    shared_memory_destroy(s, sizeof *s);
+    admission_shared_destroy(s->admission);
+    shared_memory_destroy(s->client, sizeof *s->client);
+    shared_memory_destroy(s->sales_shown, sizeof *s->sales_shown);
+    sale_copies_destroy(s->sale_copies);
+    order_requests_destroy(s->order_requests);
+    shared_memory_destroy(s->refusal_notes, sizeof *s->refusal_notes);
+    free(s);
 }

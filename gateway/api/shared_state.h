@@ -1,8 +1,17 @@
-/* shared_state: what makes several workers one gateway to its clients. docs/internals/adr/0072 */
+/* shared_state: what makes several workers one gateway to its clients. docs/internals/adr/0072
+ *
+ * Each part is a mapping of its own (shared_memory.h). A single process uses them in the same way. */
 #ifndef GATEWAY_SHARED_STATE_H
 #define GATEWAY_SHARED_STATE_H
 
-struct shared_state;
+struct shared_state {
+    struct admission_shared *admission;    /* what limits have counted */
+    struct client_shared *client;          /* the cluster, and the shown index */
+    struct sales_shown *sales_shown;       /* what responses have told about sales */
+    struct sale_copies *sale_copies;       /* the newest copy of each hot sale */
+    struct order_requests *order_requests; /* asynchronous orders */
+    struct refusal_notes *refusal_notes;   /* what the audit log was told */
+};
 
 /* Before the first fork. */
 struct shared_state *shared_state_create(unsigned workers);

@@ -15,6 +15,7 @@
 #include "gateway/process/settings.h"
 #include "gateway/process/shares.h"
 #include "net/client/client.h"
+#include "net/client/client_shared.h"
 
 #define HEAP_SIZE (16 << 20) /* for about a thousand requests at once */
 
@@ -122,6 +123,9 @@ static int start_client(struct gateway *g, const struct link_keys *keys, uint64_
         .window_frames = (uint32_t)given.window_frames,
     };
     int result = client_create(&config, &g->client);
+    if (result == 0) {
+        client_share(g->client, g->shared->client);
+    }
     sodium_memzero(&config.keys, sizeof config.keys);
     return result;
 }

@@ -58,25 +58,15 @@ static void finish(struct client *c, struct client_call *req, enum client_outcom
     req->cb(req, outcome, response);
 }
 
-void client_show_index(struct client *c, uint64_t index)
-{
-    c->shown_index = index > c->shown_index ? index : c->shown_index;
-}
-
-uint64_t client_shown_index(const struct client *c)
-{
-    return c->shown_index;
-}
-
 /* Reads do not go back. */
-static void raise_to_shown(const struct client *c, Holdfast__Request *request)
+static void raise_to_shown(Holdfast__Request *request, uint64_t shown_index)
 {
     if (request->consistency == HOLDFAST__CONSISTENCY__CONSISTENCY_LOCAL) {
         request->consistency = HOLDFAST__CONSISTENCY__CONSISTENCY_INDEX;
         request->min_index = 0;
     }
-    if (request->min_index < c->shown_index) {
-        request->min_index = c->shown_index;
+    if (request->min_index < shown_index) {
+        request->min_index = shown_index;
     }
 }
 
@@ -101,9 +91,9 @@ enum client_outcome client_call(struct client *c, struct client_call *req,
         author.person = c->person;
         copy.author = &author;
     }
-    if (target == CLIENT_TARGET_ANY && c->shown_index > 0) {
-        raise_to_shown(c, &copy);
-        req->floor = c->shown_index;
+    req->floor = target == CLIENT_TARGET_ANY ? client_shown_index(c) : 0;
+    if (req->floor > 0) {
+        raise_to_shown(&copy, req->floor);
     }
     if (copy.timeout_ms == 0) {
         uint64_t left = deadline_ms > now_ms ? deadline_ms - now_ms : 1;

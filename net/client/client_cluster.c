@@ -60,6 +60,7 @@ static void change_over(struct client *c, const struct client_node *first,
                  from);
     }
     join(c, id);
+    client_shared_agree(c, true);
     for (size_t i = 0; i < c->nodes_count; i++) {
         struct client_node *n = &c->nodes[i];
         n->next_connect_ms = n->backoff_ms = 0;
@@ -76,6 +77,7 @@ bool client_cluster_admits(struct client *c, struct client_node *n,
 {
     if (is_same(c->cluster_id, unknown)) {
         join(c, id);
+        client_shared_agree(c, false);
     }
     n->is_refused = !is_same(c->cluster_id, id);
     memcpy(n->other_cluster, n->is_refused ? id : unknown, sizeof n->other_cluster);

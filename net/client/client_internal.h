@@ -105,10 +105,11 @@ struct client {
     size_t turn;         /* where the search for a reader goes on */
     uint64_t members_ms; /* when a node that knows the leader last named the members */
 
-    struct client_node *reader; /* NULL: to be chosen. It may have failed since. */
-    uint64_t reader_ms;         /* when it was */
-    uint64_t shown_index;       /* client_show_index */
-    int64_t told_ms;            /* the last client_time_ms */
+    struct client_node *reader;   /* NULL: to be chosen. It may have failed since. */
+    uint64_t reader_ms;           /* when it was */
+    uint64_t shown_index;         /* client_show_index */
+    struct client_shared *shared; /* NULL: it acts alone */
+    int64_t told_ms;              /* the last client_time_ms */
 
     struct client_node *leader; /* NULL: unknown. Its link is open. */
     bool detour;                /* leader does not lead: it passes on */
@@ -223,5 +224,9 @@ void client_call_response(struct client *c, struct client_node *node, uint64_t i
                           size_t size);
 void client_call_link_lost(struct client *c, struct client_node *node);
 void client_call_end(struct client *c);
+
+/* client_shared.c: the client has joined a cluster. That becomes the shared one if it is the first or has taken over.
+ * Otherwise the client belongs to the shared one afterwards. */
+void client_shared_agree(struct client *c, bool has_taken_over);
 
 #endif

@@ -16,6 +16,7 @@
 #include "gateway/http/connection.h"
 #include "gateway/http/socket_batch.h"
 #include "gateway/pages/server/pages.h"
+#include "net/client/client_shared.h"
 #include "proto/node/arena.h"
 #include "proto/record/order_id.h"
 #include "server/group/reads/views.h"
@@ -200,6 +201,12 @@ uint64_t client_shown_index(const struct client *c)
 {
     (void)c;
     return shown_index;
+}
+
+uint64_t client_cluster_tag(const struct client *c)
+{
+    (void)c;
+    return 1;
 }
 
 const char *client_revoked(const struct client *c)
@@ -420,8 +427,8 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
         CHECK(engine_check(engine, text, sizeof text) == 0);
         engine_destroy(engine);
         engine = NULL;
-        order_requests_destroy(g->order_requests);
-        g->order_requests = order_requests_create();
+        order_requests_destroy(g->shared->order_requests);
+        g->shared->order_requests = order_requests_create(1);
     }
 }
 

@@ -113,25 +113,23 @@ static int64_t read_until_ms(const struct exchange *x)
     return until.ptr != NULL && clock_parse_rfc3339(until, &until_ms) == 0 ? until_ms : 0;
 }
 
-/* What this gateway knows of it; NULL: nothing, or the engine knows better. */
-static struct order_request *find_known(const struct exchange *x)
+/* What this gateway knows of it. False: nothing, or the engine knows better. */
+static bool find_known(const struct exchange *x, struct order_request *r)
 {
-    struct order_request *r =
-        order_requests_find(x->gateway->order_requests, x->scope, x->params[0]);
-    bool kept = r != NULL && r->state == ORDER_REQUEST_ANSWERED &&
-                !result_is_try_again(r->reply.result) &&
+    if (!order_requests_find(x, x->params[0], r)) {
+        return false;
+    }
+    bool kept = r->state == ORDER_REQUEST_ANSWERED && !result_is_try_again(r->reply.result) &&
                 r->reply.result != RESULT_IDEMPOTENCY_KEY_REUSED;
-    return kept && uv_now(x->gateway->http.loop) - r->answered_ms >= TRUSTED_MS ? NULL : r;
+    return !kept || uv_now(x->gateway->http.loop) < r->answered_ms + TRUSTED_MS;
 }
 
-/* What became of it here, if that is to be told unless the engine knows of an order; else NULL. A later `until`
+/* Whether what became of it here is to be told, unless the engine knows of an order. A later `until`
  * than this gateway has given is of another one, which has taken the same request since. */
-static const struct order_request *find_attempt(const struct exchange *x)
+static bool has_ended(const struct exchange *x, const struct order_request *r)
 {
-    const struct order_request *r = find_known(x);
-    bool ended =
-        r != NULL && (r->state == ORDER_REQUEST_ANSWERED || r->state == ORDER_REQUEST_FAILED);
-    return ended && read_until_ms(x) <= r->until_ms ? r : NULL;
+    return (r->state == ORDER_REQUEST_ANSWERED || r->state == ORDER_REQUEST_FAILED) &&
+           read_until_ms(x) <= r->until_ms;
 }
 
 static void answer_attempt(struct exchange *x, const struct order_request *r)
@@ -145,9 +143,9 @@ static void answer_attempt(struct exchange *x, const struct order_request *r)
 
 static void absent(struct exchange *x)
 {
-    const struct order_request *attempt = find_attempt(x);
-    if (attempt != NULL) {
-        answer_attempt(x, attempt);
+    struct order_request attempt;
+    if (find_known(x, &attempt) && has_ended(x, &attempt)) {
+        answer_attempt(x, &attempt);
         return;
     }
     if (may_wait(x)) {
@@ -182,22 +180,24 @@ static void ask(struct exchange *x, unsigned how)
 
 static void look(struct exchange *x)
 {
-    struct order_request *known = find_known(x);
-    if (known != NULL && known->state == ORDER_REQUEST_PENDING) {
+    struct order_request known;
+    bool is_known = find_known(x, &known);
+    if (is_known && known.state == ORDER_REQUEST_PENDING) {
         if (may_wait(x)) {
-            wait_begin(x, x->deadline_poll_ms, &known->waiters, look);
+            order_requests_wait(x, &known, x->deadline_poll_ms, look);
         } else {
             answer_state(x, "pending");
         }
         return;
     }
-    if (known != NULL && known->state == ORDER_REQUEST_ANSWERED &&
-        !result_is_try_again(known->reply.result)) {
-        x->log_index = known->reply.index;
-        answer_reply(x, &known->reply, NULL);
+    if (is_known && known.state == ORDER_REQUEST_ANSWERED &&
+        !result_is_try_again(known.reply.result)) {
+        x->log_index = known.reply.index;
+        answer_reply(x, &known.reply, NULL);
         return;
     }
-    ask(x, find_attempt(x) != NULL ? UPSTREAM_NEWEST : 0); /* "refused" must be true now */
+    /* "refused" must be true now */
+    ask(x, is_known && has_ended(x, &known) ? UPSTREAM_NEWEST : 0);
 }
 
 void order_requests_get(struct exchange *x)

@@ -136,7 +136,6 @@ static void placed_async(struct exchange *x, const struct command *c, const stru
 
 static void answer_accepted(struct exchange *x)
 {
-    struct order_request *r = x->tracked;
     if (x->http.answered) {
         return; /* the outcome was faster */
     }
@@ -147,7 +146,7 @@ static void answer_accepted(struct exchange *x)
     if (now_ms != 0) {
         int64_t left_ms = (int64_t)(x->deadline_ms - uv_now(x->gateway->http.loop));
         int64_t until_ms = now_ms + (left_ms > 0 ? left_ms : 0);
-        r->until_ms = until_ms > r->until_ms ? until_ms : r->until_ms;
+        order_requests_promise(x, until_ms);
         json_put(&w, "until", time, until_ms);
     }
     response_location(x, "/v1/order-requests/{key}", x->key, (struct str){"", 0});
@@ -158,12 +157,13 @@ static void answer_accepted(struct exchange *x)
 static void submit_async(struct exchange *x, struct command *c)
 {
     uint64_t wait_ms = x->wait_given ? x->wait_ms : 0;
-    if (order_requests_has_other(x)) {
+    enum order_tracking tracking = order_requests_track(x);
+    if (tracking == ORDER_KEY_HAS_OTHER) {
         x->deadline_ms = uv_now(x->gateway->http.loop) + x->gateway->wait_ms;
         claims_submit(x, c, 0, placed);
         return;
     }
-    if (!order_requests_track(x)) {
+    if (tracking == ORDER_TOO_MANY_PENDING) {
         problem_send_retry(x, PROBLEM_QUEUE_FULL, "Nothing happened. Try again with the same key.",
                            1000);
         return;

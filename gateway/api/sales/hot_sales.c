@@ -8,25 +8,28 @@
  * and to nobody after a back end has; then it is renewed at once. No order is refused by a copy that a response of this
  * gateway has contradicted, whoever got that response.
  *
+ * Workers: whoever has read the sale offers it to the others (sale_copies.h), who take it before their next answer.
+ *
  * Failure modes: a read fails → who waits for it asks a node itself, and is answered as that answers. Too
  * many sales at once → those without a place are not copied. */
 #include "gateway/api/sales/hot_sales.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <xxhash.h>
 
 #include "gateway/api/gzip.h"
 #include "gateway/api/handlers/handlers.h"
 #include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/sale_copies.h"
 #include "gateway/api/sales/sale_outline.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/reads.h"
 #include "gateway/api/upstream/upstream.h"
+#include "net/client/client_shared.h"
 #include "proto/json/sale_document.h"
 
-#define PLACES    1024 /* a power of two */
+#define PLACES    SALE_COPIES_PLACES
 #define WINDOW_MS 500
 #define HOT       20   /* requests in a window */
 #define RENEW_MS  100  /* age from which a copy is renewed */
@@ -39,13 +42,11 @@
 /* By which the clocks of nodes may differ, and that of this gateway may go wrong in between. */
 #define CLOCKS_MS 1000
 
-/* In `contradicted`: units have returned to a SKU. The reply does not say which sales offer it. */
-#define ANY_SALE STR_LITERAL("")
-
 struct rendering {
     unsigned holders;
     Holdfast__Sale *sale;
     bool has_sold_out;
+    uint64_t outline;      /* sale_outline_hash */
     enum sale_phase phase; /* at which it was written */
     uint64_t index;        /* of the log */
     int64_t ahead_ms;      /* of the cluster's time, to the loop's */
@@ -68,7 +69,8 @@ struct sale_copy {
     uint64_t sent_ms;      /* … and for this one */
     uint64_t read_ms;      /* when the copy was taken; 0: there is none */
     uint64_t index;        /* of the log, then */
-    uint64_t shown_index;  /* the newest state of the sale that was shown since asked_ms */
+    uint64_t cluster;      /* whose log: client_cluster_tag */
+    uint64_t serial;       /* of the shared copy that was seen last */
     struct rendering *now; /* NULL: the public sees no such sale */
     struct waiters waiters;
 };
@@ -76,7 +78,6 @@ struct sale_copy {
 struct hot_sales {
     struct gateway *gateway;
     uint64_t answers, renewals;
-    struct seen_by contradicted; /* by sale: an older copy must not refuse orders */
     struct sale_copy copies[PLACES];
 };
 
@@ -102,26 +103,27 @@ static Holdfast__Sale *copy_sale(const Holdfast__Sale *s)
     return copy;
 }
 
-static struct rendering *render(const Holdfast__Response *response, int64_t now_ms,
-                                uint64_t loop_ms)
+/* Takes over s. */
+static struct rendering *render(Holdfast__Sale *s, const struct sale_reading *reading)
 {
+    int64_t now_ms = reading->now_ms;
     char memory[4096];
     struct out body;
     out_init(&body, memory, sizeof memory);
     struct json_writer w = json_writer_init(&body);
-    const Holdfast__Sale *s = response->sales->items[0];
     sale_document_write(&w, s, true, now_ms);
     struct rendering *r = check_calloc(1, sizeof *r + body.size);
     memcpy(r->bytes, body.data, body.size);
     r->size = body.size;
     r->holders = 1;
-    r->sale = copy_sale(s);
+    r->sale = s;
+    r->outline = sale_outline_hash(s);
     r->has_sold_out = sale_outline_has_sold_out(s);
     r->phase = sale_document_phase(s, now_ms);
-    r->index = response->index;
-    r->ahead_ms = (now_ms != 0 ? now_ms : response->time_ms) - (int64_t)loop_ms;
-    r->time_ms = response->time_ms;
-    r->clock_ms = response->clock_ms - response->time_ms < BEHIND_MS ? response->clock_ms : 0;
+    r->index = reading->index;
+    r->ahead_ms = (now_ms != 0 ? now_ms : reading->time_ms) - (int64_t)reading->read_ms;
+    r->time_ms = reading->time_ms;
+    r->clock_ms = reading->clock_ms - reading->time_ms < BEHIND_MS ? reading->clock_ms : 0;
     out_close(&body);
     response_make_tag(r->tag, s->version, (struct str){r->bytes, (uint32_t)r->size});
     /* Other bytes need another tag: RFC 9110 §8.8.3. */
@@ -136,7 +138,8 @@ static struct rendering *render(const Holdfast__Response *response, int64_t now_
 
 static bool is_young(const struct sale_copy *copy, uint64_t now_ms)
 {
-    return copy->read_ms != 0 && now_ms - copy->read_ms < STALE_MS;
+    return copy->read_ms != 0 && now_ms - copy->read_ms < STALE_MS &&
+           copy->cluster == client_cluster_tag(copy->owner->gateway->client);
 }
 
 /* Whoever has just ordered asks a node, until the copy has their order. */
@@ -144,61 +147,97 @@ static bool has_seen_more(const struct exchange *x, const struct sale_copy *copy
 {
     const struct gateway *g = x->gateway;
     return x->caller.role == ROLE_USER &&
-           seen_by_index(&g->seen_by, str_from(x->caller.name), uv_now(g->http.loop)) > copy->index;
+           seen_by_index(&g->shared->sales_shown->seen_by, str_from(x->caller.name),
+                         uv_now(g->http.loop)) > copy->index;
 }
 
 static bool is_good(const struct sale_copy *copy, uint64_t now_ms)
 {
     const struct gateway *g = copy->owner->gateway;
-    return is_young(copy, now_ms) &&
-           seen_by_index(&g->sales_seen, str_from(copy->id), now_ms) <= copy->index;
+    return is_young(copy, now_ms) && seen_by_index(&g->shared->sales_shown->sales_seen,
+                                                   str_from(copy->id), now_ms) <= copy->index;
 }
 
 static bool is_contradicted(const struct sale_copy *copy, uint64_t now_ms)
 {
-    const struct seen_by *s = &copy->owner->contradicted;
-    return seen_by_index(s, str_from(copy->id), now_ms) > copy->index ||
-           (copy->now->has_sold_out && seen_by_index(s, ANY_SALE, now_ms) > copy->index);
+    const struct sales_shown *s = copy->owner->gateway->shared->sales_shown;
+    return sales_shown_contradict(s, str_from(copy->id), copy->now->outline, copy->index, now_ms) ||
+           (copy->now->has_sold_out && seen_by_read(&s->units_return, now_ms) > copy->index);
 }
 
-static bool has_outline(const struct sale_copy *copy, const Holdfast__Sale *s)
+static size_t number_of(const struct sale_copy *copy)
 {
-    return copy->now != NULL && sale_outline_equal(copy->now->sale, s);
+    return (size_t)(copy - copy->owner->copies);
+}
+
+/* Takes over sale, which may be NULL. The clock of the worker that read it can be a little ahead of this loop's. */
+static void replace(struct sale_copy *copy, const struct sale_reading *r, Holdfast__Sale *sale)
+{
+    uint64_t now_ms = uv_now(copy->owner->gateway->http.loop);
+    rendering_release(copy->now);
+    copy->now = sale != NULL ? render(sale, r) : NULL;
+    copy->sent_ms = r->sent_ms < now_ms ? r->sent_ms : now_ms;
+    copy->read_ms = r->read_ms < now_ms ? r->read_ms : now_ms;
+    copy->index = r->index;
+    copy->cluster = r->cluster;
+}
+
+/* Takes what another worker has read since. */
+static void catch_up(struct sale_copy *copy)
+{
+    struct gateway *g = copy->owner->gateway;
+    struct sale_reading reading;
+    Holdfast__Sale *sale;
+    if (sale_copies_take(g->shared->sale_copies, number_of(copy), copy->id, &copy->serial, &reading,
+                         &sale)) {
+        if (sale != NULL) {
+            claims_learn(g, sale);
+        }
+        replace(copy, &reading, sale);
+    }
+}
+
+static void take_response(struct sale_copy *copy, const Holdfast__Response *response,
+                          const Holdfast__Sale *sale)
+{
+    struct gateway *g = copy->owner->gateway;
+    struct sale_reading reading = {.cluster = client_cluster_tag(g->client),
+                                   .index = response->index,
+                                   .time_ms = response->time_ms,
+                                   .clock_ms = response->clock_ms,
+                                   .now_ms = client_time_ms(g->client),
+                                   .sent_ms = copy->asked_ms,
+                                   .read_ms = uv_now(g->http.loop)};
+    memcpy(reading.id, copy->id, sizeof reading.id);
+    if (sale != NULL) {
+        claims_learn(g, sale);
+    }
+    sale = sale != NULL && !sale->draft ? sale : NULL;
+    if (sale_copies_put(g->shared->sale_copies, &reading, sale, &g->shared->sales_shown->sales_seen,
+                        &copy->serial)) {
+        replace(copy, &reading, sale != NULL ? copy_sale(sale) : NULL);
+    } else {
+        catch_up(copy);
+    }
 }
 
 static void read_cb(struct client_call *call, enum client_outcome outcome,
                     const Holdfast__Response *response)
 {
     struct sale_copy *copy = container_of(call, struct sale_copy, call);
-    struct gateway *g = copy->owner->gateway;
     copy->reading = false;
     const Holdfast__Sale *sale;
-    uint64_t now_ms = uv_now(g->http.loop);
     if (upstream_take_sale(outcome, response, &sale)) {
-        if (sale != NULL) {
-            claims_learn(g, sale);
-        }
-        /* What was shown in the meantime has only been compared with the previous copy. */
-        if (sale != NULL && !has_outline(copy, sale)) {
-            seen_by_note(&copy->owner->contradicted, str_from(copy->id), copy->shown_index, now_ms);
-        }
-        rendering_release(copy->now);
-        copy->now = sale != NULL && !sale->draft
-                        ? render(response, client_time_ms(g->client), now_ms)
-                        : NULL;
-        copy->sent_ms = copy->asked_ms;
-        copy->read_ms = now_ms;
-        copy->index = response->index;
+        take_response(copy, response, sale);
     }
     waiters_wake(&copy->waiters);
-    http_server_flush(&g->http);
+    http_server_flush(&copy->owner->gateway->http);
 }
 
 static void renew(struct sale_copy *copy)
 {
     struct gateway *g = copy->owner->gateway;
     copy->owner->renewals++;
-    copy->shown_index = 0; /* the client asks for a state with all that was shown */
     copy->asked_ms = uv_now(g->http.loop);
     copy->reading = upstream_ask_sale(g, &copy->call, copy->id, read_cb);
 }
@@ -230,7 +269,7 @@ static void answer(struct exchange *x, const struct sale_copy *copy)
 
 static struct sale_copy *place_of(struct hot_sales *h, struct str id)
 {
-    return &h->copies[XXH3_64bits(id.ptr, id.len) & (PLACES - 1)];
+    return &h->copies[seen_by_place(id)];
 }
 
 /* The place of a sale, if there is one for it. */
@@ -238,6 +277,7 @@ static struct sale_copy *find(struct hot_sales *h, struct str id, uint64_t now_m
 {
     struct sale_copy *copy = place_of(h, id);
     if (str_equal(str_from(copy->id), id)) {
+        catch_up(copy);
         return copy;
     }
     if (copy->reading || copy->waiters.count > 0 || now_ms - copy->window_ms < 2 * WINDOW_MS) {
@@ -246,6 +286,7 @@ static struct sale_copy *find(struct hot_sales *h, struct str id, uint64_t now_m
     rendering_release(copy->now);
     *copy = (struct sale_copy){.owner = h};
     CHECK(str_copy(copy->id, sizeof copy->id, id));
+    catch_up(copy);
     return copy;
 }
 
@@ -272,6 +313,13 @@ bool hot_sales_answer_now(struct exchange *x)
     return true;
 }
 
+static bool is_due(const struct sale_copy *copy, uint64_t now_ms)
+{
+    struct sale_copies *shared = copy->owner->gateway->shared->sale_copies;
+    return now_ms - copy->read_ms >= RENEW_MS &&
+           sale_copies_take_turn(shared, number_of(copy), RENEW_MS, now_ms);
+}
+
 /* The copy of a hot sale, which is renewed if it is time for that. NULL: the sale is not hot. */
 static struct sale_copy *ask(struct hot_sales *h, struct str sale, uint64_t now_ms)
 {
@@ -279,7 +327,7 @@ static struct sale_copy *ask(struct hot_sales *h, struct str sale, uint64_t now_
     if (copy == NULL || !is_hot(copy, now_ms)) {
         return NULL;
     }
-    if (!copy->reading && (!is_good(copy, now_ms) || now_ms - copy->read_ms >= RENEW_MS)) {
+    if (!copy->reading && (!is_good(copy, now_ms) || is_due(copy, now_ms))) {
         renew(copy);
     }
     return copy;
@@ -329,7 +377,8 @@ bool hot_sales_now(struct exchange *x, struct str sale, struct sale_now *out)
     struct sale_copy *copy = ask(x->gateway->hot_sales, sale, now_ms);
     if (copy == NULL || copy->now == NULL || copy->now->clock_ms == 0 ||
         now_ms - copy->sent_ms >= REFUSE_MS || !is_good(copy, now_ms) ||
-        seen_by_index(&x->gateway->changed_by, str_from(x->caller.name), now_ms) > copy->index) {
+        seen_by_index(&x->gateway->shared->sales_shown->changed_by, str_from(x->caller.name),
+                      now_ms) > copy->index) {
         return false;
     }
     if (is_contradicted(copy, now_ms)) {
@@ -370,38 +419,25 @@ bool hot_sales_answer(struct exchange *x, void (*renewed)(struct exchange *x))
 
 /* ---- what responses have shown ---- */
 
-/* NULL: the sale has no place, and so its first copy will include what is shown now. */
-static struct sale_copy *find_existing(struct hot_sales *h, struct str id)
-{
-    struct sale_copy *copy = place_of(h, id);
-    return str_equal(str_from(copy->id), id) ? copy : NULL;
-}
-
-static void note_shown(struct sale_copy *copy, uint64_t index, bool agrees)
-{
-    struct hot_sales *h = copy->owner;
-    copy->shown_index = index > copy->shown_index ? index : copy->shown_index;
-    if (!agrees) {
-        seen_by_note(&h->contradicted, str_from(copy->id), index, uv_now(h->gateway->http.loop));
-    }
-}
-
 void hot_sales_note_read(struct hot_sales *h, const Holdfast__Sale *s, uint64_t index)
 {
-    struct sale_copy *copy = find_existing(h, str_from(s->id));
-    if (copy != NULL) {
-        note_shown(copy, index, has_outline(copy, s));
-    }
+    sales_shown_note(h->gateway->shared->sales_shown, str_from(s->id), sale_outline_hash(s), index,
+                     uv_now(h->gateway->http.loop));
 }
 
+/* An order shows no whole outline. It agrees with that of the copy if the copy would not have refused it. */
 static void note_order(struct hot_sales *h, const struct command_order *o, uint64_t index)
 {
-    struct sale_copy *copy = find_existing(h, o->sale);
-    if (copy != NULL) {
-        const Holdfast__Sale *s = copy->now != NULL ? copy->now->sale : NULL;
-        note_shown(copy, index,
-                   s != NULL && s->phase == SALE_OPEN && sale_outline_find_sold_out(s, o) == 0);
+    struct sale_copy *copy = place_of(h, o->sale);
+    const struct rendering *r = NULL;
+    if (str_equal(str_from(copy->id), o->sale)) {
+        catch_up(copy);
+        r = copy->now;
     }
+    bool agrees =
+        r != NULL && r->sale->phase == SALE_OPEN && sale_outline_find_sold_out(r->sale, o) == 0;
+    sales_shown_note(h->gateway->shared->sales_shown, o->sale,
+                     agrees ? r->outline : OUTLINE_UNKNOWN, index, uv_now(h->gateway->http.loop));
 }
 
 static bool changes_sale(enum command_kind k)
@@ -428,9 +464,10 @@ void hot_sales_note_write(struct hot_sales *h, const struct command *c, const st
     if (c->kind == COMMAND_ORDER_PLACE) {
         note_order(h, &c->order_place, index);
     } else if (changes_sale(c->kind)) {
-        seen_by_note(&h->gateway->sales_seen, command_about(c), index, now_ms);
+        seen_by_note(&h->gateway->shared->sales_shown->sales_seen, command_about(c), index, now_ms);
     } else if (may_return_units(c, r)) {
-        seen_by_note(&h->contradicted, ANY_SALE, index, now_ms);
+        /* The reply does not say which sales offer the SKU. */
+        seen_by_raise(&h->gateway->shared->sales_shown->units_return, index, now_ms);
     }
 }
 

@@ -31,8 +31,8 @@ bool hot_sales_answer_now(struct exchange *x);
 
 /* For an answer that has more than the sale: whether there is a copy of the one that the request names. */
 bool hot_sales_has(struct exchange *x);
-/* That copy, as a message and as the public gets it. False: there is none any more. Good until the next turn of the
- * loop. */
+/* That copy, as a message and as the public gets it. False: there is none any more. Good until the next call of
+ * this module. */
 struct sale_in_copy {
     const Holdfast__Sale *sale;
     struct str json;
@@ -43,7 +43,7 @@ bool hot_sales_find(struct exchange *x, struct sale_in_copy *out);
 
 /* For answers that caches keep for a minute anyway, and so need not have what was shown a moment ago.
  * await: counts as a request for the sale. True: its copy is on its way, and `renewed` is called then, or at the deadline.
- * peek: whether there is a copy; *sale is NULL if the public sees no such sale. Good until the next turn of the loop. */
+ * peek: whether there is a copy; *sale is NULL if the public sees no such sale. Good until the next call. */
 bool hot_sales_await(struct exchange *x, void (*renewed)(struct exchange *x));
 bool hot_sales_peek(struct exchange *x, const Holdfast__Sale **sale);
 

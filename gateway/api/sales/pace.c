@@ -7,9 +7,10 @@
 
 _Static_assert(PACE_PER_SECOND < UINT16_MAX, "a second's places are counted in 16 bits");
 
-void pace_init(struct pace *p, uint64_t seed)
+void pace_init(struct pace *p, uint64_t seed, unsigned workers)
 {
     memset(p, 0, sizeof *p);
+    p->per_second = workers < PACE_PER_SECOND ? PACE_PER_SECOND / workers : 1;
     p->prng = prng_init(seed);
 }
 
@@ -35,10 +36,10 @@ uint64_t pace_book_ms(struct pace *p, uint64_t now_ms, uint64_t wanted_ms)
     uint64_t last = p->second + PACE_SECONDS - 1;
     second = second < last ? second : last;
     uint64_t first = second;
-    while (second < last && p->booked[second % PACE_SECONDS] >= PACE_PER_SECOND) {
+    while (second < last && p->booked[second % PACE_SECONDS] >= p->per_second) {
         second++;
     }
-    if (p->booked[second % PACE_SECONDS] < PACE_PER_SECOND) {
+    if (p->booked[second % PACE_SECONDS] < p->per_second) {
         p->booked[second % PACE_SECONDS]++;
     }
     return second == first ? at_ms - now_ms : second * 1000 + prng_below(&p->prng, 1000) - now_ms;

@@ -15,11 +15,13 @@
 
 struct pace {
     struct prng prng;
+    unsigned per_second;           /* this worker's part of PACE_PER_SECOND */
     uint64_t second;               /* of now: the first that `booked` has */
     uint16_t booked[PACE_SECONDS]; /* by second modulo PACE_SECONDS */
 };
 
-void pace_init(struct pace *p, uint64_t seed);
+/* Each worker books an equal part of the places, so that a refusal writes no shared memory. */
+void pace_init(struct pace *p, uint64_t seed, unsigned workers);
 
 /* Books a place `wanted_ms` from now or later, a little spread. Returns in how many ms that is. now_ms: of any
  * clock that never goes back. */

@@ -150,7 +150,8 @@ static void take_sale(struct channel *ch, const Holdfast__Sale *s, uint64_t inde
     if (content == ch->content) {
         ch->index = index;
         client_show_index(g->client, index);
-        seen_by_note(&g->sales_seen, str_from(s->id), index, uv_now(g->http.loop));
+        seen_by_note(&g->shared->sales_shown->sales_seen, str_from(s->id), index,
+                     uv_now(g->http.loop));
     }
     if (due && ch->sent != ch->event) {
         send_to_all(ch);

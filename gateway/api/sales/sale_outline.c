@@ -1,6 +1,9 @@
 /* See sale_outline.h. */
 #include "gateway/api/sales/sale_outline.h"
 
+#include <string.h>
+#include <xxhash.h>
+
 static bool is_sold_out(const Holdfast__Offer *offer)
 {
     return offer->available + offer->oversell_allowance <= 0;
@@ -40,15 +43,13 @@ bool sale_outline_has_sold_out(const Holdfast__Sale *s)
     return false;
 }
 
-bool sale_outline_equal(const Holdfast__Sale *a, const Holdfast__Sale *b)
+uint64_t sale_outline_hash(const Holdfast__Sale *s)
 {
-    if (a->version != b->version || a->phase != b->phase || a->n_offers != b->n_offers) {
-        return false;
+    uint64_t sold_out = 0;
+    _Static_assert(SALE_OFFERS_MAX <= 64, "each offer has a bit");
+    for (size_t i = 0; i < s->n_offers && i < SALE_OFFERS_MAX; i++) {
+        sold_out |= (uint64_t)is_sold_out(s->offers[i]) << i;
     }
-    for (size_t i = 0; i < a->n_offers; i++) {
-        if (is_sold_out(a->offers[i]) != is_sold_out(b->offers[i])) {
-            return false;
-        }
-    }
-    return true;
+    const uint64_t parts[] = {s->version, s->phase, s->n_offers, sold_out};
+    return XXH3_64bits_withSeed(parts, sizeof parts, XXH3_64bits(s->id, strlen(s->id))) | 1;
 }

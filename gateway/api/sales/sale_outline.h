@@ -14,7 +14,7 @@ uint8_t sale_outline_find_sold_out(const Holdfast__Sale *s, const struct command
 /* Whether any offer is sold out. */
 bool sale_outline_has_sold_out(const Holdfast__Sale *s);
 
-/* Whether two states of one sale have the same outline. */
-bool sale_outline_equal(const Holdfast__Sale *a, const Holdfast__Sale *b);
+/* Equal for two states of a sale that have the same outline. Never 0. */
+uint64_t sale_outline_hash(const Holdfast__Sale *s);
 
 #endif

@@ -210,8 +210,7 @@ static void settle(struct exchange *x, const struct reply *r)
     CHECK(str_copy(lacking.name, sizeof lacking.name, claim->name));
     x->gateway->orders[RESULT_CLAIM_REQUIRED] += c.kind == COMMAND_ORDER_PLACE ? 1 : 0;
     if (x->tracked != NULL) {
-        x->tracked->lacking = lacking;
-        order_requests_finish(x, CLIENT_OK, r);
+        order_requests_finish_lacking(x, r, &lacking);
     }
     if (!x->http.answered) {
         answer(x, &lacking);

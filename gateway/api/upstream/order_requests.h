@@ -24,37 +24,47 @@ struct lacking_claim {
 };
 
 struct order_request {
-    bool used;
     enum order_request_state state;
-    uint32_t attempts;    /* with this key, whose outcome is not known yet */
-    bool maybe;           /* one of them may have happened */
-    uint64_t answered_ms; /* uv_now */
     int64_t until_ms;     /* what the latest 202 said; 0: there was none */
+    uint64_t answered_ms; /* uv_now, of the worker that got the reply */
+    uint64_t cluster;     /* client_cluster_tag of the reply */
     struct reply reply;
     struct lacking_claim lacking; /* if the reply is CLAIM_REQUIRED */
-    uint64_t content;             /* hash of the request's body */
-    uint64_t hash;
-    char scope[SCOPE_SIZE_MAX + 1], key[KEY_SIZE_MAX + 1];
-    struct order_request *next; /* of the same bucket */
-    struct waiters waiters;     /* for the outcome, while it is pending */
+    size_t slot;                  /* for order_requests_wait, … */
+    uint64_t since_ms;            /* … as is the uv_now of the latest attempt */
 };
 
-struct order_requests *order_requests_create(void);
+/* Before the first fork. */
+struct order_requests *order_requests_create(unsigned workers);
+/* The worker has ended, and nobody will learn the outcome of its attempts. */
+void order_requests_forget_worker(struct order_requests *o, unsigned worker);
 void order_requests_destroy(struct order_requests *o);
 
-/* Whether its key stands for another request here, which may have been carried out. This one must not be tracked
- * then: whoever asks what became of the key would hear of the other one's order. */
-bool order_requests_has_other(const struct exchange *x);
-/* Remembers the exchange's request as pending. Returns false when that many are pending. */
-bool order_requests_track(struct exchange *x);
+enum order_tracking {
+    ORDER_TRACKED,
+    /* Its key stands for another request here, which may have been carried out. Whoever asks what became of the key would
+     * hear of the other one's order. */
+    ORDER_KEY_HAS_OTHER,
+    ORDER_TOO_MANY_PENDING,
+};
+/* Remembers the exchange's request as pending, or says why not. */
+enum order_tracking order_requests_track(struct exchange *x);
+/* Its 202 says that it may be placed until then. */
+void order_requests_promise(const struct exchange *x, int64_t until_ms);
 /* Its outcome; the exchange is not tracked any more, and need not be answered with 202. Wakes those who wait, unless
  * another attempt with the same key may still succeed. reply: with CLIENT_OK. */
 void order_requests_finish(struct exchange *x, enum client_outcome outcome,
                            const struct reply *reply);
-/* NULL: not known here. Valid until the next call. */
-struct order_request *order_requests_find(struct order_requests *o, struct str scope,
-                                          struct str key);
-/* Wakes all who wait for an outcome. */
+/* The same for CLAIM_REQUIRED. */
+void order_requests_finish_lacking(struct exchange *x, const struct reply *reply,
+                                   const struct lacking_claim *lacking);
+
+/* What is known now of the caller's request with this key. False: nothing. */
+bool order_requests_find(const struct exchange *x, struct str key, struct order_request *out);
+/* Calls woken when the pending request may have its outcome, and at until_ms at the latest. */
+void order_requests_wait(struct exchange *x, const struct order_request *r, uint64_t until_ms,
+                         void (*woken)(struct exchange *x));
+/* Wakes all who wait for an outcome in this worker. */
 void order_requests_wake(struct order_requests *o);
 
 #endif

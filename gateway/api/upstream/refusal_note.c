@@ -99,7 +99,11 @@ void refusal_note(const struct exchange *x, const struct str *segments)
     }
     out_init(&text, memory, sizeof memory);
     struct str about = describe(x, segments, &text);
-    if (take_turn(&x->gateway->refusal_notes, x, about)) {
+    struct refusal_notes *notes = x->gateway->shared->refusal_notes;
+    (void)shared_lock_take(&notes->lock);
+    bool has_turn = take_turn(notes, x, about);
+    shared_lock_release(&notes->lock);
+    if (has_turn) {
         submit(x, about);
     }
     out_close(&text);

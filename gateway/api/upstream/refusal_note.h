@@ -10,13 +10,16 @@
 
 #include "base/name_limit.h"
 #include "base/str.h"
+#include "net/shared_lock.h"
 
 #define REFUSAL_NOTES_AT_ONCE 5
 #define REFUSAL_NOTES_KNOWN   32 /* the newest, to tell what is the same */
 
 struct exchange;
 
+/* In shared memory. A half-written entry affects one note at most. */
 struct refusal_notes {
+    struct shared_lock lock;
     struct name_limit callers;
     struct {
         uint64_t what, until_ms;

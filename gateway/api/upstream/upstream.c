@@ -138,7 +138,7 @@ static void add_witness(struct exchange *x, const struct command *c, const struc
 
 void upstream_note_write(const struct exchange *x, const struct command *c, const struct reply *r)
 {
-    struct seen_by *s = &x->gateway->seen_by;
+    struct seen_by *s = &x->gateway->shared->sales_shown->seen_by;
     uint64_t now_ms = uv_now(x->gateway->http.loop);
     struct str user = command_user(c);
     if (x->caller.role == ROLE_USER) {
@@ -148,7 +148,8 @@ void upstream_note_write(const struct exchange *x, const struct command *c, cons
         seen_by_note(s, user, r->index, now_ms);
     }
     if (r->result == RESULT_OK && x->caller.role == ROLE_USER) {
-        seen_by_note(&x->gateway->changed_by, str_from(x->caller.name), r->index, now_ms);
+        seen_by_note(&x->gateway->shared->sales_shown->changed_by, str_from(x->caller.name),
+                     r->index, now_ms);
     }
     hot_sales_note_write(x->gateway->hot_sales, c, r);
     client_show_index(x->gateway->client, r->index);

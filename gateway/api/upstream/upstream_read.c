@@ -179,10 +179,12 @@ static void note_sale(struct exchange *x, const Holdfast__Sale *s, uint64_t inde
 {
     struct gateway *g = x->gateway;
     if (x->caller.role == ROLE_USER) {
-        seen_by_note(&g->seen_by, str_from(x->caller.name), index, uv_now(g->http.loop));
+        seen_by_note(&g->shared->sales_shown->seen_by, str_from(x->caller.name), index,
+                     uv_now(g->http.loop));
         hot_sales_note_read(g->hot_sales, s, index);
     } else {
-        seen_by_note(&g->sales_seen, str_from(s->id), index, uv_now(g->http.loop));
+        seen_by_note(&g->shared->sales_shown->sales_seen, str_from(s->id), index,
+                     uv_now(g->http.loop));
     }
 }
 

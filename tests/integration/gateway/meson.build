@@ -35,6 +35,9 @@ test('openapi_sale', find_program('/usr/bin/python3'),
   args: [files('openapi_sale.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
 
+test('gateway_one', find_program('python3'), args: [files('gateway_one.py'), holdfast_gateway, holdfastd, fake_node],
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, fake_node])
+
 test('gateway_port', find_program('python3'), args: [files('gateway_port.py'), holdfast_gateway, holdfastd],
   suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
 

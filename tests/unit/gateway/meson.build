@@ -3,7 +3,7 @@ foreach name : ['handshakes', 'http_parse', 'http_server', 'socket_batch']
   test('gateway-' + name, executable('test_gateway_' + name, 'test_' + name + '.c',
     dependencies: [gateway_http_dep, cmocka]), suite: 'unit', timeout: 120)
 endforeach
-foreach name : ['admission', 'auth', 'buyer', 'jwks', 'forwarded', 'json', 'json_order', 'json_payment', 'seen_by', 'token_claim']
+foreach name : ['admission', 'auth', 'buyer', 'jwks', 'forwarded', 'json', 'json_order', 'json_payment', 'seen_by', 'shared_state', 'token_claim']
   test('gateway-' + name, executable('test_gateway_' + name, 'test_' + name + '.c',
     dependencies: [gateway_dep, cmocka]), suite: 'unit', timeout: 120)
 endforeach
@@ -22,7 +22,7 @@ test('gateway-slow_reader', executable('test_gateway_slow_reader', 'test_slow_re
 test('gateway-early_refusal', executable('test_gateway_early_refusal', 'test_early_refusal.c',
   dependencies: [gateway_dep, cmocka],
   link_args: ['-Wl,--wrap=upstream_ask_sale,--wrap=problem_send_early,--wrap=client_time_ms',
-              '-Wl,--wrap=http_server_flush,--wrap=claims_learn']),
+              '-Wl,--wrap=http_server_flush,--wrap=claims_learn,--wrap=client_cluster_tag']),
   suite: 'unit')
 
 # What is served, and what the documents say, are the same.

@@ -36,14 +36,16 @@ static int set_up(void **state)
 {
     static struct admission a;
     a = (struct admission){.places = 1000};
-    admission_init(&a);
+    admission_init(&a, admission_shared_create(1), 0);
     *state = &a;
     return 0;
 }
 
 static int tear_down(void **state)
 {
-    admission_close(*state);
+    struct admission *a = *state;
+    admission_close(a);
+    admission_shared_destroy(a->shared);
     return 0;
 }
 
@@ -356,12 +358,15 @@ static void test_sale_and_at_once(void **state)
     assert_int_equal(admission_enter_sale(a, &t[3], calm, 1), ADMISSION_TOO_FAST);
     admission_leave(a, &t[0]);
     assert_int_equal(admission_enter_sale(a, &t[3], launch, 1), ADMISSION_GRANTED);
-    /* New limits begin to count with new requests, and old requests leave them alone. */
+    /* A limit that stays remembers the requests under way, and they leave it even when it is gone. */
     admission_set_limits(a, limits, 2);
+    t[0] = ticket(CLASS_ORDERS, 1, 1);
+    assert_int_equal(admission_enter(a, &t[0], launch, 1), ADMISSION_CLIENT_FULL);
+    admission_set_limits(a, limits, 0);
     for (int i = 1; i < 4; i++) {
         admission_leave(a, &t[i]);
     }
-    assert_int_equal(a->at_once.used, 0);
+    assert_int_equal(a->at_once->used, 0);
     assert_int_equal(a->count, 0);
 }
 

@@ -531,7 +531,7 @@ static void test_a_crowd_is_spread(void **state)
     (void)state;
     static struct pace p;
     static unsigned by_second[PACE_SECONDS];
-    pace_init(&p, 1);
+    pace_init(&p, 1, 1);
     for (int i = 0; i < 100000; i++) { /* all within a second, all want to know how it began */
         uint64_t now_ms = 5000000 + (uint64_t)i / 100;
         uint64_t in_ms = pace_book_ms(&p, now_ms, 5006000 - now_ms);

@@ -19,8 +19,8 @@
 #define PASSED_ON RESULT_OK /* the cluster decides */
 
 static struct {
-    uv_loop_t loop; /* only its time */
-    struct gateway *gateway;
+    uv_loop_t loop;                       /* only its time */
+    struct gateway *gateway, *workers[2]; /* the one that requests reach, and both */
     struct exchange *exchange;
     Holdfast__Sale sale;
     Holdfast__Offer offer, *offers[1];
@@ -28,6 +28,7 @@ static struct {
     client_call_cb answered;
     enum result sent;
     uint64_t index; /* of the node's log */
+    uint64_t cluster;
 } w;
 
 /* ---- what is played: ld --wrap ---- */
@@ -36,6 +37,7 @@ bool __wrap_upstream_ask_sale(struct gateway *g, struct client_call *call, char 
                               client_call_cb done);
 void __wrap_problem_send_early(struct exchange *x, const struct reply *r);
 int64_t __wrap_client_time_ms(struct client *c);
+uint64_t __wrap_client_cluster_tag(const struct client *c);
 void __wrap_http_server_flush(struct http_server *s);
 void __wrap_claims_learn(struct gateway *g, const Holdfast__Sale *s);
 
@@ -60,6 +62,12 @@ int64_t __wrap_client_time_ms(struct client *c)
 {
     (void)c;
     return 0; /* not known: the rule must not need it */
+}
+
+uint64_t __wrap_client_cluster_tag(const struct client *c)
+{
+    (void)c;
+    return w.cluster;
 }
 
 void __wrap_http_server_flush(struct http_server *s)
@@ -132,16 +140,25 @@ static enum result press_with_copy(int64_t time_ms, int64_t clock_ms)
     return press();
 }
 
+static void reach(unsigned worker)
+{
+    w.exchange->gateway = w.gateway = w.workers[worker];
+}
+
 static int setup(void **state)
 {
     (void)state;
     memset(&w, 0, sizeof w);
     w.index = 100;
-    w.gateway = check_calloc(1, sizeof *w.gateway);
-    w.gateway->http.loop = &w.loop;
-    w.gateway->hot_sales = hot_sales_create(w.gateway);
+    struct shared_state *shared = shared_state_create(2);
+    for (size_t i = 0; i < 2; i++) {
+        w.workers[i] = check_calloc(1, sizeof *w.workers[i]);
+        w.workers[i]->http.loop = &w.loop;
+        w.workers[i]->shared = shared;
+        w.workers[i]->hot_sales = hot_sales_create(w.workers[i]);
+    }
     w.exchange = check_calloc(1, sizeof *w.exchange);
-    w.exchange->gateway = w.gateway;
+    reach(0);
     w.exchange->caller.role = ROLE_USER;
     w.exchange->http.request.fields[FIELD_FIRST_TRY] = STR_LITERAL("1");
     static char id[] = "S", sku[] = "A", currency[] = "EUR";
@@ -164,9 +181,12 @@ static int teardown(void **state)
 {
     (void)state;
     lose_answer();
-    hot_sales_destroy(w.gateway->hot_sales);
+    shared_state_destroy(w.gateway->shared);
+    for (size_t i = 0; i < 2; i++) {
+        hot_sales_destroy(w.workers[i]->hot_sales);
+        free(w.workers[i]);
+    }
     free(w.exchange);
-    free(w.gateway);
     return 0;
 }
 
@@ -316,6 +336,71 @@ static void test_a_copy_that_was_overtaken(void **state)
     assert_outdated(RESULT_SALE_PAUSED);
 }
 
+/* ---- two workers ---- */
+
+/* The sale is hot in both, and only the first has asked a node. */
+static void both_refuse(enum result refusal)
+{
+    reach(0);
+    assert_int_equal(press_with_copy(OPENS_MS, OPENS_MS), refusal);
+    reach(1);
+    for (unsigned i = 0; press() != refusal; i++) {
+        assert_true(i < 100);
+    }
+    assert_null(w.call);
+}
+
+static void test_workers_have_one_copy(void **state)
+{
+    (void)state;
+    w.sale.phase = SALE_PAUSED;
+    both_refuse(RESULT_SALE_PAUSED);
+    w.loop.time += 100;
+    assert_int_equal(press(), RESULT_SALE_PAUSED);
+    reach(0);
+    assert_int_equal(press(), RESULT_SALE_PAUSED); /* it does not ask as well */
+    w.sale.phase = SALE_OPEN;
+    w.index++;
+    answer(OPENS_MS, OPENS_MS);
+    assert_int_equal(press(), PASSED_ON);
+    assert_null(w.call);
+}
+
+static void test_another_worker_contradicts(void **state)
+{
+    (void)state;
+    w.sale.phase = SALE_OPEN;
+    Holdfast__Offer offer = w.offer, *offers[] = {&offer};
+    Holdfast__Sale stocked = w.sale;
+    stocked.offers = offers;
+    w.offer.available = 0;
+    both_refuse(RESULT_SOLD_OUT);
+    hot_sales_note_read(w.workers[0]->hot_sales, &w.sale, ++w.index);
+    assert_int_equal(press(), RESULT_SOLD_OUT);
+    hot_sales_note_read(w.workers[0]->hot_sales, &stocked, ++w.index);
+    hot_sales_note_read(w.workers[0]->hot_sales, &w.sale, ++w.index); /* sold out again */
+    assert_outdated(RESULT_SOLD_OUT);
+    const enum command_kind kinds[] = {COMMAND_ORDER_PLACE, COMMAND_STOCK_ADJUST,
+                                       COMMAND_SALE_RESUME};
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
+        reach(0);
+        show_write(kinds[i], "A", ORDER_NONE);
+        reach(1);
+        assert_outdated(RESULT_SOLD_OUT);
+    }
+}
+
+/* Its log index would become the floor of all reads in a cluster that may never get there. */
+static void test_no_copy_of_another_cluster(void **state)
+{
+    (void)state;
+    w.sale.phase = SALE_PAUSED;
+    both_refuse(RESULT_SALE_PAUSED);
+    w.cluster++;
+    w.index = 5;
+    assert_outdated(RESULT_SALE_PAUSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +414,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_no_pause_after_its_end_was_shown, setup, teardown),
         cmocka_unit_test_setup_teardown(test_not_sold_out_after_units_were_shown, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_copy_that_was_overtaken, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_workers_have_one_copy, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_another_worker_contradicts, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_copy_of_another_cluster, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
