@@ -48,3 +48,6 @@ test('nginx_front', find_program('python3'), args: [files('nginx_front.py'), hol
 test('token_claims', find_program('python3'),
   args: [files('token_claims.py'), holdfast_gateway, holdfastd, holdfastctl],
   suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])
+
+test('gateway_workers', find_program('python3'), args: [files('gateway_workers.py'), holdfast_gateway, holdfastd],
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
