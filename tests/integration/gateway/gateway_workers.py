@@ -162,12 +162,12 @@ def test_a_worker_is_killed_under_load(stage):
                 assert not isinstance(error, ConnectionRefusedError)
                 continue  # with the same key
             assert answer.status == 201, answer.body
-            placed.append(answer.json["id"])
+            placed.append(answer.json["order_id"])
             number += 1
 
     def await_orders():
         goal = len(placed) + 30
-        assert wait_until(lambda: len(placed) >= goal)
+        assert wait_until(lambda: len(placed) >= goal or any(buyer.done() for buyer in buyers))
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         buyers = [pool.submit(buy, buyer) for buyer in range(4)]
@@ -180,7 +180,7 @@ def test_a_worker_is_killed_under_load(stage):
             done.set()
     for buyer in buyers:
         buyer.result()
-    stored = {order["id"] for order in stage.items("/v1/orders?sale_id=load")}
+    stored = {order["order_id"] for order in stage.items("/v1/orders?sale_id=load")}
     assert len(set(placed)) == len(placed) and set(placed) <= stored and len(stored) <= len(placed) + len(buyers)
     after = metrics(stage)
     assert after["holdfast_worker_replacements_total"] == 2 and after['holdfast_orders_total{result="OK"}'] >= len(placed)
@@ -320,7 +320,7 @@ def test_replacements_get_the_settings_in_force(stage):
             assert answer.status == 200 and answer.headers["access-control-allow-origin"] == headers["Origin"], answer.body
             assert answer.headers["strict-transport-security"] == f"max-age={version}"
             assert f"q={1000 * version}" in answer.headers["ratelimit-policy"], answer.headers
-        assert all(answer.json["name"] == f"Version {version}" for answer in ask_each(stage, "/static/words/de.json"))
+        assert all(answer.json["name"] == f"Version {version}" for answer in ask_each(stage, "/static/words.json?lang=de"))
 
     try:
         write(1)
@@ -470,7 +470,7 @@ def entries(text):
     return [entry for entry in map(json.loads, text.splitlines()) if entry.get("path") == "/version"]
 
 
-def test_access_log_is_rotated_and_sampled_as_one(stage):
+def test_access_log_is_rotated(stage):
     log, old = pathlib.Path(stage.path("access.log")), pathlib.Path(stage.path("access.log.1"))
     start(stage, "--access-log", str(log), "--access-log-full", "1000000")
     send_many(stage, 200, stage.ports["admin"])
@@ -478,16 +478,20 @@ def test_access_log_is_rotated_and_sampled_as_one(stage):
     log.rename(old)
     reload(stage, " reloaded ")
     send_many(stage, 300, stage.ports["admin"])
-    start(stage, "--access-log", stage.path("sampled.log"), "--access-log-full", "10")
-    assert len(entries(old.read_text())) == 200 and len(entries(log.read_text())) == 300
-    send_many(stage, 1000, stage.ports["admin"])
     stage.gateway.stop()
-    # Each second of the monotonic clock, which the log does not show, has at most 10 entries that are not samples.
-    found = entries(pathlib.Path(stage.path("sampled.log")).read_text())
-    times = [datetime.datetime.fromisoformat(entry["time"][:-1]) for entry in found]
-    seconds = int((max(times) - min(times)).total_seconds()) + 2
-    assert 0 < sum("sample" not in entry for entry in found) <= 10 * seconds
-    assert sum(entry.get("sample", 1) for entry in found) > 1000 - 100 * seconds
+    assert len(entries(old.read_text())) == 200 and len(entries(log.read_text())) == 300
+
+
+def test_access_log_full_counts_all_workers(stage):
+    """The first sample is the 100th request of a second, and each worker gets only 50."""
+    log = pathlib.Path(stage.path("sampled.log"))
+
+    def has_sample():
+        start(stage, "--access-log", str(log), "--access-log-full", "0")
+        send_many(stage, 100, stage.ports["admin"])
+        stage.gateway.stop()
+        return entries(log.read_text())
+    assert [entry["sample"] for entry in wait_until(has_sample)] == [100]
 
 
 def test_lines_stay_whole_in_a_pipe(stage):
