@@ -96,12 +96,12 @@ int listener_open(struct listener *l, const char *address)
     if (fd < 0) {
         return -1;
     }
+    l->port = listener_port(fd);
+    listener_announce(fd, l->name);
     CHECK(uv_tcp_init(l->server->loop, &l->tcp) == 0 && uv_tcp_open(&l->tcp, fd) == 0);
     CHECK(uv_listen((uv_stream_t *)&l->tcp, LISTEN_BACKLOG, accept_cb) == 0);
     l->tcp.data = l;
     l->open = true;
-    l->port = listener_port(fd);
-    listener_announce(fd, l->name);
     return 0;
 }
 

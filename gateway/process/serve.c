@@ -17,7 +17,7 @@
 #include "net/client/client.h"
 #include "net/client/client_shared.h"
 
-#define HEAP_SIZE (16 << 20) /* for about a thousand requests at once */
+#define HEAP_SIZE ((size_t)16 << 20) /* for about a thousand requests at once */
 
 static uv_timer_t drain_timer;
 static uint64_t drain_until_ms;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/check.h"
 
@@ -494,8 +495,7 @@ int uv_tcp_init_ex(uv_loop_t *loop, uv_tcp_t *tcp, unsigned int flags)
 int uv_tcp_open(uv_tcp_t *tcp, uv_os_sock_t socket)
 {
     (void)find(tcp);
-    (void)socket;
-    return UV_EBADF; /* nobody has one */
+    return close(socket); /* a listener's; connections come from memory_uv_connect */
 }
 
 int uv_tcp_nodelay(uv_tcp_t *tcp, int enable)
