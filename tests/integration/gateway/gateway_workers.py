@@ -320,7 +320,7 @@ def test_replacements_get_the_settings_in_force(stage):
             assert answer.status == 200 and answer.headers["access-control-allow-origin"] == headers["Origin"], answer.body
             assert answer.headers["strict-transport-security"] == f"max-age={version}"
             assert f"q={1000 * version}" in answer.headers["ratelimit-policy"], answer.headers
-        assert all(answer.json["name"] == f"Version {version}" for answer in ask_each(stage, "/static/words-de.json"))
+        assert all(answer.json["name"] == f"Version {version}" for answer in ask_each(stage, "/pages/words-de.json"))
 
     try:
         write(1)
