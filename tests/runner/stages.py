@@ -77,6 +77,7 @@ STAGES = {
     "lint": Stage(GCC, (Run(("lint",)),), setup="lint",
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "browser": Stage(GCC, (Run(("browser",)),)),
+    "https": Stage(GCC, (Run(("https",)),), setup="https"),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,)),
     "package": Stage(GCC, (Run(("package",)),)),
     "bench": Stage(GCC, (Run(("bench",)),)),

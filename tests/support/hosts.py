@@ -42,6 +42,14 @@ def enter() -> None:
     sys.exit(done.returncode)
 
 
+def enter_or_skip() -> None:
+    """As enter, but a user other than root skips the test."""
+    if os.geteuid() != 0:
+        print("SKIPPED: namespaces need root")
+        sys.exit(77)
+    enter()
+
+
 def mount(*words: object) -> None:
     subprocess.run(["mount", *map(str, words)], check=True)
 

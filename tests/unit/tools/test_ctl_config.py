@@ -16,7 +16,8 @@ CTL = os.path.abspath(sys.argv.pop(1))
 OK, FAILURE, USAGE = range(3)
 PASSPHRASE = "correct horse battery"
 ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
-REFERENCED = ("root key", "pgpass", "ca.pem", "relay.url", "relay.pgpass", "servers", "b.key", "words/de.json")
+REFERENCED = ("root key", "pgpass", "ca.pem", "relay.url", "relay.pgpass", "servers", "b.key", "words/de.json",
+              "tls.pem", "tls.key")
 
 
 def write(path, text, mode=0o600):
@@ -49,7 +50,8 @@ postgres-servers-file: {other}//servers
 ; cluster-key-file = {other}/none
 data-dir = {other}/none
 """, 0o644)
-        write(cls.etc / "more/gateway.ini", f"words-dir = {other}/words\r\ntrace-file = {other}/none\r\n", 0o640)
+        write(cls.etc / "more/gateway.ini", f"words-dir = {other}/words\r\ntrace-file = {other}/none\r\n"
+              f"tls-cert-file = {other}/tls.pem\r\ntls-key-file = {other}/tls.key\r\n", 0o640)
         write(cls.etc / "relay.ini", f"postgres-url-file = {other}/relay.url\n")
         write(cls.etc / "empty", "")
         write(cls.host / "shop.key", "given as an operand")

@@ -1,0 +1,130 @@
+"""Carries out the certbot section of docs/operations/https.md against pebble, while orders are placed: renewal.py BUILD
+
+The gateway runs as its unit says, on a host of its own (hosts.py), from which nothing else can be reached. Needs root.
+"""
+import contextlib
+import ctypes
+import json
+import os
+import pathlib
+import re
+import shutil
+import ssl
+import sys
+import tempfile
+
+import harness
+import hosts
+import programs
+from certificates import Authority
+from cluster import Cluster, Load
+from processes import wait_until
+
+PAGE = harness.ROOT / "docs/operations/https.md"
+PEBBLE = {"pebble": {"listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000", "httpPort": 80,
+                     "tlsPort": 443, "certificate": "/root/pebble.pem", "privateKey": "/root/pebble.key"}}
+
+
+def run(host, script):
+    done = host.run(script)
+    log = host.root / "var/log/holdfast-gateway.log"
+    assert done.returncode == 0, f"{script}\n{done.stdout}\n{log.read_text() if log.exists() else ''}"
+    return done.stdout
+
+
+def join_network(host):
+    """The nodes and the buyers use the host's loopback device."""
+    with open(f"/proc/{host.keeper.pid}/ns/net", "rb") as namespace:
+        assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
+
+
+def start_pebble(host):
+    """It takes the place of Let's Encrypt. The root of the certificates that it issues is written to /root/root.pem."""
+    authority = Authority(host.root / "root/authority")
+    authority.issue(str(host.root / "root/pebble.pem"), str(host.root / "root/pebble.key"))
+    host.write("/root/pebble.json", json.dumps(PEBBLE))
+    host.write("/etc/hosts", "127.0.0.1 localhost shop.example\n")
+    run(host, """
+        cp authority/authority.pem /etc/ssl/certs/ca-certificates.crt
+        rm -rf /etc/letsencrypt/{accounts,archive,live,renewal,renewal-hooks}
+        echo 'server = https://localhost:14000/dir' > /etc/letsencrypt/cli.ini
+        PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0 pebble -config pebble.json > pebble.log 2>&1 &
+        curl -sSf --retry 60 --retry-delay 1 --retry-connrefused -o root.pem https://localhost:15000/roots/0""")
+
+
+def install_gateway(host, build, cluster, listen):
+    """What the package and deploy.md leave on a host, with the page's lines instead of `listen`."""
+    for name in "holdfast-gateway", "holdfastctl":
+        shutil.copy(programs.path(build, name), host.root / "usr/bin")
+    shutil.copy(harness.ROOT / "packaging/systemd/holdfast-gateway.service", host.root / "usr/lib/systemd/system")
+    shutil.copy(harness.ROOT / "packaging/sysusers.conf", host.root / "root")
+    run(host, "systemd-sysusers /root/sysusers.conf; rm -rf /etc/holdfast; install -d /etc/holdfast")
+    stage = cluster.stage
+    for source, name in [(stage.link_keys.gateway(1), "gateway.credential"),
+                         *((stage.path(name), name) for name in ("api-keys", "user.secret", "payment.secret"))]:
+        shutil.copy(source, host.root / "etc/holdfast" / name)
+    run(host, "chown holdfast-gateway /etc/holdfast/*")
+    example = (harness.ROOT / "packaging/examples/gateway.ini").read_text()
+    assert re.sub(r"(?m)^(?=.)", ";", listen) in example, "the example has other lines for HTTPS than the page"
+    example = re.sub(r"(?m)^nodes = .*$", f"nodes = {cluster.node(1).address}", example)
+    host.write("/etc/holdfast/gateway.ini", re.sub(r"(?m)^listen = .*\n", listen, example))
+    stage.ports = {"public": 443, "admin": 8081}
+
+
+def served(stage):
+    with contextlib.closing(stage.connect("public")) as wire:
+        return ssl.DER_cert_to_PEM_cert(wire.socket.getpeercert(True))
+
+
+def check_installed(host, stage, load):
+    """Waits until the workers serve certbot's newest certificate, and returns it."""
+    newest = run(host, "cat /etc/letsencrypt/live/shop.example/cert.pem")
+    assert wait_until(lambda: all(served(stage) == newest for _ in range(30)), every_s=0.2)
+    run(host, "curl -sSfL --cacert root.pem http://shop.example/readyz")
+    load.wait_for(50)
+    return newest
+
+
+def follow_page(host, build):
+    section = PAGE.read_text().split("\n## ")[1]
+    prepare, listen, start, obtain, renew = re.findall(r"(?ms)^```\w+\n(.*?)^```$", section)
+    start_pebble(host)
+    with Cluster(build, nodes=1, gateway=False) as cluster:
+        stage = cluster.stage
+        install_gateway(host, build, cluster, listen)
+        run(host, prepare + start + "curl -sSf --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8081/readyz")
+        stage.tls = ssl.create_default_context(cadata=run(host, "openssl x509 -in /etc/holdfast/tls.pem; cat root.pem"))
+        stage.tls.check_hostname = False  # curl checks the name
+        cluster.shop("launch", "A", units=1000000)
+        with Load(cluster, "launch", "A", threads=2, pause_s=0.02) as load:
+            run(host, obtain)
+            first = check_installed(host, stage, load)
+            run(host, renew)
+            assert check_installed(host, stage, load) != first
+        assert not load.retries and not load.refused, (load.retries, load.refused)
+        load.check()
+        assert len(set(re.findall(r"shop.example:80/.well-known/acme-challenge/(\S+)", run(host, "cat pebble.log")))) == 2
+        assert run(host, "stat -c '%a %U %G' /etc/holdfast/tls.pem") == "640 root holdfast-gateway\n"
+        findings = json.loads(run(host, "holdfastctl check -o json 2>/dev/null || true"))
+        verdicts = [finding["verdict"] for finding in findings if finding["subject"] in ("configuration", "certificate", "ports")]
+        assert verdicts == ["ok"] * 5, findings
+        assert "gateway.ini: tls-cert-file /etc/holdfast/tls.pem: Permission denied" in run(
+            host, "chmod 600 /etc/holdfast/tls.pem; holdfastctl check || true; systemctl stop holdfast-gateway")
+        print(f"ok: {len(load.placed)} orders during an issuance and a renewal, and no failed request")
+
+
+def main():
+    build = pathlib.Path(sys.argv[1]).resolve()
+    if hosts.ENTERED not in os.environ:
+        with tempfile.TemporaryDirectory(prefix="holdfast-hosts-") as folder:
+            os.chmod(folder, 0o755)
+            os.environ["HOLDFAST_TEST_FOLDER"] = folder
+            hosts.enter_or_skip()
+    hosts.enter()
+    host = hosts.Host(pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"], "host"), "10.0.0.1")
+    join_network(host)
+    follow_page(host, build)
+
+
+if __name__ == "__main__":
+    main()
