@@ -55,11 +55,11 @@ class Authority:
         return done.stdout
 
     def issue(self, chain_file: str, key_file: str, *, names: Sequence[str] = LOCAL_NAMES, key: Sequence[str] = ECDSA,
-              begins_in_s: float = -DAY_S, expires_in_s: float = 90 * DAY_S) -> None:
+              begins_in_s: float = -DAY_S, expires_in_s: float = 90 * DAY_S, extension: str = "") -> None:
         """Writes a new key, and then its certificate."""
         request = self._openssl("req", "-new", "-newkey", *key, "-nodes", "-keyout", os.path.abspath(key_file),
                                 "-subj", f"/CN={names[0].partition(':')[2]}", "-addext", f"subjectAltName={','.join(names)}",
-                                "-addext", "extendedKeyUsage=serverAuth")
+                                "-addext", "extendedKeyUsage=serverAuth", *(("-addext", extension) if extension else ()))
         (self.folder / "request.pem").write_text(request)
         certificate = self._openssl("ca", "-batch", "-notext", "-config", "ca.cnf", "-in", "request.pem",
                                     "-startdate", _date(begins_in_s), "-enddate", _date(expires_in_s))

@@ -18,13 +18,16 @@ BUILD = pathlib.Path(".")
 def scan(key):
     cluster = Cluster(BUILD, nodes=1, gateway_options=["--hsts", "365d"], https=True)
     stage = cluster.stage
-    stage.authority.issue(stage.path("tls.pem"), stage.path("tls.key"), key=key)
+    # testssl.sh expects an authority to name a revocation list, but does not fetch it.
+    stage.authority.issue(stage.path("tls.pem"), stage.path("tls.key"), key=key,
+                          extension="crlDistributionPoints=URI:http://localhost/authority.crl")
     with cluster:
         report = pathlib.Path(stage.path("report.json"))
         done = subprocess.run(["testssl", "--quiet", "--color", "0", "--warnings", "off", "--nodns", "none", "--ip", "127.0.0.1",
                                "--add-ca", stage.authority.file, "--jsonfile", report,
                                f"https://localhost:{stage.ports['public']}/livez"],
-                              env={"PATH": os.environ["PATH"]}, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+                              env={"PATH": os.environ["PATH"]}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              check=False)
         assert report.exists(), done.stdout + done.stderr
         findings = json.loads(report.read_text())
         stage.expect(200, "GET", "/livez")
