@@ -24,7 +24,7 @@ fetch(url, {method: "POST", headers: JSON.parse(headers), body}).then(response =
 @contextlib.contextmanager
 def shop():
     """A gateway on the ports 443 and 80, with an open sale."""
-    options = ["--listen", "127.0.0.1:443", "--listen-redirect", "127.0.0.1:80", "--hsts", "1d"]
+    options = ["--listen", "127.0.0.1:443", "--listen-redirect", "127.0.0.1:80", "--hsts", "1d", "--workers", "2"]
     with Cluster(BUILD, nodes=1, gateway_options=options, https=True) as cluster:
         cluster.stage.put_sku("A", 100)
         put_sale(cluster, "launch")

@@ -67,7 +67,7 @@ def install_gateway(host, build, cluster, listen):
     example = (harness.ROOT / "packaging/examples/gateway.ini").read_text()
     assert re.sub(r"(?m)^(?=.)", ";", listen) in example, "the example has other lines for HTTPS than the page"
     example = re.sub(r"(?m)^nodes = .*$", f"nodes = {cluster.node(1).address}", example)
-    host.write("/etc/holdfast/gateway.ini", re.sub(r"(?m)^listen = .*\n", listen, example))
+    host.write("/etc/holdfast/gateway.ini", re.sub(r"(?m)^listen = .*\n", listen, example) + "workers = 2\n")
     stage.ports = {"public": 443, "admin": 8081}
 
 

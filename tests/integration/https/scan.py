@@ -16,7 +16,7 @@ BUILD = pathlib.Path(".")
 
 
 def scan(key):
-    cluster = Cluster(BUILD, nodes=1, gateway_options=["--hsts", "365d"], https=True)
+    cluster = Cluster(BUILD, nodes=1, gateway_options=["--hsts", "365d", "--workers", "2"], https=True)
     stage = cluster.stage
     # testssl.sh expects an authority to name a revocation list, but does not fetch it.
     stage.authority.issue(stage.path("tls.pem"), stage.path("tls.key"), key=key,
