@@ -3,15 +3,34 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+void out_enlarge(struct out *o, size_t size)
+{
+    size_t capacity = o->capacity * 2;
+    while (capacity - o->size < size) {
+        capacity *= 2;
+    }
+    char *grown = check_malloc(capacity);
+    memcpy(grown, o->data, o->size);
+    if (o->data != o->initial) {
+        free(o->data);
+    }
+    o->data = grown;
+    o->capacity = capacity;
+}
+
+/* The digits go straight to their places: to copy bytes that were just written one by one, a processor waits. */
 void out_u64(struct out *o, uint64_t value)
 {
-    char digits[20];
-    size_t at = sizeof digits;
+    size_t count = 1;
+    for (uint64_t limit = 10; count < 20 && value >= limit; limit *= 10) {
+        count++;
+    }
+    char *to = out_reserve(o, count);
+    out_grow(o, count);
     do {
-        digits[--at] = (char)('0' + value % 10);
+        to[--count] = (char)('0' + value % 10);
         value /= 10;
-    } while (value != 0);
-    out_bytes(o, digits + at, sizeof digits - at);
+    } while (count > 0);
 }
 
 void out_i64(struct out *o, int64_t value)

@@ -37,21 +37,14 @@ static inline void out_lend(struct out *o, const void *data, size_t size)
     o->size = size;
 }
 
+/* For out_reserve: moves the bytes to where size more fit. */
+void out_enlarge(struct out *o, size_t size);
+
 /* Room for size more bytes; add them with out_grow. Out of memory aborts. */
 static inline char *out_reserve(struct out *o, size_t size)
 {
-    if (o->capacity - o->size < size) {
-        size_t capacity = o->capacity * 2;
-        while (capacity - o->size < size) {
-            capacity *= 2;
-        }
-        char *grown = check_malloc(capacity);
-        memcpy(grown, o->data, o->size);
-        if (o->data != o->initial) {
-            free(o->data);
-        }
-        o->data = grown;
-        o->capacity = capacity;
+    if (__builtin_expect(o->capacity - o->size < size, 0)) {
+        out_enlarge(o, size);
     }
     return o->data + o->size;
 }

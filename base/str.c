@@ -63,14 +63,14 @@ uint32_t str_mark_size(struct str s)
  * id of every order, three times on its way. */
 #ifdef __SSE2__
 
-static __m128i in_range(__m128i v, char first, char last)
+/* Moves first to the lowest signed byte, so that one comparison tells. */
+static inline __m128i in_range(__m128i v, char first, char last)
 {
-    return _mm_and_si128(_mm_cmpgt_epi8(v, _mm_set1_epi8((char)(first - 1))),
-                         _mm_cmplt_epi8(v, _mm_set1_epi8((char)(last + 1))));
+    return _mm_cmplt_epi8(_mm_add_epi8(v, _mm_set1_epi8((char)(128 - first))),
+                          _mm_set1_epi8((char)(-128 + last - first + 1)));
 }
 
-/* Bytes above 127 are negative here, and in no range. */
-static bool sixteen_ok(__m128i v)
+static inline __attribute__((always_inline)) bool sixteen_ok(__m128i v)
 {
     __m128i ok = _mm_or_si128(in_range(v, 'a', 'z'), in_range(v, '@', 'Z'));
     ok = _mm_or_si128(ok, _mm_or_si128(in_range(v, '0', ':'), in_range(v, '-', '.')));
@@ -85,7 +85,7 @@ static bool sixteen_ok(__m128i v)
 static bool bytes_ok(const char *p, uint32_t len)
 {
     if (len >= 16) {
-        for (uint32_t i = 0; i + 16 <= len; i += 16) {
+        for (uint32_t i = 0; i + 16 < len; i += 16) {
             if (!sixteen_ok(_mm_loadu_si128((const void *)(p + i)))) {
                 return false;
             }

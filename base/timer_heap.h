@@ -13,8 +13,13 @@ struct timer { /* caller's memory; all zero: not in a heap */
     uint32_t place; /* in the heap, from 1; 0: not in one */
 };
 
+struct timer_entry {
+    uint64_t due; /* the timer's: comparing needs no look at memory that is far away */
+    struct timer *timer;
+};
+
 struct timer_heap { /* all zero: empty */
-    struct timer **timers;
+    struct timer_entry *entries;
     uint32_t count, capacity;
 };
 

@@ -73,6 +73,16 @@ static void test_identifier(void **state)
     assert_false(str_is_identifier(STR_LITERAL("a/b"), 64));
     assert_false(str_is_identifier(STR_LITERAL("a\0b"), 64));
     assert_false(str_is_identifier(STR_LITERAL("\xC3\xA9"), 64));
+    for (uint32_t size = 1; size <= 50; size++) { /* every byte at every place */
+        for (uint32_t i = 0; i < size * 256; i++) {
+            char text[50], c = (char)(i % 256);
+            bool good = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+                        (c >= '0' && c <= '9') || (c != '\0' && strchr("._:@|+~-", c) != NULL);
+            memset(text, 'a', sizeof text);
+            text[i / 256] = c;
+            assert_int_equal(str_is_identifier((struct str){text, size}, 64), good);
+        }
+    }
 }
 
 static void test_names(void **state)

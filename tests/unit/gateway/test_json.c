@@ -47,6 +47,24 @@ static void test_write(void **state)
     out_close(&o);
 }
 
+/* On both sides of each power of ten. */
+static void test_write_numbers(void **state)
+{
+    (void)state;
+    uint64_t power = 1;
+    for (int i = 0; i < 40; i++) {
+        char memory[4], expected[24];
+        struct out o;
+        uint64_t value = i % 2 == 0 ? power - 1 : power;
+        out_init(&o, memory, sizeof memory);
+        out_u64(&o, value);
+        snprintf(expected, sizeof expected, "%llu", (unsigned long long)value);
+        expect_text(&o, expected);
+        out_close(&o);
+        power *= i % 2 == 0 ? 1 : 10;
+    }
+}
+
 static void test_write_text(void **state)
 {
     static const struct {
@@ -194,9 +212,8 @@ static void test_long_field_name(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_write),
-        cmocka_unit_test(test_write_text),
-        cmocka_unit_test(test_read),
+        cmocka_unit_test(test_write),           cmocka_unit_test(test_write_numbers),
+        cmocka_unit_test(test_write_text),      cmocka_unit_test(test_read),
         cmocka_unit_test(test_long_field_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
