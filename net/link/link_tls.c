@@ -185,6 +185,14 @@ void link_tls_free(struct link_tls *t)
 
 /* ---- use ---- */
 
+/* SSL_get_error needs an empty queue. To look at it costs much less than to clear it. */
+static void forget_errors(void)
+{
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
+    }
+}
+
 static int judge(struct link_tls *t, int result)
 {
     int error = SSL_get_error(t->ssl, result);
@@ -226,7 +234,10 @@ void link_tls_feed(struct link_tls *t, const void *data, size_t size)
 
 ssize_t link_tls_read(struct link_tls *t, void *out, size_t size)
 {
-    ERR_clear_error();
+    if (t->ready && t->in_size == 0 && SSL_has_pending(t->ssl) == 0) {
+        return 0; /* each reading ends with this question */
+    }
+    forget_errors();
     int n = SSL_read(t->ssl, out, size < INT32_MAX ? (int)size : INT32_MAX);
     t->ready = t->ready || SSL_is_init_finished(t->ssl) == 1;
     return n > 0 ? n : judge(t, n);
@@ -234,7 +245,7 @@ ssize_t link_tls_read(struct link_tls *t, void *out, size_t size)
 
 int link_tls_write(struct link_tls *t, const void *data, size_t size)
 {
-    ERR_clear_error();
+    forget_errors();
     if (!link_tls_is_ready(t)) {
         CHECK(size == 0);
         int n = SSL_do_handshake(t->ssl);
