@@ -577,6 +577,13 @@ CODEC_INLINE void read_order_place(struct codec *c, struct command *p)
     code_order_place(c, p);
 }
 
+/* The same, and one that only writes. */
+CODEC_INLINE void write_order_place(struct codec *c, struct command *p)
+{
+    code_head(c, p);
+    code_order_place(c, p);
+}
+
 /* Encoding changes nothing in the command. */
 static struct command *lend(const struct command *c)
 {
@@ -586,7 +593,11 @@ static struct command *lend(const struct command *c)
 size_t command_encode(const struct command *c, void *out, size_t size)
 {
     struct codec w = codec_writer(out, size < COMMAND_SIZE_MAX ? size : COMMAND_SIZE_MAX);
-    code_command(&w, lend(c));
+    if (c->kind == COMMAND_ORDER_PLACE) {
+        write_order_place(&w, lend(c));
+    } else {
+        code_command(&w, lend(c));
+    }
     return w.failed || w.wrong ? 0 : (size_t)(w.at - (uint8_t *)out);
 }
 
@@ -625,6 +636,19 @@ int command_decode(struct command *c, const void *data, size_t size)
     return r.failed || r.wrong || codec_left(&r) != 0 ? -1 : 0;
 }
 
+void command_decode_own(struct command *c, const void *data, size_t size)
+{
+    if (command_kind_of(data, size) != COMMAND_ORDER_PLACE) {
+        CHECK(command_decode(c, data, size) == 0);
+        return;
+    }
+    struct codec r = codec_reader(data, size);
+    r.wrong = true;
+    c->kind = COMMAND_ORDER_PLACE;
+    read_order_place(&r, c);
+    CHECK(!r.failed && codec_left(&r) == 0);
+}
+
 bool command_is_admissible(const struct command *c)
 {
     if (c->kind ==
@@ -647,10 +671,11 @@ bool command_is_newer(const void *data, size_t size)
     c.newer_bits = 0;
     r.wrong = true;
     bool authored = size > 0 && (*(const uint8_t *)data & KIND_HAS_AUTHOR) == KIND_HAS_AUTHOR;
-    if (authored || c.kind == COMMAND_ORDER_PLACE || c.kind == COMMAND_SALE_PUT ||
-        c.kind == COMMAND_ORDER_REPLACE || c.kind == COMMAND_ORDER_DESCRIBE ||
-        c.kind == COMMAND_ORDER_RECALL ||
-        c.kind == COMMAND_PAGE_SET) { /* the others have no mask */
+    if (c.kind == COMMAND_ORDER_PLACE) {
+        read_order_place(&r, &c);
+    } else if (authored || c.kind == COMMAND_SALE_PUT || c.kind == COMMAND_ORDER_REPLACE ||
+               c.kind == COMMAND_ORDER_DESCRIBE || c.kind == COMMAND_ORDER_RECALL ||
+               c.kind == COMMAND_PAGE_SET) { /* the others have no mask */
         code_command(&r, &c);
     }
     return c.newer_bits != 0;

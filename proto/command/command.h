@@ -269,6 +269,8 @@ size_t command_encode(const struct command *c, void *out, size_t size);
  * bytes missing or left over. Pure. */
 int command_decode(struct command *c, const void *data, size_t size);
 #define COMMAND_NEWER (-2)
+/* The same for what command_encode has made in this process: the ids of an order are not checked again. */
+void command_decode_own(struct command *c, const void *data, size_t size);
 /* Whether command_decode would say COMMAND_NEWER, without its other checks. */
 bool command_is_newer(const void *data, size_t size);
 

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "proto/json/json_plain.h"
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 
@@ -44,22 +45,6 @@ void json_array_end(struct json_writer *w)
     w->comma = true;
 }
 
-void json_key(struct json_writer *w, struct str key)
-{
-    char *to = out_reserve(w->out, key.len + 4u);
-    size_t n = 0;
-    if (w->comma) {
-        to[n++] = ',';
-    }
-    to[n++] = '"';
-    memcpy(to + n, key.ptr, key.len);
-    n += key.len;
-    to[n++] = '"';
-    to[n++] = ':';
-    out_grow(w->out, n);
-    w->comma = false;
-}
-
 /* Length of the well-formed UTF-8 sequence at p, 0 when there is none. */
 static size_t sequence(const char *p, size_t left)
 {
@@ -68,7 +53,19 @@ static size_t sequence(const char *p, size_t left)
     return n != 0 && n <= left && str_is_utf8((struct str){p, n}) ? n : 0;
 }
 
-void json_text(struct json_writer *w, struct str value)
+/* A string of this size that needs no escapes: returns where its bytes go. */
+static inline char *make_string(struct json_writer *w, size_t size)
+{
+    size_t comma = w->comma ? 1 : 0;
+    char *to = out_reserve(w->out, comma + size + 2);
+    out_grow(w->out, comma + size + 2);
+    w->comma = true;
+    to[0] = ',';
+    to[comma] = to[comma + 1 + size] = '"';
+    return to + comma + 1;
+}
+
+static void write_escaped(struct json_writer *w, struct str value)
 {
     static const char hex[] = "0123456789abcdef", control[4] = {'\\', 'u', '0', '0'};
     static const uint8_t replacement[3] = {0xEF, 0xBF, 0xBD}; /* U+FFFD */
@@ -108,6 +105,15 @@ void json_text(struct json_writer *w, struct str value)
     w->comma = true;
 }
 
+void json_text(struct json_writer *w, struct str value)
+{
+    if (value.len > 0 && json_plain_size(value.ptr, value.len) == value.len) {
+        memcpy(make_string(w, value.len), value.ptr, value.len);
+    } else {
+        write_escaped(w, value);
+    }
+}
+
 void json_int(struct json_writer *w, int64_t value)
 {
     element(w);
@@ -145,32 +151,31 @@ void json_time(struct json_writer *w, int64_t wall_ms)
         char text[CLOCK_RFC3339_SIZE];
     } recent[16];
     int64_t second = wall_ms / 1000;
-    struct str text = {NULL, CLOCK_RFC3339_SIZE - 1};
-    char buffer[CLOCK_RFC3339_SIZE];
-    if (second > 0) { /* 0 is what unused slots have */
-        /* Spread, for the time to pay is often a multiple of every power of two. */
-        size_t slot = (size_t)((uint64_t)second * 0x9E3779B97F4A7C15u >> 60);
-        if (recent[slot].second != second) {
-            clock_format_rfc3339(second * 1000, recent[slot].text);
-            recent[slot].second = second;
-        }
-        memcpy(buffer, recent[slot].text, sizeof buffer);
-        int ms = (int)(wall_ms % 1000);
-        buffer[20] = (char)('0' + ms / 100);
-        buffer[21] = (char)('0' + ms / 10 % 10);
-        buffer[22] = (char)('0' + ms % 10);
-    } else {
-        clock_format_rfc3339(wall_ms, buffer);
+    if (second <= 0) { /* 0 is what unused slots have */
+        char text[CLOCK_RFC3339_SIZE];
+        clock_format_rfc3339(wall_ms, text);
+        json_text(w, (struct str){text, CLOCK_RFC3339_SIZE - 1});
+        return;
     }
-    text.ptr = buffer;
-    json_text(w, text);
+    /* Spread, for the time to pay is often a multiple of every power of two. */
+    size_t slot = (size_t)((uint64_t)second * 0x9E3779B97F4A7C15u >> 60);
+    if (recent[slot].second != second) {
+        clock_format_rfc3339(second * 1000, recent[slot].text);
+        recent[slot].second = second;
+    }
+    char *to = make_string(w, CLOCK_RFC3339_SIZE - 1);
+    memcpy(to, recent[slot].text, CLOCK_RFC3339_SIZE - 1);
+    int ms = (int)(wall_ms % 1000);
+    to[20] = (char)('0' + ms / 100);
+    to[21] = (char)('0' + ms / 10 % 10);
+    to[22] = (char)('0' + ms % 10);
 }
 
 void json_order_id(struct json_writer *w, uint64_t id)
 {
-    char text[ORDER_ID_TEXT_SIZE];
-    order_id_format(id, text);
-    json_text(w, (struct str){text, ORDER_ID_TEXT_SIZE - 1});
+    char *to = make_string(w, ORDER_ID_TEXT_SIZE - 1);
+    order_id_format(id, to);
+    to[ORDER_ID_TEXT_SIZE - 1] = '"'; /* in place of the NUL */
 }
 
 void json_entry_id(struct json_writer *w, uint64_t id)

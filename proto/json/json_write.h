@@ -21,8 +21,19 @@ void json_object_end(struct json_writer *w);
 void json_array_begin(struct json_writer *w);
 void json_array_end(struct json_writer *w);
 
-/* "key": — then exactly one value. */
-void json_key(struct json_writer *w, struct str key);
+/* "key": — then exactly one value. Inline, so that a literal is copied without a call. */
+static inline __attribute__((always_inline)) void json_key(struct json_writer *w, struct str key)
+{
+    size_t comma = w->comma ? 1 : 0;
+    char *to = out_reserve(w->out, comma + key.len + 3);
+    out_grow(w->out, comma + key.len + 3);
+    w->comma = false;
+    to[0] = ',';
+    to += comma;
+    to[0] = '"';
+    memcpy(to + 1, key.ptr, key.len);
+    memcpy(to + 1 + key.len, "\":", 2);
+}
 
 /* Values. Text must be UTF-8; what is not is replaced by U+FFFD a byte. */
 void json_text(struct json_writer *w, struct str value);
