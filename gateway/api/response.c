@@ -164,10 +164,10 @@ void response_send_versioned(struct exchange *x, uint64_t version)
 void problem_open(struct json_writer *w, enum problem p, const char *detail)
 {
     const struct problem_info *info = problem_info(p);
-    char type[64];
-    snprintf(type, sizeof type, "/problems/%s", info->slug);
     json_object_begin(w);
-    json_put(w, "type", text, str_from(type));
+    json_put(w, "type", ready, STR_LITERAL("\"/problems/"));
+    out_str(w->out, str_from(info->slug)); /* letters and dashes */
+    out_char(w->out, '"');
     json_put(w, "title", text, str_from(info->title));
     json_put(w, "status", uint, info->status);
     json_put(w, "code", text, str_from(info->code));
@@ -273,7 +273,9 @@ static void put_off_events(struct exchange *x, enum problem p, uint64_t retry_af
 
 static void put_retry_after(struct exchange *x, uint64_t ms)
 {
-    response_fieldf(x, "Retry-After", "%llu", (unsigned long long)((ms + 999) / 1000));
+    out_literal(&x->http.fields, "Retry-After: ");
+    out_u64(&x->http.fields, (ms + 999) / 1000);
+    out_literal(&x->http.fields, "\r\n");
 }
 
 void problem_send_retry(struct exchange *x, enum problem p, const char *detail,

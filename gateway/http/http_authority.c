@@ -37,7 +37,7 @@ static bool is_name(struct str s)
             }
             i += 2;
         } else if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                     (c != '\0' && strchr("-._~!$&'()*+,;=", c) != NULL))) {
+                     c == '.' || (c != '\0' && strchr("-_~!$&'()*+,;=", c) != NULL))) {
             return false;
         }
     }

@@ -17,41 +17,45 @@
 
 #include "base/check.h"
 
-static const char *const field_names[FIELD_COUNT] = {
-    [FIELD_HOST] = "Host",
-    [FIELD_CONTENT_LENGTH] = "Content-Length",
-    [FIELD_TRANSFER_ENCODING] = "Transfer-Encoding",
-    [FIELD_CONTENT_TYPE] = "Content-Type",
-    [FIELD_CONTENT_ENCODING] = "Content-Encoding",
-    [FIELD_AUTHORIZATION] = "Authorization",
-    [FIELD_EXPECT] = "Expect",
-    [FIELD_IDEMPOTENCY_KEY] = "Idempotency-Key",
-    [FIELD_WEBHOOK_ID] = "webhook-id",
-    [FIELD_WEBHOOK_TIMESTAMP] = "webhook-timestamp",
-    [FIELD_WEBHOOK_SIGNATURE] = "webhook-signature",
-    [FIELD_X_REQUEST_ID] = "X-Request-Id",
-    [FIELD_TRACEPARENT] = "traceparent",
-    [FIELD_LAST_EVENT_ID] = "Last-Event-ID",
-    [FIELD_ORIGIN] = "Origin",
-    [FIELD_ACCESS_CONTROL_REQUEST_METHOD] = "Access-Control-Request-Method",
-    [FIELD_ACCESS_CONTROL_REQUEST_HEADERS] = "Access-Control-Request-Headers",
-    [FIELD_ACCEPT] = "Accept",
-    [FIELD_ACCEPT_ENCODING] = "Accept-Encoding",
-    [FIELD_ACCEPT_LANGUAGE] = "Accept-Language",
-    [FIELD_IF_MATCH] = "If-Match",
-    [FIELD_IF_NONE_MATCH] = "If-None-Match",
-    [FIELD_PREFER] = "Prefer",
-    [FIELD_FIRST_TRY] = "Holdfast-First-Try",
-    [FIELD_FORWARDED] = "Forwarded",
-    [FIELD_X_FORWARDED_FOR] = "X-Forwarded-For",
+#define NAME(literal)                                                                              \
+    {                                                                                              \
+        literal, sizeof(literal) - 1                                                               \
+    }
+static const struct str field_names[FIELD_COUNT] = {
+    [FIELD_HOST] = NAME("Host"),
+    [FIELD_CONTENT_LENGTH] = NAME("Content-Length"),
+    [FIELD_TRANSFER_ENCODING] = NAME("Transfer-Encoding"),
+    [FIELD_CONTENT_TYPE] = NAME("Content-Type"),
+    [FIELD_CONTENT_ENCODING] = NAME("Content-Encoding"),
+    [FIELD_AUTHORIZATION] = NAME("Authorization"),
+    [FIELD_EXPECT] = NAME("Expect"),
+    [FIELD_IDEMPOTENCY_KEY] = NAME("Idempotency-Key"),
+    [FIELD_WEBHOOK_ID] = NAME("webhook-id"),
+    [FIELD_WEBHOOK_TIMESTAMP] = NAME("webhook-timestamp"),
+    [FIELD_WEBHOOK_SIGNATURE] = NAME("webhook-signature"),
+    [FIELD_X_REQUEST_ID] = NAME("X-Request-Id"),
+    [FIELD_TRACEPARENT] = NAME("traceparent"),
+    [FIELD_LAST_EVENT_ID] = NAME("Last-Event-ID"),
+    [FIELD_ORIGIN] = NAME("Origin"),
+    [FIELD_ACCESS_CONTROL_REQUEST_METHOD] = NAME("Access-Control-Request-Method"),
+    [FIELD_ACCESS_CONTROL_REQUEST_HEADERS] = NAME("Access-Control-Request-Headers"),
+    [FIELD_ACCEPT] = NAME("Accept"),
+    [FIELD_ACCEPT_ENCODING] = NAME("Accept-Encoding"),
+    [FIELD_ACCEPT_LANGUAGE] = NAME("Accept-Language"),
+    [FIELD_IF_MATCH] = NAME("If-Match"),
+    [FIELD_IF_NONE_MATCH] = NAME("If-None-Match"),
+    [FIELD_PREFER] = NAME("Prefer"),
+    [FIELD_FIRST_TRY] = NAME("Holdfast-First-Try"),
+    [FIELD_FORWARDED] = NAME("Forwarded"),
+    [FIELD_X_FORWARDED_FOR] = NAME("X-Forwarded-For"),
 };
 
 static enum http_field field_of(const char *name, size_t size)
 {
     for (int i = 0; i < FIELD_COUNT; i++) {
-        const char *known = field_names[i];
-        if ((known[0] | 0x20) == (name[0] | 0x20) && strncasecmp(known, name, size) == 0 &&
-            known[size] == '\0') {
+        struct str known = field_names[i];
+        if (known.len == size && (known.ptr[0] | 0x20) == (name[0] | 0x20) &&
+            strncasecmp(known.ptr, name, size) == 0) {
             return (enum http_field)i;
         }
     }
@@ -147,7 +151,7 @@ static int refuse(struct http_parser *p, int status, const char *why)
 /* wrong: the sentence behind the field's name. */
 static int refuse_field(struct http_parser *p, int status, enum http_field field, const char *wrong)
 {
-    p->about = field_names[field];
+    p->about = field_names[field].ptr;
     snprintf(p->why_memory, sizeof p->why_memory, "%s %s", p->about, wrong);
     return refuse(p, status, p->why_memory);
 }

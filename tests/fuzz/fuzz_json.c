@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/out.h"
 #include "gateway/api/request/json_mend.h"
 #include "gateway/api/request/json_order.h"
 #include "tests/fuzz/fuzz.h"
@@ -44,6 +45,51 @@ void fuzz_begin(void)
 
 /* ---- the two readers of an order ---- */
 
+static void check_same(const struct command_order *quick, const struct command_order *slow)
+{
+    CHECK(str_equal(quick->sale, slow->sale) && str_equal(quick->user, slow->user));
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        CHECK(str_equal(quick->texts[i], slow->texts[i]));
+    }
+    CHECK(quick->or_line == slow->or_line && quick->price.agreed == slow->price.agreed);
+    CHECK(quick->price.amount_max == slow->price.amount_max);
+    CHECK(quick->lines_count == slow->lines_count);
+    for (uint32_t i = 0; i < quick->lines_count; i++) {
+        CHECK(str_equal(quick->lines[i].sku, slow->lines[i].sku));
+        CHECK(quick->lines[i].quantity == slow->lines[i].quantity);
+    }
+}
+
+/* The body, less its first byte, ends the first order of a batch: so an order's body makes a good batch. */
+static void compare_batch_readers(struct str body)
+{
+    static struct keyed_order quick[ORDERS_BATCH_MAX], slow[ORDERS_BATCH_MAX];
+    struct json_fault fault;
+    json_t *trees, *root = NULL;
+    size_t quick_count, slow_count;
+    char memory[1];
+    struct out batch;
+    out_init(&batch, memory, sizeof memory);
+    out_literal(&batch, "{\"orders\":[{\"key\":\"k\",");
+    if (memmem(body.ptr, body.len, "user_id", 7) == NULL) {
+        out_literal(&batch, "\"user_id\":\"u\",");
+    }
+    out_bytes(&batch, body.ptr + (body.len > 0), body.len - (body.len > 0));
+    out_literal(&batch, "]}");
+    struct str text = {batch.data, (uint32_t)batch.size};
+    if (json_orders_read_plain(text, &trees, quick, &quick_count)) {
+        CHECK(json_orders_read(text, &root, slow, &slow_count, &fault) &&
+              quick_count == slow_count);
+        for (size_t i = 0; i < quick_count; i++) {
+            CHECK(str_equal(quick[i].key, slow[i].key));
+            check_same(&quick[i].order, &slow[i].order);
+        }
+    }
+    json_decref(trees);
+    json_decref(root);
+    out_close(&batch);
+}
+
 static void compare_readers(struct str body)
 {
     struct command_order quick, slow;
@@ -58,15 +104,10 @@ static void compare_readers(struct str body)
     CHECK(good != fault.set);
     CHECK(!taken || good);
     if (taken) {
-        CHECK(str_equal(quick.sale, slow.sale) && str_equal(quick.user, slow.user));
-        CHECK(str_equal(quick.reference, slow.reference));
-        CHECK(quick.lines_count == slow.lines_count);
-        for (uint32_t i = 0; i < quick.lines_count; i++) {
-            CHECK(str_equal(quick.lines[i].sku, slow.lines[i].sku));
-            CHECK(quick.lines[i].quantity == slow.lines[i].quantity);
-        }
+        check_same(&quick, &slow);
     }
     json_decref(root);
+    compare_batch_readers(body);
     free(exact);
 }
 

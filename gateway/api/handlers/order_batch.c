@@ -20,10 +20,12 @@
 #include "gateway/api/upstream/upstream.h"
 #include "proto/record/new_id.h"
 
+#define RESULT_SIZE_USUAL 256 /* of an order in the answer, besides what its command has */
+
 struct batch_order {
     struct order_batch *batch;
     struct client_submit submit;
-    uint8_t *command;
+    const uint8_t *command; /* in the batch's commands */
     size_t command_size;
     enum client_outcome outcome;
     uint64_t retry_after_ms;
@@ -33,6 +35,8 @@ struct batch_order {
 struct order_batch {
     struct exchange *exchange;
     size_t count, left;
+    struct out commands; /* encoded, one behind the other */
+    char commands_memory[EXCHANGE_COMMAND_INLINE];
     struct batch_order orders[];
 };
 
@@ -42,7 +46,7 @@ static void write_order(const struct exchange *x, struct json_writer *w,
     struct command c;
     struct upstream_refusal refusal = {PROBLEM_NONE, NULL, 0};
     const struct reply *r = &o->reply;
-    CHECK(command_decode(&c, o->command, o->command_size) == 0);
+    command_decode_own(&c, o->command, o->command_size);
     bool placed = o->outcome == CLIENT_OK && r->result == RESULT_OK;
     enum problem problem = PROBLEM_NONE;
     if (o->outcome != CLIENT_OK) {
@@ -83,6 +87,7 @@ static void answer(const struct order_batch *b)
 {
     struct exchange *x = b->exchange;
     struct json_writer w = body_begin(x);
+    (void)out_reserve(w.out, b->commands.size + b->count * RESULT_SIZE_USUAL);
     json_key(&w, STR_LITERAL("results"));
     json_array_begin(&w);
     for (size_t i = 0; i < b->count; i++) {
@@ -94,9 +99,7 @@ static void answer(const struct order_batch *b)
 
 static void batch_free(struct order_batch *b)
 {
-    for (size_t i = 0; i < b->count; i++) {
-        free(b->orders[i].command);
-    }
+    out_close(&b->commands);
     free(b);
 }
 
@@ -133,33 +136,40 @@ static void submit_cb(struct client_submit *submit, enum client_outcome outcome,
     http_server_flush(&g->http);
 }
 
-static void encode(struct exchange *x, struct batch_order *o, const struct keyed_order *from)
+/* All are encoded before the first is submitted, for the memory moves while it grows. */
+static struct order_batch *batch_create(struct exchange *x, const struct keyed_order *orders,
+                                        size_t count)
 {
-    uint8_t memory[EXCHANGE_COMMAND_INLINE * 2];
-    struct command c = {.kind = COMMAND_ORDER_PLACE,
-                        .scope = x->scope,
-                        .key = from->key,
-                        .order_place = from->order};
-    o->command_size = command_encode(&c, memory, sizeof memory);
-    CHECK(o->command_size > 0);
-    o->command = malloc(o->command_size);
-    CHECK(o->command != NULL);
-    memcpy(o->command, memory, o->command_size);
+    struct order_batch *b = check_malloc(sizeof *b + count * sizeof b->orders[0]);
+    struct command c = {.kind = COMMAND_ORDER_PLACE, .scope = x->scope};
+    b->exchange = x;
+    b->count = count;
+    out_init(&b->commands, b->commands_memory, sizeof b->commands_memory);
+    for (size_t i = 0; i < count; i++) {
+        const size_t room = EXCHANGE_COMMAND_INLINE * 2;
+        c.key = orders[i].key;
+        c.order_place = orders[i].order;
+        size_t size = command_encode(&c, out_reserve(&b->commands, room), room);
+        CHECK(size > 0);
+        out_grow(&b->commands, size);
+        b->orders[i].batch = b;
+        b->orders[i].command_size = size;
+    }
+    return b;
 }
 
 static void submit(struct exchange *x, const struct keyed_order *orders, size_t count)
 {
-    struct order_batch *b = calloc(1, sizeof *b + count * sizeof b->orders[0]);
+    struct order_batch *b = batch_create(x, orders, count);
     const struct command_author *author = author_of(x);
-    CHECK(b != NULL);
-    b->exchange = x;
-    b->count = count;
+    const uint8_t *command = (const uint8_t *)b->commands.data;
     b->left = count + 1; /* this function, too: nothing is answered before all are on their way */
     exchange_hold(x, HELD_BY_SUBMIT);
     for (size_t i = 0; i < count; i++) {
         struct batch_order *o = &b->orders[i];
-        o->batch = b;
-        encode(x, o, &orders[i]);
+        o->command = command;
+        command += o->command_size;
+        o->submit.retry_after_ms = 0;
         o->outcome = client_submit(x->gateway->client, &o->submit, o->command, o->command_size,
                                    x->deadline_ms, submit_cb);
         client_submit_author(&o->submit, author);
@@ -194,7 +204,7 @@ void orders_batch(struct exchange *x)
     struct keyed_order *orders = malloc(ORDERS_BATCH_MAX * sizeof *orders);
     CHECK(orders != NULL);
     x->fault.set = false;
-    if ((json_orders_read_plain(body, orders, &count) ||
+    if ((json_orders_read_plain(body, &x->document, orders, &count) ||
          json_orders_read(body, &x->document, orders, &count, &x->fault)) &&
         check_new(orders, count, &x->fault)) {
         submit(x, orders, count);

@@ -1,7 +1,7 @@
 /* Owns: reading the one body that arrives a hundred times as often as all others together.
  *
  * Happy path: the plain reader walks the bytes once, takes fields in any order, strings without
- * escapes that are identifiers, quantities of plain digits. Everything else, above all everything
+ * escapes, quantities of plain digits. Everything else, above all everything
  * that is wrong, it leaves to jansson, which also finds the words for the fault. So the plain
  * reader has no error messages, and only one property to hold: what it accepts, jansson accepts as
  * the same values. tests/unit/gateway/test_json_order.c compares the two on mutated bodies. */
@@ -11,33 +11,46 @@
 
 #include "base/check.h"
 #include "proto/json/json_cursor.h"
+#include "proto/json/json_plain.h"
 
 #define PLAIN_AMOUNT_MAX 1000000000000 /* few orders cost more: jansson reads those */
 
-/* A string of printable ASCII without escapes. */
+/* A string without escapes. Whether it is UTF-8 is the caller's to check. */
 static bool take_string(struct cursor *c, struct str *out)
 {
     if (!take(c, '"')) {
         return false;
     }
-    const char *start = c->at;
-    while (c->at < c->end && *c->at != '"') {
-        if (*c->at < 0x20 || *c->at > 0x7E || *c->at == '\\') {
-            return false;
+    const char *at = c->at;
+    for (;; at++) {
+        at += json_plain_size(at, (size_t)(c->end - at));
+        if (at == c->end || (unsigned char)*at < 0x80) {
+            break;
         }
-        c->at++;
     }
-    if (c->at == c->end) {
+    if (at == c->end || *at != '"') {
         return false;
     }
-    *out = (struct str){start, (uint32_t)(c->at - start)};
-    c->at++;
+    *out = (struct str){c->at, (uint32_t)(at - c->at)};
+    c->at = at + 1;
     return true;
 }
 
 static bool take_id(struct cursor *c, struct str *out)
 {
-    return out->len == 0 && take_string(c, out) && str_is_identifier(*out, ID_SIZE_MAX);
+    return out->len == 0 && take_string(c, out) && str_is_name(*out, ID_SIZE_MAX);
+}
+
+/* One of order_text.h, unless it is empty or has blanks to lose. */
+static bool take_text(struct cursor *c, struct str key, struct str texts[static ORDER_TEXT_COUNT])
+{
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        if (str_equal(key, str_from(order_text_rules[i].name))) {
+            return texts[i].len == 0 && take_string(c, &texts[i]) &&
+                   str_is_name(texts[i], order_text_rules[i].size_max);
+        }
+    }
+    return false;
 }
 
 /* 1..max in plain digits, without a leading zero. */
@@ -116,8 +129,8 @@ static bool take_lines(struct cursor *c, struct command_order *out)
 static bool take_order(struct cursor *c, struct command_order *out, struct str *idempotency_key)
 {
     out->sale = out->user = (struct str){NULL, 0};
-    memset(out->texts, 0, sizeof out->texts); /* a reference is all that is read here */
-    out->or_line = false;                     /* few ask for it: jansson reads those */
+    memset(out->texts, 0, sizeof out->texts);
+    out->or_line = false; /* few ask for it: jansson reads those */
     out->price = (struct command_price){false, 0};
     out->lines_count = 0;
     if (!take(c, '{')) {
@@ -133,8 +146,6 @@ static bool take_order(struct cursor *c, struct command_order *out, struct str *
             good = take_id(c, &out->sale);
         } else if (str_equal(key, STR_LITERAL("user_id"))) {
             good = take_id(c, &out->user);
-        } else if (str_equal(key, STR_LITERAL("reference"))) {
-            good = take_id(c, &out->reference);
         } else if (str_equal(key, STR_LITERAL("lines"))) {
             good = take_lines(c, out);
         } else if (str_equal(key, STR_LITERAL("amount_max"))) {
@@ -143,7 +154,7 @@ static bool take_order(struct cursor *c, struct command_order *out, struct str *
             good = idempotency_key->len == 0 && take_string(c, idempotency_key) &&
                    str_is_identifier(*idempotency_key, KEY_SIZE_MAX);
         } else {
-            good = false;
+            good = take_text(c, key, out->texts);
         }
         if (!good) {
             return false;
@@ -162,29 +173,6 @@ bool json_order_read_plain(struct str body, struct command_order *out)
 {
     struct cursor c = {body.ptr, body.ptr + body.len};
     return take_order(&c, out, NULL) && is_at_end(&c);
-}
-
-bool json_orders_read_plain(struct str body, struct keyed_order *orders, size_t *count)
-{
-    struct cursor c = {body.ptr, body.ptr + body.len};
-    struct str name;
-    *count = 0;
-    if (!take(&c, '{') || !take_string(&c, &name) || !str_equal(name, STR_LITERAL("orders")) ||
-        !take(&c, ':') || !take(&c, '[')) {
-        return false;
-    }
-    do {
-        struct keyed_order *o = &orders[*count];
-        if (*count == ORDERS_BATCH_MAX) {
-            return false;
-        }
-        o->key = (struct str){NULL, 0};
-        if (!take_order(&c, &o->order, &o->key) || o->key.len == 0 || o->order.user.len == 0) {
-            return false;
-        }
-        (*count)++;
-    } while (take(&c, ','));
-    return take(&c, ']') && take(&c, '}') && is_at_end(&c);
 }
 
 void json_read_lines(struct json_fields *f, struct command_line lines[static ORDER_LINES_MAX],
@@ -279,6 +267,70 @@ bool json_order_read(struct str body, json_t **root, struct command_order *out,
     return !fault->set;
 }
 
+static void read_keyed_order(struct json_fields *f, struct keyed_order *out)
+{
+    read_key(f, &out->key);
+    read_order(f, &out->order, true);
+    json_read_end(f);
+}
+
+/* What may be an object: up to the brace that closes the first one. Jansson judges it. */
+static struct str take_braces(struct cursor *c)
+{
+    const char *start = c->at;
+    bool quoted = false;
+    for (int depth = 0; c->at < c->end;) {
+        char byte = *c->at++;
+        quoted = quoted != (byte == '"');
+        if (quoted) {
+            c->at += byte == '\\' && c->at < c->end ? 1 : 0;
+        } else if (byte == '{') {
+            depth++;
+        } else if (byte == '}' && --depth <= 0) {
+            break;
+        }
+    }
+    return (struct str){start, (uint32_t)(c->at - start)};
+}
+
+/* One order of a batch, so that an escape in it does not send all others to jansson. Its tree joins *trees. */
+static bool take_keyed_order(struct cursor *c, json_t **trees, struct keyed_order *out)
+{
+    struct cursor plain = *c;
+    out->key = (struct str){NULL, 0};
+    if (take_order(&plain, &out->order, &out->key) && out->key.len > 0 && out->order.user.len > 0) {
+        *c = plain;
+        return true;
+    }
+    struct json_fields f;
+    struct json_fault fault;
+    json_t *tree;
+    json_read_body(take_braces(c), &tree, &f, &fault);
+    read_keyed_order(&f, out);
+    *trees = *trees != NULL ? *trees : json_array();
+    return json_array_append_new(*trees, tree) == 0 && !fault.set;
+}
+
+bool json_orders_read_plain(struct str body, json_t **root, struct keyed_order *orders,
+                            size_t *count)
+{
+    struct cursor c = {body.ptr, body.ptr + body.len};
+    struct str name;
+    *root = NULL;
+    *count = 0;
+    bool good = take(&c, '{') && take_string(&c, &name) && str_equal(name, STR_LITERAL("orders")) &&
+                take(&c, ':') && take(&c, '[');
+    do {
+        good = good && *count < ORDERS_BATCH_MAX && take_keyed_order(&c, root, &orders[(*count)++]);
+    } while (good && take(&c, ','));
+    if (good && take(&c, ']') && take(&c, '}') && is_at_end(&c)) {
+        return true;
+    }
+    json_decref(*root);
+    *root = NULL;
+    return false;
+}
+
 bool json_orders_read(struct str body, json_t **root, struct keyed_order *orders, size_t *count,
                       struct json_fault *fault)
 {
@@ -288,9 +340,7 @@ bool json_orders_read(struct str body, json_t **root, struct keyed_order *orders
     *count = 0;
     for (size_t i = 0; array != NULL && !fault->set && i < json_array_size(array); i++) {
         struct json_fields o = json_read_element(&f, "orders", array, i);
-        read_key(&o, &orders[i].key);
-        read_order(&o, &orders[i].order, true);
-        json_read_end(&o);
+        read_keyed_order(&o, &orders[i]);
         *count = i + 1;
     }
     json_read_end(&f);

@@ -5,8 +5,8 @@
 #include "proto/command/command.h"
 #include "proto/json/json_read.h"
 
-/* Reads {"sale_id", "lines": [{"sku", "quantity"}], "user_id"?, "reference"?, "amount_max"?} without a tree. Texts
- * borrow from body. Returns true only for bodies that json_order_read accepts with the very same values; false
+/* Reads {"sale_id", "lines": [{"sku", "quantity"}], "user_id"?, "reference"?, "note"?, "amount_max"?} without a tree.
+ * Texts borrow from body. Returns true only for bodies that json_order_read accepts with the very same values; false
  * says nothing about a body but that json_order_read must look at it (escapes, odd numbers,
  * anything wrong). user, reference empty: not given. */
 bool json_order_read_plain(struct str body, struct command_order *out);
@@ -18,8 +18,10 @@ struct keyed_order {
     struct command_order order;
 };
 
-/* The same for {"orders": [{"key", "user_id", and as above}]}. Both take ORDERS_BATCH_MAX at most. */
-bool json_orders_read_plain(struct str body, struct keyed_order *orders, size_t *count);
+/* The same for {"orders": [{"key", "user_id", and as above}]}. Both take ORDERS_BATCH_MAX at most. The first gives an
+ * order that is not plain to jansson by itself; *root then holds such orders, and is NULL after false. */
+bool json_orders_read_plain(struct str body, json_t **root, struct keyed_order *orders,
+                            size_t *count);
 bool json_orders_read(struct str body, json_t **root, struct keyed_order *orders, size_t *count,
                       struct json_fault *fault);
 

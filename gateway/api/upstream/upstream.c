@@ -182,7 +182,7 @@ bool upstream_succeeded(struct exchange *x, const struct command *c, const struc
 static void finish(struct exchange *x, const struct reply *r)
 {
     struct command c;
-    CHECK(command_decode(&c, x->command.bytes, x->command.size) == 0);
+    command_decode_own(&c, x->command.bytes, x->command.size);
     if (r != NULL) {
         if (c.kind == COMMAND_ORDER_PLACE && r->result < ARRAY_COUNT(x->gateway->orders)) {
             x->gateway->orders[r->result]++;

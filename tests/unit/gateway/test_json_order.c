@@ -11,7 +11,9 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "gateway/api/request/json_order.h"
+#include "proto/json/json_plain.h"
 
+#define PLAIN_SEEDS 7
 static const char *const seeds[] = {
     "{\"sale_id\":\"s1\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     ("{\"user_id\":\"u-7@x\",\"sale_id\":\"s1\","
@@ -19,6 +21,14 @@ static const char *const seeds[] = {
     " { \"lines\" : [ { \"quantity\" : 1000000 , \"sku\" : \"A\" } ] , \"sale_id\" : \"s\" } \r\n",
     "{\"sale_id\":\"s1\",\"reference\":\"cart.17\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"amount_max\":79900,\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
+    "{\"sale_id\":\"Gr\xC3\xBC\xC3\x9F "
+    "dich\",\"lines\":[{\"sku\":\"\xE7\xA5\xA8\",\"quantity\":1}]}",
+    "{\"sale_id\":\"s1\",\"note\":\"{\xF0\x9F\x8E\x81} "
+    "x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
+    /* not plain */
+    "{\"sale_id\":\"s1\",\"note\":\" x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
+    "{\"sale_id\":\"s1\",\"note\":\"\\\"}\\u00e9\\\\\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
+    "{\"sale_id\":\"s\xC3\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"amount_max\":0,\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"if_sold_out\":\"line\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"reference\":\"\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
@@ -34,6 +44,23 @@ static const char *const seeds[] = {
     "{\"sale_id\":\"s1\",\"lines\":[{\"sku\":\"A\",\"quantity\":1},]}",
 };
 
+static void expect_same(const struct command_order *plain, const struct command_order *full)
+{
+    assert_true(str_equal(plain->sale, full->sale));
+    assert_true(str_equal(plain->user, full->user));
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        assert_true(str_equal(plain->texts[i], full->texts[i]));
+    }
+    assert_int_equal(plain->or_line, full->or_line);
+    assert_int_equal(plain->price.agreed, full->price.agreed);
+    assert_true(plain->price.amount_max == full->price.amount_max);
+    assert_int_equal(plain->lines_count, full->lines_count);
+    for (uint32_t i = 0; i < plain->lines_count; i++) {
+        assert_true(str_equal(plain->lines[i].sku, full->lines[i].sku));
+        assert_int_equal(plain->lines[i].quantity, full->lines[i].quantity);
+    }
+}
+
 /* Compares the two on one body; returns whether the plain reader took it. */
 static bool compare(const char *body, size_t size)
 {
@@ -47,17 +74,7 @@ static bool compare(const char *body, size_t size)
     if (!json_order_read(s, &root, &full, &fault)) {
         fail_msg("taken by the plain reader only (%s): %.*s", fault.detail, (int)size, body);
     }
-    assert_true(str_equal(plain.sale, full.sale));
-    assert_true(str_equal(plain.user, full.user));
-    assert_true(str_equal(plain.reference, full.reference));
-    assert_int_equal(plain.or_line, full.or_line);
-    assert_int_equal(plain.price.agreed, full.price.agreed);
-    assert_true(plain.price.amount_max == full.price.amount_max);
-    assert_int_equal(plain.lines_count, full.lines_count);
-    for (uint32_t i = 0; i < plain.lines_count; i++) {
-        assert_true(str_equal(plain.lines[i].sku, full.lines[i].sku));
-        assert_int_equal(plain.lines[i].quantity, full.lines[i].quantity);
-    }
+    expect_same(&plain, &full);
     json_decref(root);
     return true;
 }
@@ -65,10 +82,10 @@ static bool compare(const char *body, size_t size)
 static void test_usual_bodies_are_plain(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < 5; i++) {
+    for (size_t i = 0; i < PLAIN_SEEDS; i++) {
         assert_true(compare(seeds[i], strlen(seeds[i])));
     }
-    for (size_t i = 5; i < ARRAY_COUNT(seeds); i++) {
+    for (size_t i = PLAIN_SEEDS; i < ARRAY_COUNT(seeds); i++) {
         assert_false(compare(seeds[i], strlen(seeds[i])));
     }
 }
@@ -113,6 +130,11 @@ static size_t mutate(struct prng *p, char *body, size_t size, size_t capacity)
                                          ".",
                                          "e",
                                          "\xC3\xA9",
+                                         "\xA9",
+                                         "\xED\xA0\x80",
+                                         "\xE2\x80\x8B",
+                                         "\xC2\xA0",
+                                         "\"note\":\"n\",",
                                          "\x7F",
                                          "\x01",
                                          "null",
@@ -162,7 +184,8 @@ static void test_mutations(void **state)
     unsigned taken = 0;
     (void)state;
     for (int i = 0; i < 300000; i++) {
-        const char *seed = seeds[prng_below(&p, prng_one_in(&p, 4) ? ARRAY_COUNT(seeds) : 3)];
+        const char *seed =
+            seeds[prng_below(&p, prng_one_in(&p, 4) ? ARRAY_COUNT(seeds) : PLAIN_SEEDS)];
         char buffer[512];
         size_t size = strlen(seed);
         memcpy(buffer, seed, size);
@@ -178,46 +201,71 @@ static void test_mutations(void **state)
     assert_true(taken > 5000); /* the comparison did happen */
 }
 
-/* The same bodies as the only order of a batch. */
+/* The same bodies as the orders of a batch. Unless its frame is changed, both readers take the same batches. */
 static void test_batches(void **state)
 {
     static struct keyed_order plain[ORDERS_BATCH_MAX], full[ORDERS_BATCH_MAX];
     struct prng random = prng_init(2);
-    unsigned taken = 0;
+    unsigned taken = 0, mixed = 0;
     (void)state;
-    for (int round = 0; round < 20000; round++) {
-        char body[2048] = "{\"orders\":[{\"key\":\"k1\",\"user_id\":\"u\",";
+    for (int round = 0; round < 60000; round++) {
+        char body[2048] = "{\"orders\":[";
         struct json_fault fault;
-        json_t *root;
+        json_t *root, *trees;
         size_t plain_count, full_count, size = strlen(body);
-        size += (size_t)snprintf(body + size, 512, "%s]}", seeds[prng_below(&random, 2)] + 1);
-        if (round % 4 != 0) {
-            size = mutate(&random, body, size, sizeof body);
+        for (uint64_t left = 1 + prng_below(&random, 3); left > 0; left--) {
+            const char *seed = seeds[prng_below(&random, ARRAY_COUNT(seeds))];
+            size += (size_t)snprintf(body + size, 512, "{\"key\":\"k1\",\"user_id\":\"u\",%s%s",
+                                     strchr(seed, '{') + 1, left > 1 ? "," : "]}");
         }
-        struct str s = {body, (uint32_t)size};
-        if (!json_orders_read_plain(s, plain, &plain_count)) {
-            continue;
+        bool mutated = round % 4 != 0;
+        struct str s = {body,
+                        (uint32_t)(mutated ? mutate(&random, body, size, sizeof body) : size)};
+        bool good = json_orders_read(s, &root, full, &full_count, &fault);
+        if (json_orders_read_plain(s, &trees, plain, &plain_count)) {
+            if (!good) {
+                fail_msg("taken by the plain reader only (%s): %.*s", fault.detail, (int)s.len,
+                         body);
+            }
+            assert_int_equal(plain_count, full_count);
+            for (size_t i = 0; i < plain_count; i++) {
+                assert_true(str_equal(plain[i].key, full[i].key));
+                expect_same(&plain[i].order, &full[i].order);
+            }
+            taken++;
+            mixed += trees != NULL && json_array_size(trees) < plain_count;
+        } else {
+            assert_true(trees == NULL && (mutated || !good));
         }
-        taken++;
-        if (!json_orders_read(s, &root, full, &full_count, &fault)) {
-            fail_msg("taken by the plain reader only (%s): %.*s", fault.detail, (int)size, body);
-        }
-        assert_int_equal(plain_count, full_count);
-        for (size_t i = 0; i < plain_count; i++) {
-            assert_true(str_equal(plain[i].key, full[i].key));
-            assert_true(str_equal(plain[i].order.sale, full[i].order.sale));
-            assert_true(str_equal(plain[i].order.user, full[i].order.user));
-            assert_int_equal(plain[i].order.lines_count, full[i].order.lines_count);
-        }
+        json_decref(trees);
         json_decref(root);
     }
-    assert_true(taken > 1000);
+    assert_true(taken > 1000 && mixed > 100);
+}
+
+/* Every byte at every place of texts of every size around eight and sixteen. */
+static void test_plain_bytes(void **state)
+{
+    (void)state;
+    for (size_t size = 1; size <= 26; size++) {
+        char *text = check_malloc(size);
+        for (size_t at = 0; at < size; at++) {
+            for (int byte = 0; byte < 256; byte++) {
+                bool plain = byte >= 0x20 && byte <= 0x7E && byte != '"' && byte != '\\';
+                memset(text, byte % 2 == 0 ? ' ' : '~', size);
+                text[at] = (char)byte;
+                assert_int_equal(json_plain_size(text, size), plain ? size : at);
+            }
+        }
+        free(text);
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_batches),
+        cmocka_unit_test(test_plain_bytes),
         cmocka_unit_test(test_usual_bodies_are_plain),
         cmocka_unit_test(test_lines_limit),
         cmocka_unit_test(test_mutations),
