@@ -37,7 +37,7 @@ void sale_copies_destroy(struct sale_copies *c)
 
 static bool is_newer(const struct sale_reading *a, const struct sale_reading *b)
 {
-    return strcmp(a->id, b->id) == 0 && a->cluster == b->cluster &&
+    return str_equal(str_from(a->id), str_from(b->id)) && a->cluster == b->cluster &&
            a->read_ms + TRUSTED_MS > b->read_ms &&
            (a->index != b->index ? a->index > b->index : a->sent_ms > b->sent_ms);
 }
