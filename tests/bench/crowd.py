@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Measures what a crowd costs: people who refresh, clients that behave badly, and a shop's own queue.
+"""Measures what a crowd costs: people who refresh, and clients that behave badly.
 
-Usage: tests/bench/crowd.py [--build DIR] [--rounds N] [--seconds N] [--short] [reads] [storm] [refusals] [clients] [batch]
-                            [pages]
+Usage: tests/bench/crowd.py [--build DIR] [--rounds N] [--seconds N] [--short] [reads] [storm] [refusals] [clients] [pages]
 
 Without names: all. --short: a moment of each, which shows that it works, not how fast. Compared runs take turns, and each
 figure is the median of their ratios. A cluster of its own is started and removed. Nothing else should run on the machine
@@ -162,14 +161,6 @@ def clients(c: Cluster, a: argparse.Namespace) -> None:
     print(f"    the gateway's memory grew by {max(grown):.0f} MB at most", flush=True)
 
 
-def batch(c: Cluster, a: argparse.Namespace) -> None:
-    url, sale = c.state["addresses"]["url"], c.sale()
-    for connections in (1, 64):
-        pairs = [(1000 * peers.wrk(url, 4, a.seconds, peers.HERE / "batches.lua", sale)["rate"],
-                  peers.wrk(url, connections, a.seconds, peers.HERE / "orders.lua", sale)["rate"]) for _ in range(a.rounds)]
-        ratios(f"orders in batches, and one by one with {connections} connections", pairs, "a second")
-
-
 def processor_s(c: Cluster, kind: str) -> float:
     """What all processes of this kind have used so far."""
     ticks = 0
@@ -197,7 +188,7 @@ def pages(c: Cluster, a: argparse.Namespace) -> None:
           f"nodes {used[1]:.1f} s; the gateway's memory grew by {memory_mb(c, 'VmHWM') - memory:.0f} MB", flush=True)
 
 
-PARTS = {"reads": reads, "storm": storm, "refusals": refusals, "clients": clients, "batch": batch, "pages": pages}
+PARTS = {"reads": reads, "storm": storm, "refusals": refusals, "clients": clients, "pages": pages}
 
 
 def main() -> None:

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Measures what docs/reference/benchmarks.md shows: holdfast and its peers, alternating, in one run.
+"""Measures what docs/reference/benchmarks.md shows beside whole_path.py: holdfast over plain HTTP, and other stores.
 
 Usage: tests/bench/measure.py [--build DIR] [--seconds N] [--rounds N] [--out FILE] [PART …]
-       PART: p1, cost, encryption, rush, p4, p6, p7 or peers
-       tests/bench/measure.py --than DIR [--build DIR] [--rounds N]      compares orders with those of another build
+       PART: encryption, rush, p4, p6, p7 or peers
        tests/bench/measure.py --short ...                                a moment of each: shows that it works, not how fast
 
 Without names: all. Nothing else should run on the machine meanwhile. A cluster of its own is started under
@@ -31,14 +30,13 @@ from typing import Any
 import peers
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-CONNECTIONS = (64, 128, 256)
 
 
 class Sizes:
     rush_seconds = 100  # holdfastd takes a checkpoint each 60 s
     settle_seconds = 12  # a node that has just begun writes spare segments and backs its memory
     persisted_orders = 500000
-    turns = 20  # of --than, each round
+    turns = 20  # of encryption, each round
 
     @classmethod
     def shorten(cls, a):
@@ -57,7 +55,8 @@ class Cluster:
         os.chmod(self.dir, 0o711)
         # Without PostgreSQL events stay: room for those of all runs, each order keeps two places.
         config = pathlib.Path(self.dir, "node.conf")
-        config.write_text(f"events-max = {max(16000000, 2 * orders_max)}\norders-max = {orders_max}\n")
+        config.write_text(f"events-max = {max(16000000, 2 * orders_max)}\norders-max = {orders_max}\n"
+                          f"idempotency-max = {max(8000000, orders_max)}\n")
         if not encrypted:  # a demo that finds a cluster key uses it
             os.mkdir(f"{self.dir}/secrets", 0o700)
             key = pathlib.Path(self.dir, "secrets/cluster-key")
@@ -67,7 +66,6 @@ class Cluster:
         usage = subprocess.run([self.ctl, "demo", "up", "--help"], stdout=subprocess.PIPE, text=True, check=True).stdout
         self.demo("up", "--node-config", config, *["--no-backup"] * ("--no-backup" in usage), *options)
         self.state = json.loads(pathlib.Path(self.dir, "demo.json").read_text())
-        self.encrypted = os.path.exists(f"{self.dir}/secrets/root.key")  # the demos of earlier releases are not
         time.sleep(Sizes.settle_seconds * settle)
 
     def demo(self, command, *options):
@@ -100,13 +98,6 @@ class Cluster:
         command = [self.ctl, *words, *(word for pair in access.items() for word in pair)]
         return subprocess.run(list(map(str, command)), stdout=subprocess.PIPE, text=True, timeout=60, check=False).stdout
 
-    def leave_old_format(self):
-        """Releases up to 6223a82 begin in format 1, where events without a database are never forgotten, which costs less."""
-        newest = json.loads(self.control("cluster", "format", "-o", "json") or "{}").get("raise_to")
-        if newest:
-            self.control("cluster", "format", "raise", "--to", newest, "--yes")
-            self.control("cluster", "database", "none", "--yes")
-
     def placed(self, sale):
         """The number of orders that the cluster has for a sale."""
         request = urllib.request.Request(f"{self.state['addresses']['admin_url']}/v1/sales/{sale}",
@@ -114,7 +105,6 @@ class Cluster:
         with urllib.request.urlopen(request, timeout=20) as answer:
             return json.load(answer)["orders_placed"]
 
-    @functools.cache
     def secret(self, name):
         return pathlib.Path(self.state["secrets"][name]).read_text().strip()
 
@@ -161,7 +151,6 @@ class Results:
     def __init__(self, path):
         self.file = open(path, "a") if path else None
         self.tables = {}
-        self.best = {}
 
     def keep(self, what, value):
         print(f"  {what}: {json.dumps(value)}", file=sys.stderr)
@@ -185,37 +174,6 @@ def median(values, key):
     return statistics.median(v[key] for v in values)
 
 
-def p1(a, r):
-    """Single orders over HTTP against the nginx ceiling, under the same generator each. nginx is measured right
-    before and right after each run, half as long: the machine's speed changes within a minute."""
-    table = {}
-    for _ in range(a.rounds):
-        # Without PostgreSQL, as the peers are: on these cores it would take its share of both, and P7 is about
-        # what that costs. A cluster for each round: each has its own luck with memory and cores.
-        with cluster(a.build, "--no-postgres") as c, peers.nginx_server() as ceiling:
-            url, half = c.state["addresses"]["url"], max(1, a.seconds // 2)
-            generators = {
-                "wrk": (lambda n: peers.wrk(ceiling, n, half, peers.HERE / "orders.lua"),
-                        lambda n: peers.wrk(url, n, a.seconds, peers.HERE / "orders.lua", c.sale())),
-                "holdfast-bench": (lambda n: bench_rate(c, n, half, "--url", ceiling, "--no-setup", "--no-check"),
-                                   lambda n: bench_rate(c, n, a.seconds)),
-            }
-            for n in CONNECTIONS:
-                for generator, (top, ours) in generators.items():
-                    before, run, after = top(n)["rate"], ours(n), top(n)["rate"]
-                    run["nginx"] = (before + after) / 2
-                    run["ratio"] = run["rate"] / run["nginx"]
-                    table.setdefault((generator, n), []).append(r.keep(f"p1 {generator} {n}", run))
-                    c.drain()
-    for (generator, n), runs in sorted(table.items(), key=lambda row: (row[0][0] != "wrk", row[0][1])):
-        r.best[generator] = max(r.best.get(generator, 0), median(runs, "rate"))
-        ratios = sorted(run["ratio"] for run in runs)
-        r.row("P1", f"single orders, {n} connections, {generator}",
-              f"median of {len(runs)} runs {median(runs, 'ratio'):.2f} ({ratios[0]:.2f}–{ratios[-1]:.2f}) × nginx; "
-              f"{median(runs, 'rate'):,.0f}/s, p99 {median(runs, 'p99_ms'):.1f} ms" + failures(runs),
-              "≥ 0.8 × nginx (first: 0.5)")
-
-
 def failures(runs):
     """A rate of refusals is no rate: say so."""
     errors = sum(run.get("errors", 0) for run in runs)
@@ -229,64 +187,33 @@ def bench_rate(c, connections, seconds, *more):
             "generator_us": result["generator_us_per_request"]}
 
 
-def compare(a, r):
-    """Single orders over HTTP of two builds. Their clusters run side by side and take turns of a second."""
-    ratios = {n: [] for n in (64, 128)}
-    with cluster(a.than, "--no-postgres") as other, cluster(a.build, "--no-postgres", encrypted=other.encrypted) as ours:
-        other.leave_old_format()
-        sales = {c: c.sale() for c in (other, ours)}
-        for turn in range(a.rounds * Sizes.turns):
-            for n, found in ratios.items():
-                rates = {c: r.keep(f"than {n} {'ours' if c is ours else 'other'}",
-                                   peers.wrk(c.state["addresses"]["url"], n, 1, peers.HERE / "orders.lua", sales[c]))["rate"]
-                         for c in ((ours, other) if turn % 2 else (other, ours))}
-                found.append(rates[ours] / rates[other])
-    for n, found in ratios.items():
-        low, middle, high = statistics.quantiles(found, n=4) if len(found) > 1 else found * 3
-        r.row("", f"single orders, {n} connections, compared with {a.than}",
-              f"median of {len(found)} turns {middle:.2f} ×, half of them {low:.2f}–{high:.2f}", "")
-
-
 # {system: its protocol, copies of an order, what is true of an order that was acknowledged}
-SYSTEMS = {"nginx, a constant answer": ("HTTP", "0", "is not kept"),
-           "Redis + Lua": ("Redis's own", "1", "may be lost: synced every second"),
-           "nginx + Lua + Redis": ("HTTP", "1", "may be lost: synced every second"),
-           "PostgreSQL": ("PostgreSQL's own", "1", "is synced"),
-           "etcd": ("HTTP", "3", "is synced on a majority"),
-           "holdfast": ("HTTP", "3", "is synced on a majority")}
+SYSTEMS = {"holdfast": ("HTTP", "3", "is synced on a majority"),
+           "Redis + Lua": ("Redis", "1", "may be lost (synced every second)"),
+           "PostgreSQL": ("PostgreSQL", "1", "is synced"),
+           "etcd": ("HTTP", "3", "is synced on a majority")}
 
 
-def cost(a: argparse.Namespace, r: Results) -> None:
-    """Processor time of each process for one order, and for one that is refused because nothing is left."""
-    script, seconds = peers.HERE / "orders.lua", a.seconds
-    found: dict[tuple[str, bool], list[dict[str, float]]] = {}
-    with cluster(a.build, "--no-postgres") as c, peers.nginx_server() as ceiling:
+def other_systems(a: argparse.Namespace, r: Results) -> None:
+    """Rate and processor time of orders in other stores, each over its own protocol, without TLS and without a second store."""
+    found: dict[str, list[dict[str, Any]]] = {system: [] for system in SYSTEMS}
+    with cluster(a.build, "--no-postgres") as c:
         pids = {name: process["pid"] for name, process in c.state["processes"].items()}
-        sold_out = {**c.sale(units=0), "USER_TOKEN": c.user_token("crowd")}
 
-        def holdfast(refused: bool) -> dict[str, Any]:
-            environment = sold_out if refused else c.sale()
-            run = peers.with_cost(pids, lambda: peers.wrk(c.state["addresses"]["url"], 64, seconds, script, environment))
-            leader, *followers = sorted((us for name, us in run["us"].items() if name.startswith("node-")), reverse=True)
-            return {**run, "us": {"gateway": run["us"]["gateway"], "leader": leader, "followers": sum(followers)}}
+        def holdfast(seconds: int) -> dict[str, Any]:
+            sale, url = c.sale(), c.state["addresses"]["url"]
+            run = peers.with_cost(pids, lambda: peers.wrk(url, 128, seconds, peers.HERE / "orders.lua", sale))
+            if not is_outcome(run, False):
+                raise SystemExit(f"WRONG: holdfast refused {run['refused']} of {run['requests']} orders")
+            return run
 
-        runs = {("nginx, a constant answer", False): lambda: peers.with_cost(
-                    {"nginx": ceiling.pid}, lambda: peers.wrk(ceiling, 64, seconds, script)),
-                ("etcd", False): lambda: peers.etcd(seconds)}
-        for refused, units in ((False, 10**9), (True, 0)):
-            runs |= {("holdfast", refused): functools.partial(holdfast, refused),
-                     ("nginx + Lua + Redis", refused): functools.partial(peers.shop, seconds, units=units),
-                     ("Redis + Lua", refused): functools.partial(peers.redis, seconds, units=units),
-                     ("PostgreSQL", refused): functools.partial(peers.postgres, seconds, units=units)}
         for _ in range(a.rounds):
-            for (system, refused), run in runs.items():
-                result = r.keep(f"cost {system}, {'a refusal' if refused else 'an order'}", run())
-                if "refused" in result and not is_outcome(result, refused):
-                    raise SystemExit(f"WRONG: {system} refused {result['refused']} of {result['requests']} orders")
-                found.setdefault((system, refused), []).append(result["us"])
-    for system, (protocol, copies, safe) in SYSTEMS.items():
-        r.row(system, *(in_parts(found.get((system, refused))) for refused in (False, True)), protocol, copies, safe,
-              columns=("processor time", "of an order", "of a refusal: sold out", "protocol", "copies", "an acknowledged order"))
+            for system, run in zip(SYSTEMS, (holdfast, peers.redis, peers.postgres, peers.etcd)):
+                found[system].append(r.keep(f"peer {system}", run(a.seconds)))
+    for system, facts in SYSTEMS.items():
+        rate = statistics.median(ours["rate"] / theirs["rate"] for theirs, ours in zip(found[system], found["holdfast"]))
+        r.row(system, f"{rate:.1f} ×", f"{statistics.median(sum(run['us'].values()) for run in found[system]):.1f} µs", *facts,
+              columns=("system", "holdfast's rate", "processor time", "protocol", "copies", "an acknowledged order"))
 
 
 def encryption(a: argparse.Namespace, r: Results) -> None:
@@ -311,9 +238,7 @@ def is_outcome(result: dict[str, Any], refused: bool) -> bool:
     return abs(result["refused"] - refused * result["requests"]) <= result["requests"] / 100
 
 
-def in_parts(rounds: list[dict[str, float]] | None) -> str:
-    if not rounds:
-        return "–"
+def in_parts(rounds: list[dict[str, float]]) -> str:
     parts = {name: median(rounds, name) for name in rounds[0]}
     names = " + ".join(f"{name} {us:,.1f}" for name, us in parts.items())
     return f"{sum(parts.values()):,.1f} µs" + (f" = {names}" if len(parts) > 1 else "")
@@ -332,9 +257,9 @@ def rush(a, r):
 
 
 def p4(a, r):
-    """Latency at half of P1's rate, open loop."""
+    """Latency at half of the highest rate, open loop."""
     with cluster(a.build, "--no-postgres") as c:
-        top = r.best.get("wrk") or bench_rate(c, 128, a.seconds)["rate"]
+        top = bench_rate(c, 128, a.seconds)["rate"]
         rate = int(top / 2)
         runs = []
         for _ in range(a.rounds):
@@ -360,7 +285,7 @@ def p7(a, r):
     text = peers.output(a.build / "tests/bench/persister_bench", "--orders", Sizes.persisted_orders)
     r.keep("p7 persister_bench", text.strip())
     r.row("P7", "persister alone", f"`{text.strip().splitlines()[-1]}`", "≥ 100k orders/s")
-    rate = int((r.best.get("wrk") or 20000) / 4)
+    rate = 5000
     runs = {"with": [], "without": []}
     for _ in range(a.rounds):
         for what, options in (("without", ["--no-postgres"]), ("with", [])):
@@ -370,40 +295,7 @@ def p7(a, r):
           f"{median(runs['with'], 'p99_ms'):.2f} ms, {median(runs['without'], 'p99_ms'):.2f} ms without", "not worse")
 
 
-def shop(a: argparse.Namespace, r: Results) -> None:
-    """Orders over HTTP beside what a shop would build itself, in turns."""
-    found: dict[int, list[dict[str, float]]] = {n: [] for n in CONNECTIONS}
-    with cluster(a.build, "--no-postgres") as c, peers.shop_servers() as theirs:
-        servers = {"holdfast": (c.state["addresses"]["url"], c), "shop": (theirs.url, theirs)}
-        for turn in range(a.rounds):
-            for n, runs in found.items():
-                rates = {}
-                for name in sorted(servers, reverse=turn % 2 > 0):
-                    url, sales = servers[name]
-                    run = r.keep(f"peer shop {n} {name}", peers.wrk(url, n, a.seconds, peers.HERE / "orders.lua", sales.sale()))
-                    if not is_outcome(run, False):
-                        raise SystemExit(f"WRONG: {name} refused {run['refused']} of {run['requests']} orders")
-                    rates[name] = run["rate"]
-                runs.append({**rates, "ratio": rates["holdfast"] / rates["shop"]})
-    for n, runs in found.items():
-        r.best["wrk"] = max(r.best.get("wrk", 0), median(runs, "holdfast"))
-        ratios = sorted(run["ratio"] for run in runs)
-        r.row("peer", f"nginx + Lua + Redis, AOF every second, {n} connections",
-              f"{median(runs, 'shop'):,.0f}/s; holdfast {median(runs, 'ratio'):.1f} × ({ratios[0]:.1f}–{ratios[-1]:.1f}), "
-              f"{median(runs, 'holdfast'):,.0f}/s", "≥ 2 ×")
-
-
-def peers_all(a, r):
-    shop(a, r)
-    for name, what in (("redis", "Redis + Lua, AOF every second, 128 connections"),
-                       ("etcd", "etcd, 3 members, one transaction per order"),
-                       ("postgres", "PostgreSQL, hot row UPDATE + INSERT, 8 clients")):
-        runs = [r.keep(f"peer {name}", peers.PEERS[name](a.seconds)) for _ in range(a.rounds)]
-        rate = median(runs, "rate")
-        r.row("peer", what, f"{rate:,.0f}/s; holdfast {r.best['wrk'] / rate:.1f} ×", "")
-
-
-PARTS = {"p1": p1, "cost": cost, "encryption": encryption, "rush": rush, "p4": p4, "p6": p6, "p7": p7, "peers": peers_all}
+PARTS = {"encryption": encryption, "rush": rush, "p4": p4, "p6": p6, "p7": p7, "peers": other_systems}
 
 
 def main():
@@ -412,7 +304,6 @@ def main():
     parser.add_argument("--seconds", type=int, default=8)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--cycles", type=int, default=30)
-    parser.add_argument("--than", type=pathlib.Path)
     parser.add_argument("--out")
     parser.add_argument("--short", action="store_true")
     parser.add_argument("parts", nargs="*", default=[])
@@ -424,11 +315,6 @@ def main():
     if a.short:
         Sizes.shorten(a)
     r = Results(a.out)
-    if a.than:
-        a.than = a.than.resolve()
-        compare(a, r)
-        r.table()
-        return
     for name, part in PARTS.items():
         if not a.parts or name in a.parts:
             print(name, file=sys.stderr)

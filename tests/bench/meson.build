@@ -18,7 +18,9 @@ benches += executable('http_load', 'http_load.c', dependencies: [bench_dep])
 
 # Each command of docs/reference/benchmarks.md. One part: tests/bench/short_runs.py BUILD peers
 benchmarked = [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, benches]
-foreach part : ['page', 'peers', 'orders', 'everything', 'crowd', 'database', 'programs']
+foreach part : ['page', 'path', 'peers', 'orders', 'everything', 'crowd', 'database', 'programs']
   test('bench-' + part, find_program('python3'), args: [files('short_runs.py'), meson.project_build_root(), part],
     depends: benchmarked, suite: 'bench', timeout: 300)
 endforeach
+# The chart and the tables of the whole path show the committed results.
+test('bench-figures', find_program('python3'), args: [files('path_report.py'), '--check'], suite: 'tidy')

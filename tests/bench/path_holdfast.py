@@ -32,7 +32,10 @@ class Holdfast(Server):
         self.postgres = cluster.state["postgres"]["url"]
 
     def sale(self, units: int = 10**9) -> str:
-        return str(self.cluster.sale(units)["SALE"])
+        name = str(self.cluster.sale(units)["SALE"])
+        index = max(self.of_nodes("holdfast_raft_applied_index"))
+        wait_until(lambda: min(self.of_nodes("holdfast_raft_applied_index")) >= index, "every node knows the sale")
+        return name
 
     def by_role(self, us: dict[str, float]) -> dict[str, float]:
         """The leader is the busiest node."""
@@ -40,13 +43,13 @@ class Holdfast(Server):
         front = {name: used for name, used in us.items() if not name.startswith("node-") and name not in ("PostgreSQL", "relay")}
         return {**front, "leader": leader, "followers": sum(followers), **{n: us[n] for n in ("PostgreSQL", "relay") if n in us}}
 
-    def backlog(self) -> int:
+    def of_nodes(self, metric: str) -> list[int]:
         pages = (fetch(f"http://{address}/metrics") for address in self.cluster.state["addresses"]["monitoring"].split(","))
-        return max(int(count) for page in pages for count in re.findall(r"^holdfast_persist_lag_events\S* (\d+)$", page, re.M))
+        return [int(value) for page in pages for value in re.findall(rf"^{metric}(?:{{.*}})? (\d+)$", page, re.M)]
 
     def drain(self) -> None:
         if self.postgres:
-            wait_until(lambda: self.backlog() == 0, "PostgreSQL has all events")
+            wait_until(lambda: max(self.of_nodes("holdfast_persist_lag_events")) == 0, "PostgreSQL has all events")
 
     def stored(self, sale: str) -> dict[str, int]:
         found = {"the cluster": self.cluster.placed(sale)}

@@ -1,61 +1,58 @@
-"""Turns the results of whole_path.py into tables."""
+#!/usr/bin/env python3
+"""Publishes the results of whole_path.py: draws the chart, and prints the tables and writes them into the manual.
+
+Usage: tests/bench/path_report.py [--check] [RESULTS]
+
+RESULTS: what whole_path.py --out wrote for all parts. It replaces whole_path.json, which holds the published results and is the
+default. --check changes nothing, and fails if the chart or a table differs from the results.
+"""
+import argparse
 import json
+import pathlib
 import re
-import statistics
-from collections.abc import Callable, Sequence
-from typing import Any
+import sys
 
-Run = dict[str, Any]
-Results = dict[str, Any]
-OTHER = " (other build)"
+import path_chart
+import path_tables
 
-
-def as_json(results: Results) -> str:
-    """With one line for each turn."""
-    return re.sub(r"\n {5,}|\n {4}(?=\})", "", json.dumps(results, indent=1)) + "\n"
-
-
-def table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    return "\n".join(["| " + " | ".join(columns) + " |", "|---" * len(columns) + "|",
-                      *("| " + " | ".join(row) + " |" for row in rows)])
+TOP = pathlib.Path(__file__).resolve().parents[2]
+PUBLISHED = TOP / "tests/bench/whole_path.json"
+CHART = TOP / "docs/images/whole-path.svg"
+# Each is written between the lines <!-- NAME --> and <!-- /NAME -->.
+BLOCKS = {"docs/reference/benchmarks.md": (path_tables.compared, path_tables.relative, path_tables.details,
+                                           path_tables.conditions),
+          "docs/operations/sizing.md": (path_tables.sizing,), "README.md": (path_tables.headline,)}
 
 
-def cpu(run: Run) -> float:
-    return float(sum(run["us"].values()))
+def files_for(results: path_tables.Results) -> dict[pathlib.Path, str]:
+    files = {PUBLISHED: path_tables.as_json(results), CHART: path_chart.draw(results)}
+    for page, blocks in BLOCKS.items():
+        text = (TOP / page).read_text(encoding="utf-8")
+        for block in blocks:
+            found = re.search(f"<!-- {block.__name__} -->\n(.*?)<!-- /{block.__name__} -->", text, re.DOTALL)
+            if found is None:
+                sys.exit(f"{page} has no place for the table {block.__name__}")
+            text = f"{text[:found.start(1)]}\n{block(results)}\n\n{text[found.end(1):]}"
+        files[TOP / page] = text
+    return files
 
 
-def median(runs: Sequence[Run], key: str) -> float:
-    return float(statistics.median(run[key] for run in runs))
+def main() -> None:
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("--check", action="store_true")
+    parser.add_argument("results", nargs="?", type=pathlib.Path, default=PUBLISHED)
+    a = parser.parse_args()
+    results = json.loads(a.results.read_text(encoding="utf-8"))
+    if not {"visit", *path_tables.ROWS} <= set(results["parts"]) or "rival" not in results["parts"]["order"]:
+        sys.exit(f"{a.results} is not from a run of all parts without --than")
+    files = files_for(results)
+    if a.check:
+        stale = [str(path.relative_to(TOP)) for path, text in files.items() if path.read_text(encoding="utf-8") != text]
+        sys.exit(f"{', '.join(stale)}: out of date; run tests/bench/path_report.py" if stale else 0)
+    for path, text in files.items():
+        path.write_text(text, encoding="utf-8")
+    print(*(block(results) for blocks in BLOCKS.values() for block in blocks), sep="\n\n")
 
 
-def processes(runs: Sequence[Run]) -> dict[str, float]:
-    """The median CPU time of each."""
-    return {name: median([run["us"] for run in runs], name) for name in runs[0]["us"]}
-
-
-def ratios(ours: Sequence[Run], theirs: Sequence[Run], of: Callable[[Run], float] = cpu,
-           of_theirs: Callable[[Run], float] | None = None) -> str:
-    """The median of the ratios of the rounds, and their range."""
-    found = sorted(of(a) / max((of_theirs or of)(b), 1e-9) for a, b in zip(ours, theirs))
-    return f"{statistics.median(found):.2f}{{}}" + (f" ({found[0]:.2f}–{found[-1]:.2f})" if len(found) > 1 else "")
-
-
-def in_parts(runs: Sequence[Run]) -> str:
-    parts = processes(runs)
-    digits = 0 if sum(parts.values()) >= 200 else 1
-    shown = [f"{name} {us:,.{digits}f}" for name, us in parts.items() if round(us, digits)]
-    return f"{sum(parts.values()):,.{digits}f} µs" + (" = " + " + ".join(shown) if len(shown) > 1 else "")
-
-
-def every_contender(results: Results) -> str:
-    rows = []
-    for part, contenders in results["parts"].items():
-        for name, runs in contenders.items():
-            figures = [form.format(median(runs, key)) for key, form in (
-                ("rate", "{:,.0f}/s"), ("p50_ms", "p50 {:.1f} ms"), ("p99_ms", "p99 {:.1f} ms"), ("kb", "{:.1f} kB"),
-                ("handshakes_per_s", "{:,.0f} handshakes/s"), ("generator_us", "generator {:.1f} µs")) if key in runs[0]]
-            others = {" T": "T", " N": "N", " × nginx": "nginx", " × the rival": "rival", " × the other build": name + OTHER}
-            compared = [ratios(runs, contenders[other]).format(unit) for unit, other in others.items()
-                        if other in contenders and other != name and "us" in runs[0] and name not in ("T", "N", "nginx")]
-            rows.append([part, name, ", ".join(figures), in_parts(runs) if "us" in runs[0] else "", "; ".join(compared)])
-    return table(("Part", "Contender", "Medians", "CPU time", "CPU time, relative"), rows)
+if __name__ == "__main__":
+    main()

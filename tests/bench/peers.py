@@ -1,10 +1,8 @@
 """The peers that holdfast is measured against: each is started privately on a free loopback port in a
 directory of its own, loaded, and stopped. measure.py uses them; alone: peers.py NAME [SECONDS].
 
-    nginx     HTTP ceiling: one worker, a constant JSON answer to a POST, wrk with one thread
     redis     Redis + Lua in one script: check, one per user, deduct, append to a stream;
               append-only file synced every second
-    shop      the same script behind nginx with ngx_lua: orders over HTTP, as a shop would build it itself
     etcd      three members, one transaction per order over the JSON gateway; no stock counter at all
     postgres  hot-row UPDATE and INSERT in one transaction, synced
 
@@ -124,13 +122,6 @@ NGINX = "daemon off; worker_processes 1; pid {d}/pid; error_log {d}/error;\n" + 
 server {{ listen 127.0.0.1:{port} reuseport; location / {{
 return 201 '{{"order_id":"0J00000000000","status":"pending_payment"}}'; }} }} }}
 """
-SHOP = "daemon off; worker_processes {workers}; pid {d}/pid; error_log {d}/error;" + """
-load_module modules/ndk_http_module.so; load_module modules/ngx_http_lua_module.so;
-""" + HTTP + """
-lua_package_path '{here}/?.lua;;'; lua_shared_dict sold_out 1m; init_by_lua_block {{ require "shop" }}
-server {{ listen 127.0.0.1:{port} reuseport; location = /v1/orders {{
-content_by_lua_block {{ require("shop").order({redis}, "{script}") }} }} }} }}
-"""
 
 
 class Address(str):
@@ -149,11 +140,6 @@ def nginx_server(config=NGINX, scheme="http", **values):
         with running("nginx", "-c", d / "nginx.conf") as server:
             wait_port(port)
             yield Address(f"{scheme}://127.0.0.1:{port}", server.pid)
-
-
-def nginx(seconds, connections=64):
-    with nginx_server() as url:
-        return with_cost({"nginx": url.pid}, lambda: wrk(url, connections, seconds, HERE / "orders.lua"))
 
 
 LUA = """if tonumber(redis.call('GET',KEYS[1]) or 0)<=0 then return -1 end
@@ -185,9 +171,9 @@ def redis_server(script: str = LUA) -> Iterator[Redis]:
             yield found
 
 
-def redis(seconds: int, connections: int = 128, units: int = 10**9) -> dict[str, Any]:
+def redis(seconds: int, connections: int = 128) -> dict[str, Any]:
     with redis_server() as server:
-        server.ask("set", "stock", str(units))
+        server.ask("set", "stock", str(10**9))
 
         def run() -> dict[str, Any]:
             requests = 18000 * seconds
@@ -197,32 +183,6 @@ def redis(seconds: int, connections: int = 128, units: int = 10**9) -> dict[str,
             return {"requests": requests, "rate": float(row[-7]), "p50_ms": float(row[-4]), "p99_ms": float(row[-2])}
 
         return with_cost({"Redis": server.pid}, run)
-
-
-@dataclasses.dataclass
-class Shop:
-    """nginx with shop.lua, and its Redis."""
-    url: str
-    pids: dict[str, int]
-    redis: Redis
-
-    def sale(self, units: int = 10**9) -> dict[str, str]:
-        """A sale that wrk can order from; returns wrk's environment."""
-        name = f"wrk-{time.time_ns()}"
-        self.redis.ask("set", f"stock:{name}", str(units))
-        return {"SALE": name, "SKU": name}
-
-
-# Two workers serve 5 to 20 % more orders than one on two cores, for the same processor time each.
-@contextlib.contextmanager
-def shop_servers(workers: int = 2) -> Iterator[Shop]:
-    with redis_server() as stock, nginx_server(SHOP, workers=workers, here=HERE, redis=stock.port, script=stock.script) as url:
-        yield Shop(url, {"nginx": url.pid, "Redis": stock.pid}, stock)
-
-
-def shop(seconds: int, connections: int = 64, units: int = 10**9) -> dict[str, Any]:
-    with shop_servers() as servers:
-        return with_cost(servers.pids, lambda: wrk(servers.url, connections, seconds, HERE / "orders.lua", servers.sale(units)))
 
 
 ETCD_LUA = """wrk.method="POST"; wrk.headers["Content-Type"]="application/json"
@@ -271,7 +231,7 @@ INSERT INTO orders(user_id,sku,qty,status) SELECT :u,1,1,'pending' FROM d;
 
 
 # More clients only wait for the hot row: with 32 there are fewer orders, and each costs twice as much.
-def postgres(seconds, connections=8, units=10**9):
+def postgres(seconds, connections=8):
     binaries = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))[-1]
     options = {"cwd": "/"}
     with folder() as d:
@@ -287,7 +247,7 @@ def postgres(seconds, connections=8, units=10**9):
         try:
             access = ["-h", d, "-U", "postgres"]
             output("psql", "-q", *access, "-c",
-                   f"create table stock(sku int primary key, available bigint); insert into stock values(1,{units});"
+                   f"create table stock(sku int primary key, available bigint); insert into stock values(1,{10**9});"
                    "create table orders(id bigserial primary key, user_id bigint, sku int, qty int, status text,"
                    "created timestamptz default now())", **options)
             (d / "order.sql").write_text(ORDER_SQL)
@@ -306,7 +266,7 @@ def postgres(seconds, connections=8, units=10**9):
             subprocess.run([str(c) for c in [*control, "-m", "immediate", "stop"]], check=False, **options)
 
 
-PEERS = {"nginx": nginx, "redis": redis, "shop": shop, "etcd": etcd, "postgres": postgres}
+PEERS = {"redis": redis, "etcd": etcd, "postgres": postgres}
 
 if __name__ == "__main__":
     if len(sys.argv) < 2 or sys.argv[1] not in PEERS:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A moment of each command that docs/reference/benchmarks.md names: the figures mean nothing, but the commands work.
 
-Usage: short_runs.py BUILD PART     PART: peers, orders, everything, crowd, database, programs or page
+Usage: short_runs.py BUILD PART     PART: path, peers, orders, everything, crowd, database, programs or page
 
 page: the page names no command that is missing here. Programs that are not installed are a failure: tools/setup test
 installs them.
@@ -17,22 +17,24 @@ import time
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PAGE = TOP / "docs/reference/benchmarks.md"
 MEASURE, CROWD = "tests/bench/measure.py --build BUILD --short ", "tests/bench/crowd.py --build BUILD --short "
-OF_OTHER_TESTS = {"tests/integration/cluster/membership.py build --long --only rolling": "membership-rolling",
+PATH = "tests/bench/whole_path.py --build BUILD --short "
+OF_OTHER_TESTS = {"tests/bench/path_report.py results.json": "bench-figures",
+                  "tests/integration/cluster/membership.py build --long --only rolling": "membership-rolling",
                   "tests/integration/cluster/resets.py build": "resets",
                   "holdfast-bench rush --state .demo/demo.json --people 1000000 --units 10000 --within 10s --kill-leader": "rush",
                   "holdfast-bench failover --state .demo/demo.json --cycles 30": "bench-everything, by p6"}
 # {part: {a command of the page: its short form}}
 RUNS = {
-    "peers": {"tests/bench/measure.py p1 peers": MEASURE + "peers"},
-    "orders": {"tests/bench/measure.py p1 --rounds 4": MEASURE + "p1",
-               "tests/bench/measure.py cost": MEASURE + "cost",
-               "tests/bench/measure.py encryption": MEASURE + "encryption",
+    "path": {"tests/bench/whole_path.py --out results.json": PATH + "--out EMPTY/results.json",
+             "tests/bench/whole_path.py order refusal": PATH + "refusal",
+             "tests/bench/whole_path.py --than OTHER-BUILD": PATH + "--than BUILD refusal batch"},
+    "peers": {"tests/bench/measure.py peers": MEASURE + "peers"},
+    "orders": {"tests/bench/measure.py encryption": MEASURE + "encryption",
                "tests/bench/measure.py rush": MEASURE + "rush",
                "tests/bench/backup_cost.py build-demo": "tests/bench/backup_cost.py BUILD --short --rate 1000",
-               "tests/bench/measure.py p4": MEASURE + "p4",
-               "tests/bench/measure.py --than OTHER-BUILD": MEASURE + "--than BUILD"},
+               "tests/bench/measure.py p4": MEASURE + "p4"},
     "everything": {"tests/bench/measure.py --out results.jsonl": MEASURE + "--out EMPTY/results.jsonl p6 p7"},
-    "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients", "batch")} | {
+    "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients")} | {
         "tests/bench/crowd.py --build build-demo pages": CROWD + "pages"},
     "database": {"tests/bench/backup_cycle.py build-demo": "tests/bench/backup_cycle.py BUILD --short --rate 1000",
                  "tests/bench/old_orders.py build-demo --reads 5000": "tests/bench/old_orders.py BUILD --orders 6400 --reads 50",

@@ -37,8 +37,8 @@ import measure
 import path_holdfast
 import path_load
 import path_nginx
-import path_report
 import path_rival
+import path_tables
 import peers
 from path_holdfast import Holdfast
 from path_load import Request, Run, Server, Wrong
@@ -51,6 +51,8 @@ Turns = dict[str, Callable[[], Run]]  # by contender
 CREATED, SOLD_OUT, OK = "201 OK", "409 SOLD_OUT", "200 OK"
 HEALTH = Request("/readyz", {})
 PIPELINE = 16
+# Unpaid orders stay in memory. A cluster has room for so many in each second of a turn; more would be refused, and reported.
+ORDERS_MAX = {"order": 100_000, "workers": 200_000, "plain": 120_000, "pipelined": 400_000, "batch": 100_000}
 
 
 class Stage:
@@ -63,7 +65,7 @@ class Stage:
         self.tls = path_nginx.Certificate(str(folder / "chain.pem"), str(folder / "key.pem"), authority.file)
         authority.issue(self.tls.chain, self.tls.key)
         self.generator = path_load.Generator(a.build, folder, authority.file)
-        self.builds = {"": a.build, **({path_report.OTHER: a.than} if a.than else {})}
+        self.builds = {"": a.build, **({path_tables.OTHER: a.than} if a.than else {})}
         self.negotiated: set[str] = set()
         self.settled_at, self.buyers = 0.0, 0
 
@@ -76,8 +78,8 @@ class Stage:
 
     @functools.cache
     def cluster(self, build: str, postgres: bool) -> measure.Cluster:
-        # Orders stay in memory. Without PostgreSQL the cluster takes those of all parts.
-        room = self.a.rounds * self.a.seconds * (200_000 if postgres else 140_000 * len(self.a.parts)) + 200_000
+        per_second = 2 * ORDERS_MAX["order"] if postgres else sum(ORDERS_MAX.get(part, 0) for part in self.a.parts)
+        room = self.a.rounds * self.a.seconds * per_second + 200_000
         cluster = self.keep(measure.cluster(self.builds[build], *["--no-postgres"] * (not postgres), orders_max=room,
                                             settle=False))
         self.settled_at = time.monotonic() + measure.Sizes.settle_seconds
@@ -293,8 +295,8 @@ def main() -> None:
                               "load_before": round(load, 1), "duration_s": round(time.monotonic() - begun),
                               "tls": "".join(s.negotiated), **{name: getattr(a, name) for name in settings}}, "parts": parts}
     if a.out:
-        a.out.write_text(path_report.as_json(results))
-    print(path_report.every_contender(results))
+        a.out.write_text(path_tables.as_json(results))
+    print(path_tables.every_contender(results), path_tables.details(results), sep="\n\n")
 
 
 if __name__ == "__main__":

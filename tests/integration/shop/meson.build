@@ -45,6 +45,9 @@ test('sale-kill', find_program('python3'), args: [files('sale_kill.py'), holdfas
 test('rush', find_program('python3'), args: [files('rush.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'cluster', timeout: 300)
 
+test('bench-https', find_program('python3'), args: [files('bench_https.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, holdfast_bench], suite: 'cluster', timeout: 300)
+
 # The commands of README.md and docs/start.md, as they are written.
 test('tutorial', find_program('python3'), args: [files('tutorial.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', timeout: 180)

@@ -1,0 +1,195 @@
+"""Turns the results of whole_path.py into tables."""
+import json
+import math
+import re
+import statistics
+from collections.abc import Callable, Iterator, Sequence
+from operator import itemgetter
+from typing import Any
+
+Run = dict[str, Any]
+Results = dict[str, Any]
+Contenders = dict[str, list[Run]]
+OTHER = " (other build)"
+RIVAL = "nginx + Lua + Redis + PostgreSQL"
+# What leads the page and the chart: {title: (part, {contender: its name there})}
+COMPARED = {"An order": ("order", {"holdfast": "holdfast", "without PostgreSQL": "holdfast without PostgreSQL", "rival": RIVAL}),
+            "A refusal": ("refusal", {"holdfast": "holdfast", "rival": RIVAL}),
+            "A visit": ("visit", {"holdfast": "holdfast", "nginx": "nginx, sending the same bytes"})}
+
+
+def as_json(results: Results) -> str:
+    """With one line for each turn."""
+    return re.sub(r"\n {5,}|\n {4}(?=\})", "", json.dumps(results, indent=1)) + "\n"
+
+
+def table(columns: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
+    return "\n".join(["| " + " | ".join(columns) + " |", "|---" * len(columns) + "|",
+                      *("| " + " | ".join(row) + " |" for row in rows)])
+
+
+def cpu(run: Run) -> float:
+    return float(sum(run["us"].values()))
+
+
+def median(runs: Sequence[Run], key: str) -> float:
+    return float(statistics.median(run[key] for run in runs))
+
+
+def processes(runs: Sequence[Run]) -> dict[str, float]:
+    """The median CPU time of each."""
+    return {name: median([run["us"] for run in runs], name) for name in runs[0]["us"]}
+
+
+def ratios(ours: Sequence[Run], theirs: Sequence[Run], unit: str = "×", of: Callable[[Run], float] = cpu,
+           of_theirs: Callable[[Run], float] | None = None, with_range: bool = True) -> str:
+    """The median of the ratios of the rounds, and their range."""
+    found = sorted(of(a) / max((of_theirs or of)(b), 1e-9) for a, b in zip(ours, theirs))
+    return f"{statistics.median(found):.2f} {unit}" + f" ({found[0]:.2f}–{found[-1]:.2f})" * (with_range and len(found) > 1)
+
+
+def in_parts(runs: Sequence[Run]) -> str:
+    parts = processes(runs)
+    digits = 0 if sum(parts.values()) >= 200 else 1
+    shown = [f"{name} {us:,.{digits}f}" for name, us in parts.items() if round(us, digits)]
+    return f"{sum(parts.values()):,.{digits}f} µs" + (" = " + " + ".join(shown) if len(shown) > 1 else "")
+
+
+def every_contender(results: Results) -> str:
+    rows = []
+    for part, contenders in results["parts"].items():
+        for name, runs in contenders.items():
+            figures = [form.format(median(runs, key)) for key, form in (
+                ("rate", "{:,.0f}/s"), ("p50_ms", "p50 {:.1f} ms"), ("p99_ms", "p99 {:.1f} ms"), ("kb", "{:.1f} kB"),
+                ("handshakes_per_s", "{:,.0f} handshakes/s"), ("generator_us", "generator {:.1f} µs")) if key in runs[0]]
+            others = {"T": "T", "N": "N", "× nginx": "nginx", "× the rival": "rival", "× the other build": name + OTHER}
+            compared = [ratios(runs, contenders[other], unit) for unit, other in others.items()
+                        if other in contenders and other != name and "us" in runs[0] and name not in ("T", "N", "nginx")]
+            rows.append([part, name, ", ".join(figures), in_parts(runs) if "us" in runs[0] else "", "; ".join(compared)])
+    return table(("Part", "Contender", "Medians", "CPU time", "CPU time, relative"), rows)
+
+
+# ---- The tables of the manual ----
+
+def rate(runs: Sequence[Run]) -> str:
+    """To three digits."""
+    return f"{float(format(median(runs, 'rate'), '.3g')):,.0f}"
+
+
+def p99(runs: Sequence[Run]) -> str:
+    return f"{median(runs, 'p99_ms'):.1f} ms"
+
+
+def compared(results: Results) -> str:
+    rows = []
+    for title, (part, names) in COMPARED.items():
+        contenders = results["parts"][part]
+        rows += [[title if name == "holdfast" else "", shown, rate(contenders[name]), p99(contenders[name]),
+                  in_parts(contenders[name])] for name, shown in names.items()]
+    return table(("", "System", "Per second", "p99", "CPU time"), rows)
+
+
+def relative(results: Results) -> str:
+    rows = []
+    for title, (part, names) in COMPARED.items():
+        other = list(names)[-1]
+        pair = results["parts"][part]["holdfast"], results["parts"][part][other]
+        rows.append([title, names[other], ratios(*pair, of=itemgetter("rate")), ratios(*pair)])
+    return table(("", "holdfast relative to", "Rate", "CPU time"), rows)
+
+
+def used_by(name: str) -> Callable[[Run], float]:
+    return lambda run: float(run["us"][name])
+
+
+def order_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield "T: nginx's CPU time for a constant response over HTTPS", in_parts(c["T"])
+    yield "N: the same over plain HTTP", in_parts(c["N"])
+    yield "An order over HTTPS, without PostgreSQL", ratios(c["without PostgreSQL"], c["T"], "T")
+    yield "PostgreSQL's CPU time for an order", ratios(c["holdfast"], c["N"], "N", used_by("PostgreSQL"), cpu)
+
+
+def refusal_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield "A refusal over HTTPS", ratios(c["holdfast"], c["T"], "T")
+
+
+def plain_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    for name, title in (("order", "An order over plain HTTP, without PostgreSQL"), ("refusal", "A refusal over plain HTTP")):
+        yield title, f"{ratios(c[name], c['N'], 'N')}; {rate(c[name])} per second"
+
+
+def pipelined_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield ("The gateway's share of an order, with 16 requests pipelined over plain HTTP",
+           ratios(c["holdfast"], c["N"], "N", used_by("gateway"), cpu))
+
+
+def batch_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield ("An order in a batch of 1,000 over plain HTTP, without PostgreSQL",
+           f"{ratios(c['holdfast'], c['N'], 'N')}; {rate(c['holdfast'])} per second")
+
+
+def handshakes_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    for name, shown in (("holdfast", "p99 of steady orders beside new TLS connections"), ("rival", f"The same in {RIVAL}")):
+        if f"{name} alone" in c:
+            alone, beside = c[f"{name} alone"], c[f"{name} beside"]
+            yield shown, (f"{p99(alone)} alone; {p99(beside)} beside {median(beside, 'handshakes_per_s'):,.0f} handshakes per "
+                          f"second, or {ratios(beside, alone, of=itemgetter('p99_ms'))}")
+
+
+def idle_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield ("Memory of an idle HTTPS connection, without the kernel's",
+           f"{median(c['holdfast'], 'kb'):.1f} kB; in nginx {median(c['nginx'], 'kb'):.1f} kB")
+
+
+def workers_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    def busiest_worker(run: Run) -> float:
+        return float(max(us for name, us in run["us"].items() if name.startswith("worker")))
+
+    for what in ("order", "refusal") if c else ():
+        yield (f"{what.title()}s that two workers can serve, relative to one (calculated)",
+               ratios(c[f"{what}, 1"], c[f"{what}, 2"], "×", used_by("gateway"), busiest_worker))
+
+
+ROWS = {"order": order_rows, "refusal": refusal_rows, "plain": plain_rows, "pipelined": pipelined_rows, "batch": batch_rows,
+        "handshakes": handshakes_rows, "idle": idle_rows, "workers": workers_rows}
+
+
+def details(results: Results) -> str:
+    """Of the parts that were run."""
+    parts = results["parts"]
+    return table(("Measurement", "Result", "Part"),
+                 [[*row, f"`{part}`"] for part, rows in ROWS.items() if part in parts for row in rows(parts[part])])
+
+
+def conditions(results: Results) -> str:
+    c = results["conditions"]
+    return (f"The figures are medians of the rounds, with their range in parentheses. This run had {c['rounds']} on "
+            f"{c['cores']} cores. "
+            f"A turn lasts {c['seconds']} s, or {2 * c['seconds']} s for orders with PostgreSQL. Orders and refusals come over "
+            f"{c['connections']} connections. Steady orders come at {c['steady_orders']:,} per second in an open loop, and new "
+            f"connections are offered at {c['new_connections']:,} per second. The load average before the run was "
+            f"{c['load_before']}.")
+
+
+def headline(results: Results) -> str:
+    ours, theirs = (results["parts"]["order"][name] for name in ("holdfast", "rival"))
+    our_cpu, their_cpu = (in_parts(runs).partition(" = ")[0] for runs in (ours, theirs))
+    return table(("", "holdfast", RIVAL), [["Orders per second", rate(ours), rate(theirs)],
+                                           ["p99 at that rate", p99(ours), p99(theirs)],
+                                           ["CPU time per order", our_cpu, their_cpu]])
+
+
+def sizing(results: Results) -> str:
+    """sizing.md explains the formulas."""
+    order, visit = (processes(results["parts"][part]["holdfast"]) for part in ("order", "visit"))
+    rows = []
+    for shown, people in (("10,000", 10**4), ("1 million", 10**6), ("14 million", 14 * 10**6)):
+        requests, visits = people * 3 // 8, people // 20
+        cores = math.ceil(2 * (requests * order["gateway"] + visits * visit["gateway"]) / 1e6)
+        decided = min(people / 4, 1e6 / order["leader"])
+        leader_s = round(decided * order["leader"] / 1e6, 3)
+        rows.append([shown, f"{requests:,}", f"{visits:,}", f"{cores:,}", f"{leader_s:.2g} s" + " (saturated)" * (leader_s >= 1),
+                     f"{decided * order['PostgreSQL'] / 1e6:.2g} s",
+                     f"{math.ceil(2 * leader_s) + 1} cores, {round(4 + 0.15 * people / 1e6 + 0.49)} GB"])
+    return table(("People", "Requests in that second", "New visitors in that second", "Cores for gateways", "Leader's CPU time",
+                  "PostgreSQL's CPU time", "Each of three nodes"), rows)
