@@ -58,7 +58,7 @@ struct generator {
     struct step steps[STEPS_MAX];
     struct placeholder *placeholders;
     size_t steps_count, placeholders_count;
-    STAILQ_HEAD(, visitor) free; /* longest idle first, so that all connections are used */
+    STAILQ_HEAD(free_visitors, visitor) free; /* longest idle first, so that all are used */
     uint64_t start_ns, stop_ns, begun, finished;
     struct histogram latency;
     struct tally answers;
