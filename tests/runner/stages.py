@@ -68,8 +68,8 @@ STAGES = {
     "cluster": Stage(GCC, (clusters("cluster"),)),
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
-        Run(names=("gateway_http", "gateway_behaviour", "gateway_tls", "gateway_certificates", "cluster-smoke",
-                   "relay-refused", "relay-crashes", "relay-nats"),
+        Run(names=("gateway_http", "gateway_http-https-workers", "gateway_behaviour", "gateway_tls", "gateway_certificates",
+                   "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, "4bd068a", "6223a82", "feda2b08"),)),

@@ -110,6 +110,7 @@ NODE_ENVIRONMENT = {"HOLDFAST_LISTEN_HTTP": "127.0.0.1:0"}
 
 class Stage:
     """Node, gateway, secrets."""
+    https_workers = False  # every stage serves HTTPS with two workers; see main
 
     def __init__(self, gateway, node, options=(), folder=None, secrets=None, cluster_key=False):
         """folder: where secrets and data are, kept at the end; None: a new one, removed at the end. secrets: what
@@ -139,6 +140,9 @@ class Stage:
         self.processes = []
         self.node = self.gateway = None
         self.authority = self.tls = None
+        if self.https_workers:
+            self.options = [*self.options, "--workers", "2"]
+            self.use_https()
 
     def use_https(self):
         """Gateways that start from now on serve HTTPS, and connect() uses it."""
@@ -147,6 +151,7 @@ class Stage:
             self.authority.issue(self.path("tls.pem"), self.path("tls.key"))
         self.options = [*self.options, "--tls-cert-file", self.path("tls.pem"), "--tls-key-file", self.path("tls.key")]
         self.tls = self.authority.client_context()
+        self.tls.set_ecdh_curve("prime256v1")  # the host may prefer a group that costs a further round trip
 
     def secrets(self):
         """All that another process needs to be this stage: JSON."""
@@ -240,6 +245,9 @@ class Stage:
                 "webhook-signature": "v1," + base64.b64encode(mac).decode()}
 
     # ---- calls ----
+
+    def url(self, listener):
+        return f"{'https' if self.tls else 'http'}://127.0.0.1:{self.ports[listener]}"
 
     def connect(self, listener, source="127.0.0.1"):
         return Wire(self.ports[listener], source, tls=self.tls)
@@ -357,14 +365,16 @@ def run_tests(names, prepare, https=False):
             wrong = stage.close()
         for line in wrong:
             print("FAILED", line)
-        print(f"{len(failed)} failed; again: {' '.join(sys.argv[:3])} {' '.join(failed)}")
+        print(f"{len(failed)} failed; again:", *[word for word in sys.argv if word not in only], *failed)
         return 1 if failed or wrong else 0
     return run
 
 
 def main(run):
-    """run(stage factory): a test program's frame. Arguments: GATEWAY NODE."""
+    """run(stage factory): a test program's frame. Arguments: GATEWAY NODE; with --https-workers, the gateway serves
+    HTTPS and has two workers."""
     if len(sys.argv) < 3:
-        print(f"usage: {sys.argv[0]} GATEWAY NODE [NAME …]", file=sys.stderr)
+        print(f"usage: {sys.argv[0]} GATEWAY NODE [--https-workers] [NAME …]", file=sys.stderr)
         return 2
-    return run(sys.argv[1], sys.argv[2], sys.argv[3:])
+    Stage.https_workers = "--https-workers" in sys.argv
+    return run(sys.argv[1], sys.argv[2], [word for word in sys.argv[3:] if word != "--https-workers"])

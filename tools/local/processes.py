@@ -78,6 +78,13 @@ def is_stopped(pid):
     return _stat(pid)[0] in ("T", "t")
 
 
+def children(pid):
+    """The pids of its running children, the oldest first. Those of a gateway are its workers."""
+    rows = {int(name): _stat(name) for name in os.listdir("/proc") if name.isdigit()}
+    found = [(int(row[19]), child) for child, row in rows.items() if row and row[0] not in ("Z", "X") and int(row[1]) == pid]
+    return [child for _, child in sorted(found)]
+
+
 def where_it_stands(pid):
     """What each thread waits for, for whoever wants to know why a process does not end: lines of text."""
     lines = []

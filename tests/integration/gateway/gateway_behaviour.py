@@ -1,10 +1,11 @@
 """What the gateway does over time: order, waiting, repetition, overload, loss of the node, the end.
 
-    gateway_behaviour.py GATEWAY NODE [NAME …]        only the tests with these names
+    gateway_behaviour.py GATEWAY NODE [--https-workers] [NAME …]        only the tests with these names
 """
 import datetime
 import hashlib
 import hmac
+import itertools
 import json
 import os
 import pathlib
@@ -12,6 +13,7 @@ import random
 import re
 import signal
 import socket
+import ssl
 import struct
 import subprocess
 import sys
@@ -21,6 +23,7 @@ import urllib.request
 
 import harness  # noqa: F401
 import gateway_harness
+from processes import children
 
 SEED = int(os.environ.get("SEED", "1"))
 
@@ -49,7 +52,7 @@ def stock(stage, sku):
 
 
 def test_pipelined_burst_is_answered_in_order(stage):
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     count = 300  # more than --pipeline-max
     wire.send(b"".join(order_request(stage, f"burst{i}", f"burst-{i}") for i in range(count)))
     ids = []
@@ -62,7 +65,7 @@ def test_pipelined_burst_is_answered_in_order(stage):
 
 
 def test_slow_and_fast_requests_keep_their_order(stage):
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(order_request(stage, "mixed", "mixed-1")
               + stage.request_bytes("GET", "/livez")
               + stage.request_bytes("GET", "/v1/order-requests/never?wait=1", None,
@@ -87,7 +90,7 @@ def test_patches_at_the_same_time_are_all_kept(stage):
     stage.put_sale("edited", ["A"])
     fields = {"title": "Ours", "orders_per_user_max": 7, "units_per_user_max": 8, "eligibility_limit": 9,
               "strikes_max": 10, "denial_ms": 11, "payment_timeout_ms": 12, "late_payment": "refund"}
-    wires = [gateway_harness.Wire(stage.ports["admin"]) for _ in fields]
+    wires = [stage.connect("admin") for _ in fields]
     for wire, (name, value) in zip(wires, fields.items()):
         wire.send(stage.request_bytes("PATCH", "/v1/sales/edited", json.dumps({name: value}).encode(),
                                       stage.authorization("admin")))
@@ -100,7 +103,7 @@ def test_patches_at_the_same_time_are_all_kept(stage):
 
 
 def test_bytes_one_at_a_time(stage):
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     for byte in order_request(stage, "drip", "drip-1"):
         wire.send(bytes([byte]))
     first = wire.read()
@@ -111,7 +114,7 @@ def test_bytes_one_at_a_time(stage):
 
 
 def test_continue(stage):
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     head, body = order_request(stage, "polite", "polite-1", Expect="100-continue").split(b"\r\n\r\n", 1)
     wire.send(head + b"\r\n\r\n")
     while b"\r\n\r\n" not in wire.buffer:
@@ -126,7 +129,7 @@ def test_chunked_body(stage):
     body = order_body("chunky")
     chunks = b"".join(b"%x\r\n%s\r\n" % (len(body[i:i + 7]), body[i:i + 7])
                       for i in range(0, len(body), 7)) + b"0\r\n\r\n"
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(stage.request_bytes("POST", "/v1/orders", chunks, {
         **stage.authorization("backend"), "Idempotency-Key": "chunky-1",
         "Transfer-Encoding": "chunked"}) + stage.request_bytes("GET", "/livez"))
@@ -244,6 +247,12 @@ def test_refused_orders_of_many(stage):
     assert batch(stage, [batch_order("late", "late-1")]).json["results"][0]["status"] == 201
 
 
+def client_environment(stage):
+    """In it, Python and curl trust the gateway's certificate."""
+    trust = dict.fromkeys(("SSL_CERT_FILE", "CURL_CA_BUNDLE"), stage.authority.file) if stage.tls else {}
+    return {**os.environ, **trust}
+
+
 def page_example(name, page):
     """The Python program of this name in that page of docs/."""
     page = pathlib.Path(__file__).resolve().parents[3] / "docs" / page
@@ -257,7 +266,7 @@ def test_examples_of_the_page(stage):
     def example(program, *arguments, wrong=None):
         return subprocess.run([sys.executable, *program, *arguments], check=True, text=True, timeout=60,
                               capture_output=True, env={
-                                  **os.environ, "HOLDFAST_URL": f"http://127.0.0.1:{stage.ports['public']}",
+                                  **client_environment(stage), "HOLDFAST_URL": stage.url("public"),
                                   "HOLDFAST_USER_TOKEN_SECRET_FILE": stage.path("user.secret"),
                                   "HOLDFAST_PAYMENT_SECRET_FILE": stage.path("payment.secret"),
                                   **(wrong or {})}).stdout.strip()
@@ -278,9 +287,9 @@ def test_examples_of_the_page(stage):
 
 def run_commands_of(stage, path, sale="launch", sku="phone-x"):
     """Runs the curl commands of a page of docs/ with what .demo/env sets. Returns each command with its response."""
-    environment = {**os.environ}
+    environment = {**client_environment(stage)}
     for name, listener in (("HOLDFAST_URL", "public"), ("HOLDFAST_ADMIN_URL", "admin")):
-        environment[name] = f"http://127.0.0.1:{stage.ports[listener]}"
+        environment[name] = stage.url(listener)
     for who in ("backend", "admin"):
         environment[f"HOLDFAST_{who.upper()}_KEY_FILE"] = stage.path(who + ".key")
         pathlib.Path(stage.path(who + ".key")).write_text(stage.keys[who] + "\n")
@@ -329,7 +338,7 @@ def test_payment_adapter_of_the_page(stage):
     program = pathlib.Path(__file__).resolve().parents[3] / "examples/payments/payment_adapter.py"
     adapter = subprocess.Popen(
         [sys.executable, program, str(port)], stderr=subprocess.DEVNULL,
-        env={**os.environ, "HOLDFAST_URL": f"http://127.0.0.1:{stage.ports['public']}", "PLATFORM_SECRET": "platform",
+        env={**client_environment(stage), "HOLDFAST_URL": stage.url("public"), "PLATFORM_SECRET": "platform",
              "HOLDFAST_PAYMENT_SECRET_FILE": stage.path("payment.secret")})
 
     def tell(event, secret=b"platform"):
@@ -383,9 +392,10 @@ def test_payment_adapter_of_the_page(stage):
 
 
 def processor_seconds(process):
-    """What it used so far."""
-    fields = pathlib.Path(f"/proc/{process.child.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """What it and its workers used so far."""
+    rows = [pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+            for pid in (process.pid, *children(process.pid))]
+    return sum(int(fields[11]) + int(fields[12]) for fields in rows) / os.sysconf("SC_CLK_TCK")
 
 
 def spent_in(process, seconds):
@@ -402,7 +412,7 @@ def crowd(stage, path, wires=40, each=50, **headers):
     """So many long polls of path, on a few connections."""
     there = in_flight(stage)
     request = stage.request_bytes("GET", path, None, {**stage.authorization("backend"), **headers})
-    all_wires = [gateway_harness.Wire(stage.ports["public"]) for _ in range(wires)]
+    all_wires = [stage.connect("public") for _ in range(wires)]
     for wire in all_wires:
         wire.send(request * each)
     eventually("the crowd does not wait", lambda: in_flight(stage) == there + wires * each)
@@ -483,7 +493,7 @@ def test_the_next_page_is_a_uri(stage):
     stage.put_sale("a|b", ["A"])
     for user in ("page1", "page2"):
         stage.expect(201, "POST", "/v1/sales/a%7Cb/eligibilities", {"user_id": user}, who="backend")
-    wire = gateway_harness.Wire(stage.ports["admin"])
+    wire = stage.connect("admin")
     wire.send(stage.request_bytes("GET", "http://h/v1/sales/a|b/eligibilities?limit=1", None,
                                   stage.authorization("backend")))
     link = wire.read().headers["link"]
@@ -526,7 +536,7 @@ def test_head(stage):
 
 
 def test_slow_reader_harms_nobody(stage):
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     request = stage.request_bytes("GET", "/openapi.json")
     count = 400  # some 25 MB of answers, more than any socket buffer
     wire.socket.settimeout(0.2)
@@ -554,6 +564,7 @@ def test_a_slow_line_gets_the_whole_answer(stage):
     line.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # as in a real network: the kernel keeps little
     line.settimeout(gateway_harness.PATIENCE_S)
     line.connect(("127.0.0.1", stage.ports["public"]))
+    line = stage.tls.wrap_socket(line, server_hostname="127.0.0.1") if stage.tls else line
     line.sendall(stage.request_bytes("GET", "/openapi.json", None, {"Connection": "close"}))
     got = b""
     while part := line.recv(len(whole) // 60):
@@ -565,7 +576,7 @@ def test_a_slow_line_gets_the_whole_answer(stage):
 
 def test_callers_that_vanish(stage):
     for i in range(50):
-        wire = gateway_harness.Wire(stage.ports["public"])
+        wire = stage.connect("public")
         wire.send(order_request(stage, f"gone{i}", f"gone-{i}") * 3)
         wire.socket.close()
     for i in range(50):
@@ -645,12 +656,14 @@ def test_access_log(stage):
                  key="logged-1", headers={"X-Request-Id": "mine"})
     stage.expect(404, "GET", "/v1/skus/none%22", who="viewer")
     stage.expect(404, "GET", "/v1/sales/open/eligibilities/secretly", who="viewer")
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(b"nonsense\r\n\r\n")
     wire.at_end()
-    idle = gateway_harness.Wire(stage.ports["public"])
+    idle = stage.connect("public")
     assert idle.at_end() == b""
     lines = [json.loads(line) for line in access_lines(log, 5)]
+    if stage.https_workers:  # each worker writes its lines in batches of its own
+        lines.sort(key=lambda line: ("closed" in line, line.get("status") == 400, line.get("status"), "sales" in str(line)))
     order, sku, right, malformed, closed = lines
     assert order["id"] == "mine" and order["status"] == 201 and order["method"] == "POST" and order["path"] == "/v1/orders"
     assert order["client"] == "127.0.0.1" and order["role"] == "user" and order["duration_us"] > 0 and order["bytes"] > 100
@@ -674,7 +687,7 @@ def test_access_log_under_load(stage):
     """Of many good answers one in a hundred is there; what failed always is."""
     log = pathlib.Path(stage.path("access.txt"))
     stage.restart("--access-log", str(log), "--access-log-format", "text", "--access-log-full", "0")
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(stage.request_bytes("GET", "/livez") * 60 + stage.request_bytes("GET", "/v1/nothing")
               + stage.request_bytes("GET", "/livez") * 3)
     assert [wire.read().status for _ in range(64)].count(404) == 1
@@ -707,13 +720,13 @@ def test_noise(stage):
                 data[at:at] = rng.randbytes(rng.randint(1, 40))
             if not data:
                 data = bytearray(b"x")
-        wire = gateway_harness.Wire(stage.ports["public"])
+        wire = stage.connect("public")
         try:
             wire.send(bytes(data))
             wire.end()
             left = wire.at_end()
             assert not left or left.startswith(b"HTTP/1.1 "), (i, left)
-        except (BrokenPipeError, ConnectionResetError):
+        except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             pass
         finally:
             wire.close()
@@ -722,7 +735,7 @@ def test_noise(stage):
 
 def test_idle_connection_is_closed(stage):
     stage.restart("--idle-timeout", "300ms")
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(stage.request_bytes("GET", "/livez"))
     assert wire.read().status == 200
     assert wire.at_end() == b""
@@ -732,7 +745,7 @@ def test_idle_connection_is_closed(stage):
 def test_asking_without_waiting(stage):
     """?wait=0 is answered at once, however long the gateway waits by default."""
     stage.restart("--wait", "60s")
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.socket.settimeout(30)
     wire.send(stage.request_bytes("GET", "/v1/order-requests/never?wait=0", None, stage.authorization("backend")))
     assert wire.read().status == 404
@@ -740,15 +753,18 @@ def test_asking_without_waiting(stage):
 
 
 def test_limits(stage):
-    stage.restart("--connections-max", "4", "--requests-max", "1")
-    wires = [gateway_harness.Wire(stage.ports["public"]) for _ in range(4)]
+    stage.restart("--connections-max", "4", "--requests-max", "2" if stage.https_workers else "1")  # one for each worker
+    wires = [stage.connect("public") for _ in range(4)]
     wait = stage.request_bytes("GET", "/v1/order-requests/none?wait=60", None,
                                stage.authorization("backend"))
     wires[0].send(wait)
 
+    others = itertools.cycle(wires[1:])  # one of them has the same worker
+
     def second_is_refused():
-        wires[1].send(stage.request_bytes("GET", "/livez"))
-        return wires[1].read().code == "QUEUE_FULL"
+        wire = next(others)
+        wire.send(stage.request_bytes("GET", "/livez"))
+        return wire.read().code == "QUEUE_FULL"
     eventually("a request beyond --requests-max is run", second_is_refused)
     for w in wires:
         w.close()
@@ -770,7 +786,7 @@ def test_outcome_unknown_is_settled_by_the_key(stage):
     before = stock(stage, "A")
     stage.node.child.send_signal(signal.SIGSTOP)
     try:
-        wire = gateway_harness.Wire(stage.ports["public"])
+        wire = stage.connect("public")
         head, body = order_request(stage, "patient", "patient-1", Prefer="wait=1").split(b"\r\n\r\n", 1)
         wire.send(head + b"\r\n\r\n")
         time.sleep(1.1)  # a slow line: the wait for the outcome begins when the body is there
@@ -800,7 +816,7 @@ def test_node_dies_with_an_order_on_its_way(stage):
         return  # it keeps nothing
     before = stock(stage, "A")  # and the gateway knows who leads
     stage.node.child.send_signal(signal.SIGSTOP)
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(order_request(stage, "orphan", "orphan-1", Prefer="wait=3"))
     eventually("the order is never sent", lambda: metric(stage, "holdfast_proposals_pending") == 1)
     stage.node.stop(signal.SIGKILL)
@@ -837,7 +853,7 @@ def test_orders_wait_for_a_leader(stage):
     if os.path.basename(stage.node_path) == "fake_node":
         return
     stage.node.stop(signal.SIGKILL)
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = stage.connect("public")
     wire.send(order_request(stage, "waiting", "waiting-1", Prefer="wait=60"))
     stage.start_node()
     assert wire.read().status == 201  # taken before there was a leader
@@ -846,11 +862,11 @@ def test_orders_wait_for_a_leader(stage):
 
 
 def test_end_finishes_what_was_taken(stage):
-    idle = gateway_harness.Wire(stage.ports["public"])
+    idle = stage.connect("public")
     idle.send(stage.request_bytes("GET", "/readyz"))
     assert idle.read().status == 200
-    unused = gateway_harness.Wire(stage.ports["public"])
-    busy = gateway_harness.Wire(stage.ports["public"])
+    unused = stage.connect("public")
+    busy = stage.connect("public")
     stage.node.child.send_signal(signal.SIGSTOP)
     try:
         busy.send(b"".join(order_request(stage, "last", f"last-{i}", Prefer="wait=60") for i in range(3)))
@@ -865,7 +881,7 @@ def test_end_finishes_what_was_taken(stage):
 
         def refuses():
             try:
-                gateway_harness.Wire(stage.ports["public"]).close()
+                stage.connect("public").close()
                 return False
             except ConnectionRefusedError:
                 return True

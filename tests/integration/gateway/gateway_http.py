@@ -1,6 +1,6 @@
 """Runs the table http_cases.json against a real gateway and a real node.
 
-    gateway_http.py GATEWAY NODE [NAME …]        only the cases with these names
+    gateway_http.py GATEWAY NODE [--https-workers] [NAME …]        only the cases with these names
 
 Each case is one connection. Its fields:
     name        what is shown when it fails
@@ -152,7 +152,7 @@ def check_links(stage, case, answer):
 
 
 def run_case(stage, case, answers, description):
-    wire = gateway_harness.Wire(stage.ports[case.get("to", "public")])
+    wire = stage.connect(case.get("to", "public"))
     try:
         wire.send(bytes_of(stage, case))
         if case.get("half"):

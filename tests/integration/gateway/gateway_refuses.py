@@ -1,7 +1,7 @@
 """Orders that cannot succeed are refused by the gateway, from its own copy of the sale: nobody else, and nobody who may get a
 unit (gateway/api/sales/early_refusal.h).
 
-    gateway_refuses.py GATEWAY NODE [NAME …]        only the tests with these names
+    gateway_refuses.py GATEWAY NODE [--https-workers] [NAME …]        only the tests with these names
 """
 import contextlib
 import datetime
@@ -16,7 +16,7 @@ import time
 import harness  # noqa: F401
 import gateway_harness
 from faultclock import FaultClock
-from gateway_harness import PATIENCE_S, Wire
+from gateway_harness import PATIENCE_S
 from timing import attempts, in_time
 
 FIRST = {"Holdfast-First-Try": "1"}
@@ -38,7 +38,7 @@ def press(stage, sale, user="eve", key=None, sku="A", headers=FIRST, who=None, *
 def crowd(stage, sale, sku="A"):
     """Presses the button all the time, as pages do, until the caller has seen enough. Yields the answers, each with the
     time at which its request was sent (sent_s)."""
-    wire, end = Wire(stage.ports["public"]), time.monotonic() + PATIENCE_S
+    wire, end = stage.connect("public"), time.monotonic() + PATIENCE_S
     who, body = stage.authorization("user:crowd"), f'{{"sale_id":"{sale}","lines":[{{"sku":"{sku}","quantity":1}}]}}'.encode()
     with contextlib.closing(wire):
         while time.monotonic() < end:
@@ -52,12 +52,13 @@ def crowd(stage, sale, sku="A"):
 
 
 def warm(stage, sale, code, sku="A"):
-    """Sends a crowd until the gateway alone has refused a whole batch with this code."""
-    answers = crowd(stage, sale, sku)
+    """Sends a crowd until the gateway alone has refused a whole batch with this code. Each worker has its own copy, and
+    connections that are open together go to different workers."""
+    crowds = [crowd(stage, sale, sku) for _ in range(2 if stage.https_workers else 1)]
     while True:
         before = refused_early(stage)
-        codes = {answer.code for answer in itertools.islice(answers, BATCH)}
-        if codes == {code} and refused_early(stage) == before + BATCH:
+        codes = {answer.code for answers in crowds for answer in itertools.islice(answers, BATCH)}
+        if codes == {code} and refused_early(stage) == before + BATCH * len(crowds):
             return
 
 

@@ -1,7 +1,7 @@
 """Nobody takes so much of a gateway that others get nothing: connections, requests, memory; and the limits that an
 operator sets.
 
-    gateway_shares.py GATEWAY NODE [NAME …]        only the tests with these names
+    gateway_shares.py GATEWAY NODE [--https-workers] [NAME …]        only the tests with these names
 """
 import contextlib
 import json
@@ -9,24 +9,29 @@ import pathlib
 import re
 import resource
 import signal
+import ssl
 import sys
 import time
 
 import harness  # noqa: F401
 import gateway_harness
-from gateway_harness import Wire
-from processes import wait_until
+from processes import children, wait_until
 
 MIB = 1 << 20
+TLS_SESSION_BYTES = 30000  # at most; connections-max bounds this memory, and buffers-max does not
 
 
-def memory_bytes(process, kind="VmRSS"):
-    with open(f"/proc/{process.child.pid}/status") as f:
-        return next(int(line.split()[1]) * 1024 for line in f if line.startswith(kind))
+def serving_pids(stage):
+    return children(stage.gateway.pid) or [stage.gateway.pid]
+
+
+def memory_bytes(pids, kind="VmRSS"):
+    lines = [line for pid in pids for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()]
+    return sum(int(line.split()[1]) * 1024 for line in lines if line.startswith(kind))
 
 
 def get(stage, path, source="127.0.0.1", who=None, **headers):
-    wire = Wire(stage.ports["public"], source)
+    wire = stage.connect("public", source)
     wire.send(stage.request_bytes("GET", path, None, {**stage.authorization(who), **headers}))
     answer = wire.read()
     wire.close()
@@ -36,7 +41,7 @@ def get(stage, path, source="127.0.0.1", who=None, **headers):
 def test_idle_connections_keep_nobody_out(stage):
     """One address holds all places: another gets in at once, and so does the administration."""
     stage.restart("--connections-max", "50")
-    crowd = [Wire(stage.ports["public"], "127.0.0.2") for _ in range(70)]
+    crowd = [stage.connect("public", "127.0.0.2") for _ in range(70)]
     for i in range(20):
         assert get(stage, "/v1/sales/open", f"127.0.0.{10 + i}").status == 200
     assert stage.call("GET", "/readyz", listener="admin").status == 200
@@ -50,11 +55,11 @@ def test_streams_keep_nobody_out(stage):
     """One address holds more places than others, with streams, which are never idle. A page that needs a second
     connection gets it."""
     stage.restart("--connections-max", "50")
-    crowd = [Wire(stage.ports["public"], "127.0.0.2") for _ in range(13)]  # as many as one client can have
+    crowd = [stage.connect("public", "127.0.0.2") for _ in range(13)]  # as many as one client can have
     for wire in crowd:
         wire.send(stage.request_bytes("GET", "/v1/sales/open/events", None, {"Accept": "text/event-stream"}))
         assert wire.socket.recv(12) == b"HTTP/1.1 200"
-    pages = [Wire(stage.ports["public"], f"127.0.1.{1 + i}") for i in range(37)]
+    pages = [stage.connect("public", f"127.0.1.{1 + i}") for i in range(37)]
     assert get(stage, "/v1/sales/open", "127.0.1.20").status == 200
     for wire in crowd + pages:
         wire.close()
@@ -67,7 +72,7 @@ def test_a_crowd_that_waits_leaves_room(stage):
     wait = stage.request_bytes("GET", "/v1/sales/open?min_index=99999999999", None, {"Prefer": "wait=20"})
     crowd = []
     for i in range(100):
-        crowd.append(Wire(stage.ports["public"], f"127.0.0.{2 + i % 50}"))
+        crowd.append(stage.connect("public", f"127.0.0.{2 + i % 50}"))
         crowd[-1].send(wait * 20)
     page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
     assert 'holdfast_http_requests_admitted{class="waits"} 100' in page, page
@@ -83,12 +88,12 @@ def test_a_crowd_that_waits_leaves_room(stage):
 
 def test_answers_that_nobody_reads(stage):
     """They cost a bounded amount of memory for each connection, and others do not wait for them."""
-    before = memory_bytes(stage.gateway)
+    before = memory_bytes(serving_pids(stage))
     crowd = []
     for path in ("/openapi.json", "/v1/sales/open", "/v1/sales"):
         request = stage.request_bytes("GET", path)
         for _ in range(60):
-            crowd.append(Wire(stage.ports["public"]))
+            crowd.append(stage.connect("public"))
             crowd[-1].socket.settimeout(0.01)
             try:
                 for _ in range(20):
@@ -97,7 +102,7 @@ def test_answers_that_nobody_reads(stage):
                 pass
     for i in range(20):
         assert stage.place("open", f"reader{i}", f"reader-{i}").status == 201
-    grown = memory_bytes(stage.gateway) - before
+    grown = memory_bytes(serving_pids(stage)) - before
     # Each may have run as many requests as --pipeline-max allows when its socket was full.
     assert grown < 130e6, f"{grown / 1e6:.0f} MB for {len(crowd)} connections"
     for wire in crowd:
@@ -111,19 +116,23 @@ def metric(stage, name):
 
 @contextlib.contextmanager
 def capped(stage, spare_mib, *options):
-    """A gateway whose address space can grow by so much. Yields a function that opens a connection and sends bytes."""
+    """A gateway in which each process's address space can grow by so much. Yields a function that opens a connection and
+    sends bytes."""
     stage.restart("--head-timeout", "10m", "--body-timeout", "10m", "--write-timeout", "10m", *options)
-    cap = memory_bytes(stage.gateway, "VmSize") + spare_mib * MIB
-    resource.prlimit(stage.gateway.child.pid, resource.RLIMIT_AS, (cap, cap))
+    pids = serving_pids(stage)
+    for pid in pids:
+        cap = memory_bytes([pid], "VmSize") + spare_mib * MIB
+        resource.prlimit(pid, resource.RLIMIT_AS, (cap, cap))
     crowd = []
 
     def send(data, source="127.0.0.1"):
-        crowd.append(Wire(stage.ports["public"], source))
-        with contextlib.suppress(ConnectionError):  # refused before all was sent
+        crowd.append(stage.connect("public", source))
+        with contextlib.suppress(ConnectionError, ssl.SSLEOFError):  # refused before all was sent
             crowd[-1].send(data)
         return crowd[-1]
     try:
         yield send
+        assert serving_pids(stage) == pids, "a worker has ended"
     finally:
         for wire in crowd:
             wire.close()
@@ -169,18 +178,21 @@ def test_the_budget_is_shared(stage):
              "heads": b"GET /livez HTTP/1.1\r\nPadding: " + b"x" * 8000,
              "long polls with large heads": poll[:-2] + b"Padding: " + b"x" * 8000 + b"\r\n\r\n",
              "answers behind a long poll": poll + stage.request_bytes("GET", "/nothing") * 400}
+    workers = len(serving_pids(stage))  # each gets the smallest budget that there is, and the same crowd
+    sessions_mib = 800 * TLS_SESSION_BYTES // MIB if stage.tls else 0
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     for number, (name, load) in enumerate(loads.items()):
-        with capped(stage, 24, "--buffers-max", "8MiB") as send:
+        with capped(stage, 24 + sessions_mib, "--buffers-max", f"{8 * workers}MiB") as send:
             body = json.dumps({"sale_id": "open", "lines": [{"sku": "A", "quantity": 1}]}).encode().ljust(2000)
             order = stage.request_bytes("POST", "/v1/orders", body,
                                         {**stage.authorization("user:slow"), "Idempotency-Key": f"slow-{number}"})
             buyer = send(order[:-1], "127.0.1.1")  # at an address of the crowd
             batch = padded_batch(stage, f"slow-batch-{number}", MIB)
             back_end = send(batch[:-1])  # holds more than any address of the crowd
-            for i in range(800):
+            for i in range(800 * workers):
                 send(load, f"127.0.1.{1 + i % 50}")
             assert wait_until(lambda: metric(stage, 'holdfast_shed_total{reason="buffers"}') > 0), name
-            assert metric(stage, "holdfast_http_buffered_bytes") <= 8 * MIB, name
+            assert metric(stage, "holdfast_http_buffered_bytes") <= 8 * workers * MIB, name
             buyer.send(order[-1:])
             back_end.send(batch[-1:])
             assert buyer.read().status == 201, name
@@ -211,7 +223,7 @@ def test_a_mobile_network_opens_the_page(stage):
     page = stage.expect(200, "GET", "/s/open").body.decode()
     files = ["/" + path for path in re.findall(r'(?:src|href)="(?:\.\./|/)([^"]+\.(?:js|css))"', page)]
     assert files, page
-    wire = Wire(stage.ports["public"], "127.0.0.2")
+    wire = stage.connect("public", "127.0.0.2")
     asked = ["/s/open", *files, "/v1/sales/open", "/v1/time"]
     for person in range(300):
         wire.send(b"".join(stage.request_bytes("GET", path) for path in asked)

@@ -30,6 +30,14 @@ foreach name : ['gateway_shares', 'gateway_hot_sales', 'gateway_refuses']
     suite: name == 'gateway_refuses' ? 'main' : 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, faultclock])
 endforeach
 
+# Again, over HTTPS with two workers.
+foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_shares', 'gateway_refuses']
+  test(name + '-https-workers', find_program('python3'),
+    args: [files(name + '.py'), holdfast_gateway, holdfastd, '--https-workers'],
+    suite: name == 'gateway_http' ? 'main' : 'cluster', timeout: 300,
+    depends: [first_format, holdfast_gateway, holdfastd, faultclock])
+endforeach
+
 # Debian's Python has python3-jsonschema.
 test('openapi_sale', find_program('/usr/bin/python3'),
   args: [files('openapi_sale.py'), holdfast_gateway, holdfastd],
