@@ -169,7 +169,10 @@ class Caller:
         port = self.ports()[listener]
         connection = self.connections.get(port)
         if connection is None or connection.sock is None:
-            connection = self.connections[port] = http.client.HTTPConnection("127.0.0.1", port, timeout=self.timeout_s)
+            tls = self.cluster.stage.tls
+            connection = self.connections[port] = \
+                http.client.HTTPSConnection("127.0.0.1", port, timeout=self.timeout_s, context=tls) if tls else \
+                http.client.HTTPConnection("127.0.0.1", port, timeout=self.timeout_s)
             connection.connect()
         return connection
 

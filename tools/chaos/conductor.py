@@ -464,7 +464,8 @@ def make_stand(plan, build, logs):
     # Where it can be had, a network of its own: nobody else's connection can take the port of a node that is down.
     return Stand(build, nodes=plan.nodes, gateways=plan.gateways, postgres=plan.postgres, standby=have("standby"),
                  relays=plan.relays if plan.postgres else 0, network=plan.network, own_disks=have("own-disk"),
-                 seed=plan.seed, logs=logs, node_options=plan.node_options, gateway_options=plan.gateway_options)
+                 seed=plan.seed, logs=logs, node_options=plan.node_options, gateway_options=plan.gateway_options,
+                 https=plan.https)
 
 
 def versions(build):

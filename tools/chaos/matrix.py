@@ -33,6 +33,8 @@ class Case:
     pattern: tuple          # of (offset_s, kind, target, parameters, for_s)
     every_s: float = 6.0
     node_options: tuple = ()
+    gateway_options: tuple = ()
+    https: bool = False
 
     def kinds(self):
         return {p[1] for p in self.pattern}
@@ -95,6 +97,9 @@ CASES = (
     Case("failpoints", "one bad moment between two lines, any (a build with -Dfailpoints=true)", **in_turn(
         3.0, ("failpoint", "leader", 2.5, {}), ("failpoint", "follower", 2.5, {}), ("failpoint", "gateway", 2.5, {}))),
     Case("gateway-kill", "the gateway dies with requests in its hands", **often("kill", "gateway", 0.5, 4.0)),
+    Case("https-workers", "the gateway serves HTTPS with two workers, and workers and the leader are killed", https=True,
+         gateway_options=("--workers", "2"), **in_turn(
+             1.5, ("worker-kill", "gateway", 0.5, {}), ("kill", "leader", 1.0, {}), ("worker-kill", "gateway", 0.5, {}))),
     Case("events", "the relay of events dies, their receiver fails in every way", **in_turn(
         2.2, ("relay-kill", "relay", 1.0, {}), ("receiver-failing", "receiver", 2.0, {"shape": "500"}),
         ("receiver-failing", "receiver", 2.0, {"shape": "hang"}), ("relay-kill", "relay", 1.0, {}),
@@ -138,7 +143,8 @@ def sample(combos, count, seed):
 def plan_of(combination, time_s, seed, rate):
     kind, c = combination
     return Plan(name_of(combination), f"{kind} while {c.title}", seed=seed, workload=kind, time_s=time_s,
-                workload_options={"rate": rate}, schedule=c.schedule(time_s), node_options=list(c.node_options))
+                workload_options={"rate": rate}, schedule=c.schedule(time_s), node_options=list(c.node_options),
+                gateway_options=list(c.gateway_options), https=c.https)
 
 
 def left_out(combination, here):
@@ -162,7 +168,7 @@ class Summary:
         self._put({
             "name": name, "workload": plan.workload, "fault": name.partition("+")[2], "seed": plan.seed,
             "verdict": result.word, "failed": result.failed, "why": result.why, "calls": counts.get("calls", 0),
-            "ok": counts.get("ok", 0), "retries": counts.get("retries", 0), "faults": result.faults,
+            "ok": counts.get("ok", 0), "retries": counts.get("attempts", 0) - counts.get("calls", 0), "faults": result.faults,
             "left_out": result.left_out, "time_s": plan.time_s, "seconds": round(result.seconds, 1),
             "waited_s": round(result.waited_s, 1),
             "directory": str(result.directory)})

@@ -80,11 +80,12 @@ def here(build):
     return kinds, missing
 
 
-def schedule(seed, time_s, options, nodes=3, postgres=True, gateways=1, available=None, relays=1):
+def schedule(seed, time_s, options, nodes=3, postgres=True, gateways=1, available=None, relays=1, workers=False):
     """List of plan.Event in order of time."""
     rng = random.Random(f"nemesis {seed}")
     kinds = [k for k in sorted(faults.KINDS) if (options.kinds == "all" or k in options.kinds) and
-             (available is None or k in available) and (postgres and relays or "relay" not in faults.KINDS[k].needs)]
+             (available is None or k in available) and (postgres and relays or "relay" not in faults.KINDS[k].needs) and
+             (workers or "workers" not in faults.KINDS[k].needs)]
     events, end_s = [], time_s * 0.9
     t, quiet_until = START_S, 0.0
     while True:

@@ -57,6 +57,7 @@ class Plan:
     postgres: bool = True
     relays: int = 1        # of events; none without PostgreSQL
     network: str = "auto"  # proxy | namespaces; auto: namespaces where they can be had
+    https: bool = False    # the gateways serve it, and the clients use it
     node_options: list = dataclasses.field(default_factory=list)
     gateway_options: list = dataclasses.field(default_factory=list)
     workload: str = "mixed"
@@ -98,6 +99,8 @@ class Plan:
             lines.append(f"relays = {self.relays}")
         if self.network != "auto":
             lines.append(f"network = {self.network}")
+        if self.https:
+            lines.append("https = yes")
         if self.node_options:
             lines.append("node-options = " + " ".join(self.node_options))
         if self.gateway_options:

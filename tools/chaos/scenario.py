@@ -33,12 +33,13 @@ import re
 import shlex
 
 import nemesis
+from faults import needs
 from plan import SURVIVES, Event, Plan, duration
 
 FOLDER = pathlib.Path(__file__).resolve().parent / "scenarios"
 SUFFIX = ".scenario"
 KEYS = {"scenario": {"title", "time"},
-        "cluster": {"nodes", "gateways", "postgres", "relays", "network", "node-options", "gateway-options"},
+        "cluster": {"nodes", "gateways", "postgres", "relays", "network", "https", "node-options", "gateway-options"},
         "nemesis": {"kinds", "mean", "duration", "overlap", "start"},
         "disaster": {"survives"}}
 SECTIONS = ("scenario", "cluster", "workload", "faults", "nemesis", "disaster")
@@ -73,7 +74,8 @@ class Scenario:
             plan.workload, plan.workload_options = workload, {}
         if self.options is not None:
             plan.schedule = sorted(plan.schedule + nemesis.schedule(
-                seed, plan.time_s, self.options, plan.nodes, plan.postgres, plan.gateways, available, plan.relays),
+                seed, plan.time_s, self.options, plan.nodes, plan.postgres, plan.gateways, available, plan.relays,
+                needs.has_workers(plan.gateway_options)),
                 key=lambda e: e.at_s)
         return plan
 
@@ -167,10 +169,10 @@ class _Reader:
             if value not in ("auto", "proxy", "namespaces"):
                 raise ValueError(f"network is auto, proxy or namespaces, not {value}")
             self.plan.network = value
-        elif key == "postgres":
+        elif key in ("postgres", "https"):
             if value not in ("yes", "no"):
-                raise ValueError(f"postgres is yes or no, not {value}")
-            self.plan.postgres = value == "yes"
+                raise ValueError(f"{key} is yes or no, not {value}")
+            setattr(self.plan, key, value == "yes")
         else:
             least = 0 if key == "relays" else 1
             if not value.isdigit() or not least <= int(value) <= NODES_MAX:

@@ -44,7 +44,7 @@ from gateway_harness import NODE_ENVIRONMENT
 from link_keys import needs_cluster_key
 from links import Links, Namespaces
 from postgres import Postgres
-from processes import PATIENCE_S, Found, Process, complaints, free_port, is_stopped, wait_until
+from processes import PATIENCE_S, Child, Found, Process, children, complaints, free_port, is_stopped, start_time, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/faults"))
 from faultclock import FaultClock  # noqa: E402
@@ -193,7 +193,24 @@ class Gateway(Part):
         return self
 
     def url(self, kind="public"):
-        return f"http://127.0.0.1:{self.ports[kind]}"
+        return f"{'https' if self.stand.stage.tls else 'http'}://127.0.0.1:{self.ports[kind]}"
+
+    def workers(self):
+        """The oldest first. A gateway of one process has none."""
+        return [Child(pid, start_time(pid)) for pid in children(self.process.pid)] if self.running() else []
+
+    def signal(self, number):
+        """The gateway cannot pass SIGSTOP, SIGCONT and SIGKILL on to its workers, so they get them from here."""
+        workers = self.workers() if number in (signal.SIGSTOP, signal.SIGCONT, signal.SIGKILL) else []
+        super().signal(number)
+        for worker in workers:
+            worker.send_signal(number)
+        for worker in workers if number == signal.SIGKILL else []:
+            worker.wait(PATIENCE_S)  # it has the gateway's ports until then
+
+    def stop(self):
+        self.resume()
+        return super().stop()
 
 
 class Proxy(Part):
@@ -267,7 +284,7 @@ def _choose(better, asked, plain, need):
 class Stand(Cluster):
     def __init__(self, build, directory=None, *, nodes=3, gateways=1, postgres=False, standby=False, relays=0,
                  network="proxy", own_disks=False, disk_mib=DISK_MIB, preload=True, seed=0, keep=False, logs=None,
-                 node_options=(), gateway_options=(), _chosen=None):
+                 node_options=(), gateway_options=(), https=False, _chosen=None):
         """Nothing is started yet.
 
         build       the build directory, or a prefix (programs.py)
@@ -277,6 +294,7 @@ class Stand(Cluster):
         own_disks   each node on a file system of its own (root); "auto": where that can be had
         standby     PostgreSQL has one
         relays      of events, to a receiver of the stand's own; they need PostgreSQL
+        https       the gateways have a certificate of stage.authority
         preload     nodes run with a disk and clocks that are wrong on demand
         seed        of every choice that is made here: which node "any" is
         keep        it outlives this process (holdfast-chaos up)
@@ -296,7 +314,7 @@ class Stand(Cluster):
         cluster_key = _chosen is None and needs_cluster_key(str(programs.path(self.build, "holdfastd")),
                                                             map(str, [*node_options, *gateway_options]))
         super().__init__(build, nodes=0, folder=str(self.directory), gateway=False, gateway_options=gateway_options,
-                         secrets=self.chosen.get("secrets"), cluster_key=cluster_key)
+                         secrets=self.chosen.get("secrets"), cluster_key=cluster_key, https=https)
         self.once("secrets", self.stage.secrets)
         self.links = (Namespaces if self.network_kind == "namespaces" else Links)(self)
         self.nodes = [StandNode(self, i + 1) for i in range(nodes)]
@@ -314,7 +332,7 @@ class Stand(Cluster):
                 "build": str(self.build), "nodes": nodes, "gateways": gateways, "postgres": postgres, "standby": standby,
                 "relays": relays, "network": self.network_kind, "own_disks": self.own_disks, "disk_mib": disk_mib,
                 "preload": self.preloaded, "keep": keep, "logs": self.logs, "node_options": list(node_options),
-                "gateway_options": list(gateway_options), "_chosen": self.chosen})
+                "gateway_options": list(gateway_options), "https": https, "_chosen": self.chosen})
 
     def once(self, name, choose):
         """What was chosen under this name when the stand was made."""

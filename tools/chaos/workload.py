@@ -8,7 +8,7 @@
     left = w.settle(60)    # after the heal: until every call has its answer; how many have none
 
 cluster: needs .stage.ports {"public", "admin"} or several .gateways with .ports, .stage.keys,
-.stage.signature(event, body), .ctl(…). Ports are read anew at each connection, so that a gateway may be replaced;
+.stage.tls, .stage.signature(event, body), .ctl(…). Ports are read anew at each connection, so that a gateway may be replaced;
 a client whose attempt got no answer goes to the next gateway.
 
 Owns: which call comes next (from the seed and what came before), and asking again until an answer is sure.

@@ -25,6 +25,7 @@ import faults
 import leftovers
 from cluster import Load
 from faults import needs
+from processes import is_stopped
 from skips import skip_all, skip_part
 from stand import Interrupted, Stand
 
@@ -98,6 +99,26 @@ def restart(stand, load):
     with faults.make(stand, "restart").on("n2"):
         assert stand.node(2).running() and stand.node(2).process.pid != before
     stand.wait_ready()
+    load.wait_for(10)
+
+
+@of("workers", "worker-kill")
+def worker_kill(stand, load):
+    gateway = stand.gateways[0]
+    seen(stand, "both workers", lambda: len(gateway.workers()) == 2)
+    first, supervisor = {worker.pid for worker in gateway.workers()}, gateway.process.pid
+    for left in (1, 0):
+        with faults.make(stand, "worker-kill").on("gateway"):
+            assert len(first & {worker.pid for worker in gateway.workers()}) == left
+        seen(stand, "a new worker", lambda: len(gateway.workers()) == 2)
+        load.wait_for(10)
+    assert gateway.process.pid == supervisor and gateway.running()
+    with faults.make(stand, "pause").on("gateway"):
+        seen(stand, "the workers stand still", lambda: all(is_stopped(worker.pid) for worker in gateway.workers()))
+    load.wait_for(10)
+    workers = gateway.workers()
+    with faults.make(stand, "kill").on("gateway"):
+        assert all(worker.poll() is not None for worker in workers)
     load.wait_for(10)
 
 
@@ -601,6 +622,7 @@ def shapes(build):
 
 PARTS = {
     "processes": {"gateways": 2},
+    "workers": {"gateway_options": ["--workers", "2"], "https": True},
     "network": {},
     "packets": {"network": "namespaces"},
     "disk": {},

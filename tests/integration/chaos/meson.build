@@ -8,7 +8,7 @@ test('failpoint-campaign', find_program('/usr/bin/python3'),
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'faults', timeout: 600)
 
 # Every kind of fault of tools/chaos, and that nothing is left of it. One: tests/integration/chaos/chaos_faults.py build --kind pause
-foreach part : ['processes', 'network', 'packets', 'disk', 'kernel-disk', 'damage', 'clock', 'postgres', 'failover',
+foreach part : ['processes', 'workers', 'network', 'packets', 'disk', 'kernel-disk', 'damage', 'clock', 'postgres', 'failover',
                 'events', 'failpoints', 'stands', 'leftovers']
   test('chaos-' + part, find_program('/usr/bin/python3'),
     args: [files('chaos_faults.py'), meson.project_build_root(), part],

@@ -223,7 +223,14 @@ class Nemesis(unittest.TestCase):
 
     def test_every_kind_comes(self):
         seen = {e.kind for seed in range(60) for e in self.make(seed)}
-        self.assertEqual(seen, set(faults.KINDS))
+        self.assertEqual(seen, set(faults.KINDS) - {"worker-kill"})
+
+    def test_workers_are_killed_only_if_there_are_some(self):
+        for options, expected in (("--workers 2", True), ("--workers=auto", True), ("--workers 1", False), ("--wait 2s", False)):
+            text = f"[cluster]\nhttps = yes\ngateway-options = {options}\n[nemesis]\nkinds = worker-kill pause\n"
+            plan = scenario.parse(text, "t", "t", nemesis.complain).plan(1, time_s=300)
+            self.assertEqual("worker-kill" in {e.kind for e in plan.schedule}, expected, options)
+            self.assertTrue(scenario.parse(plan.scenario_text(), "t", "t").plan(1).https)
 
     def test_only_what_is_asked_for_and_there(self):
         self.assertEqual({e.kind for e in self.make(1, kinds=["kill", "pause"])}, {"kill", "pause"})

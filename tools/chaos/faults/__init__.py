@@ -54,7 +54,7 @@ class Fault:
              The first is the default.
     needs    what must be there: root, nft, namespaces (a stand with network="namespaces"), proxy (network="proxy"),
              faultio, faultclock, failpoints (a build with them), own-disk (a stand with own_disks=True), postgres, standby,
-             gateway, relay
+             gateway, workers (of a gateway), relay
     alone    true: hurts what is stored, so that no other node may be hurt meanwhile: the others are needed to mend it
     steps    true: it is over as soon as it is injected; heal only puts back what must be put back
     victims  names of what was hit, after inject: n1, g1, r1, pg, receiver

@@ -2,6 +2,7 @@
 import functools
 import glob
 import os
+import re
 import shutil
 import subprocess
 
@@ -69,6 +70,11 @@ def _missing_here(need):
 
 # ---- a stand: whether it has it, and what is said when not ----
 
+def has_workers(gateway_options):
+    """Whether the last --workers among these options asks for more than one process."""
+    return re.findall(r"--workers[ =](\S+)", " ".join(map(str, gateway_options)))[-1:] not in ([], ["1"])
+
+
 WITHOUT = "the stand's nodes run without it"
 NO_FAILPOINTS = "needs programs built with -Dfailpoints=true"
 STAND = {
@@ -80,6 +86,7 @@ STAND = {
     "postgres": (lambda s: s.postgres, "the stand has no PostgreSQL"),
     "standby": (lambda s: s.postgres and s.postgres.with_standby, "the stand's PostgreSQL has no standby"),
     "gateway": (lambda s: s.gateways, "the stand has no gateway"),
+    "workers": (lambda s: s.gateways and has_workers(s.stage.options), "the stand's gateways have no option --workers"),
     "relay": (lambda s: s.relays, "the stand has no relay"),
     "failpoints": (lambda s: s.failpoints, NO_FAILPOINTS),
 }

@@ -1,6 +1,8 @@
 """Faults of processes: killed, stopped, restarted. Nodes and gateways."""
 import signal
 
+from processes import PATIENCE_S
+
 from . import NODE_TARGETS, Fault, kind
 
 PROCESS_TARGETS = (*NODE_TARGETS, "gateway", "gID")
@@ -45,3 +47,21 @@ class Restart(Fault):
         for part in self.stand.parts(self.victims):
             part.stop()
             part.start()
+
+
+@kind
+class WorkerKill(Fault):
+    kind = "worker-kill"
+    doc = "SIGKILL for one worker of a gateway. Its connections break, the other workers go on, and the gateway replaces it."
+    targets = ("gateway", "gID")
+    needs = ("workers",)
+    steps = True
+
+    def act(self):
+        for gateway in self.stand.parts(self.victims):
+            for worker in gateway.workers()[:1]:  # the oldest, so that each has its turn; none if the gateway is down
+                worker.kill()
+                worker.wait(PATIENCE_S)
+
+    def undo(self):
+        """Nothing is started here: replacing the worker is the gateway's task."""
