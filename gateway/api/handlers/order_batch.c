@@ -146,7 +146,7 @@ static struct order_batch *batch_create(struct exchange *x, const struct keyed_o
     b->count = count;
     out_init(&b->commands, b->commands_memory, sizeof b->commands_memory);
     for (size_t i = 0; i < count; i++) {
-        const size_t room = EXCHANGE_COMMAND_INLINE * 2;
+        const size_t room = (size_t)EXCHANGE_COMMAND_INLINE * 2;
         c.key = orders[i].key;
         c.order_place = orders[i].order;
         size_t size = command_encode(&c, out_reserve(&b->commands, room), room);
