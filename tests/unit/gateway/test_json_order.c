@@ -21,10 +21,10 @@ static const char *const seeds[] = {
     " { \"lines\" : [ { \"quantity\" : 1000000 , \"sku\" : \"A\" } ] , \"sale_id\" : \"s\" } \r\n",
     "{\"sale_id\":\"s1\",\"reference\":\"cart.17\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"amount_max\":79900,\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
-    "{\"sale_id\":\"Gr\xC3\xBC\xC3\x9F "
-    "dich\",\"lines\":[{\"sku\":\"\xE7\xA5\xA8\",\"quantity\":1}]}",
-    "{\"sale_id\":\"s1\",\"note\":\"{\xF0\x9F\x8E\x81} "
-    "x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
+    ("{\"sale_id\":\"Gr\xC3\xBC\xC3\x9F "
+     "dich\",\"lines\":[{\"sku\":\"\xE7\xA5\xA8\",\"quantity\":1}]}"),
+    ("{\"sale_id\":\"s1\",\"note\":\"{\xF0\x9F\x8E\x81} "
+     "x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}"),
     /* not plain */
     "{\"sale_id\":\"s1\",\"note\":\" x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"note\":\"\\\"}\\u00e9\\\\\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
