@@ -12,6 +12,7 @@ Results = dict[str, Any]
 Contenders = dict[str, list[Run]]
 OTHER = " (other build)"
 RIVAL = "nginx + Lua + Redis + PostgreSQL"
+BROWSER_CONNECTIONS = 4  # that Chromium opens for the sale page; a visit of the benchmark has one
 # What leads the page and the chart: {title: (part, {contender: its name there})}
 COMPARED = {"An order": ("order", {"holdfast": "holdfast", "without PostgreSQL": "holdfast without PostgreSQL", "rival": RIVAL}),
             "A refusal": ("refusal", {"holdfast": "holdfast", "rival": RIVAL}),
@@ -185,7 +186,7 @@ def sizing(results: Results) -> str:
     rows = []
     for shown, people in (("10,000", 10**4), ("1 million", 10**6), ("14 million", 14 * 10**6)):
         requests, visits = people * 3 // 8, people // 20
-        cores = math.ceil(2 * (requests * order["gateway"] + visits * visit["gateway"]) / 1e6)
+        cores = math.ceil(2 * (requests * order["gateway"] + visits * BROWSER_CONNECTIONS * visit["gateway"]) / 1e6)
         decided = min(people / 4, 1e6 / order["leader"])
         leader_s = round(decided * order["leader"] / 1e6, 3)
         rows.append([shown, f"{requests:,}", f"{visits:,}", f"{cores:,}", f"{leader_s:.2g} s" + " (saturated)" * (leader_s >= 1),
