@@ -257,7 +257,7 @@ struct record {
 
 static void record_end(struct record *r)
 {
-    /* After a failure nothing is written, and the client's next bytes or a timeout close the connection. */
+    /* After a failure nothing is written, and write_encrypted closes the connection. */
     (void)tls_session_write(r->session, (struct str){r->data, (uint32_t)r->size}, r->wire);
     r->size = 0;
 }
@@ -336,7 +336,10 @@ static int write_encrypted(struct connection *c)
     int result = 0;
     out_init(&wire, memory, sizeof memory);
     size_t answered = encrypt_answers(c, &wire);
-    if (wire.size > 0) {
+    if (tls_session_error(c->tls) != NULL) { /* no timeout applies while answers are queued */
+        connection_close(c, HTTP_END_TLS);
+        result = -1;
+    } else if (wire.size > 0) {
         struct str bytes = {wire.data, (uint32_t)wire.size};
         result = wrote_encrypted(c, try_write(c, wire.data, wire.size), bytes, answered) ? 1 : -1;
     }

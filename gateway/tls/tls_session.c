@@ -5,7 +5,8 @@
  * it holds a part of a record, or how many records without data it has processed.
  *
  * Failure modes: a handshake that is too large, or a flood of key updates, alerts or empty records,
- * fails the session. They would cost memory or CPU time without ever reaching a request limit. */
+ * fails the session. They would cost memory or CPU time without ever reaching a request limit. So does
+ * a part of a handshake message after the handshake: OpenSSL would write nothing until the rest came. */
 #include "gateway/tls/tls_session.h"
 
 #include <openssl/err.h>
@@ -22,6 +23,8 @@
 /* What OpenSSL 3.0 allocates while a handshake or a record is incomplete. */
 #define HANDSHAKE_MEMORY (48u << 10)
 #define RECORD_MEMORY    (17u << 10)
+/* In addition, for the largest size that the first four bytes of a ClientHello can announce. */
+#define HELLO_MEMORY (172u << 10)
 
 struct tls_session {
     SSL *ssl;
@@ -169,7 +172,7 @@ static enum tls_result read_record(struct tls_session *t, struct out *plain)
         return TLS_OK;
     }
     if (t->starved) {
-        return TLS_OK;
+        return SSL_in_init(t->ssl) ? fail(t, "a late handshake message is fragmented") : TLS_OK;
     }
     /* A fatal alert counts as a shutdown too, but it puts the session back into its initial state. */
     bool closed = (SSL_get_shutdown(t->ssl) & SSL_RECEIVED_SHUTDOWN) != 0 && !SSL_in_init(t->ssl);
@@ -255,6 +258,9 @@ bool tls_session_is_incomplete(const struct tls_session *t)
 size_t tls_session_buffered_size(const struct tls_session *t)
 {
     size_t size = !t->established ? HANDSHAKE_MEMORY : t->header_size > 0 ? RECORD_MEMORY : 0;
+    if (!t->established && SSL_get_state(t->ssl) == TLS_ST_SR_CLNT_HELLO) {
+        size += HELLO_MEMORY;
+    }
     return size + t->waiting.size;
 }
 

@@ -134,11 +134,14 @@ static void derive(const char *label, unsigned char *out, size_t size)
     EVP_PKEY_CTX_free(c);
 }
 
-/* Sends the client's record of this number in TLS_AES_128_GCM_SHA256, with one byte of data or none. */
-static enum tls_result feed_record(uint8_t number, bool has_data)
+/* Sends the client's record of this number in TLS_AES_128_GCM_SHA256. */
+static enum tls_result feed_record(uint8_t number, unsigned char type, struct str content)
 {
-    unsigned char key[16], iv[12], inner[] = {'x', SSL3_RT_APPLICATION_DATA};
-    int size = 1 + has_data, written;
+    unsigned char key[16], iv[12], inner[8];
+    int size = (int)content.len + 1, written;
+    CHECK(content.len < sizeof inner);
+    memcpy(inner, content.ptr, content.len);
+    inner[content.len] = type;
     unsigned char record[HEADER_SIZE + sizeof inner + TAG_SIZE] = {
         SSL3_RT_APPLICATION_DATA, 3, 3, 0, (unsigned char)(size + TAG_SIZE)};
     unsigned char *body = record + HEADER_SIZE;
@@ -148,7 +151,7 @@ static enum tls_result feed_record(uint8_t number, bool has_data)
     EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
     CHECK(EVP_EncryptInit(c, EVP_aes_128_gcm(), key, iv) == 1 &&
           EVP_EncryptUpdate(c, NULL, &written, record, HEADER_SIZE) == 1 &&
-          EVP_EncryptUpdate(c, body, &written, inner + !has_data, size) == 1 &&
+          EVP_EncryptUpdate(c, body, &written, inner, size) == 1 &&
           EVP_EncryptFinal(c, body + size, &written) == 1 &&
           EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_AEAD_GET_TAG, TAG_SIZE, body + size) == 1);
     EVP_CIPHER_CTX_free(c);
@@ -161,7 +164,8 @@ static void a_flood_of_empty_records_fails(void **state)
     uint8_t count = 0;
     (void)state;
     connect_anew(TLS1_3_VERSION);
-    while (feed_record(count, count % 10 == 0) == TLS_OK) {
+    while (feed_record(count, SSL3_RT_APPLICATION_DATA, (struct str){"x", count % 10 == 0}) ==
+           TLS_OK) {
         assert_true(++count < FLOOD_MAX);
     }
     assert_true(received.len > 1);
@@ -183,6 +187,32 @@ static void renegotiation_is_refused(void **state)
     assert_int_equal(tls_client_give(client, (struct str){wire.data, (uint32_t)wire.size}, NULL),
                      TLS_FAILED);
     assert_int_equal(tls_client_send(client, session, &received), TLS_FAILED);
+}
+
+/* OpenSSL would hold memory that nobody counts, and refuse to write responses. */
+static void a_part_of_a_late_handshake_message_fails(void **state)
+{
+    (void)state;
+    connect_anew(TLS1_3_VERSION);
+    assert_int_equal(feed_record(0, SSL3_RT_HANDSHAKE, STR_LITERAL("\x18\0\0\1")), TLS_FAILED);
+    assert_string_equal(tls_session_error(session), "a late handshake message is fragmented");
+}
+
+static void a_key_update_may_arrive_byte_by_byte(void **state)
+{
+    struct text wire = TEXT_INIT;
+    (void)state;
+    connect_anew(TLS1_3_VERSION);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(SSL_key_update(client, SSL_KEY_UPDATE_REQUESTED) == 1 &&
+                    SSL_do_handshake(client) == 1);
+    }
+    tls_client_take(client, &wire);
+    for (size_t at = 0; at < wire.len; at++) {
+        assert_int_equal(feed(wire.data + at, 1), TLS_OK);
+    }
+    expect_a_response_arrives();
+    text_close(&wire);
 }
 
 /* ---- the end ---- */
@@ -256,6 +286,16 @@ static void a_handshake_has_a_largest_size(void **state)
     text_close(&hello);
 }
 
+/* OpenSSL allocates and clears the announced size at once. */
+static void an_announced_hello_is_counted(void **state)
+{
+    static const char header[] = {SSL3_RT_HANDSHAKE, 3, 1, 0, 4, SSL3_MT_CLIENT_HELLO, 2, 0, 0};
+    disconnect(state);
+    session = tls_session_create(server);
+    assert_int_equal(feed(header, sizeof header), TLS_OK);
+    assert_true(tls_session_buffered_size(session) > 0x20000 + TLS_RECORD_SIZE);
+}
+
 static void a_handshake_is_incomplete_until_its_last_byte(void **state)
 {
     for (size_t i = 0; i < ARRAY_COUNT(versions); i++) {
@@ -326,9 +366,12 @@ int main(void)
         cmocka_unit_test(a_long_session_may_update_its_keys),
         cmocka_unit_test(a_flood_of_empty_records_fails),
         cmocka_unit_test(renegotiation_is_refused),
+        cmocka_unit_test(a_part_of_a_late_handshake_message_fails),
+        cmocka_unit_test(a_key_update_may_arrive_byte_by_byte),
         cmocka_unit_test(the_server_may_write_after_close_notify),
         cmocka_unit_test(a_fatal_alert_fails_the_session),
         cmocka_unit_test(a_handshake_has_a_largest_size),
+        cmocka_unit_test(an_announced_hello_is_counted),
         cmocka_unit_test(a_handshake_is_incomplete_until_its_last_byte),
         cmocka_unit_test(a_record_is_incomplete_at_every_split),
     };
