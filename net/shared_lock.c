@@ -17,17 +17,29 @@ void shared_lock_init(struct shared_lock *l)
     CHECK(pthread_mutexattr_destroy(&attributes) == 0);
 }
 
-bool shared_lock_take(struct shared_lock *l)
+/* error: of the call that has taken the lock. */
+static bool settle(struct shared_lock *l, int error)
 {
-    int error = EBUSY;
-    for (unsigned i = 0; error == EBUSY && i < TRIES; i++) {
-        error = pthread_mutex_trylock(&l->mutex);
-    }
-    if (error == EBUSY) {
-        error = pthread_mutex_lock(&l->mutex);
-    }
     CHECK(error == 0 || (error == EOWNERDEAD && pthread_mutex_consistent(&l->mutex) == 0));
     return error == 0;
+}
+
+bool shared_lock_try(struct shared_lock *l, bool *is_intact)
+{
+    for (unsigned i = 0; i < TRIES; i++) {
+        int error = pthread_mutex_trylock(&l->mutex);
+        if (error != EBUSY) {
+            *is_intact = settle(l, error);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool shared_lock_take(struct shared_lock *l)
+{
+    bool is_intact;
+    return shared_lock_try(l, &is_intact) ? is_intact : settle(l, pthread_mutex_lock(&l->mutex));
 }
 
 void shared_lock_release(struct shared_lock *l)

@@ -39,17 +39,21 @@ struct admission_shared *admission_shared_create(unsigned workers)
     s->slots = shared_memory_create(slots_size(workers));
     shared_lock_init(&s->lock);
     for (unsigned i = 0; i < workers; i++) {
-        admission_shared_forget_worker(s, i);
+        CHECK(admission_shared_forget_worker(s, i));
     }
     return s;
 }
 
-void admission_shared_forget_worker(struct admission_shared *s, unsigned worker)
+bool admission_shared_forget_worker(struct admission_shared *s, unsigned worker)
 {
+    bool is_intact;
     CHECK(worker < s->workers);
-    (void)shared_lock_take(&s->lock);
+    if (!shared_lock_try(&s->lock, &is_intact)) {
+        return false;
+    }
     tally_init_in(&s->at_once[worker], s->slots + (size_t)worker * AT_ONCE_SLOTS, AT_ONCE_SLOTS);
     shared_lock_release(&s->lock);
+    return true;
 }
 
 void admission_shared_destroy(struct admission_shared *s)

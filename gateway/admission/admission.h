@@ -60,8 +60,8 @@ struct admission {
 
 /* Before the first fork. */
 struct admission_shared *admission_shared_create(unsigned workers);
-/* The worker has ended: its requests no longer count against at-once limits. */
-void admission_shared_forget_worker(struct admission_shared *s, unsigned worker);
+/* The worker has ended: its requests no longer count against at-once limits. False: the lock is busy. */
+bool admission_shared_forget_worker(struct admission_shared *s, unsigned worker);
 void admission_shared_destroy(struct admission_shared *s);
 
 void admission_init(struct admission *a, struct admission_shared *shared, unsigned worker);

@@ -27,10 +27,10 @@ struct shared_state *shared_state_create(unsigned workers)
     return s;
 }
 
-void shared_state_forget_worker(struct shared_state *s, unsigned worker)
+bool shared_state_forget_worker(struct shared_state *s, unsigned worker)
 {
-    admission_shared_forget_worker(s->admission, worker);
-    order_requests_forget_worker(s->order_requests, worker);
+    bool done = admission_shared_forget_worker(s->admission, worker);
+    return order_requests_forget_worker(s->order_requests, worker) && done;
 }
 
 void shared_state_destroy(struct shared_state *s)

@@ -4,6 +4,8 @@
 #ifndef GATEWAY_SHARED_STATE_H
 #define GATEWAY_SHARED_STATE_H
 
+#include <stdbool.h>
+
 struct shared_state {
     struct admission_shared *admission;    /* what limits have counted */
     struct client_shared *client;          /* the cluster, and the shown index */
@@ -16,8 +18,8 @@ struct shared_state {
 /* Before the first fork. */
 struct shared_state *shared_state_create(unsigned workers);
 /* Releases what a worker held. The supervisor calls it after the worker has ended, and before it starts the next one
- * with that number. */
-void shared_state_forget_worker(struct shared_state *s, unsigned worker);
+ * with that number. It never waits: false means that a lock is busy, and that it must be called again. */
+bool shared_state_forget_worker(struct shared_state *s, unsigned worker);
 void shared_state_destroy(struct shared_state *s);
 
 #endif

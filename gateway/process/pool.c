@@ -4,7 +4,9 @@
  *
  * Failure modes: a worker ends → it is replaced, after a pause that doubles as long as replacements end early. Its
  * beats stop → it gets no connections, and is later killed. Silence is counted in the supervisor's own ticks, so
- * suspending the whole gateway or its machine kills nobody. The supervisor dies → the kernel kills the workers. */
+ * suspending the whole gateway or its machine kills nobody. The supervisor dies → the kernel kills the workers.
+ *
+ * Refuses: to wait for a lock in shared memory. Its holder may hang, and only the supervisor can end that. */
 #include "gateway/process/pool.h"
 
 #include <errno.h>
@@ -157,7 +159,7 @@ static void retire_worker(struct pool *p, unsigned number, int status)
     struct worker *w = &p->workers[number];
     bool signaled = WIFSIGNALED(status);
     board_retire(p->board, number);
-    shared_state_forget_worker(p->shared, number);
+    w->has_remains = !shared_state_forget_worker(p->shared, number);
     channel_close(&w->channels.commands);
     if (!p->stopping || signaled) {
         log_error("a worker has ended worker=%u pid=%d %s=%d", number, w->pid,
@@ -191,7 +193,9 @@ void pool_update(struct pool *p, bool child_ended)
     for (unsigned i = 0; i < p->count; i++) {
         struct worker *w = &p->workers[i];
         struct board_slot *slot = &p->board->slots[i];
-        if (w->pid == 0 && !p->stopping && clock_monotonic_ms() >= w->restart_ms) {
+        w->has_remains = w->has_remains && !shared_state_forget_worker(p->shared, i);
+        if (w->pid == 0 && !w->has_remains && !p->stopping &&
+            clock_monotonic_ms() >= w->restart_ms) {
             replace_worker(p, i);
         }
         uint64_t beats = slot->report.beats;

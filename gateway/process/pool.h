@@ -14,6 +14,7 @@ struct worker {
     uint64_t connections_sent, commands_sent;
     uint64_t beats;        /* as last seen */
     unsigned silent_ticks; /* since then */
+    bool has_remains;      /* in the shared state, of one that has ended: no replacement yet */
     uint64_t started_ms, restart_ms, pause_ms;
 };
 

@@ -6,8 +6,9 @@
 #define TICK_MS   1024u
 #define TIME_BITS 16
 #define TIME_MASK 0xFFFFu
-/* Each worker reads the clock once in a turn of its loop, so another one's notes can seem to come from the future. */
-#define AHEAD_TICKS 8
+/* Each worker reads the clock once in a turn of its loop, so another one's notes can seem to come from the future.
+ * A turn can take 10 s before the supervisor kills the worker. */
+#define AHEAD_TICKS 12
 
 size_t seen_by_place(struct str user)
 {

@@ -272,10 +272,17 @@ void order_requests_finish_lacking(struct exchange *x, const struct reply *reply
     finish(x, CLIENT_OK, reply, lacking);
 }
 
-void order_requests_forget_worker(struct order_requests *o, unsigned worker)
+bool order_requests_forget_worker(struct order_requests *o, unsigned worker)
 {
+    struct table *t = o->table;
+    bool is_intact;
     CHECK(worker < o->workers);
-    struct table *t = lock(o);
+    if (!shared_lock_try(&t->lock, &is_intact)) {
+        return false;
+    }
+    if (!is_intact) {
+        repair(o);
+    }
     for (size_t i = 0; i < slots_touched(t); i++) {
         struct order_request_slot *s = &t->ring[i];
         if (attempts_of(o, s)[worker] > 0) {
@@ -287,6 +294,7 @@ void order_requests_forget_worker(struct order_requests *o, unsigned worker)
         }
     }
     unlock(t);
+    return true;
 }
 
 /* ---- who asks ---- */

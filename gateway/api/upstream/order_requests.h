@@ -36,8 +36,8 @@ struct order_request {
 
 /* Before the first fork. */
 struct order_requests *order_requests_create(unsigned workers);
-/* The worker has ended, and nobody will learn the outcome of its attempts. */
-void order_requests_forget_worker(struct order_requests *o, unsigned worker);
+/* The worker has ended, and nobody will learn the outcome of its attempts. False: the lock is busy. */
+bool order_requests_forget_worker(struct order_requests *o, unsigned worker);
 void order_requests_destroy(struct order_requests *o);
 
 enum order_tracking {

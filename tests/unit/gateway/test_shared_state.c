@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -153,7 +154,7 @@ static void test_racing_workers_get_one_burst(void **state)
         assert_int_equal(status, 0);
     }
     assert_int_equal(granted[0] + granted[1] + granted[2], 100000);
-    shared_state_forget_worker(shared, 0);
+    assert_true(shared_state_forget_worker(shared, 0));
     set_limit("user orders 1/s burst 100000");
     assert_false(visit(0, 7));
     shared_memory_destroy(granted, WORKERS * sizeof *granted);
@@ -177,7 +178,7 @@ static void test_at_once_of_a_dead_worker(void **state)
     for (unsigned i = 0; i < KILLS; i++) {
         kill_during(hold_places, 1 + i * 10);
         (void)visit(2, 0); /* whatever it has left, nobody hangs */
-        shared_state_forget_worker(shared, 1);
+        assert_true(shared_state_forget_worker(shared, 1));
         struct admission_ticket second;
         assert_true(enter(2, &second, 0));
         assert_false(visit(0, 0) || visit(1, 0));
@@ -228,7 +229,7 @@ static void test_a_note_from_a_clock_that_is_ahead(void **state)
 {
     (void)state;
     struct seen_by *s = &shared->sales_shown->seen_by;
-    seen_by_note(s, STR_LITERAL("alice"), 50, NOON_MS + 2000);
+    seen_by_note(s, STR_LITERAL("alice"), 50, NOON_MS + 10000);
     seen_by_note(s, STR_LITERAL("alice"), 40, NOON_MS);
     assert_int_equal(seen_by_index(s, STR_LITERAL("alice"), NOON_MS), 50);
 }
@@ -306,7 +307,7 @@ static void test_attempts_in_two_workers(void **state)
     assert_int_equal(track(0, "k", "one"), ORDER_TRACKED);
     assert_int_equal(track(1, "k", "two"), ORDER_KEY_HAS_OTHER);
     assert_int_equal(track(1, "k", "one"), ORDER_TRACKED);
-    shared_state_forget_worker(shared, 1);
+    assert_true(shared_state_forget_worker(shared, 1));
     assert_int_equal(state_of("k", &r), ORDER_REQUEST_PENDING);
     order_requests_finish(&workers[0].exchange, CLIENT_NO_LEADER, NULL);
     assert_int_equal(state_of("k", &r),
@@ -335,7 +336,7 @@ static void test_order_requests_of_a_dead_worker(void **state)
     char key[16];
     for (unsigned i = 0; i < KILLS; i++) {
         kill_during(place_orders, 20000); /* more than the ring holds */
-        shared_state_forget_worker(shared, 1);
+        assert_true(shared_state_forget_worker(shared, 1));
         unsigned known = 0;
         for (unsigned n = 0; n < 20000; n++) {
             snprintf(key, sizeof key, "k%u", n);
@@ -345,6 +346,54 @@ static void test_order_requests_of_a_dead_worker(void **state)
                         (found == ORDER_REQUEST_ANSWERED && r.reply.index == r.reply.token));
         }
         assert_in_range(known, ORDER_REQUESTS_MAX - 1, ORDER_REQUESTS_MAX);
+    }
+}
+
+/* ---- a worker that hangs ---- */
+
+static void stop_cb(int number)
+{
+    (void)number;
+    raise(SIGSTOP);
+}
+
+/* Each of these reads `trap` for the first time while it holds a lock. */
+static void hang_in_limits(void *trap)
+{
+    workers[1].gateway.admission.at_once = trap;
+    (void)visit(1, 7);
+}
+
+static void hang_in_order_requests(void *trap)
+{
+    workers[1].gateway.http.loop = trap;
+    (void)track(1, "other", "");
+}
+
+static void test_the_supervisor_waits_for_no_lock(void **state)
+{
+    (void)state;
+    void (*const hangs[])(void *) = {hang_in_limits, hang_in_order_requests};
+    struct order_request r;
+    int status;
+    set_limit("user orders at-once 2");
+    for (size_t i = 0; i < ARRAY_COUNT(hangs); i++) {
+        assert_int_equal(track(0, "k", ""), ORDER_TRACKED);
+        pid_t pid = fork();
+        assert_true(pid >= 0);
+        if (pid == 0) {
+            prctl(PR_SET_PDEATHSIG, SIGKILL);
+            signal(SIGSEGV, stop_cb);
+            hangs[i](mmap(NULL, sizeof loop, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+            _exit(1);
+        }
+        assert_int_equal(waitpid(pid, &status, WUNTRACED), pid);
+        assert_true(WIFSTOPPED(status));
+        assert_false(shared_state_forget_worker(shared, 0));
+        kill(pid, SIGKILL);
+        assert_int_equal(waitpid(pid, &status, 0), pid);
+        assert_true(shared_state_forget_worker(shared, 0));
+        assert_int_equal(state_of("k", &r), ORDER_REQUEST_UNKNOWN);
     }
 }
 
@@ -361,6 +410,7 @@ int main(void)
         TEST(test_a_copy_is_whole_or_absent),
         TEST(test_attempts_in_two_workers),
         TEST(test_order_requests_of_a_dead_worker),
+        TEST(test_the_supervisor_waits_for_no_lock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
