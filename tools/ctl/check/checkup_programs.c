@@ -106,17 +106,53 @@ static json_t *read_values(char *out)
     return values;
 }
 
-/* The first line without the program's name, which stands elsewhere: "holdfastd: …", or as it is logged, "TIME error
+/* The first line without the program's name, which stands elsewhere: "holdfastd: …", or as it is logged, "TIME LEVEL
  * holdfastd: …". */
 static char *first_line(char *error, const char *program)
 {
     error[strcspn(error, "\n")] = '\0';
-    char *logged = isdigit((unsigned char)error[0]) ? strstr(error, " error ") : NULL;
-    char *message = logged != NULL ? strstr(logged, ": ") : NULL;
+    char *message = isdigit((unsigned char)error[0]) ? strstr(error, ": ") : NULL;
     size_t len = strlen(program);
     return message != NULL                                          ? message + 2
            : strncmp(error, program, len) == 0 && error[len] == ':' ? error + len + 2
                                                                     : error;
+}
+
+/* Whether a line is the option parser's note about a '#' in an unquoted value. */
+static bool is_note(const char *line)
+{
+    return strstr(line, ": note: ") != NULL;
+}
+
+static bool is_logged_as(const char *line, const char *level)
+{
+    const char *space = isdigit((unsigned char)line[0]) ? strchr(line, ' ') : NULL;
+    return space != NULL && strncmp(space + 1, level, strlen(level)) == 0;
+}
+
+/* Returns why a program refused its file. Notes and warnings can precede the reason. */
+static const char *find_reason(char *errors, const char *program)
+{
+    for (char *line; (line = strsep(&errors, "\n")) != NULL;) {
+        if (line[0] != '\0' && !is_note(line) && !is_logged_as(line, "warn") &&
+            !is_logged_as(line, "info")) {
+            return first_line(line, program);
+        }
+    }
+    return "it cannot be run";
+}
+
+/* Reports each note and warning of a program that accepted its file. */
+static void report_warnings(struct checkup *c, char *errors, const char *program)
+{
+    for (char *line; (line = strsep(&errors, "\n")) != NULL;) {
+        if (line[0] != '\0' && !is_logged_as(line, "info")) {
+            const char *cure = is_note(line) ? "write what is meant in quotes"
+                                             : "correct it, unless it is intended";
+            checkup_tell(c, VERDICT_WARNING, SUBJECT, cure, "%s: %s", program,
+                         first_line(line, program));
+        }
+    }
 }
 
 /* Removes the line of the log whose message begins like this, and copies that message; it is empty if there is none. */
@@ -174,7 +210,7 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
     if (a.status != 0 && too_few_rights) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
                      "%s could not be examined by this user: %s", file,
-                     first_line(a.error, p->name));
+                     find_reason(a.error, p->name));
         free(kept);
         return true;
     }
@@ -182,14 +218,11 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
         snprintf(cure, sizeof cure, "correct it, then %s --config %s --check-config", p->name,
                  shell_word(file));
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s refuses %s: %s", p->name, file,
-                     a.error[0] != '\0' ? first_line(a.error, p->name) : "it cannot be run");
+                     find_reason(a.error, p->name));
         free(kept);
         return true;
     }
-    if (a.error[0] != '\0') {
-        checkup_tell(c, VERDICT_WARNING, SUBJECT, "write what is meant in quotes", "%s: %s",
-                     p->name, first_line(a.error, p->name));
-    }
+    report_warnings(c, a.error, p->name);
     checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s accepts %s", p->name, file);
     report_certificate(c, loaded, expiring);
     if (c->programs_count < CHECKUP_PROGRAMS_MAX) {
