@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/config/secret_file.h"
 #include "base/log.h"
 #include "gateway/tls/certificate.h"
 #include "gateway/tls/tickets.h"
@@ -135,6 +136,10 @@ static bool load(struct tls_server *t, const struct versions *versions,
     char expires[CLOCK_RFC3339_SIZE];
     clock_format_rfc3339(info->expires_ms, expires);
     log_info("loaded the TLS certificate name=%s expires=%s", info->name, expires);
+    secret_file_warn(t->paths[1], SECRET_FILE);
+    if (strcmp(t->paths[0], t->paths[1]) != 0) {
+        secret_file_warn(t->paths[0], TRUST_FILE);
+    }
     warn_of_expiry(t, clock_monotonic_ms());
     return true;
 }

@@ -177,5 +177,18 @@ def test_check_reports_the_certificate(stage):
     assert ports.count("is free") == 3 and "for listen-redirect of holdfast-gateway, is held by holdfastd" in ports, ports
 
 
+def test_check_separates_warnings_from_errors(stage):
+    chain, key = issue(stage, "readable", 90, 60)
+    os.chmod(key, 0o644)
+    more = "user-token-issuer = Shop #1"
+    found = check(stage, chain, key, more)["configuration"].splitlines()
+    assert [line.split()[0] for line in found] == ["warning", "warning", "ok"], found
+    assert "'#1'" in found[0] and found[1].startswith(f"warning holdfast-gateway: {key}: every user"), found
+    pathlib.Path(stage.path("payment.secret")).chmod(0o644)  # Its warning precedes the error.
+    found = check(stage, chain, stage.path("tls.key"), more)["configuration"]
+    pathlib.Path(stage.path("payment.secret")).chmod(0o600)
+    assert found.startswith("wrong") and "does not belong" in found, found
+
+
 if __name__ == "__main__":
     sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), lambda stage: None, https=True)))
