@@ -36,6 +36,8 @@ void usage_look(struct usage *u, unsigned phase)
         }
         /* One that was started again has used all of it since. */
         uint64_t before_ns = u->known[i].start == start ? u->known[i].seen_ns : 0;
+        /* A worker that ends while the times are read is missing from this reading only. */
+        now_ns = now_ns > before_ns ? now_ns : before_ns;
         u->known[i].used_ns[phase] += first ? 0 : now_ns - before_ns;
         u->known[i].start = start;
         u->known[i].seen_ns = now_ns;

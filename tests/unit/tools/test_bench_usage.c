@@ -78,12 +78,13 @@ static void check_case(const struct usage_case *c, struct target *t, const char 
     struct usage u = {.state_path = state_path, .gateways = &g};
     uint64_t used_ns[USAGE_KINDS] = {0};
     assert_int_equal(gateways_open(&g, t, &urls, 2), 0);
+    uint64_t began_ns = process_own_cpu_ns();
     usage_look(&u, 0);
     uint64_t before_ns = process_own_cpu_ns();
     while (process_own_cpu_ns() - before_ns < WORK_NS) {
     }
     usage_look(&u, 1);
-    uint64_t worked_ns = process_own_cpu_ns() - before_ns;
+    uint64_t worked_ns = process_own_cpu_ns() - began_ns;
     usage_sum(&u, 1, 1, used_ns);
     assert_int_equal(usage_knows_gateways(&u), c->known);
     assert_in_range(used_ns[USAGE_GATEWAYS], c->used_ns - (c->used_ns != 0 ? TICK_NS : 0),
@@ -126,8 +127,32 @@ static void test_gateways_in_use(void **state)
     unlink(path);
 }
 
+/* A gateway's workers are its children, and their time counts while they run and after they end. */
+static void test_children_count(void **state)
+{
+    (void)state;
+    uint64_t start = start_of(getpid()), before_ns, running_ns = 0, ended_ns = 0;
+    assert_true(process_is(getpid(), start, &before_ns));
+    pid_t child = fork();
+    assert_true(child >= 0);
+    if (child == 0) {
+        while (process_own_cpu_ns() < WORK_NS) {
+        }
+        raise(SIGSTOP);
+        _exit(0);
+    }
+    waitpid(child, NULL, WUNTRACED);
+    bool found = process_is(getpid(), start, &running_ns);
+    kill(child, SIGKILL);
+    waitpid(child, NULL, 0);
+    assert_true(found && process_is(getpid(), start, &ended_ns));
+    assert_true(running_ns >= before_ns + WORK_NS - TICK_NS);
+    assert_true(ended_ns >= before_ns + WORK_NS - TICK_NS);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_gateways_in_use)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_gateways_in_use),
+                                       cmocka_unit_test(test_children_count)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
