@@ -2,10 +2,12 @@
 #include "net/shared_lock.h"
 
 #include <errno.h>
+#include <time.h>
 
 #include "base/check.h"
 
-#define TRIES 100 /* a holder on another core is done sooner than this process could sleep */
+#define TRIES    100 /* a holder on another core is done sooner than this process could sleep */
+#define SLEEP_NS 50000000
 
 void shared_lock_init(struct shared_lock *l)
 {
@@ -36,10 +38,23 @@ bool shared_lock_try(struct shared_lock *l, bool *is_intact)
     return false;
 }
 
+/* A release wakes one waiter. If that one is stopped before it runs, nobody wakes the others, so they sleep
+ * only for a while. */
 bool shared_lock_take(struct shared_lock *l)
 {
     bool is_intact;
-    return shared_lock_try(l, &is_intact) ? is_intact : settle(l, pthread_mutex_lock(&l->mutex));
+    while (!shared_lock_try(l, &is_intact)) {
+        struct timespec until;
+        CHECK(clock_gettime(CLOCK_REALTIME, &until) == 0);
+        until.tv_nsec += SLEEP_NS;
+        until.tv_sec += until.tv_nsec / 1000000000;
+        until.tv_nsec %= 1000000000;
+        int error = pthread_mutex_timedlock(&l->mutex, &until);
+        if (error != ETIMEDOUT) {
+            return settle(l, error);
+        }
+    }
+    return is_intact;
 }
 
 void shared_lock_release(struct shared_lock *l)

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "gateway/admission/shared_memory.h"
 #include "gateway/api/sales/sale_copies.h"
 #include "gateway/api/upstream/order_requests.h"
@@ -107,6 +109,52 @@ static void test_the_lock_of_a_dead_process(void **state)
     shared_lock_release(&shared->client->lock);
     assert_true(shared_lock_take(&shared->client->lock));
     shared_lock_release(&shared->client->lock);
+}
+
+/* Returns when the new process sleeps on the lock. When it is woken, it does not take the CPU from this one. */
+static pid_t start_waiter(struct shared_lock *l)
+{
+    char path[64], line[1024];
+    pid_t pid = fork();
+    assert_true(pid >= 0);
+    if (pid == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
+        (void)shared_lock_take(l);
+        shared_lock_release(l);
+        _exit(0);
+    }
+    snprintf(path, sizeof path, "/proc/%d/stat", pid);
+    do {
+        usleep(1000);
+        assert_int_equal(file_read_line(path, line, sizeof line), 0);
+    } while (strstr(line, ") S ") == NULL);
+    return pid;
+}
+
+/* The release wakes only the first waiter. It is stopped before it can pass that on. */
+static void test_a_waiter_stops_after_it_was_woken(void **state)
+{
+    (void)state;
+    struct shared_lock *l = &shared->client->lock;
+    cpu_set_t all, one;
+    int status;
+    CPU_ZERO(&one);
+    CPU_SET((size_t)sched_getcpu(), &one);
+    assert_int_equal(sched_getaffinity(0, sizeof all, &all), 0);
+    assert_int_equal(sched_setaffinity(0, sizeof one, &one), 0);
+    (void)shared_lock_take(l);
+    pid_t first = start_waiter(l), second = start_waiter(l);
+    shared_lock_release(l);
+    (void)shared_lock_take(l);
+    kill(first, SIGSTOP);
+    assert_int_equal(waitpid(first, &status, WUNTRACED), first);
+    bool has_ended = !WIFSTOPPED(status); /* it was faster after all */
+    shared_lock_release(l);
+    assert_int_equal(waitpid(second, &status, 0), second);
+    assert_int_equal(status, 0);
+    assert_true(has_ended || (kill(first, SIGKILL) == 0 && waitpid(first, NULL, 0) == first));
+    assert_int_equal(sched_setaffinity(0, sizeof all, &all), 0);
 }
 
 /* ---- limits ---- */
@@ -403,6 +451,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_the_lock_of_a_dead_process),
+        TEST(test_a_waiter_stops_after_it_was_woken),
         TEST(test_racing_workers_get_one_burst),
         TEST(test_at_once_of_a_dead_worker),
         TEST(test_the_shown_index_belongs_to_a_cluster),
