@@ -9,6 +9,10 @@
 
 #define FILES_OF_OWN 64 /* nodes, listeners, the loop's */
 
+/* A TLS handshake holds memory for a round trip. This is enough for those that one core can start in a
+ * quarter of a second. */
+#define BUFFERS_DEFAULT_MIN (32u << 20)
+
 static uint64_t connections_per_process_max = UINT64_MAX; /* by the limit of open files */
 
 unsigned shares_count_workers(void)
@@ -31,11 +35,13 @@ uint64_t shares_divide(uint64_t total, uint64_t least, unsigned worker, unsigned
 struct share shares_get(unsigned worker, unsigned workers)
 {
     uint64_t connections = shares_divide(given.http.connections_max, 1, worker, workers);
+    bool is_default = !option_is_given(&gateway_options, &given.http.buffers_max);
+    uint64_t buffers_least = is_default ? BUFFERS_DEFAULT_MIN : BUFFERS_SIZE_MIN;
     return (struct share){
         .connections =
             connections < connections_per_process_max ? connections : connections_per_process_max,
         .requests = shares_divide(given.requests_max, 1, worker, workers),
-        .buffers_size = shares_divide(given.http.buffers_max, BUFFERS_SIZE_MIN, worker, workers),
+        .buffers_size = shares_divide(given.http.buffers_max, buffers_least, worker, workers),
         .commands = shares_divide(given.queue_max, 1, worker, workers),
     };
 }

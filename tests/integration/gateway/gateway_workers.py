@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import signal
 import socket
 import ssl
@@ -182,8 +183,8 @@ def test_a_worker_is_killed_under_load(stage):
         buyer.result()
     stored = {order["order_id"] for order in stage.items("/v1/orders?sale_id=load")}
     assert len(set(placed)) == len(placed) and set(placed) <= stored and len(stored) <= len(placed) + len(buyers)
-    after = metrics(stage)
-    assert after["holdfast_worker_replacements_total"] == 2 and after['holdfast_orders_total{result="OK"}'] >= len(placed)
+    assert wait_until(lambda: metrics(stage)["holdfast_worker_replacements_total"] == 2)
+    assert metrics(stage)['holdfast_orders_total{result="OK"}'] >= len(placed)
 
 
 def test_connections_wait_for_a_replacement(stage):
@@ -552,6 +553,22 @@ def test_limits_too_small_to_divide(stage):
     start(stage, "--connections-max", "2", "--buffers-max", "16MiB", workers=3)
     stage.gateway.wait_for("connections-max is too small to be divided among 3 workers: the limit in force is 3")
     stage.gateway.wait_for(f"buffers-max is too small .* {3 * 8 << 20}")
+
+
+def test_buffers_are_a_total_whose_default_grows(stage):
+    """Three workers get 96 MiB by default. 1,500 incomplete handshakes count as 70 MiB."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    evicted = 'holdfast_http_connections_closed_total{reason="buffers"}'
+    for options, fits in ((), True), (("--buffers-max", "64MiB"), False):
+        start(stage, "--head-timeout", "10m", *options, workers=3)
+        with contextlib.ExitStack() as stack:
+            for _ in range(1500):
+                stack.enter_context(socket.create_connection(("127.0.0.1", stage.ports["public"]))).sendall(b"\x16")
+            if fits:
+                assert wait_until(lambda: metrics(stage)["holdfast_http_buffered_bytes"] >= 1500 * 48 << 10)
+                assert metrics(stage)[evicted] == 0
+            else:
+                assert wait_until(lambda: metrics(stage)[evicted] > 0)
 
 
 def prepare(stage):
