@@ -206,7 +206,7 @@ static void judge_payload(struct sim_session *x, uint64_t sequence, const char *
         sim_violation(x->db->sim, "the persister writes an event %" PRIu64 " that never was",
                       sequence);
     }
-    snprintf(wanted[0], sizeof wanted[0], "\"sequence\":%" PRIu64 "}", sequence);
+    snprintf(wanted[0], sizeof wanted[0], "\"sequence\":%" PRIu64 ",", sequence);
     snprintf(wanted[1], sizeof wanted[1], "\"log_index\":%" PRIu64 ",", e->outbox.index);
     if (e->status[0] != '\0') {
         snprintf(wanted[2], sizeof wanted[2], "\"status\":\"%s\",\"version\":%" PRIu64 ",",
