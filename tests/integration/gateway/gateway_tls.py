@@ -3,6 +3,8 @@
     gateway_tls.py GATEWAY NODE [NAME …]        only the tests with these names
 """
 import concurrent.futures
+import contextlib
+import fcntl
 import pathlib
 import random
 import re
@@ -11,11 +13,12 @@ import socket
 import ssl
 import struct
 import sys
+import termios
 
 import harness  # noqa: F401
 import gateway_harness
 from gateway_harness import Wire
-from processes import PATIENCE_S, wait_until
+from processes import PATIENCE_S, is_stopped, wait_until
 
 SO_TIMESTAMPNS = 35
 LIVE = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"
@@ -84,6 +87,21 @@ def context_for(stage, version):
     context = stage.authority.client_context()
     context.minimum_version = context.maximum_version = version
     return context
+
+
+@contextlib.contextmanager
+def stopped(stage):
+    stage.gateway.child.send_signal(signal.SIGSTOP)
+    try:
+        assert wait_until(lambda: is_stopped(stage.gateway.child.pid))
+        yield
+    finally:
+        stage.gateway.child.send_signal(signal.SIGCONT)
+
+
+def is_delivered(wire):
+    """Whether the gateway's kernel has acknowledged everything."""
+    return fcntl.ioctl(wire.socket, termios.TIOCOUTQ, bytes(4)) == bytes(4)
 
 
 def prepare(stage):
@@ -164,10 +182,9 @@ def test_request_and_end_arrive_with_the_handshake(stage):
                 client.session.unwrap()
             except ssl.SSLWantReadError:
                 data += client.outgoing.read()
-        stage.gateway.child.send_signal(signal.SIGSTOP)
-        client.send(data)
-        client.end()
-        stage.gateway.child.send_signal(signal.SIGCONT)
+        with stopped(stage):
+            client.send(data)
+            client.end()
         assert client.read().status == 200
 
 
@@ -313,14 +330,13 @@ def test_handshakes_wait_behind_requests_and_take_turns(stage):
     flood = [Wire(stage.ports["public"], "127.0.0.2") for _ in range(600)]
     assert wait_until(lambda: metric(stage, "holdfast_http_connections") >= 603)
     hello = Client(stage).hello()
-    stage.gateway.child.send_signal(signal.SIGSTOP)
-    for wire in flood:
-        wire.send(hello)
-    newcomer.send(newcomer.hello())
-    established.send(scrape)
     for wire in newcomer, flood[300]:
         wire.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
-    stage.gateway.child.send_signal(signal.SIGCONT)
+    with stopped(stage):
+        for wires, data in (flood, hello), ([newcomer], newcomer.hello()), ([established], scrape):
+            for wire in wires:
+                wire.send(data)
+            assert wait_until(lambda: all(map(is_delivered, wires)))
     waiting = re.search(rb"^holdfast_tls_handshakes_waiting (\d+)", established.read().body, re.M)
     assert int(waiting[1]) >= 600
     assert arrival(newcomer) < arrival(flood[300])
