@@ -14,7 +14,7 @@ import sys
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[3] / "tools" / name) for name in ("chaos", "local")]
 from gateway_harness import Stage  # noqa: E402
-from processes import PATIENCE_S, Process, free_port, wait_until  # noqa: E402
+from processes import PATIENCE_S, Process, free_port, is_stopped, wait_until  # noqa: E402
 
 LIMITS = ["--limit", "user GET /v1/orders 1/h burst 6", "--limit", "key waits at-once 1"]
 WITH_FAKE_NODE = {"reads_do_not_go_back", "a_refusal_is_noted_once"}  # it cuts its follower off, and prints notes
@@ -139,6 +139,7 @@ def test_at_once_until_the_worker_dies(stage, a, b):
 def test_asynchronous_orders(stage, a, b):
     stage.put_sale("guarded", ["A"], token_claims=[{"name": "human"}])
     stage.node.child.send_signal(signal.SIGSTOP)
+    assert wait_until(lambda: is_stopped(stage.node.child.pid))
     try:
         assert a.order("ann", "one", ASYNC).status == a.order("ann", "two", ASYNC, sale="guarded").status == 202
         assert b.call("GET", "/v1/order-requests/one", who="user:ann").json.get("state") == "pending"
@@ -154,6 +155,7 @@ def test_asynchronous_orders(stage, a, b):
 
 def test_an_asynchronous_order_of_a_dead_worker(stage, a, b):
     stage.node.child.send_signal(signal.SIGSTOP)
+    assert wait_until(lambda: is_stopped(stage.node.child.pid))
     try:
         assert a.order("ann", "one", ASYNC).status == 202
         assert b.call("GET", "/v1/order-requests/one", who="user:ann").json.get("state") == "pending"
