@@ -535,6 +535,7 @@ def test_queue_max_and_requests_max_are_totals(stage):
                 break
             wires[1] = stage.connect("public")
         os.kill(stage.node.pid, signal.SIGSTOP)
+        assert wait_until(lambda: is_stopped(stage.node.pid))
         try:
             for number in range(40):
                 order = json.dumps({"sale_id": "open", "user_id": f"u{number}", "lines": [{"sku": "A", "quantity": 1}]})
