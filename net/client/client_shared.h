@@ -16,8 +16,8 @@ struct client;
 struct client_shared {
     /* The shown index, and in the low 16 bits the number of the cluster that it belongs to; 0: there is none yet. */
     _Alignas(64) _Atomic uint64_t shown;
-    _Alignas(64) uint8_t cluster_ids[CLIENT_SHARED_IDS][CLUSTER_ID_SIZE]; /* by that number */
     struct shared_lock lock; /* to change the cluster */
+    _Alignas(64) uint8_t cluster_ids[CLIENT_SHARED_IDS][CLUSTER_ID_SIZE]; /* by that number */
 };
 
 /* Right after client_create. */

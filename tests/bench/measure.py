@@ -99,8 +99,8 @@ class Cluster:
         return subprocess.run(list(map(str, command)), stdout=subprocess.PIPE, text=True, timeout=60, check=False).stdout
 
     def placed(self, sale):
-        """The number of orders that the cluster has for a sale."""
-        request = urllib.request.Request(f"{self.state['addresses']['admin_url']}/v1/sales/{sale}",
+        """The number of orders that the cluster has for a sale. They may have come through another gateway."""
+        request = urllib.request.Request(f"{self.state['addresses']['admin_url']}/v1/sales/{sale}?consistency=strong",
                                          headers={"Authorization": "Bearer " + self.secret("admin_key_file")})
         with urllib.request.urlopen(request, timeout=20) as answer:
             return json.load(answer)["orders_placed"]
