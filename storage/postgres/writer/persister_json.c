@@ -51,7 +51,7 @@ static char *put_time(char *at, int64_t ms)
     static _Thread_local struct {
         int64_t second; /* + 1: 0 is free */
         char text[CLOCK_RFC3339_SIZE];
-    } memory[64];
+    } memory[61]; /* a prime, so that a time and its pay_by do not evict each other */
     int64_t second = ms < 0 ? 0 : ms / 1000;
     int64_t rest = ms < 0 ? 0 : ms % 1000;
     size_t slot = (size_t)second % ARRAY_COUNT(memory);
