@@ -5,6 +5,7 @@ decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
   golden_paths += meson.current_source_dir() / name
   unpacked = custom_target('decisions-' + name, input: name / 'decisions.xz', output: 'decisions-' + name,
+    build_by_default: true, # Meson 1.7 no longer builds a test's arguments with the default target.
     command: [find_program('python3'), '-c',
       'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())', '@INPUT@', '@OUTPUT@'])
   test('golden-decisions-' + name, decisions, args: unpacked, suite: 'unit')
