@@ -164,7 +164,7 @@ def details(results: Results) -> str:
 
 def conditions(results: Results) -> str:
     c = results["conditions"]
-    return (f"The figures are medians of the rounds, with their range in parentheses. This run had {c['rounds']} on "
+    return (f"The figures are medians of the rounds, with their range in parentheses. This run had {c['rounds']} rounds on "
             f"{c['cores']} cores. "
             f"A turn lasts {c['seconds']} s, or {2 * c['seconds']} s for orders with PostgreSQL. Orders and refusals come over "
             f"{c['connections']} connections. Steady orders come at {c['steady_orders']:,} per second in an open loop, and new "
