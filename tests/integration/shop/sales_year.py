@@ -85,7 +85,10 @@ def play(year):
 
     # Half a day later there are units left: the sale goes on for an hour.
     year.go_to(0.5, 20)
-    assert [year.state(o) for o in year.orders[17:]] == ["pending_payment", "expired", "expired"]
+    # A node serves reads before it has agreed on the time, and orders expire only with the first batch after that.
+    year.cluster.wait("the unpaid orders expire", lambda: year.state(year.orders[19]) == "expired", 90)
+    states = [year.state(o) for o in year.orders[17:]]
+    assert states == ["pending_payment", "expired", "expired"], states
     assert year.pay(year.orders[17], "evt-17", 2) == "paid"
     again = closes + datetime.timedelta(days=0.5, hours=1)
     year.stage.expect(200, "PATCH", "/v1/sales/rush", {"closes_at": again.isoformat(timespec="milliseconds")},
