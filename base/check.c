@@ -20,7 +20,11 @@ static bool exits_for_memory(void)
 static void abort_cb(int number)
 {
     if (exits_for_memory()) {
-        (void)!write(STDERR_FILENO, exit_message, strlen(exit_message));
+        if (log_get_format() == LOG_FORMAT_JSON) {
+            log_print(LOG_LEVEL_ERROR, "%s", exit_message);
+        } else {
+            (void)!write(STDERR_FILENO, exit_message, strlen(exit_message));
+        }
         _exit(EXIT_FAILURE);
     }
     (void)raise(number); /* SA_RESETHAND: now it ends the process */
@@ -36,9 +40,7 @@ void check_exit_without_memory(const char *program)
 _Noreturn void check_failed(const char *file, int line, const char *expression)
 {
     if (!exits_for_memory()) {
-        fprintf(stderr, "%s%s:%d: check failed: %s\n", log_priority(LOG_LEVEL_ERROR), file, line,
-                expression);
-        fflush(stderr);
+        log_print(LOG_LEVEL_ERROR, "%s:%d: check failed: %s\n", file, line, expression);
     }
     abort();
 }

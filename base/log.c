@@ -1,5 +1,6 @@
 #include "base/log.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,11 +11,13 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/str.h"
 
 #define LINE_SIZE_MAX 2048 /* a longer message is cut */
 
 static const char *log_name = "holdfast";
 static _Atomic enum log_level log_level_max = LOG_LEVEL_INFO; /* other threads log, too */
+static _Atomic enum log_format log_format_now = LOG_FORMAT_TEXT;
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
 
 /* ---- the journal ---- */
@@ -46,6 +49,84 @@ const char *log_priority(enum log_level level)
     return known == 2 ? priorities[level] : "";
 }
 
+/* ---- JSON ---- */
+
+#define JSON_END "\"}\n"
+
+struct json_line {
+    char data[PIPE_BUF]; /* so that the lines of processes that share a pipe do not mix */
+    size_t len;
+};
+
+/* Appends all of the bytes, or none if there would be no room left for JSON_END. */
+static bool json_append(struct json_line *line, const char *bytes, size_t size)
+{
+    if (line->len + size > sizeof line->data - strlen(JSON_END)) {
+        return false;
+    }
+    memcpy(line->data + line->len, bytes, size);
+    line->len += size;
+    return true;
+}
+
+/* The size of the UTF-8 character that text begins with, and its code point; 0: it is none. */
+static uint32_t read_character(const char *text, uint32_t *code)
+{
+    unsigned char first = (unsigned char)text[0];
+    uint32_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
+    if (strnlen(text, size) < size || !str_is_utf8((struct str){.ptr = text, .len = size})) {
+        return 0;
+    }
+    *code = size == 1 ? first : first & (0x7Fu >> size);
+    for (uint32_t i = 1; i < size; i++) {
+        *code = *code << 6 | ((unsigned char)text[i] & 0x3Fu);
+    }
+    return size;
+}
+
+/* Appends as many whole characters as fit. A byte that is not UTF-8 becomes U+FFFD. Escapes all that a terminal acts
+ * on or that a reader may take for a line end. */
+static void json_append_escaped(struct json_line *line, const char *text)
+{
+    for (bool fits = true; fits && *text != '\0';) {
+        uint32_t code = 0xFFFD, size = read_character(text, &code);
+        char escape[16];
+        if (code == '"' || code == '\\' || code == '\n') {
+            fits = json_append(line, code == '"' ? "\\\"" : code == '\\' ? "\\\\" : "\\n", 2);
+        } else if (size == 0 || code < 0x20 || (code >= 0x7F && code <= 0x9F) || code == 0x2028 ||
+                   code == 0x2029) {
+            fits =
+                json_append(line, escape, (size_t)snprintf(escape, sizeof escape, "\\u%04x", code));
+        } else {
+            fits = json_append(line, text, size);
+        }
+        text += size > 0 ? size : 1;
+    }
+}
+
+static void write_bytes(const char *bytes, size_t size)
+{
+    ssize_t written = write(STDERR_FILENO, bytes, size);
+    (void)written; /* nowhere to report that the log itself cannot be written */
+}
+
+static void write_json(const char *when, const char *program, enum log_level level,
+                       const char *message)
+{
+    static const char between[] = "\",\"message\":\"";
+    struct json_line line;
+    char name[64];
+    snprintf(name, sizeof name, "%s", program);
+    line.len = (size_t)snprintf(line.data, sizeof line.data,
+                                "%s{\"time\":\"%s\",\"level\":\"%s\",\"program\":\"",
+                                log_priority(level), when, level_names[level]);
+    json_append_escaped(&line, name);
+    (void)json_append(&line, between, strlen(between));
+    json_append_escaped(&line, message);
+    memcpy(line.data + line.len, JSON_END, strlen(JSON_END));
+    write_bytes(line.data, line.len + strlen(JSON_END));
+}
+
 /* ---- lines ---- */
 
 void log_init(const char *name, enum log_level level)
@@ -58,6 +139,26 @@ void log_init(const char *name, enum log_level level)
 void log_set_level(enum log_level level)
 {
     log_level_max = level;
+}
+
+void log_set_format(enum log_format format)
+{
+    log_format_now = format;
+}
+
+enum log_format log_get_format(void)
+{
+    return log_format_now;
+}
+
+bool log_parse_format(const char *text, enum log_format *format)
+{
+    bool is_json = strcmp(text, "json") == 0;
+    if (!is_json && strcmp(text, "text") != 0) {
+        return false;
+    }
+    *format = is_json ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
+    return true;
 }
 
 static log_sink_cb log_sink;
@@ -80,36 +181,60 @@ void log_set_sink(log_sink_cb sink, void *ctx)
     log_sink_ctx = ctx;
 }
 
+void log_write_as(const char *program, enum log_level level, const char *message)
+{
+    char when[CLOCK_RFC3339_SIZE], line[LINE_SIZE_MAX];
+    clock_format_rfc3339(clock_wall_ms(), when);
+    if (log_format_now == LOG_FORMAT_JSON) {
+        write_json(when, program, level, message);
+        return;
+    }
+    int n = snprintf(line, sizeof line - 1, "%s%s %s %s: %s", log_priority(level), when,
+                     level_names[level], program, message);
+    CHECK(n > 0);
+    size_t len = strlen(line);
+    line[len++] = '\n';
+    write_bytes(line, len);
+}
+
 void log_write(enum log_level level, const char *format, ...)
 {
     if (level > log_level_max) {
         return;
     }
-    char line[LINE_SIZE_MAX];
-    if (log_sink != NULL) {
-        va_list message;
-        va_start(message, format);
-        vsnprintf(line, sizeof line, format, message);
-        va_end(message);
-        log_sink(log_sink_ctx, level, line);
-        return;
-    }
-    char when[CLOCK_RFC3339_SIZE];
-    clock_format_rfc3339(clock_wall_ms(), when);
-    int n = snprintf(line, sizeof line, "%s%s %s %s: ", log_priority(level), when,
-                     level_names[level], log_name);
-    CHECK(n > 0);
+    char message[LINE_SIZE_MAX];
     va_list args;
     va_start(args, format);
-    int m = vsnprintf(line + n, sizeof line - (size_t)n - 1, format, args);
+    vsnprintf(message, sizeof message, format, args);
     va_end(args);
-    size_t len = (size_t)n + (m > 0 ? (size_t)m : 0);
-    if (len > sizeof line - 2) {
-        len = sizeof line - 2;
+    if (log_sink != NULL) {
+        log_sink(log_sink_ctx, level, message);
+    } else {
+        log_write_as(log_name, level, message);
     }
-    line[len++] = '\n';
-    ssize_t written = write(STDERR_FILENO, line, len);
-    (void)written; /* nowhere to report that the log itself cannot be written */
+}
+
+void log_print(enum log_level level, const char *format, ...)
+{
+    char text[2 * PATH_MAX];
+    va_list args;
+    va_start(args, format);
+    int size = vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (size >= (int)sizeof text) {
+        text[sizeof text - 2] = '\n';
+    }
+    if (log_format_now == LOG_FORMAT_TEXT) {
+        fprintf(stderr, "%s%s", log_priority(level), text);
+        fflush(stderr);
+    } else {
+        size_t len = strlen(text), name = strlen(log_name);
+        if (len > 0 && text[len - 1] == '\n') {
+            text[len - 1] = '\0';
+        }
+        bool is_named = strncmp(text, log_name, name) == 0 && strncmp(text + name, ": ", 2) == 0;
+        log_write_as(log_name, level, is_named ? text + name + 2 : text);
+    }
 }
 
 /* ---- lines that repeat ---- */

@@ -1,5 +1,7 @@
 /* Leveled messages to stderr, one line each, in logfmt:
  *     2026-11-22T15:04:05.678Z info holdfastd: became leader term=7
+ * or as JSON, with these four members and no others (a message may hold users' text, so its pairs stay in it):
+ *     {"time":"2026-11-22T15:04:05.678Z","level":"info","program":"holdfastd","message":"became leader term=7"}
  * Where stderr is systemd's journal, a line begins with its priority (`<4>`), which the journal takes
  * away: `journalctl -p warning` finds warnings.
  * Thread-safe (one write(2) a line). Never logs secrets, never a user's data above debug. */
@@ -7,9 +9,11 @@
 #define BASE_LOG_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG };
+enum log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
 /* Sets the program name in each line and the least urgent level that is written. Borrows name for
  * the life of the process. Call it before anything is opened: if stderr is closed, the log must not
@@ -22,6 +26,13 @@ void log_set_level(enum log_level level);
 /* Parses error|warn|info|debug; -1 if it is none of them. */
 int log_parse_level(const char *text, enum log_level *level);
 
+/* From now on, on any thread and in forked children. It is text until then. */
+void log_set_format(enum log_format format);
+enum log_format log_get_format(void);
+
+/* Parses text|json; false if it is neither. */
+bool log_parse_format(const char *text, enum log_format *format);
+
 /* "<3>" where stderr is the journal, else "". For errors that are printed without log_write. */
 const char *log_priority(enum log_level level);
 
@@ -31,6 +42,15 @@ typedef void (*log_sink_cb)(void *ctx, enum log_level level, const char *message
 void log_set_sink(log_sink_cb sink, void *ctx);
 
 void log_write(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* One line in the name of another program, such as a child. Ignores the level that was set and the sink. Allocates
+ * nothing. */
+void log_write_as(const char *program, enum log_level level, const char *message);
+
+/* For text that has a form of its own, such as "holdfastd: what is wrong\ntry: …\n". As text it is written as it is,
+ * behind log_priority. As JSON it is the message of one line, without the program's name in front and the line end
+ * behind. Ignores the level that was set and the sink. */
+void log_print(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #define log_error(...) log_write(LOG_LEVEL_ERROR, __VA_ARGS__)
 #define log_warn(...)  log_write(LOG_LEVEL_WARN, __VA_ARGS__)
