@@ -12,7 +12,7 @@ install_subdir('../examples/shop', install_dir: doc_dir / 'examples')
 install_subdir('../examples/payments', install_dir: doc_dir / 'examples', exclude_directories: '__pycache__')
 
 if prefix == '/usr'
-  install_data('systemd/holdfastd.service', 'systemd/holdfast-gateway.service',
+  install_data('systemd/holdfastd.service', 'systemd/holdfast-gateway.service', 'systemd/holdfast-admin.service',
     'systemd/holdfast-gateway@.service', 'systemd/holdfast-relay.service', 'systemd/holdfast-backup.service',
     install_dir: prefix / 'lib/systemd/system')
   install_data('sysusers.conf', rename: 'holdfast.conf', install_dir: prefix / 'lib/sysusers.d')

@@ -55,8 +55,9 @@ def start(unit: str) -> None:
             shutil.chown(own, user, group)
             own.chmod(int(values.get(f"{name}Mode", "0755"), 8))
     environment = read_values(pathlib.Path(values["EnvironmentFile"])) if "EnvironmentFile" in values else {}
+    environment = dict(word.split("=", 1) for word in values.get("Environment", "").split()) | environment
     command = [part for word in shlex.split(values["ExecStart"])
-               for part in (shlex.split(environment.get(word[1:], "")) if word.startswith("$") else [word])]
+               for part in (shlex.split(environment.get(word.strip("${}"), "")) if word.startswith("$") else [word])]
     kept = ",".join(["-all", *(f"+{name[4:].lower()}" for name in values.get("AmbientCapabilities", "").split())])
     words = ["setpriv", f"--reuid={user}", f"--regid={group}", "--init-groups", "--no-new-privs", f"--bounding-set={kept}",
              f"--inh-caps={kept}", f"--ambient-caps={kept}", *command]

@@ -37,7 +37,7 @@ class Services(unittest.TestCase):
     def test_services_are_started_without_end(self) -> None:
         """After a power cut an address or a name may be missing for a while."""
         units = sorted((ROOT / "packaging/systemd").glob("*.service"))
-        self.assertEqual(len(units), 5)
+        self.assertEqual(len(units), 6)
         for unit in units:
             lines = unit.read_text(encoding="utf-8").splitlines()
             self.assertIn("Restart=on-failure", lines, unit.name)
