@@ -53,7 +53,7 @@ def start_pebble(host):
 
 
 def install_gateway(host, build, cluster, listen):
-    """What the package and deploy.md leave on a host, with the page's lines instead of `listen`."""
+    """What the package and manual-setup.md leave on a host, with the page's lines instead of `listen`."""
     for name in "holdfast-gateway", "holdfastctl":
         shutil.copy(programs.path(build, name), host.root / "usr/bin")
     shutil.copy(harness.ROOT / "packaging/systemd/holdfast-gateway.service", host.root / "usr/lib/systemd/system")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Carries out docs/operations/all-hosts-lost.md word for word: all_hosts_lost_page.py BUILD|PACKAGE.deb
 
-A cluster is deployed by deploy.md, gets a relay and sells. Then its hosts and its database are destroyed. New hosts at
+A cluster is deployed by manual-setup.md, gets a relay and sells. Then its hosts and its database are destroyed. New hosts at
 other addresses get only what the page lists under "What you need". deploy_page.py says how a page is read.
 
 This process is the shop: it orders over HTTP and receives the webhooks. Exit status 77: this machine cannot run the test.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Carries out docs/operations/deploy.md, word by word: deploy_page.py BUILD|PACKAGE.deb
+"""Carries out docs/operations/manual-setup.md, word by word: deploy_page.py BUILD|PACKAGE.deb
 
 The package, of BUILD or given, is installed on three hosts (hosts.py); a fourth has a PostgreSQL. Then each block of the
 page is used in order, where and how the line above it says to a reader:
@@ -29,7 +29,7 @@ import hosts
 from skips import skip_part
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-PAGE = ROOT / "docs/operations/deploy.md"
+PAGE = ROOT / "docs/operations/manual-setup.md"
 SKIP = 77
 ADDRESSES = ("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.9")  # three nodes and the database
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)

@@ -37,7 +37,7 @@ test('upgrade-postgres', find_program('python3'),
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
-# The package, installed on three hosts as docs/operations/deploy.md says. Quick where the build is configured for /usr:
+# The package, installed on three hosts as docs/operations/manual-setup.md says. Quick where the build is configured for /usr:
 # then it is packed as it is. With another package: tests/integration/upgrade/deploy_page.py PACKAGE.deb
 if not sanitized
   test('deploy-page', find_program('/usr/bin/python3'), args: [files('deploy_page.py'), meson.project_build_root()],

@@ -220,7 +220,7 @@ void checkup_disk(struct checkup *c, const struct checkup_program *node)
         access("/etc/systemd/system/holdfastd.service.d", F_OK) != 0) {
         checkup_tell(
             c, VERDICT_WRONG, SUBJECT,
-            "systemctl edit holdfastd, with ReadWritePaths: docs/operations/deploy.md, The "
+            "systemctl edit holdfastd, with ReadWritePaths: docs/operations/manual-setup.md, The "
             "units",
             "the service can write only in " STATE_DIR ", and data-dir is %s", directory);
     }

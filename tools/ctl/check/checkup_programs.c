@@ -266,7 +266,7 @@ static void look_at_ctl(struct checkup *c, const char *file)
     struct ctl_file f = {.good = false};
     if (!checkup_run_as(NULL, read_ctl_file, file, &f, sizeof f) || !f.good) {
         checkup_tell(c, VERDICT_WRONG, SUBJECT,
-                     "correct it; docs/operations/deploy.md has an example",
+                     "correct it; docs/operations/manual-setup.md has an example",
                      "holdfastctl refuses %s: %s", file, first_line(f.error, "holdfastctl"));
         return;
     }
@@ -333,9 +333,10 @@ void checkup_programs(struct checkup *c)
         }
     }
     if (!any) {
-        checkup_tell(c, VERDICT_WARNING, SUBJECT,
-                     "--config FILE for each configuration file; docs/operations/deploy.md has "
-                     "examples",
-                     "there is none in " SERVICE_FILES ", so disk and ports were not examined");
+        checkup_tell(
+            c, VERDICT_WARNING, SUBJECT,
+            "--config FILE for each configuration file; docs/operations/manual-setup.md has "
+            "examples",
+            "there is none in " SERVICE_FILES ", so disk and ports were not examined");
     }
 }
