@@ -1,6 +1,7 @@
 #include "base/host_memory.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -52,8 +53,9 @@ static uint64_t read_file_of(const char *group, const char *name, const char *wo
     return read_number(path, word, fallback);
 }
 
-/* What a group and those above it leave. */
-static uint64_t group_free(const char *root, const struct group_files *files, const char *path)
+/* What a group and those above it allow, without what they use now if less_usage is set. */
+static uint64_t group_room(const char *root, const struct group_files *files, const char *path,
+                           bool less_usage)
 {
     char group[PATH_SIZE];
     size_t mount = (size_t)snprintf(group, sizeof group, "%s%s", root, files->mount);
@@ -66,7 +68,7 @@ static uint64_t group_free(const char *root, const struct group_files *files, co
         group[mount] = '\0'; /* a container sees its own group as the first one */
     }
     for (;;) {
-        uint64_t usage = read_file_of(group, files->usage, "", 0);
+        uint64_t usage = less_usage ? read_file_of(group, files->usage, "", 0) : 0;
         uint64_t cache = read_file_of(group, "memory.stat", files->cache, 0);
         usage -= cache < usage ? cache : usage;
         for (size_t i = 0; i < ARRAY_COUNT(files->limits); i++) {
@@ -83,7 +85,7 @@ static uint64_t group_free(const char *root, const struct group_files *files, co
 }
 
 /* Lines of /proc/self/cgroup: "0::/path" for version 2, "9:memory:/path" for version 1. */
-static uint64_t groups_free(const char *root)
+static uint64_t groups_room(const char *root, bool less_usage)
 {
     char path[PATH_SIZE], line[PATH_SIZE];
     uint64_t least = UINT64_MAX;
@@ -99,9 +101,9 @@ static uint64_t groups_free(const char *root)
         group = strcmp(group + 1, "/") == 0 ? "" : group + 1;
         uint64_t left = UINT64_MAX;
         if (strncmp(line, "0::", 3) == 0) {
-            left = group_free(root, &version_2, group);
+            left = group_room(root, &version_2, group, less_usage);
         } else if (strncmp(controllers, ":memory:", 8) == 0) {
-            left = group_free(root, &version_1, group);
+            left = group_room(root, &version_1, group, less_usage);
         }
         least = left < least ? left : least;
     }
@@ -120,8 +122,14 @@ static uint64_t read_meminfo(const char *root, const char *word)
 
 uint64_t host_memory_free(const char *root)
 {
-    uint64_t host = read_meminfo(root, "MemFree:"), groups = groups_free(root);
+    uint64_t host = read_meminfo(root, "MemFree:"), groups = groups_room(root, true);
     return host < groups ? host : groups;
+}
+
+uint64_t host_memory_total(const char *root)
+{
+    uint64_t host = read_meminfo(root, "MemTotal:"), groups = groups_room(root, false);
+    return host != 0 && host < groups ? host : groups;
 }
 
 void host_memory_explain(const char *root, uint64_t size, char *why, size_t why_size)

@@ -11,6 +11,8 @@
 
 /* Bytes. root: "" for this machine, or a directory that stands in for / in tests. */
 uint64_t host_memory_free(const char *root);
+/* The same, counting also the memory that is in use. UINT64_MAX if it is unknown. */
+uint64_t host_memory_total(const char *root);
 
 /* Says why size more bytes of address space were refused, and the cure, for a log line. The kernel
  * counts all address space that may be written when vm.overcommit_memory is 2. */
