@@ -53,7 +53,6 @@ libpq = dependency('libpq')
 libprotobuf_c = dependency('libprotobuf-c')
 libjansson = dependency('jansson')
 threads = dependency('threads')
-cmocka = dependency('cmocka')
 
 root_inc = include_directories('.')
 
@@ -67,7 +66,11 @@ subdir('server')
 subdir('gateway')
 subdir('relay')
 subdir('tools')
-subdir('tests')
+subdir('tests/faults')
+# Meson before 1.7 builds the programs of all tests before it installs, whatever their build_by_default says.
+if get_option('tests')
+  subdir('tests')
+endif
 subdir('packaging')
 
 # A node fills its indexes with memory when it starts, and reads whole files of its log. Small ones do for tests, and save

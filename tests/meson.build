@@ -1,3 +1,5 @@
+cmocka = dependency('cmocka')
+
 subdir('support')
 foreach folder : ['base', 'proto', 'engine', 'raft', 'storage', 'server', 'gateway', 'relay', 'tools', 'chaos']
   subdir('unit' / folder)
@@ -7,7 +9,6 @@ subdir('sim')
 subdir('planted')
 subdir('fuzz')
 subdir('tidy')
-subdir('faults')
 subdir('damage')
 subdir('first_format')
 subdir('integration')

@@ -8,10 +8,6 @@ faultio = shared_library('faultio', 'faultio.c', 'faultio_rules.c',
     cc.find_library('dl', required: false)],
   install: true, install_dir: get_option('prefix') / 'lib/holdfast')
 
-faultio_ring = executable('faultio_ring', 'faultio_ring.c', override_options: ['b_sanitize=none'], dependencies: liburing)
-test('faultio', find_program('/usr/bin/python3'),
-  args: [files('test_faultio.py'), faultio.full_path(), faultio_ring.full_path()], depends: [faultio, faultio_ring], suite: 'unit', timeout: 120)
-
 faultclock = shared_library('faultclock', 'faultclock.c',
   c_args: ['-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=0', '-fno-builtin', '-Wno-nonnull', '-Wno-missing-declarations'],
   gnu_symbol_visibility: 'hidden',
@@ -19,6 +15,14 @@ faultclock = shared_library('faultclock', 'faultclock.c',
   dependencies: [threads],
   install: true, install_dir: get_option('prefix') / 'lib/holdfast')
 install_data('faultio.py', 'faultclock.py', install_dir: get_option('datadir') / 'holdfast/chaos')
+
+if not get_option('tests')
+  subdir_done()
+endif
+
+faultio_ring = executable('faultio_ring', 'faultio_ring.c', override_options: ['b_sanitize=none'], dependencies: liburing)
+test('faultio', find_program('/usr/bin/python3'),
+  args: [files('test_faultio.py'), faultio.full_path(), faultio_ring.full_path()], depends: [faultio, faultio_ring], suite: 'unit', timeout: 120)
 
 test('faultclock', find_program('/usr/bin/python3'), args: [files('test_faultclock.py'), faultclock.full_path()],
   depends: faultclock, suite: 'unit', timeout: 60)

@@ -7,6 +7,9 @@ test('format', needs, suite: 'tidy', timeout: 300,
   args: ['clang-format-14', '--', python.full_path(), files('format.py'), 'clang-format-14', meson.project_source_root()])
 # Every test belongs to exactly one stage, and the runner counts failures and skips.
 test('stages', python, args: [files('../runner/test_runner.py'), meson.project_build_root()], suite: 'tidy', timeout: 300)
+# Without the tests, the build makes what is installed and nothing else.
+test('install-targets', python, args: [files('install_targets.py'), meson.project_source_root(), meson.project_build_root()],
+  suite: 'tidy', timeout: 120)
 # New Python is typed, and passes a linter.
 test('python', python, suite: 'tidy', timeout: 300,
   args: [files('python_source.py'), meson.project_source_root(), '--cache', meson.current_build_dir() / 'mypy'])

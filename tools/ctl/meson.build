@@ -144,6 +144,10 @@ ctl_dep = declare_dependency(link_with: ctl_lib, include_directories: root_inc,
 
 holdfastctl = executable('holdfastctl', 'main.c', commit_of_build, dependencies: ctl_dep, install: true)
 
+if not get_option('tests')
+  subdir_done()
+endif
+
 # docs/reference/cli.md is printed from the command table; a test compares them.
 write_pages = executable('write_pages', 'help/write_pages.c', dependencies: ctl_dep)
 cli_page = files('../../docs/reference/cli.md')
