@@ -77,6 +77,10 @@ def here(build):
     if not failpoints.of_program(programs.path(build, "holdfastd")):
         del kinds["failpoint"]
         missing["failpoint"] = needs.NO_FAILPOINTS
+    if not programs.has_libraries(build):
+        for name in [name for name, cls in kinds.items() if cls.preloads]:
+            del kinds[name]
+            missing[name] = needs.NO_LIBRARIES
     return kinds, missing
 
 

@@ -306,7 +306,8 @@ class Stand(Cluster):
         self.network_kind = _choose("namespaces", network, "proxy", "namespaces")
         self.own_disks = _choose(True, own_disks, False, "own-disk")
         self.build = pathlib.Path(build).resolve()
-        self.preloaded = preload and all(os.path.exists(self.library(name)) for name in ("faultio", "faultclock"))
+        self.has_libraries = programs.has_libraries(self.build)
+        self.preloaded = preload and self.has_libraries
         self.keep, self.disk_mib, self.random = keep, disk_mib, random.Random(seed)
         self.logs = str(logs or self.directory / "logs")
         if _chosen is None:

@@ -35,6 +35,11 @@ def missing(build: pathlib.Path) -> list[str]:
     return [name for name in PROGRAMS if not path(build, name).exists()]
 
 
+def has_libraries(build: pathlib.Path) -> bool:
+    """Whether the fault-injection libraries are there. They have a Debian package of their own."""
+    return all(path(build, name).exists() for name in BUILT if name not in PROGRAMS)
+
+
 def default() -> pathlib.Path:
     """The first place with all programs: builds of this checkout (build-demo is tools/demo's), then what is installed."""
     here = [ABOVE.parent] if ABOVE.name == "share" else [ABOVE / "build", ABOVE / "build-demo", ABOVE / "build-test"]

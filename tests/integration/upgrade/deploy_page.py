@@ -239,7 +239,7 @@ def run_with_package(test: "typing.Callable[[pathlib.Path, pathlib.Path], None]"
     hosts.enter()
     folder = pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"])
     try:
-        test(folder, next(folder.glob("*.deb")))
+        test(folder, next(folder.glob("holdfast_*.deb")))
     except Failure as e:
         print(f"{e}\n{logs()}")
         return 1

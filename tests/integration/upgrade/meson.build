@@ -50,4 +50,9 @@ if not sanitized
     args: [files('all_hosts_lost_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', is_parallel: false, timeout: 900)
+
+  # What each of the two packages contains, and the upgrade from a single one.
+  test('faults-package', find_program('/usr/bin/python3'), args: [files('faults_package.py'), meson.project_build_root()],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
+    suite: 'package', is_parallel: false, timeout: 300)
 endif

@@ -56,6 +56,18 @@ class Programs(unittest.TestCase):
             self.assertEqual(programs.path(self.top / "usr", "holdfastd"), self.top / "usr/bin/holdfastd")
             self.assertEqual(programs.path(self.top / "usr", "libfaultio.so"), self.top / "usr/lib/holdfast/libfaultio.so")
 
+    def test_a_fault_without_its_libraries_names_their_package(self):
+        self.make("usr", installed=True)
+        (self.top / "usr/bin/holdfastd").write_text("#!/bin/sh\n")
+        (self.top / "usr/bin/holdfastd").chmod(0o755)
+        with_them, _ = nemesis.here(self.top / "usr")
+        (self.top / "usr/lib/holdfast/libfaultclock.so").unlink()
+        without, reasons = nemesis.here(self.top / "usr")
+        lost = set(with_them) - set(without)
+        self.assertEqual(lost, {"clock-jump", "clock-skew", "slow-disk", "stuck-disk", "disk-full", "write-error", "torn-write"})
+        for kind in lost:
+            self.assertIn("holdfast-faults", reasons[kind])
+
 
 class CommandLine(unittest.TestCase):
     def refused(self, line, expected):

@@ -55,6 +55,7 @@ class Fault:
     needs    what must be there: root, nft, namespaces (a stand with network="namespaces"), proxy (network="proxy"),
              faultio, faultclock, failpoints (a build with them), own-disk (a stand with own_disks=True), postgres, standby,
              gateway, workers (of a gateway), relay
+    preloads true: it uses libfaultio or libfaultclock, at least on a stand that has nothing better
     alone    true: hurts what is stored, so that no other node may be hurt meanwhile: the others are needed to mend it
     steps    true: it is over as soon as it is injected; heal only puts back what must be put back
     victims  names of what was hit, after inject: n1, g1, r1, pg, receiver
@@ -65,6 +66,7 @@ class Fault:
     params: tuple = ()
     targets: tuple = NODE_TARGETS
     needs: tuple = ()
+    preloads = False
     alone = False
     steps = False
 

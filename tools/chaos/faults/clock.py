@@ -6,6 +6,7 @@ from . import Param, Told, kind
 class ClockFault(Told):
     """Its parameters are what the clocks are told."""
     needs = ("faultclock",)
+    preloads = True
     targets = ("any", "leader", "follower", "minority", "majority", "all", "nID")
 
     def told(self):

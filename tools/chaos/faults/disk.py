@@ -4,7 +4,7 @@ import signal
 
 from processes import wait_until
 
-from . import Fault, Param, Told, kind, needs
+from . import Fault, LeftOut, Param, Told, kind, needs
 
 LOG = "*/log/*.wal"
 ALL = "*/node-*/*"  # not what is told to a node, nor its log on stderr
@@ -16,6 +16,7 @@ ENDS_S = 60
 
 class DiskFault(Told):
     needs = ("faultio",)
+    preloads = True
 
     def told(self):
         return {"disk": {name: self.rules() for name in self.victims}}
@@ -58,6 +59,8 @@ class KernelFault(DiskFault):
         if self.how == self.real and not self.stand.own_disks:
             raise ValueError(f"{self.kind} how={self.real}: the stand's nodes have no file systems of their own")
         if not self.is_real():
+            if reason := needs.missing(["faultio"], self.stand):
+                raise LeftOut(f"{self.kind} how={self.how}: {reason}")
             return super().act()
         for node in self.stand.parts(self.victims):
             getattr(node.disk, self.begin)()

@@ -77,6 +77,7 @@ def has_workers(gateway_options):
 
 WITHOUT = "the stand's nodes run without it"
 NO_FAILPOINTS = "needs programs built with -Dfailpoints=true"
+NO_LIBRARIES = "needs libfaultio and libfaultclock (Debian: holdfast-faults)"
 STAND = {
     "namespaces": (lambda s: s.network_kind == "namespaces", "the stand was not made with network namespaces"),
     "proxy": (lambda s: s.network_kind == "proxy", "the stand's network is not the proxy's"),
@@ -98,5 +99,6 @@ def missing(needs, stand):
         if reason := _missing_here(need):
             return reason
         if need in STAND and stand is not None and not STAND[need][0](stand):
-            return STAND[need][1]
+            absent = need in ("faultio", "faultclock") and not stand.has_libraries
+            return NO_LIBRARIES if absent else STAND[need][1]
     return None
