@@ -169,7 +169,7 @@ struct status_http *status_http_open(const struct status_http_config *config)
     s->config.host = NULL;
     unsigned flags =
         (config->loop != NULL ? MHD_USE_EPOLL : MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_POLL) |
-        (address.ss_family == AF_INET6 ? MHD_USE_IPv6 : 0);
+        (address.ss_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0);
     errno = 0;
     s->daemon = MHD_start_daemon(
         flags, 0, NULL, NULL, request_cb, s, MHD_OPTION_SOCK_ADDR, &address,

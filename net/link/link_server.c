@@ -102,6 +102,11 @@ static void note_remote(struct link *l)
         uv_ip_name(any, l->remote, sizeof l->remote) != 0) {
         (void)str_copy(l->remote, sizeof l->remote, STR_LITERAL("an unknown address"));
     }
+    /* A socket for all interfaces reports an IPv4 caller as "::ffff:10.0.0.1". */
+    if (strncmp(l->remote, "::ffff:", strlen("::ffff:")) == 0 && strchr(l->remote, '.') != NULL) {
+        const char *ipv4 = l->remote + strlen("::ffff:");
+        memmove(l->remote, ipv4, strlen(ipv4) + 1);
+    }
 }
 
 /* Returns whether the newcomer can stay. At a limit it replaces the oldest handshake of the busiest
