@@ -141,9 +141,46 @@ void log_set_level(enum log_level level)
     log_level_max = level;
 }
 
+/* Writes each line that was printed to the stream stderr as a warning. */
+static ssize_t stream_write_cb(void *cookie, const char *bytes, size_t size)
+{
+    (void)cookie;
+    for (size_t at = 0; at < size;) {
+        char line[LINE_SIZE_MAX];
+        const char *end = memchr(bytes + at, '\n', size - at);
+        size_t len = end != NULL ? (size_t)(end - bytes) - at : size - at;
+        if (len > 0) {
+            snprintf(line, sizeof line, "%.*s", (int)(len < sizeof line ? len : sizeof line),
+                     bytes + at);
+            log_write_as(log_name, LOG_LEVEL_WARN, line);
+        }
+        at += len + 1;
+    }
+    return (ssize_t)size;
+}
+
+/* Libraries print to the stream stderr, some with no way to stop it (libpq, about its password file). The GNU C library
+ * lets a program replace that stream. */
+static void choose_stream(enum log_format format)
+{
+    static FILE *streams[2];
+    if (streams[LOG_FORMAT_JSON] == NULL) {
+        streams[LOG_FORMAT_TEXT] = stderr;
+        streams[LOG_FORMAT_JSON] =
+            fopencookie(NULL, "w", (cookie_io_functions_t){.write = stream_write_cb});
+        CHECK(streams[LOG_FORMAT_JSON] != NULL &&
+              setvbuf(streams[LOG_FORMAT_JSON], NULL, _IOLBF, 0) == 0);
+    }
+    fflush(stderr);
+    stderr = streams[format];
+}
+
 void log_set_format(enum log_format format)
 {
-    log_format_now = format;
+    if (format != log_format_now) {
+        choose_stream(format);
+        log_format_now = format;
+    }
 }
 
 enum log_format log_get_format(void)

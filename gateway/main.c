@@ -26,13 +26,16 @@ int main(int argc, char **argv)
     case OPTIONS_OK:
         break;
     }
+    if (!options_start_log(&gateway_options, &given.log_format)) {
+        return 2;
+    }
     int ended = FAILPOINT_START();
     if (ended >= 0) {
         return ended;
     }
     if (operands != argc) {
-        fprintf(stderr, "%sholdfast-gateway: takes no operands; see holdfast-gateway --help\n",
-                log_priority(LOG_LEVEL_ERROR));
+        log_print(LOG_LEVEL_ERROR,
+                  "holdfast-gateway: takes no operands; see holdfast-gateway --help\n");
         return 2;
     }
     if (log_parse_level(given.log_level, &level) != 0) {

@@ -27,7 +27,8 @@
 #define POSTGRES_URL_SIZE 4096
 
 static struct {
-    const char *postgres_url, *postgres_url_file, *listen, *source, *ca_file, *retries, *log_level;
+    const char *postgres_url, *postgres_url_file, *listen, *source, *ca_file, *retries, *log_level,
+        *log_format;
     uint64_t timeout_ms, in_flight_max, undelivered_max;
 } given;
 
@@ -53,6 +54,8 @@ static const struct option table[] = {
      1, 1000000},
     {"log-level", 0, OPTION_TEXT, &given.log_level, "info", "LEVEL",
      "minimum level of log messages: error, warn, info or debug", 0, 0, true},
+    {"log-format", 0, OPTION_TEXT, &given.log_format, "text", "FORMAT",
+     "format of log messages: text or json", 0, 0},
     FAILPOINT_OPTIONS};
 
 static const struct options options = {
@@ -164,6 +167,9 @@ int main(int argc, char **argv)
     case OPTIONS_OK:
         break;
     }
+    if (!options_start_log(&options, &given.log_format)) {
+        return 2;
+    }
     int ended = FAILPOINT_START();
     if (ended >= 0) {
         return ended;
@@ -182,8 +188,7 @@ int main(int argc, char **argv)
     wrong = wrong == NULL ? read_retries(&config.ladder) : wrong;
     secret_file_warn(given.ca_file, TRUST_FILE);
     if (wrong != NULL) {
-        fprintf(stderr, "%sholdfast-relay: %s; see holdfast-relay --help\n",
-                log_priority(LOG_LEVEL_ERROR), wrong);
+        log_print(LOG_LEVEL_ERROR, "holdfast-relay: %s; see holdfast-relay --help\n", wrong);
         return 2;
     }
     if (log_parse_level(given.log_level, &level) != 0) {

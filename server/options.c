@@ -22,7 +22,7 @@ static struct {
     struct node_options o;
     uint64_t shards;
     const char *cluster_id, *key_file, *root_key_file, *listen_raft, *listen_node, *listen_http,
-        *postgres_url, *postgres_url_file, *postgres_servers_file, *log_level;
+        *postgres_url, *postgres_url_file, *postgres_servers_file, *log_level, *log_format;
     struct option_list members;
     uint64_t skus, sales, users, eligibilities, orders, idempotency, leases, events, expiries,
         retention;
@@ -38,7 +38,8 @@ static struct {
 static char postgres_url[POSTGRES_URL_SIZE];
 
 static const struct option table[] = {
-    {"id", 0, OPTION_U64, &raw.o.id, NULL, "N", "ID of this node; it must never change", 1,
+    {"id", 0, OPTION_MEMBER, &raw.o.id, NULL, "N",
+     "ID of this node; it must never change. A pod's name such as hf-0 means its ordinal plus 1", 1,
      UINT32_MAX},
     {"data-dir", 0, OPTION_TEXT, &raw.o.data_dir, NULL, "DIR",
      "directory for the log and the checkpoint; created if it does not exist", 0, 0},
@@ -136,6 +137,8 @@ static const struct option table[] = {
      0},
     {"log-level", 0, OPTION_TEXT, &raw.log_level, "info", "LEVEL",
      "minimum level of log messages: error, warn, info or debug", 0, 0, true},
+    {"log-format", 0, OPTION_TEXT, &raw.log_format, "text", "FORMAT",
+     "format of log messages: text or json", 0, 0},
     FAILPOINT_OPTIONS};
 
 static const struct options options = {
@@ -155,8 +158,8 @@ static const struct options options = {
 
 static enum options_result invalid(const char *what, const char *value)
 {
-    fprintf(stderr, "%sholdfastd: %s%s%s%s\ntry: holdfastd --help\n", log_priority(LOG_LEVEL_ERROR),
-            what, value != NULL ? " '" : "", value != NULL ? value : "", value != NULL ? "'" : "");
+    log_print(LOG_LEVEL_ERROR, "holdfastd: %s%s%s%s\ntry: holdfastd --help\n", what,
+              value != NULL ? " '" : "", value != NULL ? value : "", value != NULL ? "'" : "");
     return OPTIONS_INVALID;
 }
 
@@ -362,6 +365,9 @@ enum options_result node_options_parse(struct node_options *o, int argc, char **
     *o = raw.o;
     if (result != OPTIONS_OK) {
         return result;
+    }
+    if (!options_start_log(&options, &raw.log_format)) {
+        return OPTIONS_INVALID;
     }
     int ended = FAILPOINT_START();
     if (ended >= 0) {

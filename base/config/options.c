@@ -59,6 +59,16 @@ static const uint64_t bytes[] = {1, 1, 1ull << 10, 1ull << 20, 1ull << 30, 1ull 
 static const char *const short_sizes[] = {"K", "M", "G", "T"};
 static const uint64_t short_bytes[] = {1ull << 10, 1ull << 20, 1ull << 30, 1ull << 40};
 
+/* N of a name such as "hf-0", or NULL. A name without a letter is a mistyped number, and no pod's N has a leading zero. */
+static const char *find_ordinal(const char *text)
+{
+    const char *dash = strrchr(text, '-');
+    size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    bool is_name = dash != NULL && text[0] != '-' && text[len] == '\0' &&
+                   text + strspn(text, "0123456789-") < dash;
+    return is_name && (dash[1] != '0' || dash[2] == '\0') ? dash + 1 : NULL;
+}
+
 static bool parse_number(enum option_type type, const char *text, uint64_t *value)
 {
     static const char *const none[] = {""};
@@ -69,6 +79,11 @@ static bool parse_number(enum option_type type, const char *text, uint64_t *valu
     if (type == OPTION_SIZE) {
         return parse_unit(text, sizes, bytes, ARRAY_COUNT(sizes), value) ||
                parse_unit(text, short_sizes, short_bytes, ARRAY_COUNT(short_sizes), value);
+    }
+    const char *ordinal = type == OPTION_MEMBER ? find_ordinal(text) : NULL;
+    if (ordinal != NULL) {
+        return parse_unit(ordinal, none, one, 1, value) &&
+               !__builtin_add_overflow(*value, 1, value);
     }
     return parse_unit(text, none, one, 1, value);
 }
@@ -211,6 +226,7 @@ static const char *set(const struct option *option, const char *text)
     case OPTION_LIST:
         return set_list(option->value, copy);
     case OPTION_U64:
+    case OPTION_MEMBER:
     case OPTION_DURATION:
     case OPTION_SIZE:
         return set_number(option, copy);
@@ -233,17 +249,16 @@ bool option_apply(const struct options *o, const struct option *option, const ch
     if (wrong == NULL) {
         return true;
     }
-    char where[OPTION_ORIGIN_SIZE];
+    char where[OPTION_ORIGIN_SIZE], range[2 * OPTION_NUMBER_SIZE + 8] = "";
     option_describe_origin(o, option->value, where);
-    fprintf(stderr, "%s%s: %s: value '%s' for %s %s", log_priority(LOG_LEVEL_ERROR), o->program,
-            where, text, option->name, wrong);
     if (option->min != 0 || option->max != 0) {
         char min[OPTION_NUMBER_SIZE], max[OPTION_NUMBER_SIZE];
         option_format_number(option->type, option->min, min);
         option_format_number(option->type, option->max, max);
-        fprintf(stderr, " (%s to %s)", min, max);
+        snprintf(range, sizeof range, " (%s to %s)", min, max);
     }
-    fprintf(stderr, "\ntry: %s --help\n", o->program);
+    log_print(LOG_LEVEL_ERROR, "%s: %s: value '%s' for %s %s%s\ntry: %s --help\n", o->program,
+              where, text, option->name, wrong, range, o->program);
     return false;
 }
 
@@ -390,6 +405,7 @@ size_t option_value_size(const struct option *option)
     case OPTION_LIST:
         return sizeof(struct option_list);
     case OPTION_U64:
+    case OPTION_MEMBER:
     case OPTION_DURATION:
     case OPTION_SIZE:
         return sizeof(uint64_t);

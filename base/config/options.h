@@ -22,6 +22,7 @@ enum option_type {
     /* struct option_list ; split at commas, without the blanks around an item; flags and lines of the
      * file may be repeated */
     OPTION_LIST,
+    OPTION_MEMBER, /* an OPTION_U64, also written NAME-N for N+1: the name of a pod in a StatefulSet */
 };
 
 #define OPTIONS_MAX 128 /* of a program */
@@ -67,6 +68,10 @@ enum options_result {
  * argv of the first of them (flags may not follow operands; "--" ends flags). Texts are borrowed
  * from argv and the environment, or kept for the life of the process. */
 enum options_result options_parse(const struct options *o, int argc, char **argv, int *operands);
+
+/* What a daemon does first after options_parse: sets the format of the log, and warns of unknown variables in the
+ * environment. format: the value of the table's log-format. False after saying on stderr that it is wrong. */
+bool options_start_log(const struct options *o, const char *const *format);
 
 /* --check-config was given: the program examines what it was given and ends, with
  * options_print_values if all of it is good. */

@@ -49,8 +49,7 @@ say(const struct file_pass *pass, enum log_level level, const char *format, va_l
     for (char *c = text; *c != '\0'; c++) { /* a file's control characters are not for a terminal */
         *c = (unsigned char)*c < ' ' || *c == 0x7f ? '?' : *c;
     }
-    fprintf(stderr, "%s%s: %s:%u: %s\n", log_priority(level), pass->o->program, pass->path,
-            pass->line, text);
+    log_print(level, "%s: %s:%u: %s\n", pass->o->program, pass->path, pass->line, text);
     free(text);
 }
 
@@ -326,8 +325,7 @@ static char *read_whole(const struct options *o, const char *path)
         wrong = "it is not plain text, or it is UTF-16: save it as UTF-8";
     }
     if (wrong != NULL) {
-        fprintf(stderr, "%s%s: cannot read %s: %s\n", log_priority(LOG_LEVEL_ERROR), o->program,
-                path, wrong);
+        log_print(LOG_LEVEL_ERROR, "%s: cannot read %s: %s\n", o->program, path, wrong);
         free(text);
         return NULL;
     }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/commit.h"
+#include "base/config/environment.h"
 #include "base/config/options_internal.h"
 #include "base/log.h"
 
@@ -59,9 +60,27 @@ void option_refuse(const struct options *o, const void *option, const char *valu
 {
     char origin[OPTION_ORIGIN_SIZE];
     option_describe_origin(o, option, origin);
-    fprintf(stderr, "%s%s: %s: value '%s' for %s %s\ntry: %s --help\n",
-            log_priority(LOG_LEVEL_ERROR), o->program, origin, value,
-            o->table[find_value(o, option)].name, why, o->program);
+    log_print(LOG_LEVEL_ERROR, "%s: %s: value '%s' for %s %s\ntry: %s --help\n", o->program, origin,
+              value, o->table[find_value(o, option)].name, why, o->program);
+}
+
+bool options_start_log(const struct options *o, const char *const *format)
+{
+    enum log_format parsed;
+    char warning[ENVIRONMENT_WARNING_SIZE];
+    if (!log_parse_format(*format, &parsed)) {
+        option_refuse(o, format, *format, "must be text or json");
+        return false;
+    }
+    if (parsed == LOG_FORMAT_JSON) {
+        log_init(o->program,
+                 LOG_LEVEL_INFO); /* for what is said before the program knows its level */
+        log_set_format(parsed);
+    }
+    for (size_t at = 0; environment_next_unknown(&at, warning);) {
+        log_write_as(o->program, LOG_LEVEL_WARN, warning);
+    }
+    return true;
 }
 
 int options_choose(const struct options *o, const char *const *a, const char *const *b)
@@ -76,9 +95,8 @@ int options_choose(const struct options *o, const char *const *a, const char *co
     char where[2][OPTION_ORIGIN_SIZE];
     option_describe_origin(o, a, where[0]);
     option_describe_origin(o, b, where[1]);
-    fprintf(stderr, "%s%s: %s (%s) and %s (%s) exclude each other: remove one of them\n",
-            log_priority(LOG_LEVEL_ERROR), o->program, o->table[first].name, where[0],
-            o->table[second].name, where[1]);
+    log_print(LOG_LEVEL_ERROR, "%s: %s (%s) and %s (%s) exclude each other: remove one of them\n",
+              o->program, o->table[first].name, where[0], o->table[second].name, where[1]);
     return -1;
 }
 
@@ -118,6 +136,7 @@ static void print_value(const struct option *option)
         }
         return;
     case OPTION_U64:
+    case OPTION_MEMBER:
     case OPTION_SIZE:
     case OPTION_DURATION:
         option_format_number(option->type, *(uint64_t *)option->value, number);

@@ -145,6 +145,8 @@ static const struct option table[] = {
      0, 1000000000, true},
     {"log-level", 0, OPTION_TEXT, &given.log_level, "info", "LEVEL",
      "minimum level of log messages: error, warn, info or debug", 0, 0, true},
+    {"log-format", 0, OPTION_TEXT, &given.log_format, "text", "FORMAT",
+     "format of log messages: text or json", 0, 0},
     FAILPOINT_OPTIONS};
 
 const struct options gateway_options = {

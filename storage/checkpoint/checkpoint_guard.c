@@ -12,6 +12,7 @@
 
 #include "base/advice.h"
 #include "base/check.h"
+#include "base/log.h"
 #include "storage/checkpoint/checkpoint_internal.h"
 
 static const int signals[] = {SIGBUS, SIGSEGV};
@@ -25,16 +26,28 @@ static void say(const char *text)
     (void)n;
 }
 
+static void report(int number)
+{
+    const char *what =
+        number == SIGBUS
+            ? "/data.mdb: the disk cannot read one of its pages, or the file was truncated"
+            : "/data.mdb: one of its pages refers to an invalid page: it is damaged";
+    if (log_get_format() == LOG_FORMAT_JSON) {
+        /* The fault is in a read of the map, so this thread holds no lock of the C library. */
+        log_print(LOG_LEVEL_ERROR, "%s%s. %s\n", guarded, what, ADVICE_REBUILD);
+        return;
+    }
+    say("error holdfast: ");
+    say(guarded);
+    say(what);
+    say(". " ADVICE_REBUILD "\n");
+}
+
 static void on_signal(int number, siginfo_t *info, void *context)
 {
     (void)context;
     if (guarded != NULL) {
-        say("error holdfast: ");
-        say(guarded);
-        say(number == SIGBUS
-                ? "/data.mdb: the disk cannot read one of its pages, or the file was truncated"
-                : "/data.mdb: one of its pages refers to an invalid page: it is damaged");
-        say(". " ADVICE_REBUILD "\n");
+        report(number);
         _exit(CHECKPOINT_EXIT_CODE);
     }
     for (size_t i = 0; i < ARRAY_COUNT(signals); i++) {

@@ -20,6 +20,9 @@ test('operations-finds', python, args: [files('test_operations.py')], suite: 'ti
 # Paths, commands, counts and dates in the manual are up to date.
 test('manual', python, args: [files('manual.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 test('manual-finds', python, args: [files('test_manual.py')], suite: 'tidy')
+# The programs know every HOLDFAST_ variable, so that they warn only of others.
+test('variables', python, args: [files('variables.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
+test('variables-finds', python, args: [files('test_variables.py')], suite: 'tidy')
 # The engine has layers, only small cycles, and needs no network or database library.
 test('engine-cycles', python, suite: 'tidy',
   args: [files('engine_cycles.py'), meson.project_source_root(), engine_lib, proto_lib, node_pb_lib, base_lib])

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/environment.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "tools/ctl/core/context.h"
@@ -51,6 +52,20 @@ static enum ctl_exit flush(enum ctl_exit status)
         return status == CTL_OK ? CTL_FAILURE : status;
     }
     return status;
+}
+
+/* Only the commands that run as a service have the option log-format. */
+static void start_log(const struct ctl *ctl)
+{
+    const struct ctl_value *given = parse_find(&ctl->arguments, "log-format");
+    enum log_format format;
+    char warning[ENVIRONMENT_WARNING_SIZE];
+    if (given != NULL && given->text != NULL && log_parse_format(given->text, &format)) {
+        log_set_format(format);
+    }
+    for (size_t at = 0; environment_next_unknown(&at, warning);) {
+        ctl_say("warning: %s", warning);
+    }
 }
 
 static enum ctl_exit complete(int argc, char **argv)
@@ -104,6 +119,7 @@ int main(int argc, char **argv)
         status = CTL_USAGE;
         break;
     case PARSE_OK:
+        start_log(&ctl);
         ctl.output = make_output(&ctl);
         ctl.timeout_ms = ctl_value(&ctl, "timeout")->u64;
         status = ctl.arguments.command->run(&ctl);

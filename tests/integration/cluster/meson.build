@@ -42,6 +42,14 @@ test('configuration', find_program('python3'),
   args: [files('configuration.py'), holdfast_gateway, holdfastd, holdfastctl],
   suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 
+# JSON logs and unknown variables. One: tests/integration/cluster/logs.py build test_daemons
+test('logs', find_program('python3'), args: [files('logs.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 120)
+
+# Listen addresses without a host, with and without IPv6.
+test('all-interfaces', find_program('python3'), args: [files('all_interfaces.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 120)
+
 # Nodes that fell behind, were emptied, or die while they catch up. One, longer:
 # tests/integration/cluster/catch_up.py build kill-follower --rounds 20
 foreach name : ['behind', 'emptied', 'kill-follower', 'kill-leader']

@@ -27,6 +27,10 @@ endforeach
 test('ctl-outbox', find_program('python3'), args: [files('ctl_outbox.py'), holdfastctl],
   suite: 'cluster', timeout: 300)
 
+# `check` and hints on a host with a public and an administration gateway.
+test('ctl-host-services', find_program('python3'), args: [files('host_services.py'), meson.project_build_root()],
+  depends: [holdfastctl, holdfast_gateway], suite: 'cluster', timeout: 120)
+
 # It limits the address space, which sanitizers cannot work with.
 test('ctl-memory', find_program('python3'), args: [files('ctl_memory.py'), meson.project_build_root()],
   depends: [holdfastctl], suite: 'cluster', timeout: 120)

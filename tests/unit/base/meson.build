@@ -3,6 +3,7 @@ foreach name : ['base', 'file', 'host_cpus', 'host_memory', 'name_limit', 'optio
   test('base-' + name, executable('test_base_' + name, 'test_' + name + '.c', dependencies: [base, cmocka]),
     suite: 'unit')
 endforeach
+test('base-log', executable('test_base_log', 'test_log.c', dependencies: [base, cmocka, libjansson]), suite: 'unit')
 # With sources of its own: failpoints are not in the library unless asked for.
 test_failpoint = executable('test_base_failpoint', 'test_failpoint.c', failpoint_sources,
   c_args: ['-DHOLDFAST_FAILPOINTS'], dependencies: [base, cmocka])

@@ -21,7 +21,9 @@ static const struct ctl_command commands[] = {
        {"keep", CTL_DURATION, "TIME", "how far back a restore must be able to go",
         .initial = "7d", .min = 1000, .max = 100 * PARSE_YEAR_MS},
        POSTGRES_SERVERS,
-       {"no-postgres", CTL_FLAG, NULL, "do not dump PostgreSQL, because you back it up yourself"}),
+       {"no-postgres", CTL_FLAG, NULL, "do not dump PostgreSQL, because you back it up yourself"},
+       {"log-format", CTL_CHOICE, "FORMAT", "format of log messages", .choices = "text|json",
+        .initial = "text", .environment = "HOLDFAST_LOG_FORMAT"}),
      .role = CTL_OPERATOR, .run = backup_run},
     {"backup verify", "check a backup directory and list what can be restored",
      "Verifies the checksums of all snapshots, log segments and PostgreSQL dumps. It replays the\n"

@@ -1,7 +1,9 @@
 #include "tools/ctl/backup/pg_program.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -9,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/text.h"
 
 #define EXIT_NOT_STARTED 127
@@ -56,12 +59,52 @@ _Noreturn static void execute(const char *const *arguments, PGconn *connection, 
     _exit(EXIT_NOT_STARTED);
 }
 
+/* Logs each line that the program writes, until it ends. Closes fd. */
+static void log_lines(const char *name, int fd)
+{
+    FILE *lines = fdopen(fd, "r");
+    char *line = NULL;
+    size_t size = 0;
+    CHECK(lines != NULL);
+    while (getline(&line, &size, lines) > 0) {
+        line[strcspn(line, "\n")] = '\0';
+        log_write_as(name, strstr(line, ": error: ") != NULL ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
+                     line);
+    }
+    free(line);
+    fclose(lines);
+}
+
+/* As fork, but the parent returns only after it has logged all that the child writes to stderr. The pipe becomes stderr
+ * before the fork: in the child libuv closes two descriptors by number, and a backup job has reused those numbers. */
+static pid_t fork_and_log(const char *name)
+{
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        return -1;
+    }
+    int own = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+    pid_t child = own >= 0 && dup2(ends[1], STDERR_FILENO) >= 0 ? fork() : -1;
+    if (child == 0) {
+        return 0;
+    }
+    int error = errno;
+    if (own >= 0) {
+        CHECK(dup2(own, STDERR_FILENO) >= 0);
+        close(own);
+    }
+    close(ends[1]);
+    log_lines(name, ends[0]);
+    errno = error;
+    return child;
+}
+
 int pg_program_run(const char *const *arguments, PGconn *connection,
                    char error[static BACKUP_ERROR_SIZE])
 {
     const char *name = arguments[0];
     pid_t parent = getpid();
-    pid_t child = fork();
+    pid_t child = log_get_format() == LOG_FORMAT_JSON ? fork_and_log(name) : fork();
     if (child == 0) {
         execute(arguments, connection, parent);
     }

@@ -91,7 +91,7 @@ bool checkup_run_as(const struct passwd *user, checkup_look look, const void *qu
 
 enum ctl_exit check_run(struct ctl *ctl)
 {
-    struct checkup c = {.ctl = ctl, .records = json_array()};
+    struct checkup c = {.ctl = ctl, .records = json_array(), .claims = json_array()};
     checkup_programs(&c);
     for (size_t i = 0; i < c.programs_count; i++) {
         if (strcmp(c.programs[i].name, "holdfastd") == 0) {
@@ -113,6 +113,7 @@ enum ctl_exit check_run(struct ctl *ctl)
     for (size_t i = 0; i < c.programs_count; i++) {
         json_decref(c.programs[i].values);
     }
+    json_decref(c.claims);
     json_decref(c.records);
     return c.wrong == 0 ? CTL_OK : CTL_FAILURE;
 }

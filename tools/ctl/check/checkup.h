@@ -21,14 +21,17 @@ struct checkup_program {
     const char *name; /* "holdfastd" */
     const char *file; /* its configuration */
     const struct passwd
-        *user;      /* that its service runs as; NULL: it is looked at as whoever runs this */
-    json_t *values; /* of its options, as texts */
+        *user;           /* that its service runs as; NULL: it is looked at as whoever runs this */
+    json_t *values;      /* of its options, as texts */
+    const char *service; /* tells two gateways apart: "holdfast-admin" */
 };
 
 struct checkup {
     struct ctl *ctl;
     json_t *records;     /* for -o json */
     json_t *known_nodes; /* addresses and credentials that were judged: keys */
+    json_t
+        *claims; /* the addresses at which the programs will listen, as far as they were judged */
     size_t wrong, warnings;
     struct checkup_program programs[CHECKUP_PROGRAMS_MAX];
     size_t programs_count;
@@ -75,6 +78,8 @@ void checkup_database(struct checkup *c);
  * id; 0: it cannot be seen. */
 int checkup_find_listener(const struct checkup_program *p, const char *host, uint16_t port,
                           char name[static 32]);
+/* Whether two sockets at these numeric addresses cannot have the same port. */
+bool checkup_hosts_overlap(const char *a, const char *b);
 /* Whether this process runs with this configuration: a node has locked its data directory, other programs were started
  * with its file. */
 bool checkup_is_process_of(const struct checkup_program *p, int pid);

@@ -134,16 +134,26 @@ static int find_process(const struct search *s, const struct checkup_program *p,
     return pid;
 }
 
+static struct in6_addr parse_host(const char *host)
+{
+    struct in6_addr address;
+    uint32_t ipv4;
+    if (inet_pton(AF_INET, host, &ipv4) == 1) {
+        return map_ipv4(ipv4);
+    }
+    /* Of any other, such as one with a zone, the port alone decides. */
+    return inet_pton(AF_INET6, host, &address) == 1 ? address : in6addr_any;
+}
+
+bool checkup_hosts_overlap(const char *a, const char *b)
+{
+    return matches(&(struct search){.address = parse_host(a)}, parse_host(b));
+}
+
 int checkup_find_listener(const struct checkup_program *p, const char *host, uint16_t port,
                           char name[static 32])
 {
-    struct search s = {.port = port, .exact = true};
-    uint32_t ipv4;
-    if (inet_pton(AF_INET, host, &ipv4) == 1) {
-        s.address = map_ipv4(ipv4);
-    } else if (inet_pton(AF_INET6, host, &s.address) != 1) {
-        s.address = in6addr_any; /* such as one with a zone: the port alone decides */
-    }
+    struct search s = {.address = parse_host(host), .port = port, .exact = true};
     int pid = find_process(&s, p, true, name);
     s.exact = false;
     pid = pid != 0 ? pid : find_process(&s, p, false, name);

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "net/link/address.h"
 #include "tools/ctl/check/checkup.h"
+#include "tools/ctl/core/services.h"
 
 #define SUBJECT "ports"
 
@@ -22,13 +23,15 @@ static int try_address(const char *host, uint16_t port)
                              .ai_flags = AI_PASSIVE | AI_NUMERICHOST | AI_NUMERICSERV};
     struct addrinfo *found;
     char service[8];
-    int on = 1, error = 0;
+    int on = 1, off = 0, error = 0;
     snprintf(service, sizeof service, "%u", port);
     if (getaddrinfo(host, service, &hints, &found) != 0) {
         return EADDRNOTAVAIL;
     }
     int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        (found->ai_family == AF_INET6 &&
+         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
         bind(fd, found->ai_addr, found->ai_addrlen) != 0) {
         error = errno;
     }
@@ -58,17 +61,47 @@ static void judge_holder(struct checkup *c, const struct checkup_program *p, con
     /* The kernel keeps the first 15 letters. */
     bool same_program = pid != 0 && strncmp(name, p->name, 15) == 0;
     if (same_program && checkup_is_process_of(p, pid)) {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s runs, and listens at %s", p->name, address);
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s runs, and listens at %s", p->service,
+                     address);
     } else if (pid != 0) {
         snprintf(cure, sizeof cure, "stop process %d, or choose another port for %s", pid, option);
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure,
-                     "%s, for %s of %s, is held by %s%s (process %d)", address, option, p->name,
+                     "%s, for %s of %s, is held by %s%s (process %d)", address, option, p->service,
                      same_program ? "another " : "", same_program ? p->name : name, pid);
     } else {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check, or ss -ltnp",
                      "%s, for %s of %s, is in use; this user cannot see by whom", address, option,
-                     p->name);
+                     p->service);
     }
+}
+
+/* Notes that a program will listen there. False after telling that another option has the address already: neither
+ * need run yet. */
+static bool claim(struct checkup *c, const struct checkup_program *p, const char *option,
+                  const char *address, const struct listener *l)
+{
+    const char *reuse = checkup_value(p, "reuse-port");
+    bool shares = reuse != NULL && strcmp(reuse, "true") == 0 &&
+                  (strcmp(option, "listen") == 0 || strcmp(option, "listen-redirect") == 0);
+    for (size_t i = 0; i < json_array_size(c->claims) && l->port != 0; i++) {
+        const char *its_option, *host;
+        int program, port, it_shares;
+        CHECK(json_unpack(json_array_get(c->claims, i), "[i, s, s, i, b]", &program, &its_option,
+                          &host, &port, &it_shares) == 0);
+        const struct checkup_program *other = &c->programs[program];
+        bool is_named_twice =
+            other != p && other->name == p->name && strcmp(other->file, p->file) == 0;
+        if (port == l->port && checkup_hosts_overlap(host, l->host) &&
+            !(shares && it_shares != 0) && !is_named_twice) {
+            checkup_tell(c, VERDICT_WRONG, SUBJECT, "another port for one of them",
+                         "%s, for %s in %s, is also needed for %s in %s", address, option, p->file,
+                         its_option, other->file);
+            return false;
+        }
+    }
+    json_array_append_new(c->claims, json_pack("[i, s, s, i, b]", (int)(p - c->programs), option,
+                                               l->host, l->port, shares));
+    return true;
 }
 
 static void judge_address(struct checkup *c, const struct checkup_program *p, const char *option,
@@ -81,24 +114,29 @@ static void judge_address(struct checkup *c, const struct checkup_program *p, co
         return;
     }
     const struct listener l = {host, port};
+    if (!claim(c, p, option, address, &l)) {
+        return;
+    }
     int error = 0;
-    /* Only the gateway's unit has CAP_NET_BIND_SERVICE, which its user alone lacks. */
-    const struct passwd *user = strcmp(p->name, "holdfast-gateway") == 0 ? NULL : p->user;
+    /* Only the public gateway's unit has CAP_NET_BIND_SERVICE, which its user alone lacks. */
+    const struct passwd *user =
+        strcmp(p->service, services[SERVICE_GATEWAY].unit) == 0 ? NULL : p->user;
     if (port != 0 && !checkup_run_as(user, look, &l, &error, sizeof error)) {
         error = EPERM;
     }
     if (error == EACCES) {
         snprintf(cure, sizeof cure, "a port above 1023 for %s%s", option,
                  geteuid() != 0 ? ", or sudo holdfastctl check if it runs as a service" : "");
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s may not listen at %s", p->name, address);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s may not listen at %s", p->service,
+                     address);
     } else if (error == EADDRINUSE) {
         judge_holder(c, p, option, address, &l);
     } else if (error != 0) {
         snprintf(cure, sizeof cure, "an address of this host (ip address) for %s", option);
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot listen at %s: %s", p->name,
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot listen at %s: %s", p->service,
                      address, strerror(error));
     } else {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s is free for %s", address, p->name);
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s is free for %s", address, p->service);
     }
 }
 

@@ -12,28 +12,13 @@
 #include "base/file.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/host_config.h"
+#include "tools/ctl/core/services.h"
 #include "tools/ctl/core/shell.h"
 
 #define SUBJECT       "configuration"
 #define ANSWER_SIZE   65536
 #define MESSAGE_SIZE  512
-#define SERVICE_FILES "/etc/holdfast/"
-
-/* The file and the user are those of its systemd unit; the places are beside holdfastctl, and in a build directory. */
-static const struct program {
-    const char *name, *file, *user;
-    const char *places[3];
-} programs[] = {
-    {"holdfastd", SERVICE_FILES "node.ini", "holdfast", {"holdfastd", "../../server/holdfastd"}},
-    {"holdfast-gateway",
-     SERVICE_FILES "gateway.ini",
-     "holdfast-gateway",
-     {"holdfast-gateway", "../../gateway/holdfast-gateway"}},
-    {"holdfast-relay",
-     SERVICE_FILES "relay.ini",
-     "holdfast-relay",
-     {"holdfast-relay", "../../relay/holdfast-relay"}},
-};
+#define SERVICE_FILES SERVICES_CONFIG_DIR "/"
 
 struct answer {
     int status; /* exit status; -1: it did not run */
@@ -45,6 +30,25 @@ static void read_back(int fd, char to[static ANSWER_SIZE])
     ssize_t size = pread(fd, to, ANSWER_SIZE - 1, 0);
     to[size > 0 ? size : 0] = '\0';
     close(fd);
+}
+
+/* Rewrites the lines of a log in JSON as lines of text: "TIME LEVEL PROGRAM: MESSAGE". */
+static void rewrite_as_text(char log[static ANSWER_SIZE])
+{
+    struct text text = TEXT_INIT;
+    for (char *rest = log, *line; (line = strsep(&rest, "\n")) != NULL;) {
+        const char *time, *level, *program, *message;
+        json_t *record = json_loads(line, 0, NULL);
+        if (json_unpack(record, "{s:s, s:s, s:s, s:s}", "time", &time, "level", &level, "program",
+                        &program, "message", &message) == 0) {
+            text_appendf(&text, "%s %s %s: %s\n", time, level, program, message);
+        } else {
+            text_appendf(&text, "%s\n", line);
+        }
+        json_decref(record);
+    }
+    snprintf(log, ANSWER_SIZE, "%s", text_cstring(&text));
+    text_close(&text);
 }
 
 /* As systemd starts it: the variables of this shell do not count. */
@@ -81,6 +85,7 @@ static void ask(const char *path, const char *file, const struct passwd *user, b
     a->status = child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     read_back(out, a->out);
     read_back(error, a->error);
+    rewrite_as_text(a->error);
 }
 
 /* "name = value ; where it came from", as options_print_values has it. */
@@ -180,14 +185,14 @@ static void report_certificate(struct checkup *c, const char *loaded, const char
 }
 
 /* False: the program does not take the file, and that was not told because of `quiet`. */
-static bool look_at(struct checkup *c, const struct program *p, const char *file, bool quiet)
+static bool look_at(struct checkup *c, const struct service *p, const char *file, bool quiet)
 {
     static struct answer a;
     char path[4096], cure[4400];
     bool service = strncmp(file, SERVICE_FILES, strlen(SERVICE_FILES)) == 0 && geteuid() == 0;
     if (!file_find(p->places, path, sizeof path)) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "install it, or remove the file",
-                     "%s is not installed here, so %s was not examined", p->name, file);
+                     "%s is not installed here, so %s was not examined", p->program, file);
         return true;
     }
     const struct passwd *user = service ? getpwnam(p->user) : NULL;
@@ -197,7 +202,7 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
         *kept = *user;
         kept->pw_name = ctl_lend(p->user);
     }
-    ask(path, file, kept, strcmp(p->name, "holdfast-gateway") == 0, &a);
+    ask(path, file, kept, strcmp(p->program, "holdfast-gateway") == 0, &a);
     char loaded[MESSAGE_SIZE], expiring[MESSAGE_SIZE];
     take_message(a.error, "loaded the TLS certificate ", loaded);
     take_message(a.error, "the TLS certificate expire", expiring);
@@ -210,24 +215,24 @@ static bool look_at(struct checkup *c, const struct program *p, const char *file
     if (a.status != 0 && too_few_rights) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
                      "%s could not be examined by this user: %s", file,
-                     find_reason(a.error, p->name));
+                     find_reason(a.error, p->program));
         free(kept);
         return true;
     }
     if (a.status != 0) {
-        snprintf(cure, sizeof cure, "correct it, then %s --config %s --check-config", p->name,
+        snprintf(cure, sizeof cure, "correct it, then %s --config %s --check-config", p->program,
                  shell_word(file));
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s refuses %s: %s", p->name, file,
-                     find_reason(a.error, p->name));
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s refuses %s: %s", p->program, file,
+                     find_reason(a.error, p->program));
         free(kept);
         return true;
     }
-    report_warnings(c, a.error, p->name);
-    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s accepts %s", p->name, file);
+    report_warnings(c, a.error, p->program);
+    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s accepts %s", p->program, file);
     report_certificate(c, loaded, expiring);
     if (c->programs_count < CHECKUP_PROGRAMS_MAX) {
         c->programs[c->programs_count++] =
-            (struct checkup_program){p->name, file, kept, read_values(a.out)};
+            (struct checkup_program){p->program, file, kept, read_values(a.out), p->unit};
     }
     return true;
 }
@@ -284,10 +289,19 @@ static void look_at_ctl(struct checkup *c, const char *file)
             json_object_set_new(values, pairs[i][0], ctl_json_text(pairs[i][1]));
         }
     }
-    c->programs[c->programs_count++] = (struct checkup_program){"holdfastctl", file, NULL, values};
+    c->programs[c->programs_count++] =
+        (struct checkup_program){"holdfastctl", file, NULL, values, "holdfastctl"};
 }
 
 /* ---- all files ---- */
+
+/* Whether a file that was named may be this service's. Of the two gateways, the file's name tells which. */
+static bool may_configure(const char *file, enum service_kind kind)
+{
+    const char *slash = strrchr(file, '/');
+    bool is_admin = strcmp(slash != NULL ? slash + 1 : file, services[SERVICE_ADMIN].file) == 0;
+    return kind != SERVICE_BACKUP && kind != (is_admin ? SERVICE_GATEWAY : SERVICE_ADMIN);
+}
 
 /* The programs that have a section in the file. Without sections it is for the one that takes it. */
 static void look_at_named(struct checkup *c, const char *file)
@@ -299,22 +313,22 @@ static void look_at_named(struct checkup *c, const char *file)
                      file, text_cstring(&wrong));
         any = true;
     }
-    for (size_t i = 0; i < ARRAY_COUNT(programs) && wrong.len == 0; i++) {
+    for (enum service_kind i = 0; i < SERVICES && wrong.len == 0; i++) {
         char section[64];
-        snprintf(section, sizeof section, "[%s]", programs[i].name);
-        if (strcasestr(text_cstring(&text), section) != NULL) {
-            any = look_at(c, &programs[i], file, false);
+        snprintf(section, sizeof section, "[%s]", services[i].program);
+        if (may_configure(file, i) && strcasestr(text_cstring(&text), section) != NULL) {
+            any = look_at(c, &services[i], file, false);
         }
     }
     if (wrong.len == 0 && strcasestr(text_cstring(&text), "[holdfastctl]") != NULL) {
         look_at_ctl(c, file);
         any = true;
     }
-    for (size_t i = 0; i < ARRAY_COUNT(programs) && !any; i++) {
-        any = look_at(c, &programs[i], file, true);
+    for (enum service_kind i = 0; i < SERVICES && !any; i++) {
+        any = may_configure(file, i) && look_at(c, &services[i], file, true);
     }
     if (!any) {
-        (void)look_at(c, &programs[0], file, false);
+        (void)look_at(c, &services[SERVICE_NODE], file, false);
     }
     text_close(&text);
     text_close(&wrong);
@@ -327,9 +341,11 @@ void checkup_programs(struct checkup *c)
     for (size_t i = 0; i < named->items_count; i++) {
         look_at_named(c, named->items[i]);
     }
-    for (size_t i = 0; i < ARRAY_COUNT(programs) && named->items_count == 0; i++) {
-        if (access(programs[i].file, F_OK) == 0) {
-            any = look_at(c, &programs[i], programs[i].file, false);
+    for (enum service_kind i = 0; i < SERVICES && named->items_count == 0; i++) {
+        static char files[SERVICES][64]; /* c->programs borrows them */
+        snprintf(files[i], sizeof files[i], SERVICE_FILES "%s", services[i].file);
+        if (i != SERVICE_BACKUP && access(files[i], F_OK) == 0) {
+            any = look_at(c, &services[i], files[i], false);
         }
     }
     if (!any) {

@@ -10,11 +10,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <libgen.h>
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -23,6 +26,7 @@
 #include "proto/limits.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/note.h"
+#include "tools/ctl/core/services.h"
 #include "tools/ctl/core/shell.h"
 
 #define KEY_LETTERS   40                 /* of 32: 200 bits */
@@ -134,9 +138,38 @@ static json_t *record_of(const struct key_line *line)
                      "sha256", line->digest);
 }
 
+/* Whether `holdfastctl serve` runs the gateways that read this file: `setup` made its directory, which is not
+ * where systemd's units look, or there is no systemd. */
+static bool is_served(const char *path)
+{
+    char directory[PATH_MAX], file[PATH_MAX + 32];
+    snprintf(file, sizeof file, "%s", path);
+    if (realpath(dirname(file), directory) == NULL) {
+        return false;
+    }
+    struct stat own, units;
+    bool has_units = access("/run/systemd/system", F_OK) == 0 && stat(directory, &own) == 0 &&
+                     stat(SERVICES_CONFIG_DIR, &units) == 0 && own.st_dev == units.st_dev &&
+                     own.st_ino == units.st_ino;
+    snprintf(file, sizeof file, "%s/setup.json", directory);
+    return !has_units && access(file, F_OK) == 0;
+}
+
 static void hint_reload(const char *path)
 {
-    if (!demo_hint_reload(path)) {
+    if (demo_hint_reload(path)) {
+        return;
+    }
+    if (is_served(path)) {
+        ctl_hint("send SIGHUP to holdfastctl serve; if other hosts run gateways, copy %s there and "
+                 "do the same",
+                 path);
+    } else if (access(SERVICES_CONFIG_DIR "/gateway.ini", F_OK) == 0 &&
+               strcmp(path, SERVICES_CONFIG_DIR "/api-keys") == 0) {
+        ctl_hint("systemctl reload holdfast-gateway; if other hosts run gateways, copy %s there "
+                 "and do the same",
+                 path);
+    } else {
         ctl_hint("copy %s to each gateway's host, then there: systemctl reload holdfast-gateway",
                  path);
     }

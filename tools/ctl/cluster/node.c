@@ -15,7 +15,8 @@
 static enum ctl_exit in_use(const char *directory)
 {
     ctl_say("%s: a node, or another tool, uses this directory", directory);
-    ctl_hint("stop the node first (systemctl stop holdfastd), then the same command again");
+    ctl_hint("stop the node first (systemctl stop holdfastd, or end holdfastctl serve), then the "
+             "same command again");
     return CTL_REFUSED;
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "proto/record/order_id.h"
 #include "proto/record/user_id.h"
 #include "tools/ctl/core/context.h"
@@ -59,7 +60,13 @@ print_line(const char *begin, const char *format, va_list arguments)
         output_append_harmless(&harmless, line);
         text_append(&harmless, "\n", 1);
     }
-    fprintf(stderr, "%s%s", begin, text_cstring(&harmless));
+    if (log_get_format() == LOG_FORMAT_JSON) {
+        bool is_warning = strncmp(text, "warning: ", strlen("warning: ")) == 0;
+        log_print(is_warning ? LOG_LEVEL_WARN : LOG_LEVEL_ERROR, "%s%s", begin,
+                  text_cstring(&harmless));
+    } else {
+        fprintf(stderr, "%s%s", begin, text_cstring(&harmless));
+    }
     text_close(&harmless);
     free(text);
 }
