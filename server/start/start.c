@@ -23,11 +23,14 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/failpoint.h"
+#include "base/host_memory.h"
 #include "base/log.h"
 #include "engine/cluster/limits.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
+#include "proto/command/footprint.h"
 #include "server/group/install.h"
+#include "server/health/disk_guard.h"
 #include "server/node_internal.h"
 #include "server/start/founding.h"
 
@@ -42,6 +45,8 @@ struct start {
     uint64_t logged_ms; /* loop time of the last line of log about it */
     struct log_repeat leaderless;
     bool limits_compared;
+    uint64_t
+        state_judged;  /* footprint_state of the limits that were last compared with the machine */
     atomic_uint phase; /* while it loads: the thread's */
     atomic_uint_fast64_t done, total;
     char directory[4096];
@@ -156,6 +161,35 @@ static void warn_moved(const struct node *n)
     }
 }
 
+/* A cluster that is created with the configured limits is not told the same again. */
+static void warn_small_machine(struct start *s, const struct command_limits *limits, bool in_force)
+{
+    const struct node_options *o = s->node->options;
+    const struct footprint node = {.limits = *limits,
+                                   .segment_size = o->segment_size,
+                                   .checkpoint_size = o->checkpoint_size,
+                                   .checkpoint_entries = o->checkpoint_entries,
+                                   .trailing_entries = o->trailing_entries,
+                                   .catch_up_log_size = o->catch_up_log_size,
+                                   .low_space = o->low_space};
+    uint64_t state = footprint_state(limits, FILLING_PLAIN);
+    if (state == s->state_judged) {
+        return;
+    }
+    s->state_judged = state;
+    struct disk_guard_info disk;
+    disk_guard_get_info(s->node->disk, &disk);
+    const struct footprint_verdict verdicts[] = {
+        footprint_judge(&node, in_force, RESOURCE_MEMORY, host_memory_total("")),
+        footprint_judge(&node, in_force, RESOURCE_DISK,
+                        disk.size_bytes > 0 ? disk.size_bytes : UINT64_MAX)};
+    for (size_t i = 0; i < ARRAY_COUNT(verdicts); i++) {
+        if (verdicts[i].cure != NULL) {
+            log_warn("%s: %s", verdicts[i].detail, verdicts[i].cure);
+        }
+    }
+}
+
 /* As soon as the checkpoint or the log has told the limits, and after a reload. */
 static void warn_limits(struct start *s)
 {
@@ -164,6 +198,8 @@ static void warn_limits(struct start *s)
         struct command_limits limits;
         engine_get_limits(e, &limits);
         node_options_warn_limits(&limits, engine_shards(e), engine_format(e));
+        engine_get_room(e, &limits);
+        warn_small_machine(s, &limits, true);
         s->limits_compared = true;
     }
 }
@@ -190,6 +226,9 @@ static void done_cb(uv_work_t *work, int status)
     atomic_store(&s->phase, s->replay_to > s->replay_from ? STARTUP_REPLAYING : STARTUP_SERVING);
     s->logged_ms = uv_now(n->loop);
     warn_moved(n);
+    if (founding_is_open(n->founding)) {
+        warn_small_machine(s, &n->options->limits, false);
+    }
     warn_limits(s);
 }
 

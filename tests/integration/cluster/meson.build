@@ -18,6 +18,9 @@ test('prometheus-config', needs, suite: 'tidy',
 test('limits-raised', find_program('python3'), args: [files('limits.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+test('small-machine', find_program('python3'), args: [files('small_machine.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 120)
+
 # Backups: under load, damaged, restored beside the cluster they are of; the database of the old one adopted.
 foreach part : ['cluster', 'database']
   test('backup-' + part, find_program('python3'),

@@ -60,6 +60,8 @@ static void test_host(void **state)
     put("/sys/fs/cgroup/a/memory.max", "max\n");
     put("/sys/fs/cgroup/a/memory.current", "1048576\n");
     assert_int_equal(host_memory_free(root), 2048 * MIB);
+    assert_int_equal(host_memory_total(root), 4096 * MIB);
+    assert_true(host_memory_total("/nowhere") == UINT64_MAX);
 }
 
 static void test_version_2(void **state)
@@ -71,10 +73,12 @@ static void test_version_2(void **state)
     put("/sys/fs/cgroup/pods/node/memory.current", "536870912\n");
     put("/sys/fs/cgroup/pods/node/memory.stat", "anon 1\ninactive_file 268435456\n");
     assert_int_equal(host_memory_free(root), 768 * MIB); /* the page cache can go */
+    assert_int_equal(host_memory_total(root), 1024 * MIB);
     put("/sys/fs/cgroup/pods/node/memory.high", "805306368\n");
     assert_int_equal(host_memory_free(root), 512 * MIB);
     put("/sys/fs/cgroup/pods/memory.max", "104857600\n"); /* the group above */
     assert_int_equal(host_memory_free(root), 100 * MIB);
+    assert_int_equal(host_memory_total(root), 100 * MIB);
 }
 
 static void test_version_1(void **state)
@@ -86,6 +90,7 @@ static void test_version_1(void **state)
     put("/sys/fs/cgroup/memory/memory.usage_in_bytes", "1073741824\n");
     put("/sys/fs/cgroup/memory/memory.stat", "total_inactive_file 10485760\n");
     assert_int_equal(host_memory_free(root), 10 * MIB);
+    assert_int_equal(host_memory_total(root), 1024 * MIB);
 }
 
 static void test_explain(void **state)

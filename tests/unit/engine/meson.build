@@ -26,6 +26,9 @@ test('engine-long-texts',
 test('engine-limits',
   executable('limits', 'limits.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 60)
+test('engine-footprint',
+  executable('footprint', 'footprint.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
+  suite: 'unit', timeout: 60)
 test('engine-kept-events',
   executable('kept_events', 'kept_events.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 120)

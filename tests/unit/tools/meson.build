@@ -11,6 +11,8 @@ foreach name : ['backup_prune', 'config_archive', 'host_config', 'parse', 'refus
   test('ctl-' + name, executable('test_ctl_' + name, 'test_ctl_' + name + '.c',
     dependencies: [ctl_dep, cmocka]), suite: 'unit')
 endforeach
+test('ctl-sizes', executable('test_ctl_sizes', 'test_ctl_sizes.c', dependencies: [ctl_dep, cmocka]),
+  args: files('../../../docs/operations/sizing.md'), suite: 'unit')
 test('ctl-key', find_program('python3'), suite: 'unit', args: [files('test_ctl_key.py'), holdfastctl])
 test('ctl-trace', find_program('python3'), suite: 'unit', args: [files('test_ctl_trace.py'), holdfastctl])
 test('ctl-config', find_program('python3'), suite: 'cluster', timeout: 120, args: [files('test_ctl_config.py'), holdfastctl])

@@ -95,7 +95,7 @@ enum ctl_exit check_run(struct ctl *ctl)
     checkup_programs(&c);
     for (size_t i = 0; i < c.programs_count; i++) {
         if (strcmp(c.programs[i].name, "holdfastd") == 0) {
-            checkup_disk(&c, &c.programs[i]);
+            checkup_limits(&c, &c.programs[i], checkup_disk(&c, &c.programs[i]));
         }
     }
     checkup_clock(&c);

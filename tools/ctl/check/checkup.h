@@ -57,6 +57,9 @@ bool checkup_next_member(const char **at, struct checkup_member *m);
 bool checkup_find_member(const struct checkup_program *node, const char *id,
                          struct checkup_member *m);
 
+/* The status of this host's node, for ctl_free. NULL: it does not answer. */
+Holdfast__Response *checkup_ask_own_node(const struct checkup_program *node);
+
 /* Runs `look` as a service's user (NULL: as whoever runs this), in a process of its own, and copies what it leaves in
  * result. False: that process failed. */
 typedef void (*checkup_look)(const void *question, void *result);
@@ -67,7 +70,9 @@ bool checkup_become(const struct passwd *user);
 
 /* The subjects. */
 void checkup_programs(struct checkup *c); /* fills programs */
-void checkup_disk(struct checkup *c, const struct checkup_program *node);
+/* Returns the size of the data directory's file system, or 0 if it is unknown. */
+uint64_t checkup_disk(struct checkup *c, const struct checkup_program *node);
+void checkup_limits(struct checkup *c, const struct checkup_program *node, uint64_t disk_bytes);
 void checkup_clock(struct checkup *c);
 void checkup_ports(struct checkup *c, const struct checkup_program *p);
 void checkup_cluster(struct checkup *c); /* with checkup_keys */

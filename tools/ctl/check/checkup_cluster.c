@@ -196,6 +196,34 @@ static void judge_members(struct checkup *c, const struct checkup_program *node)
     sodium_memzero(&keys, sizeof keys);
 }
 
+Holdfast__Response *checkup_ask_own_node(const struct checkup_program *node)
+{
+    struct checkup_member self;
+    const char *address = self.node;
+    struct client_config config = {.silent = true, .endpoints = &address, .endpoints_count = 1};
+    struct client_sync *session;
+    bool opened = checkup_find_member(node, checkup_value(node, "id"), &self) &&
+                  reach(address) == 0 && checkup_read_keys(node, &config.keys) &&
+                  client_sync_open(&config, &session) == 0;
+    sodium_memzero(&config.keys, sizeof config.keys);
+    if (!opened) {
+        return NULL;
+    }
+    Holdfast__Request request = HOLDFAST__REQUEST__INIT;
+    Holdfast__NodeStatus body = HOLDFAST__NODE_STATUS__INIT;
+    Holdfast__Response *response = NULL;
+    request.body_case = HOLDFAST__REQUEST__BODY_NODE_STATUS;
+    request.node_status = &body;
+    if (client_sync_call(session, &request, CLIENT_TARGET_ANY, PATIENCE_MS, &response) !=
+            CLIENT_OK ||
+        response->body_case != HOLDFAST__RESPONSE__BODY_NODE_STATUS) {
+        ctl_free(response);
+        response = NULL;
+    }
+    client_sync_close(session);
+    return response;
+}
+
 /* ---- all of it ---- */
 
 static void judge_endpoints(struct checkup *c, const char *list, const struct link_keys *keys)

@@ -30,7 +30,7 @@ struct disk_seen {
     int missing;          /* directories that do not exist; a node creates one */
     bool empty;
     int error; /* why nothing can be written there; 0: it can */
-    uint64_t free_bytes;
+    uint64_t free_bytes, size_bytes;
     long type; /* of the file system: statfs */
     uint64_t median_us, longest_us;
 };
@@ -98,6 +98,7 @@ static void look(const void *question, void *result)
     }
     if (statvfs(seen->place, &space) == 0 && statfs(seen->place, &kind) == 0) {
         seen->free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
+        seen->size_bytes = (uint64_t)space.f_blocks * space.f_frsize;
         seen->type = (long)kind.f_type;
     }
     char identity[PATH_MAX + 16];
@@ -204,14 +205,14 @@ static void judge_place(struct checkup *c, const struct checkup_program *node,
     }
 }
 
-void checkup_disk(struct checkup *c, const struct checkup_program *node)
+uint64_t checkup_disk(struct checkup *c, const struct checkup_program *node)
 {
     static struct disk_seen seen;
     const char *directory = checkup_value(node, "data-dir");
     if (directory == NULL || !checkup_run_as(node->user, look, directory, &seen, sizeof seen)) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
                      "the data directory could not be examined");
-        return;
+        return 0;
     }
     judge_type(c, directory, seen.type);
     judge_space(c, node, &seen);
@@ -224,4 +225,5 @@ void checkup_disk(struct checkup *c, const struct checkup_program *node)
             "units",
             "the service can write only in " STATE_DIR ", and data-dir is %s", directory);
     }
+    return seen.size_bytes;
 }

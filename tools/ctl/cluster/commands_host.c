@@ -101,9 +101,9 @@ static const struct ctl_command rows[] = {
 
     {"check", "check this host before a start or a change",
      "Checks the configuration of the installed programs, the data directory and its disk, the\n"
-     "clock, ports, key files, the gateway's certificate, the other nodes and PostgreSQL. The\n"
-     "command changes nothing and does not need a running node. Run it as root, so that it can\n"
-     "check the permissions of the service accounts.\n"
+     "memory, the clock, ports, key files, the gateway's certificate, the other nodes and\n"
+     "PostgreSQL. The command changes nothing and does not need a running node. Run it as root,\n"
+     "so that it can check the permissions of the service accounts.\n"
      "\n"
      "Each check is reported as ok, warning or wrong, with advice on how to fix it. The exit\n"
      "status is 1 if any check is reported as wrong.",
