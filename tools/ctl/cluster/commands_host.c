@@ -115,6 +115,23 @@ static const struct ctl_command rows[] = {
         .flags = CTL_REPEATED},
        POSTGRES_URL),
      .role = CTL_LOCAL, .run = check_run},
+    {"serve", "run this host's services in the foreground",
+     "Runs the services whose files are in DIR, as their systemd units would: node.ini,\n"
+     "gateway.ini, admin.ini, relay.ini and backup.conf. It validates all files first, restarts\n"
+     "services that fail, and writes their logs to standard error. It can be a container's first\n"
+     "process. SIGHUP reloads. SIGTERM or SIGINT stops the services in order, and a second signal\n"
+     "kills them.\n"
+     "\n"
+     "If the node or the public gateway exits with a status that a restart cannot cure, the command\n"
+     "stops the other services and exits with that status. See docs/operations/serve.md.",
+     "holdfastctl serve\n"
+     "holdfastctl serve /srv/shop --log-format json\n",
+     OPERANDS({"DIR", CTL_DIRECTORY, NULL, "directory of the configuration files",
+               .initial = "/etc/holdfast"}),
+     OPTIONS(
+       {"log-format", CTL_CHOICE, "FORMAT", "format of the log, for all services",
+        .choices = "text|json", .initial = "text", .environment = "HOLDFAST_LOG_FORMAT"}),
+     .role = CTL_LOCAL, .run = serve_run},
 };
 /* clang-format on */
 const struct ctl_table ctl_host_commands = {rows, ARRAY_COUNT(rows)};

@@ -279,6 +279,7 @@ ctl_handler completion_print;
 ctl_handler context_add, context_list, context_use, context_remove, check_run, top_run;
 ctl_handler version_print;
 ctl_handler trace_show;
+ctl_handler serve_run;
 ctl_handler line_enter_run, line_leave_run, line_show;
 
 void sale_print_changed(struct ctl *ctl, const char *id, const struct reply *r);
