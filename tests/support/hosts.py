@@ -1,116 +1,259 @@
-"""Several hosts on one machine, for what a single one cannot show: each has a network address, a name and a root
-directory of its own, in which packages are installed. What it does not change it shares with the machine below.
+"""Several hosts on one machine, for what a single one cannot show. Each boots systemd in namespaces of its own, and has
+a network address, a name and a root directory in which packages are installed. It starts as a fresh Debian with the
+programs of the machine below: no service is enabled, and PostgreSQL has no cluster.
 
-    hosts.enter()                                  # once, first: this process goes on in namespaces of its own
-    host = hosts.Host(folder / "one", "10.0.0.1")
+    folder = hosts.enter()                         # once, first: this process goes on in namespaces of its own
+    host = hosts.Host(folder / "one", "10.0.0.1")  # its name is that of its folder, and resolves on every host
     host.run("apt install ./some.deb")             # CompletedProcess; a shell as root's
     host.write("/etc/some.ini", "…")
+    host.reboot()
 
-Needs root. No address is reachable from outside, nor is anything outside reachable from a host. Whatever was started
-ends with this process, and nothing stays mounted. `ssh root@ADDRESS COMMAND` works between hosts; so does `systemctl`,
-by stand_in_systemctl.py: no systemd runs there.
+Needs root and cgroup v2. No address is reachable from outside, nor is anything outside reachable from a host. A host
+cannot change the machine's clock, devices or kernel settings (host_boot.sh). Whatever was started ends with this
+process, and no mount or control group stays. `ssh root@HOST COMMAND` works between hosts, without an SSH server.
 """
 import contextlib
 import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import sys
+import tempfile
+import threading
+import time
+import typing
+import uuid
 
 from own_mounts import unshare_mounts
 
 HERE = pathlib.Path(__file__).resolve().parent
-ENTERED = "HOLDFAST_TEST_NAMESPACES"
+FOLDER = "HOLDFAST_TEST_FOLDER"  # set in the namespaces
+PATIENCE_S = 180
 SHARED = ("usr", "etc", "var/lib")  # changes go to a layer of the host's own
-SSH = """#!/bin/sh
-# Runs a command on another host of the test: ssh root@ADDRESS COMMAND
-pid=$(cat "/run/hosts/${1#root@}") && shift && exec nsenter -t "$pid" -n -u -r -w -- sh -c "$*"
+# What the machine below has set up or is just installing. The lists of apt are long to read, and nothing is fetched here.
+NOT_INHERITED = ("etc/systemd/system/*", "etc/rc?.d/*", "etc/fstab", "etc/crypttab", "etc/machine-id", "etc/resolv.conf",
+                 "etc/hosts", "etc/hostname", "etc/holdfast", "etc/postgresql/*", "var/lib/postgresql/*",
+                 "usr/sbin/policy-rc.d", "var/lib/dpkg/updates/*", "var/lib/man-db/auto-update", "var/lib/apt/lists",
+                 "var/lib/systemd/timers")
+# These concern the kernel or a console.
+MASKED = ("dev-hugepages.mount", "proc-sys-fs-binfmt_misc.automount", "sys-fs-fuse-connections.mount",
+          "sys-kernel-config.mount", "sys-kernel-debug.mount", "sys-kernel-tracing.mount", "systemd-binfmt.service",
+          "systemd-modules-load.service", "systemd-sysctl.service", "systemd-udevd.service", "systemd-random-seed.service",
+          "systemd-journald-audit.socket", "systemd-logind.service", "getty.target")
+WITHOUT_CAPABILITIES = ["setpriv", "--bounding-set=-sys_time,-wake_alarm,-block_suspend,-sys_module,-sys_boot,-sys_rawio,"
+                        "-mknod,-syslog,-sys_pacct,-sys_tty_config,-audit_control,-audit_read,-mac_admin,-mac_override"]
+ENVIRONMENT = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",
+               "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
+SSH = """#!/usr/bin/python3 -IS
+# ssh root@HOST COMMAND: the test runs the command there, with the standard streams of this process.
+import socket, sys
+address = socket.gethostbyname(sys.argv[1].removeprefix("root@"))
+with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as test:
+    test.connect("/.ssh")
+    socket.send_fds(test, [" ".join([address, *sys.argv[2:]]).encode()], [0, 1, 2])
+    sys.exit(int(test.recv(16)))
 """
 
 
-def enter() -> None:
-    """Starts this program again in its own mount, network and process namespaces, and ends with its status."""
-    if os.environ.get(ENTERED):
+def control_group(folder: pathlib.Path) -> typing.Optional[pathlib.Path]:
+    """The place for the control groups of a test's hosts: a child of this process's group. None without cgroup v2."""
+    mounts = [line.split() for line in pathlib.Path("/proc/self/mounts").read_text(encoding="utf-8").splitlines()]
+    points = [words[1] for words in mounts if words[2] == "cgroup2" and "rw" in words[3].split(",")]
+    own = pathlib.Path("/proc/self/cgroup").read_text(encoding="utf-8").rpartition("0::/")[2].strip()
+    return pathlib.Path(points[0], own, folder.name) if points else None
+
+
+def remove_control_group(group: typing.Optional[pathlib.Path]) -> None:
+    """With its children. Killed processes take a moment to leave them."""
+    deadline = time.monotonic() + PATIENCE_S
+    while group and group.exists():
+        for path, _, _ in os.walk(group, topdown=False):
+            with contextlib.suppress(OSError):
+                os.rmdir(path)
+        assert time.monotonic() < deadline, f"{group} still has processes"
+        time.sleep(0.01)
+
+
+def enter(prepare: typing.Callable[[pathlib.Path], object] = lambda folder: None) -> pathlib.Path:
+    """Starts this program again in its own mount, network and process namespaces, and ends with its status. Returns
+    there, with a temporary folder. prepare(folder) runs before, outside the namespaces."""
+    if FOLDER in os.environ:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         subprocess.run(["ip", "link", "add", "hosts", "type", "bridge"], check=True)
         subprocess.run(["ip", "link", "set", "hosts", "up"], check=True)
-        return
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the caller can remove its files
-    done = subprocess.run(["unshare", *unshare_mounts(), "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "--",
-                           sys.executable, *sys.argv], env={**os.environ, ENTERED: "1"}, check=False)
+        return pathlib.Path(os.environ[FOLDER])
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the folder and the control groups are removed
+    with tempfile.TemporaryDirectory(prefix="holdfast-hosts-") as name:
+        folder = pathlib.Path(name)
+        folder.chmod(0o755)
+        prepare(folder)
+        try:
+            done = subprocess.run(["unshare", *unshare_mounts(), "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
+                                   "--", sys.executable, *sys.argv], env={**os.environ, FOLDER: name}, check=False)
+        finally:
+            remove_control_group(control_group(folder))
     sys.exit(done.returncode)
 
 
-def enter_or_skip() -> None:
+def enter_or_skip() -> pathlib.Path:
     """As enter, but a user other than root skips the test."""
     if os.geteuid() != 0:
         print("SKIPPED: namespaces need root")
         sys.exit(77)
-    enter()
+    return enter()
+
+
+def skip_unless_bootable() -> None:
+    """Ends the test as skipped if this machine cannot boot a Host."""
+    programs = ("unshare", "nsenter", "ip", "setpriv", "pgrep", "/lib/systemd/systemd")
+    if os.geteuid() != 0 or not all(map(shutil.which, programs)) or not control_group(HERE):
+        print(f"SKIPPED: hosts need root, a writable cgroup v2 and {', '.join(programs)}")
+        sys.exit(77)
 
 
 def mount(*words: object) -> None:
     subprocess.run(["mount", *map(str, words)], check=True)
 
 
+def in_group(group: pathlib.Path) -> list[str]:
+    """Words before a command that runs in this control group."""
+    return ["sh", "-c", 'echo 0 > "$0/cgroup.procs" && exec "$@"', str(group)]
+
+
 class Host:
     made: "list[Host]" = []
 
-    def __init__(self, folder: pathlib.Path, address: str) -> None:
-        self.folder, self.root, self.address = folder, folder / "root", address
-        self._make_root(folder)
-        # Its network and its name live as long as this process, which ends with the namespaces.
-        self.keeper = subprocess.Popen(["unshare", "--net", "--uts", "chroot", self.root, "sleep", "infinity"])
+    def __init__(self, folder: pathlib.Path, address: str, name: str = "") -> None:
+        self.folder, self.root, self.address, self.name = folder, folder / "root", address, name or folder.name
+        groups = control_group(pathlib.Path(os.environ[FOLDER]))
+        assert groups, "there is no cgroup v2"
+        self.group = groups / str(len(Host.made))
+        self.init = 0  # the pid of its systemd; 0 while it is off
+        self._make_root()
+        self._make_fresh()
+        self.keeper = subprocess.Popen(["unshare", "--net", "sleep", "infinity"])  # its network outlives a reboot
         self._join_network()
         Host.made.append(self)
         self._tell_all()
+        self._listen_for_ssh()
+        self.boot()
 
     @staticmethod
     def _tell_all() -> None:
+        """A name belongs to the newest host that has it."""
+        addresses = {host.name: host.address for host in Host.made}
         for host in Host.made:
-            for other in Host.made:
-                host.write(f"/run/hosts/{other.address}", str(other.keeper.pid))
+            host.write("/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{a} {name}\n" for name, a in addresses.items()))
 
-    def _make_root(self, folder: pathlib.Path) -> None:
+    def _make_root(self) -> None:
         self.root.mkdir(parents=True)
-        (folder / "layers").mkdir()
-        if subprocess.run(["stat", "-f", "-c", "%T", folder], capture_output=True, text=True,
+        mount("--bind", "--make-shared", self.root, self.root)  # the host sees what is mounted there later
+        (self.folder / "layers").mkdir()
+        if subprocess.run(["stat", "-f", "-c", "%T", self.folder], capture_output=True, text=True,
                           check=True).stdout.strip() == "overlayfs":  # as in a container: no layer can lie on another
-            mount("-t", "tmpfs", "tmpfs", folder / "layers")
+            mount("-t", "tmpfs", "tmpfs", self.folder / "layers")
         for name in ("bin", "sbin", "lib", "lib32", "lib64", "libx32"):
             if os.path.islink(f"/{name}"):
                 (self.root / name).symlink_to(os.readlink(f"/{name}"))
         for name in SHARED:
-            layers = [folder / "layers" / name / kind for kind in ("upper", "work")]
+            layers = [self.folder / "layers" / name / kind for kind in ("upper", "work")]
             for path in (*layers, self.root / name):
                 path.mkdir(parents=True)
             mount("-t", "overlay", "overlay", "-o", f"lowerdir=/{name},upperdir={layers[0]},workdir={layers[1]}",
                   self.root / name)
-        for name in ("root", "run/hosts", "var/log", "var/cache", "proc", "dev", "tmp", "var/tmp"):
-            (self.root / name).mkdir(parents=True, exist_ok=True)
-        # An installation that goes on below is none of the host's, nor does it need an index of man pages.
-        for path in [*(self.root / "var/lib/dpkg/updates").iterdir(), self.root / "var/lib/man-db/auto-update"]:
-            path.unlink(missing_ok=True)
-        shutil.rmtree(self.root / "var/lib/apt/lists", ignore_errors=True)  # long to read, and nothing is fetched here
+        for name in ("root", "run", "var/log/journal", "var/cache", "proc", "sys", "dev", "tmp", "var/tmp", "mnt"):
+            (self.root / name).mkdir(parents=True)
         (self.root / "var/run").symlink_to("/run")
         for name, mode in (("tmp", 0o1777), ("var/tmp", 0o1777), ("root", 0o700)):
             (self.root / name).chmod(mode)
-        mount("--rbind", "/dev", self.root / "dev")
-        mount("-t", "proc", "proc", self.root / "proc")
+
+    def _make_fresh(self) -> None:
+        for path in [path for pattern in NOT_INHERITED for path in self.root.glob(pattern)]:
+            if path.is_dir() and not path.is_symlink():
+                shutil.rmtree(path)
+            else:
+                path.unlink()
+        for unit in MASKED:
+            (self.root / "etc/systemd/system" / unit).symlink_to("/dev/null")
+        self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
+        self.write("/etc/hostname", self.name + "\n")
+        self.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nshadow: files\nhosts: files\n")
         self.write("/usr/local/bin/ssh", SSH, 0o755)
-        shutil.copy(HERE / "stand_in_systemctl.py", self.root / "usr/local/bin/systemctl")
+        for name in ("etc", "var"):  # or the boot would rebuild caches, as after an update of /usr
+            self.write(f"/{name}/.updated", "")
 
     def _join_network(self) -> None:
         pid, port = self.keeper.pid, f"host{len(Host.made)}"
-        while os.readlink(f"/proc/{pid}/ns/net") == os.readlink("/proc/self/ns/net") or \
-                os.readlink(f"/proc/{pid}/root") == "/":
+        while os.readlink(f"/proc/{pid}/ns/net") == os.readlink("/proc/self/ns/net"):
             assert self.keeper.poll() is None, "no network namespace can be made"
         subprocess.run(["ip", "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", str(pid)], check=True)
         subprocess.run(["ip", "link", "set", port, "master", "hosts", "up"], check=True)
         for words in (["link", "set", "lo", "up"], ["addr", "add", f"{self.address}/24", "dev", "eth0"],
                       ["link", "set", "eth0", "up"]):
             subprocess.run(["nsenter", "-t", str(pid), "-n", "ip", *words], check=True)
+
+    def _listen_for_ssh(self) -> None:
+        def carry_out(client: socket.socket) -> None:
+            with client:
+                request, streams, _, _ = socket.recv_fds(client, 65536, 3)
+                address, _, script = request.decode().partition(" ")
+                status = 255
+                for host in [host for host in Host.made if host.address == address and host.init]:
+                    status = subprocess.run(host.command(script, options=()), env=ENVIRONMENT, stdin=streams[0],
+                                            stdout=streams[1], stderr=streams[2], check=False).returncode
+                for stream in streams:
+                    os.close(stream)
+                client.send(str(status).encode())
+
+        def accept() -> None:
+            while True:
+                threading.Thread(target=carry_out, args=[listener.accept()[0]], daemon=True).start()
+
+        listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        listener.bind(str(self.root / ".ssh"))
+        listener.listen()
+        threading.Thread(target=accept, daemon=True).start()
+
+    def boot(self) -> None:
+        """Returns when systemd has started the units that are enabled."""
+        self.group.mkdir(parents=True)
+        mount("-t", "tmpfs", "-o", "mode=755,nosuid,nodev", "tmpfs", self.root / "run")
+        with open(self.folder / "console", "ab") as console:
+            self.machine = subprocess.Popen(
+                [*in_group(self.group), "nsenter", "-t", str(self.keeper.pid), "-n", "unshare", "--mount", "--propagation",
+                 "unchanged", "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child", HERE / "host_boot.sh",
+                 self.root, *WITHOUT_CAPABILITIES, "/lib/systemd/systemd", "--unit=multi-user.target"],
+                env={"PATH": ENVIRONMENT["PATH"], "container": "holdfast-test"}, stdin=subprocess.DEVNULL, stdout=console,
+                stderr=console, start_new_session=True)
+        self._wait_for_boot(lambda: (self.root / "run/systemd/private").exists())
+        self.init = int(subprocess.run(["pgrep", "--parent", str(self.machine.pid)], capture_output=True, check=True).stdout)
+        self._wait_for_boot(lambda: self.run("systemctl is-active multi-user.target").returncode == 0)
+
+    def _wait_for_boot(self, condition: typing.Callable[[], bool]) -> None:
+        deadline = time.monotonic() + PATIENCE_S
+        while not condition():
+            assert self.machine.poll() is None and time.monotonic() < deadline, \
+                f"{self.name} does not boot:\n{(self.folder / 'console').read_text()}{self.journal('--lines=40')}"
+            time.sleep(0.05)
+
+    def power_off(self, *, orderly: bool = True) -> None:
+        """Unless orderly, every process is killed; what they have written stays, synced or not."""
+        os.kill(self.init, signal.SIGRTMIN + 4 if orderly else signal.SIGKILL)
+        self.init = 0
+        self.machine.wait(PATIENCE_S)
+        remove_control_group(self.group)
+        subprocess.run(["umount", "--lazy", self.root / "run"], check=True)
+
+    def reboot(self, *, orderly: bool = True) -> None:
+        self.power_off(orderly=orderly)
+        self.boot()
+
+    def destroy(self) -> None:
+        """Cuts the host off the network and kills every process on it, as a power failure would."""
+        self.run("ip link set eth0 down").check_returncode()
+        self.power_off(orderly=False)
 
     def mount_disk(self, path: str) -> None:
         """One of its own there, as programs have it that write directly to disks: everywhere else lies a layer above one."""
@@ -125,32 +268,32 @@ class Host:
         self.address = address
         self._tell_all()
 
-    def destroy(self) -> None:
-        """Cuts the host off the network and kills every process on it, as a power failure would."""
-        self.run("ip link set eth0 down").check_returncode()
-        network = os.readlink(f"/proc/{self.keeper.pid}/ns/net")
-        for process in pathlib.Path("/proc").glob("[0-9]*"):  # enter() leaves only this test's processes visible
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                if os.readlink(process / "ns/net") == network:
-                    os.kill(int(process.name), signal.SIGKILL)
-        self.keeper.wait()
-
     def write(self, path: str, text: str, mode: int = 0o644) -> None:
         """As an editor does: a file that is there keeps its mode and owner."""
         file = self.root / path.lstrip("/")
         new = not file.exists()
+        file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text, encoding="utf-8")
         if new:
             file.chmod(mode)
 
+    def journal(self, *options: str) -> str:
+        """What journalctl prints with these options, also while the host is off."""
+        if self.init and self.machine.poll() is None:
+            self.run("journalctl --sync")
+        return subprocess.run(["journalctl", "--quiet", "--directory", self.root / "var/log/journal", *options],
+                              capture_output=True, text=True, check=False).stdout
+
+    def command(self, script: str, *, user: str = "root", options: typing.Sequence[str] = ("-euo", "pipefail")) -> list[str]:
+        """The words that run a script on the host, for callers that need a terminal or a Popen. Pass ENVIRONMENT."""
+        assert self.init, f"{self.name} is off"
+        words = [*in_group(self.group / "init.scope"), "nsenter", "-t", str(self.init), "-m", "-u", "-i", "-n", "-p", "-C",
+                 "-r", "-w", "--", *WITHOUT_CAPABILITIES]
+        if user != "root":
+            words += [f"--reuid={user}", f"--regid={user}", "--init-groups"]
+        return [*words, "bash", *options, "-c", f"cd {'/root' if user == 'root' else '/'}\n{script}"]
+
     def run(self, script: str, *, user: str = "root", timeout_s: int = 600) -> "subprocess.CompletedProcess[str]":
         """A shell in /root, ended by the first command that fails. Standard error is in stdout."""
-        words = ["nsenter", "-t", str(self.keeper.pid), "-n", "-u", "-r", "-w", "--"]
-        if user != "root":
-            words += ["setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups"]
-        environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",
-                       "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
-        folder = "/root" if user == "root" else "/"
-        return subprocess.run([*words, "bash", "-euo", "pipefail", "-c", f"cd {folder}\n{script}"], env=environment,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              check=False, timeout=timeout_s)
+        return subprocess.run(self.command(script, user=user), env=ENVIRONMENT, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False, timeout=timeout_s)

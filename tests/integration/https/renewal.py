@@ -5,13 +5,11 @@ The gateway runs as its unit says, on a host of its own (hosts.py), from which n
 import contextlib
 import ctypes
 import json
-import os
 import pathlib
 import re
 import shutil
 import ssl
 import sys
-import tempfile
 
 import harness
 import hosts
@@ -27,8 +25,7 @@ PEBBLE = {"pebble": {"listenAddress": "127.0.0.1:14000", "managementListenAddres
 
 def run(host, script):
     done = host.run(script)
-    log = host.root / "var/log/holdfast-gateway.log"
-    assert done.returncode == 0, f"{script}\n{done.stdout}\n{log.read_text() if log.exists() else ''}"
+    assert done.returncode == 0, f"{script}\n{done.stdout}\n{host.journal('--unit=holdfast-gateway')}"
     return done.stdout
 
 
@@ -115,13 +112,8 @@ def follow_page(host, build):
 
 def main():
     build = pathlib.Path(sys.argv[1]).resolve()
-    if hosts.ENTERED not in os.environ:
-        with tempfile.TemporaryDirectory(prefix="holdfast-hosts-") as folder:
-            os.chmod(folder, 0o755)
-            os.environ["HOLDFAST_TEST_FOLDER"] = folder
-            hosts.enter_or_skip()
-    hosts.enter()
-    host = hosts.Host(pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"], "host"), "10.0.0.1")
+    hosts.skip_unless_bootable()
+    host = hosts.Host(hosts.enter() / "host", "10.0.0.1")
     join_network(host)
     follow_page(host, build)
 

@@ -19,7 +19,6 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
@@ -132,10 +131,11 @@ class Week:
         host.mount_disk("/var/lib/holdfast")
         for file in SOURCE.glob("packaging/systemd/*.service"):
             shutil.copy(file, host.root / "usr/lib/systemd/system")
+            host.write(f"/etc/systemd/system/{file.name}.d/log.conf", "[Service]\nStandardOutput=append:/var/log/%N.log\n")
         shutil.copy(SOURCE / "packaging/sysusers.conf", host.root / "usr/lib/sysusers.d/holdfast.conf")
         (host.root / "etc/holdfast").mkdir()
         self.install(host, build)
-        self.run(host, "systemd-sysusers holdfast.conf")
+        self.run(host, "systemd-sysusers holdfast.conf; systemctl daemon-reload")
         return host
 
     @staticmethod
@@ -428,7 +428,7 @@ def friday(week):
 def saturday(week):
     """membership.md: a host is lost for good and replaced, another one moves to a new address with its data."""
     lost = week.nodes[2]
-    week.run(lost, "ip link set eth0 down; kill -9 $(cat /run/holdfastd.pid)")
+    lost.destroy()
     week.load.wait_for(20)
     new = week.add_host(4, week.new)
     week.copy("root.key node.ini pgpass", [new])
@@ -507,25 +507,16 @@ def database():
 
 
 def main():
-    needed = ("unshare", "nsenter", "ip", "setpriv", "openssl", "curl", "systemd-sysusers")
-    absent = [program for program in needed if shutil.which(program) is None]
-    if os.geteuid() != 0 or absent:
-        print(f"skipped: needs root and {', '.join(needed)}")
-        return SKIPPED
+    hosts.skip_unless_bootable()
     build = pathlib.Path(sys.argv[1]).resolve()
     old = build_of(OLD, build)
-    if hosts.ENTERED not in os.environ:
-        with tempfile.TemporaryDirectory(prefix="holdfast-week-") as folder:
-            os.chmod(folder, 0o755)
-            os.environ["HOLDFAST_TEST_FOLDER"] = folder
-            hosts.enter()
-    hosts.enter()
+    folder = hosts.enter()
     subprocess.run(["ip", "address", "add", f"{OUTSIDE}/24", "dev", "hosts"], check=True)
     with database() as server:
         if server.url is None:
             print("skipped: PostgreSQL is not installed")
             return SKIPPED
-        live(Week(pathlib.Path(os.environ["HOLDFAST_TEST_FOLDER"]), old, build, server))
+        live(Week(folder, old, build, server))
     return 0
 
 

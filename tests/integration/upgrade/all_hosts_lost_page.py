@@ -2,7 +2,7 @@
 """Carries out docs/operations/all-hosts-lost.md word for word: all_hosts_lost_page.py BUILD|PACKAGE.deb
 
 A cluster is deployed by manual-setup.md, gets a relay and sells. Then its hosts and its database are destroyed. New hosts at
-other addresses get only what the page lists under "What you need". deploy_page.py says how a page is read.
+other addresses get only what the page lists under "What you need". page_reader.py says how a page is read.
 
 This process is the shop: it orders over HTTP and receives the webhooks. Exit status 77: this machine cannot run the test.
 """
@@ -17,9 +17,9 @@ import subprocess
 import sys
 import threading
 
-import deploy_page
 import harness  # noqa: F401
-from deploy_page import ROOT, Failure, Reader
+from built_package import ROOT, Failure, run_with_package
+from page_reader import MANUAL_SETUP, Reader, blocks
 from processes import wait_until
 
 PAGE = ROOT / "docs/operations/all-hosts-lost.md"
@@ -100,7 +100,7 @@ def add_relay(reader, shop):
         systemctl enable --now holdfast-relay
         holdfastctl webhook add shop http://{SHOP}/events --type order""")
     shop.secret = base64.b64decode(re.search(r"whsec_(\S+)", added)[1])
-    _, above, language, export = deploy_page.blocks(deploy_page.PAGE.read_text(encoding="utf-8"))[-1]
+    _, above, language, export = blocks(MANUAL_SETUP.read_text(encoding="utf-8"))[-1]
     reader.follow(above, language, export)
 
 
@@ -165,7 +165,7 @@ def check_new_backup(reader):
 
 def lose_all_hosts(folder, package):
     old = Reader(folder, package)
-    old.follow_page(deploy_page.PAGE)
+    old.follow_page(MANUAL_SETUP)
     shop = Shop(output(old, "cat shop.key").strip())
     add_relay(old, shop)
     in_dump = sell(old, shop, "early")
@@ -197,4 +197,4 @@ def lose_all_hosts(folder, package):
 
 
 if __name__ == "__main__":
-    sys.exit(deploy_page.run_with_package(lose_all_hosts))
+    sys.exit(run_with_package(lose_all_hosts))

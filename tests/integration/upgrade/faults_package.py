@@ -10,7 +10,7 @@ import sys
 
 import harness  # noqa: F401
 import hosts
-from deploy_page import Failure, run_with_package
+from built_package import Failure, run_with_package
 
 LIBRARIES = "/usr/lib/holdfast/libfaultclock.so /usr/lib/holdfast/libfaultio.so"
 

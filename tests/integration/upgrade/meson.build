@@ -44,15 +44,14 @@ if not sanitized
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 900)
 
-  # The same hosts are destroyed, and restored as docs/operations/all-hosts-lost.md says. It runs alone, because two
-  # tests cannot build the package in one directory at the same time.
+  # The same hosts are destroyed, and restored as docs/operations/all-hosts-lost.md says.
   test('all-hosts-lost-page', find_program('/usr/bin/python3'),
     args: [files('all_hosts_lost_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
-    suite: 'package', is_parallel: false, timeout: 900)
+    suite: 'package', timeout: 900)
 
   # What each of the two packages contains, and the upgrade from a single one.
   test('faults-package', find_program('/usr/bin/python3'), args: [files('faults_package.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
-    suite: 'package', is_parallel: false, timeout: 300)
+    suite: 'package', timeout: 300)
 endif

@@ -1,0 +1,116 @@
+"""Carries out a page of docs/operations on hosts (hosts.py), word for word.
+
+Each block of the page is used in order, where and how the line above it says to a reader:
+
+    On host 1:   On each host:   On the database host, in `psql`:     with commands (sh) or statements (sql)
+    On host 1, `/etc/holdfast/node.ini`:                              with a file's content (ini)
+    The last command shows:                                           with what it must have printed (text)
+
+A block that is not introduced like that fails the test, as does a command whose exit status is not 0.
+"""
+import collections
+import concurrent.futures
+import glob
+import pathlib
+import re
+import shutil
+import time
+
+import hosts
+from built_package import ROOT, Failure
+
+MANUAL_SETUP = ROOT / "docs/operations/manual-setup.md"
+ADDRESSES = ("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.9")  # three nodes and the database
+NAMES = ("one", "two", "three", "db")
+FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+
+
+def blocks(page: str) -> "list[tuple[int, str, str, str]]":
+    """Line number, the line above that a reader sees, language, content."""
+    found = []
+    for match in FENCE.finditer(page):
+        above = page[:match.start()].rstrip("\n")
+        found.append((page.count("\n", 0, match.start()) + 1, above.rsplit("\n", 1)[-1], match[1], match[2]))
+    return found
+
+
+def compare(shown: str, printed: str) -> None:
+    """The same words, but for numbers and their order; with … there may be more."""
+    def words(text: str) -> "collections.Counter[str]":
+        return collections.Counter(w for w in text.split() if w != "…" and not re.fullmatch(r"[\d.:]+", w))
+    missing, more = words(shown) - words(printed), words(printed) - words(shown)
+    if missing or more and "…" not in shown:
+        raise Failure(f"the page shows\n{shown}but this was printed:\n{printed}")
+
+
+class Reader:
+    """Who follows the page."""
+
+    def __init__(self, folder: pathlib.Path, package: pathlib.Path, addresses: "tuple[str, ...]" = ADDRESSES) -> None:
+        *self.nodes, self.database = [hosts.Host(folder / address, address, name)
+                                      for address, name in zip(addresses, NAMES)]
+        self.printed = ""
+        self.audit = ""  # what the last block that ends with an audit printed
+        for host in self.nodes:
+            shutil.copy(package, host.root / "root")
+        self.start_postgres()
+
+    def start_postgres(self) -> None:
+        binaries = sorted(glob.glob("/usr/lib/postgresql/*/bin"))[-1]
+        self.do([self.database], "install -d -o postgres /run/postgresql /srv/pg")
+        self.do([self.database], f"""
+            {binaries}/initdb -D /srv/pg/data --auth-local=peer --auth-host=scram-sha-256 -E SQL_ASCII --locale=C --no-sync
+            echo 'host all all 10.0.0.0/24 scram-sha-256' >> /srv/pg/data/pg_hba.conf
+            {binaries}/pg_ctl -D /srv/pg/data -w -l /srv/pg/log -o '-c listen_addresses=* -c fsync=off' start >/dev/null
+            """, "postgres")
+
+    def do(self, where: "list[hosts.Host]", script: str, user: str = "root") -> None:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for host, done in zip(where, pool.map(lambda h: h.run(script, user=user), where)):
+                self.printed = done.stdout
+                if done.returncode != 0:
+                    raise Failure(f"exit status {done.returncode} on {host.address} of\n{script}\n{done.stdout}")
+
+    def where(self, above: str) -> "list[hosts.Host]":
+        if re.search(r"\bOn each host\b.*:$", above):
+            return self.nodes
+        if re.search(r"\bon the database host\b.*:$", above, re.IGNORECASE):
+            return [self.database]
+        named = re.search(r"\bon host (\d)\b.*:$", above, re.IGNORECASE)
+        if not named:
+            raise Failure(f"a reader is not told where to do this: {above!r}")
+        return [self.nodes[int(named[1]) - 1]]
+
+    def follow(self, above: str, language: str, content: str) -> None:
+        file = re.search(r".*`(/[^`]+)`.*:$", above)  # the last path in the line
+        if language == "text" and "shows:" in above:
+            compare(content, self.last_output(content))
+        elif language == "sh":
+            self.do(self.where(above), content)
+            if content.endswith("holdfastctl audit\n"):
+                self.audit = self.printed
+        elif language == "sql":
+            self.do(self.where(above), f"psql -X -v ON_ERROR_STOP=1 <<'END'\n{content}END", "postgres")
+        elif language == "ini" and file:
+            for host in self.where(above):
+                host.write(file[1], content)
+            example = (ROOT / "packaging/examples" / pathlib.Path(file[1]).name).read_text(encoding="utf-8")
+            if re.sub(r"^;.*\n", "", example, flags=re.MULTILINE) != content:
+                raise Failure(f"packaging/examples has another {file[1]}")
+        else:
+            raise Failure(f"a reader does not know what to do with this ({language or 'no language'}): {above!r}")
+
+    def follow_page(self, page: pathlib.Path) -> None:
+        for number, above, language, content in blocks(page.read_text(encoding="utf-8")):
+            begun = time.monotonic()
+            try:
+                self.follow(above, language, content)
+            except Failure as e:
+                raise Failure(f"{page}:{number}: {e}") from None
+            print(f"{page.name}:{number}: {above[-60:]} {time.monotonic() - begun:.1f} s", flush=True)
+        if "audit: all green" not in self.audit:
+            raise Failure(f"{page} does not lead to a green audit:\n{self.audit}")
+
+    def last_output(self, shown: str) -> str:
+        """The last command's: it prints as many lines as the page shows."""
+        return "\n".join(self.printed.rstrip("\n").split("\n")[-shown.count("\n"):])
