@@ -29,7 +29,7 @@ import uuid
 from own_mounts import unshare_mounts
 
 HERE = pathlib.Path(__file__).resolve().parent
-FOLDER = "HOLDFAST_TEST_FOLDER"  # set in the namespaces
+ENTERED = "HOLDFAST_TEST_NAMESPACES"  # set in the namespaces, to the temporary folder
 PATIENCE_S = 180
 SHARED = ("usr", "etc", "var/lib")  # changes go to a layer of the host's own
 # What the machine below has set up or is just installing. The lists of apt are long to read, and nothing is fetched here.
@@ -79,11 +79,11 @@ def remove_control_group(group: typing.Optional[pathlib.Path]) -> None:
 def enter(prepare: typing.Callable[[pathlib.Path], object] = lambda folder: None) -> pathlib.Path:
     """Starts this program again in its own mount, network and process namespaces, and ends with its status. Returns
     there, with a temporary folder. prepare(folder) runs before, outside the namespaces."""
-    if FOLDER in os.environ:
+    if ENTERED in os.environ:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         subprocess.run(["ip", "link", "add", "hosts", "type", "bridge"], check=True)
         subprocess.run(["ip", "link", "set", "hosts", "up"], check=True)
-        return pathlib.Path(os.environ[FOLDER])
+        return pathlib.Path(os.environ[ENTERED])
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the folder and the control groups are removed
     with tempfile.TemporaryDirectory(prefix="holdfast-hosts-") as name:
         folder = pathlib.Path(name)
@@ -91,7 +91,7 @@ def enter(prepare: typing.Callable[[pathlib.Path], object] = lambda folder: None
         prepare(folder)
         try:
             done = subprocess.run(["unshare", *unshare_mounts(), "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
-                                   "--", sys.executable, *sys.argv], env={**os.environ, FOLDER: name}, check=False)
+                                   "--", sys.executable, *sys.argv], env={**os.environ, ENTERED: name}, check=False)
         finally:
             remove_control_group(control_group(folder))
     sys.exit(done.returncode)
@@ -127,7 +127,7 @@ class Host:
 
     def __init__(self, folder: pathlib.Path, address: str, name: str = "") -> None:
         self.folder, self.root, self.address, self.name = folder, folder / "root", address, name or folder.name
-        groups = control_group(pathlib.Path(os.environ[FOLDER]))
+        groups = control_group(pathlib.Path(os.environ[ENTERED]))
         assert groups, "there is no cgroup v2"
         self.group = groups / str(len(Host.made))
         self.init = 0  # the pid of its systemd; 0 while it is off
