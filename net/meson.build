@@ -1,5 +1,6 @@
 net_deps = [base, proto, libuv, libsodium, libssl, libcrypto]
 net_lib = static_library('net',
+  'certificate.c',
   'client/client.c',
   'client/client_call.c',
   'client/client_cluster.c',

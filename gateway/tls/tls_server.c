@@ -17,8 +17,8 @@
 #include "base/clock.h"
 #include "base/config/secret_file.h"
 #include "base/log.h"
-#include "gateway/tls/certificate.h"
 #include "gateway/tls/tickets.h"
+#include "net/certificate.h"
 
 /* Forward secrecy and authenticated encryption only, the cheapest first. */
 #define SUITES_TLS13 "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"

@@ -2,7 +2,7 @@
  *
  * Each file is read once into memory, so a file that is replaced meanwhile cannot be checked in one
  * version and used in another. */
-#include "gateway/tls/certificate.h"
+#include "net/certificate.h"
 
 #include <ctype.h>
 #include <errno.h>

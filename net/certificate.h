@@ -1,6 +1,6 @@
 /* certificate: loads a certificate chain and its private key, and explains what is wrong with them. */
-#ifndef GATEWAY_TLS_CERTIFICATE_H
-#define GATEWAY_TLS_CERTIFICATE_H
+#ifndef NET_CERTIFICATE_H
+#define NET_CERTIFICATE_H
 
 #include <openssl/types.h>
 #include <stdbool.h>
