@@ -120,7 +120,7 @@ int config_write_file(int directory, const char *name, const struct text *conten
 {
     char letters[13], temporary[32];
     ctl_random_letters(letters, sizeof letters - 1);
-    (void)snprintf(temporary, sizeof temporary, ".holdfast-%s", letters);
+    (void)snprintf(temporary, sizeof temporary, CONFIG_TEMPORARY_PREFIX "%s", letters);
     int fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
         return -1;

@@ -7,8 +7,9 @@
 #include "tools/ctl/backup/config_archive.h"
 #include "tools/ctl/core/ctl.h"
 
-#define CONFIG_COLUMNS         "path, mode, owner, group, size, result"
-#define CONFIG_PASSPHRASE_SIZE 1024
+#define CONFIG_COLUMNS          "path, mode, owner, group, size, result"
+#define CONFIG_PASSPHRASE_SIZE  1024
+#define CONFIG_TEMPORARY_PREFIX ".holdfast-" /* of a file that is being written */
 
 /* ---- config_collect.c ---- */
 

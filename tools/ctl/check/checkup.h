@@ -79,6 +79,8 @@ void checkup_cluster(struct checkup *c); /* with checkup_keys */
 void checkup_keys(struct checkup *c);
 void checkup_database(struct checkup *c);
 
+/* Tries to take a numeric address, without listening there. Returns 0 or an errno. */
+int checkup_try_address(const char *host, uint16_t port);
 /* The process that keeps others from listening at this numeric address. Of several that share it, that of `p`. Returns its
  * id; 0: it cannot be seen. */
 int checkup_find_listener(const struct checkup_program *p, const char *host, uint16_t port,

@@ -15,8 +15,7 @@
 
 #define SUBJECT "ports"
 
-/* Tries to take the address, without listening there. Returns 0 or an errno. */
-static int try_address(const char *host, uint16_t port)
+int checkup_try_address(const char *host, uint16_t port)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC,
                              .ai_socktype = SOCK_STREAM,
@@ -50,7 +49,7 @@ struct listener {
 static void look(const void *question, void *result)
 {
     const struct listener *l = question;
-    *(int *)result = try_address(l->host, l->port);
+    *(int *)result = checkup_try_address(l->host, l->port);
 }
 
 static void judge_holder(struct checkup *c, const struct checkup_program *p, const char *option,

@@ -13,6 +13,40 @@
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 static const struct ctl_command rows[] = {
+    {"setup", "set up this host, or write bundles for several hosts",
+     "Sets up a node, an HTTPS gateway, an administration gateway, a relay, PostgreSQL and the\n"
+     "continuous backup, with their secrets, credentials and units. Run it as root. At a\n"
+     "terminal, it asks for each of the first five options that you omit.\n"
+     "\n"
+     "The command checks the answers before it changes anything, and shows its plan. You can\n"
+     "repeat it after any interruption. It never overwrites a secret or a configuration file,\n"
+     "except that a later --certificate replaces its own self-signed certificate.\n"
+     "\n"
+     "With several --hosts, it only writes one bundle for each host into the current directory.\n"
+     "Each host then runs setup with its bundle. See docs/operations/deploy.md.",
+     "holdfastctl setup\n"
+     "holdfastctl setup --domain shop.example --certificate certbot --yes\n"
+     "holdfastctl setup --hosts one,two,three --postgres postgresql://holdfast@db/shop\n"
+     "holdfastctl setup host-1.bundle\n",
+     OPERANDS({"BUNDLE", CTL_FILE, NULL, "this host's bundle; - means standard input"}),
+     OPTIONS(
+       {"hosts", CTL_TEXT, "NAME,...",
+        "names by which the hosts reach each other; default: this host's name"},
+       {"domain", CTL_TEXT, "NAME[:PORT]",
+        "name and port that buyers use; default: the first host, and 443 (8443 with --dir)"},
+       {"certificate", CTL_TEXT, "SOURCE",
+        "certbot, self-signed (the default), a PEM file with chain and key, or CHAIN,KEY"},
+       {"postgres", CTL_TEXT, "DATABASE",
+        "local (the default on one host), none, or a URL with the password in PGPASSWORD"},
+       {"backup-dir", CTL_DIRECTORY, "DIR",
+        "directory of the backup; default: /var/lib/holdfast-backup"},
+       {"listen-admin", CTL_TEXT, "ADDR",
+        "address of the dashboard and the administration API; default: 127.0.0.1:8081"},
+       {"dir", CTL_DIRECTORY, "DIR",
+        "set up DIR for 'holdfastctl serve', as the current user and without systemd"},
+       {"dry-run", CTL_FLAG, NULL, "check the answers and print the plan, but change nothing"}),
+     .role = CTL_LOCAL, .severe = true, .run = setup_run},
+
     {"context add", "save a cluster's connection settings under a name",
      "Creates a context, which stores the node addresses, the path of the credential or key\n"
      "file, and the database of a cluster. Select the context with --context NAME, or make it\n"

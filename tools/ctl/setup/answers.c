@@ -1,0 +1,444 @@
+/* The answers: one table gives each its question, its default and its validation. Flags, the terminal, the record and bundles
+ * all pass through it, so nothing reaches a configuration file unchecked. */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "tools/ctl/postgres/postgres.h"
+#include "tools/ctl/setup/setup.h"
+
+#define PORT_HTTPS        443
+#define PORT_UNPRIVILEGED 8443
+
+/* ---- validation ---- */
+
+/* Configuration files, URLs and unit files would each need their own quoting for other characters. */
+static bool is_plain_path(const char *path)
+{
+    for (const unsigned char *c = (const unsigned char *)path; *c != '\0'; c++) {
+        if (*c < 0x80 && !isalnum(*c) && strchr("/._-+@", *c) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The absolute form of a path, without trailing slashes. */
+static bool make_absolute(const char *text, char path[static SETUP_PATH_SIZE])
+{
+    char current[SETUP_PATH_SIZE] = "";
+    if (text[0] != '/' && getcwd(current, sizeof current) == NULL) {
+        ctl_say("cannot use the relative path %s: %s", text, strerror(errno));
+        return false;
+    }
+    text += strncmp(text, "./", 2) == 0 ? 2 : 0;
+    bool needs_slash = text[0] != '/' && strcmp(current, "/") != 0;
+    int size = snprintf(path, SETUP_PATH_SIZE, "%s%s%s", current, needs_slash ? "/" : "", text);
+    if (text[0] == '\0' || size >= SETUP_PATH_SIZE || !str_is_utf8(str_from(path))) {
+        ctl_say("'%s' is not a path of 1 to %d bytes in UTF-8", text, SETUP_PATH_SIZE - 1);
+        return false;
+    }
+    while (size > 1 && path[size - 1] == '/') {
+        path[--size] = '\0';
+    }
+    return true;
+}
+
+static bool parse_directory(const char *text, char path[static SETUP_PATH_SIZE])
+{
+    if (!make_absolute(text, path)) {
+        return false;
+    }
+    if (!is_plain_path(path) || strstr(path, "/..") != NULL || text[0] == '~') {
+        ctl_say("the directory '%s' may contain only letters, digits and / . _ - + @, and no '..'",
+                path);
+        ctl_hint("another directory, with its absolute path");
+        return false;
+    }
+    return true;
+}
+
+static bool add_host(struct setup *s, const char *name)
+{
+    char address[2 * ADDRESS_HOST_SIZE], host[ADDRESS_HOST_SIZE];
+    uint16_t port;
+    bool is_bare_ipv6 = strchr(name, ':') != NULL && name[0] != '[';
+    snprintf(address, sizeof address, is_bare_ipv6 ? "[%.100s]:1" : "%.100s:1", name);
+    if (address_parse(address, host, &port) != 0 || host[0] == '\0') {
+        ctl_say("'%s' is not a host name or an IP address of at most %d characters", name,
+                ADDRESS_HOST_SIZE - 1);
+        ctl_hint("names without ports, such as --hosts one.internal,two.internal,three.internal");
+        return false;
+    }
+    if (s->hosts_count == SETUP_HOSTS_MAX) {
+        ctl_say("setup takes at most %d hosts", SETUP_HOSTS_MAX);
+        return false;
+    }
+    char *added = s->hosts[s->hosts_count];
+    snprintf(added, sizeof s->hosts[0], strchr(host, ':') != NULL ? "[%s]" : "%s", host);
+    for (size_t i = 0; i < s->hosts_count; i++) {
+        if (strcasecmp(s->hosts[i], added) == 0) {
+            ctl_say("the host %s is listed twice", added);
+            return false;
+        }
+    }
+    s->hosts_count++;
+    return true;
+}
+
+static bool is_loopback(const char *host)
+{
+    return strcmp(host, "[::1]") == 0 ||
+           (strncmp(host, "127.", 4) == 0 && address_is_numeric(host));
+}
+
+static bool parse_hosts(struct setup *s, const char *text, struct text *normal)
+{
+    char *copy = strdup(text), *rest = copy;
+    CHECK(copy != NULL);
+    bool good = true;
+    s->hosts_count = 0;
+    for (char *name; good && (name = strsep(&rest, ", ")) != NULL;) {
+        good = name[0] == '\0' || add_host(s, name);
+    }
+    free(copy);
+    if (good && s->hosts_count % 2 == 0) {
+        ctl_say("a cluster needs 1, 3, 5 or 7 hosts: one more host than that tolerates no more "
+                "failures");
+        return false;
+    }
+    for (size_t i = 0; good && i < s->hosts_count; i++) {
+        if (s->hosts_count > 1 && is_loopback(s->hosts[i])) {
+            ctl_say("the other hosts cannot reach a node at %s", s->hosts[i]);
+            ctl_hint("the names by which the hosts reach each other");
+            return false;
+        }
+        text_appendf(normal, "%s%s", i > 0 ? "," : "", s->hosts[i]);
+    }
+    return good;
+}
+
+static bool parse_domain(struct setup *s, const char *text, struct text *normal)
+{
+    char address[2 * ADDRESS_HOST_SIZE];
+    text += strncasecmp(text, "https://", 8) == 0 ? 8 : 0;
+    int size = (int)strlen(text);
+    size -= size > 0 && text[size - 1] == '/' ? 1 : 0;
+    snprintf(address, sizeof address, "%.*s", size, text);
+    const char *colon = strrchr(address, ':');
+    if (colon == NULL || strchr(colon, ']') != NULL) {
+        snprintf(address, sizeof address, "%.*s:%d", size, text,
+                 s->uses_systemd ? PORT_HTTPS : PORT_UNPRIVILEGED);
+    }
+    if (address_parse(address, s->domain, &s->port) != 0 || s->domain[0] == '\0' || s->port == 0) {
+        ctl_say("'%s' is not a domain name of at most %d ASCII characters, or an IP address", text,
+                ADDRESS_HOST_SIZE - 1);
+        ctl_hint("shop.example, or shop.example:8443 for another port; write an international name "
+                 "in its xn-- form");
+        return false;
+    }
+    text_appendf(normal, "%s", address);
+    return true;
+}
+
+static bool check_certbot(const struct setup *s)
+{
+    if (!s->uses_systemd || s->hosts_count > 1) {
+        ctl_say("setup uses certbot only on a single host with systemd");
+        ctl_hint("--certificate FILE; docs/operations/https.md explains renewal on several hosts");
+        return false;
+    }
+    if (address_is_numeric(s->domain) || strchr(s->domain, '.') == NULL) {
+        ctl_say("certbot needs a public domain name, which %s is not", s->domain);
+        ctl_hint("--domain shop.example, or --certificate self-signed");
+        return false;
+    }
+    return true;
+}
+
+static bool parse_certificate(struct setup *s, const char *text, struct text *normal)
+{
+    bool is_certbot = strcmp(text, "certbot") == 0;
+    if (is_certbot || strcmp(text, "self-signed") == 0) {
+        s->certificate = is_certbot ? CERTIFICATE_CERTBOT : CERTIFICATE_SELF_SIGNED;
+        text_appendf(normal, "%s", text);
+        return !is_certbot || check_certbot(s);
+    }
+    const char *comma = strchrnul(text, ',');
+    char *chain = strndup(text, (size_t)(comma - text));
+    CHECK(chain != NULL);
+    bool good = make_absolute(chain, s->chain_file) &&
+                make_absolute(*comma == ',' ? comma + 1 : text, s->key_file);
+    free(chain);
+    s->certificate = CERTIFICATE_FILE;
+    text_appendf(normal, "%s,%s", s->chain_file, s->key_file);
+    return good;
+}
+
+static bool parse_postgres(struct setup *s, const char *text, struct text *normal)
+{
+    s->database = strcmp(text, "local") == 0  ? DATABASE_LOCAL
+                  : strcmp(text, "none") == 0 ? DATABASE_NONE
+                                              : DATABASE_URL;
+    if (s->database == DATABASE_LOCAL && (!s->uses_systemd || s->hosts_count > 1)) {
+        ctl_say("setup installs PostgreSQL only on a single host with systemd");
+        ctl_hint("--postgres postgresql://ROLE@HOST/DATABASE, with the password in PGPASSWORD");
+        return false;
+    }
+    if (s->database == DATABASE_URL && !database_parse_url(s, text, NULL)) {
+        return false;
+    }
+    text_appendf(normal, "%s", s->database == DATABASE_URL ? s->url : text);
+    return true;
+}
+
+static bool parse_backup_dir(struct setup *s, const char *text, struct text *normal)
+{
+    bool good = parse_directory(text, s->backup_dir);
+    text_appendf(normal, "%s", s->backup_dir);
+    return good;
+}
+
+static bool parse_listen_admin(struct setup *s, const char *text, struct text *normal)
+{
+    char host[ADDRESS_HOST_SIZE];
+    uint16_t port = 0;
+    if (!str_copy(s->listen_admin, sizeof s->listen_admin, str_from(text)) ||
+        address_parse(text, host, &port) != 0 || !address_is_numeric(host) || port < 1024) {
+        ctl_say("--listen-admin: '%s' is not an IP address with a port above 1023", text);
+        ctl_hint("--listen-admin 127.0.0.1:8181");
+        return false;
+    }
+    text_appendf(normal, "%s", text);
+    return true;
+}
+
+/* ---- defaults ---- */
+
+static void default_hosts(const struct setup *s, struct text *t)
+{
+    (void)s;
+    char name[256] = "";
+    (void)gethostname(name, sizeof name - 1);
+    text_appendf(t, "%s", name);
+}
+
+static void default_domain(const struct setup *s, struct text *t)
+{
+    text_appendf(t, "%s", s->hosts[0]);
+}
+
+static void default_certificate(const struct setup *s, struct text *t)
+{
+    (void)s;
+    text_appendf(t, "self-signed");
+}
+
+static void default_postgres(const struct setup *s, struct text *t)
+{
+    text_appendf(t, "%s", s->uses_systemd && s->hosts_count == 1 ? "local" : "");
+}
+
+static void default_backup_dir(const struct setup *s, struct text *t)
+{
+    bool is_standard = strcmp(s->dir, SERVICES_CONFIG_DIR) == 0;
+    text_appendf(t, "%s", is_standard ? SERVICES_BACKUP_DIR : files_path(s, "backup").text);
+}
+
+static void default_listen_admin(const struct setup *s, struct text *t)
+{
+    (void)s;
+    text_appendf(t, "127.0.0.1:8081");
+}
+
+/* ---- the table ---- */
+
+/* An answer may depend on those above it. */
+static const struct answer {
+    const char *name;     /* of its flag */
+    const char *question; /* NULL: only the flag gives it */
+    const char *file;     /* in which it is changed later */
+    void (*initial)(const struct setup *s, struct text *t);
+    bool (*parse)(struct setup *s, const char *text, struct text *normal);
+} answers[] = {
+    {"hosts",
+     "Which hosts run holdfast? Give this host's name, or three names separated by commas.",
+     "node.ini", default_hosts, parse_hosts},
+    {"domain", "Which domain name do buyers use? Add :PORT if the usual port is taken.",
+     "gateway.ini", default_domain, parse_domain},
+    {"certificate",
+     "Which certificate? 'certbot' gets one from Let's Encrypt, and accepts its terms of service.\n"
+     "Browsers warn about 'self-signed'. For your own, give its PEM file, or CHAIN,KEY.",
+     SETUP_CERTIFICATE, default_certificate, parse_certificate},
+    {"postgres",
+     "Which PostgreSQL? 'local' installs it on a single host. Otherwise give a URL such as\n"
+     "postgresql://ROLE:PASSWORD@HOST/DATABASE, or 'none' to do without webhooks and history.",
+     "node.ini", default_postgres, parse_postgres},
+    {"backup-dir", "Which directory holds the backup? Choose one on another disk if you can.",
+     "backup.conf", default_backup_dir, parse_backup_dir},
+    {"listen-admin", NULL, "admin.ini", default_listen_admin, parse_listen_admin},
+};
+
+bool answers_set(struct setup *s, const char *name, const char *text)
+{
+    const struct answer *a = answers;
+    while (strcmp(a->name, name) != 0) {
+        CHECK(++a < answers + ARRAY_COUNT(answers));
+    }
+    struct text normal = TEXT_INIT;
+    bool good = a->parse(s, text, &normal);
+    if (good) {
+        json_object_set_new(s->answers, name, ctl_json_text(text_cstring(&normal)));
+    }
+    text_close(&normal);
+    return good;
+}
+
+const char *answers_get(const struct setup *s, const char *name)
+{
+    return json_string_value(json_object_get(s->answers, name));
+}
+
+bool answers_load(struct setup *s, const json_t *given)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(answers); i++) {
+        const char *text = json_string_value(json_object_get(given, answers[i].name));
+        if (text == NULL || !answers_set(s, answers[i].name, text)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+enum ctl_exit answers_choose_directories(struct setup *s)
+{
+    s->uses_systemd = !ctl_given(s->ctl, "dir");
+    if (!parse_directory(s->uses_systemd ? SERVICES_CONFIG_DIR : ctl_text(s->ctl, "dir"), s->dir)) {
+        return CTL_USAGE;
+    }
+    bool is_standard = strcmp(s->dir, SERVICES_CONFIG_DIR) == 0;
+    return parse_directory(is_standard ? SERVICES_DATA_DIR : files_path(s, "data").text,
+                           s->data_dir)
+               ? CTL_OK
+               : CTL_USAGE;
+}
+
+static bool set_from_flag(struct setup *s, const char *name)
+{
+    const char *text = ctl_text(s->ctl, name);
+    if (strcmp(name, "postgres") == 0 && postgres_has_password(text)) {
+        ctl_say("a password in --postgres can be read by everybody on this machine");
+        ctl_hint("the URL without it, and the password in PGPASSWORD or ~/.pgpass");
+        return false;
+    }
+    return answers_set(s, name, text);
+}
+
+/* Asks until the answer is valid. False: the input has ended. */
+static bool ask(struct setup *s, const struct answer *a, const char *initial)
+{
+    char *line = NULL;
+    size_t capacity = 0;
+    bool good = false;
+    fprintf(stderr, "\n%s\n", a->question);
+    while (!good) {
+        fprintf(stderr, initial[0] != '\0' ? "%s [%s]: " : "%s%s: ", a->name, initial);
+        if (getline(&line, &capacity, stdin) < 0) {
+            ctl_say("no answer: nothing was changed");
+            break;
+        }
+        char *text = line + strspn(line, " \t");
+        for (size_t size = strlen(text); size > 0 && isspace((unsigned char)text[size - 1]);) {
+            text[--size] = '\0';
+        }
+        const char *chosen = text[0] != '\0' ? text : initial;
+        good = chosen[0] != '\0' && answers_set(s, a->name, chosen);
+    }
+    free(line);
+    return good;
+}
+
+enum ctl_exit answers_collect(struct setup *s)
+{
+    bool asks = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) && !ctl_given(s->ctl, "yes") &&
+                !ctl_given(s->ctl, "confirm");
+    bool good = true;
+    for (const struct answer *a = answers; good && a < answers + ARRAY_COUNT(answers); a++) {
+        struct text initial = TEXT_INIT;
+        a->initial(s, &initial);
+        if (ctl_given(s->ctl, a->name)) {
+            good = set_from_flag(s, a->name);
+        } else if (asks && a->question != NULL) {
+            good = ask(s, a, text_cstring(&initial));
+        } else if (initial.len > 0) {
+            good = answers_set(s, a->name, text_cstring(&initial));
+        } else {
+            good = false;
+            (void)ctl_usage(s->ctl, "--%s is needed here, because it has no default", a->name);
+        }
+        text_close(&initial);
+    }
+    return good ? CTL_OK : CTL_USAGE;
+}
+
+/* A host that is set up accepts more hosts, and a real certificate in place of the self-signed one. */
+static bool may_change(struct setup *s, const char *name, const char *before)
+{
+    if (s->progress < PROGRESS_CONFIGURED || ctl_given(s->ctl, "BUNDLE")) {
+        return false;
+    }
+    if (strcmp(name, "certificate") == 0) {
+        return certificate_is_self_signed(s);
+    }
+    size_t size = strlen(before);
+    const char *now = answers_get(s, name);
+    return strcmp(name, "hosts") == 0 && strncmp(now, before, size) == 0 && now[size] == ',';
+}
+
+static void refuse_change(const struct setup *s, const struct answer *a, const char *before)
+{
+    ctl_say("--%s was answered with %s, and setup does not change that", a->name, before);
+    if (ctl_given(s->ctl, "BUNDLE")) {
+        ctl_hint("the same command without --%s", a->name);
+    } else if (s->progress == PROGRESS_ANSWERED) {
+        ctl_hint("the same command without --%s; or, because nothing has started yet, empty %s and "
+                 "%s and begin again",
+                 a->name, s->dir, s->data_dir);
+    } else if (strcmp(a->name, "hosts") == 0) {
+        ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME", before);
+    } else {
+        ctl_hint("the same command without --%s; to change it, edit %s", a->name,
+                 files_path(s, a->file).text);
+    }
+}
+
+enum ctl_exit answers_reconcile(struct setup *s)
+{
+    size_t hosts_before = s->hosts_count;
+    bool good = true;
+    /* The hosts come last, because the other answers were valid for the hosts that they were given with. */
+    for (size_t i = ARRAY_COUNT(answers); good && i-- > 0;) {
+        const struct answer *a = &answers[i];
+        if (!ctl_given(s->ctl, a->name)) {
+            continue;
+        }
+        json_t *kept = json_incref(json_object_get(s->answers, a->name));
+        const char *before = json_string_value(kept);
+        good = set_from_flag(s, a->name);
+        if (good && strcmp(answers_get(s, a->name), before) != 0 &&
+            !may_change(s, a->name, before)) {
+            refuse_change(s, a, before);
+            good = false;
+        }
+        json_decref(kept);
+    }
+    if (s->hosts_count > hosts_before) {
+        s->hosts_known = hosts_before;
+    }
+    return good ? CTL_OK : CTL_USAGE;
+}

@@ -1,0 +1,220 @@
+/* Bundles: one file for each host, with the record that the host will have and the secrets that all hosts share.
+ *
+ * Each host derives its own credentials and configuration from its bundle, exactly as a single host does from its answers. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/setup/setup.h"
+
+static const char *const shared_secrets[] = {"root.key", "user.secret", "payment.secret",
+                                             "api-keys", SETUP_CERTIFICATE};
+
+static struct setup_path bundle_name(size_t node_id)
+{
+    struct setup_path name;
+    snprintf(name.text, sizeof name.text, "host-%zu.bundle", node_id);
+    return name;
+}
+
+/* ---- reading ---- */
+
+static json_t *load(const char *path)
+{
+    struct text wrong = TEXT_INIT;
+    json_t *bundle = ctl_read_json(path, &wrong);
+    const json_t *files = json_object_get(bundle, "files");
+    bool is_complete = json_is_string(json_object_get(files, "pgpass"));
+    for (size_t i = 0; i < ARRAY_COUNT(shared_secrets); i++) {
+        is_complete =
+            is_complete && json_string_length(json_object_get(files, shared_secrets[i])) > 0;
+    }
+    if (!is_complete) {
+        /* A parser's message would quote secrets. */
+        bool is_unreadable = bundle == NULL && strncmp(text_cstring(&wrong), "line ", 5) != 0;
+        ctl_say("cannot use %s as a bundle: %s", strcmp(path, "-") == 0 ? "the input" : path,
+                is_unreadable ? text_cstring(&wrong) : "it is incomplete, or another kind of file");
+        ctl_hint("a file that 'holdfastctl setup --hosts A,B,C' wrote, such as host-1.bundle");
+        json_decref(bundle);
+        bundle = NULL;
+    }
+    text_close(&wrong);
+    return bundle;
+}
+
+static void adopt_secrets(struct setup *s, const json_t *bundle)
+{
+    const char *name;
+    json_t *content;
+    json_object_foreach(json_object_get(bundle, "files"), name, content)
+    {
+        if (json_is_string(content)) {
+            json_object_set(s->files, name, content);
+        }
+    }
+}
+
+static bool has_text(const json_t *object, const char *name, const char *text)
+{
+    const char *value = json_string_value(json_object_get(object, name));
+    return value != NULL && strcmp(value, text) == 0;
+}
+
+bool bundle_read(struct setup *s, const char *path)
+{
+    json_t *bundle = load(path);
+    bool good = bundle != NULL;
+    if (good && s->progress == PROGRESS_NONE) {
+        good = state_unpack(s, bundle, path);
+    } else if (good &&
+               (!has_text(bundle, "cluster_id", s->cluster_id) ||
+                json_integer_value(json_object_get(bundle, "node_id")) != (json_int_t)s->node_id)) {
+        ctl_say("this host is already node %zu of the cluster %s, and the bundle is for another "
+                "node or cluster",
+                s->node_id, s->cluster_id);
+        ctl_hint("this host's own bundle, or holdfastctl setup without a bundle");
+        good = false;
+    }
+    if (good) {
+        adopt_secrets(s, bundle);
+    }
+    json_decref(bundle);
+    return good;
+}
+
+/* ---- writing ---- */
+
+/* The new hosts use what this host uses now, but they reach a local PostgreSQL by this host's name, and have no certbot. */
+static bool prepare_growing(struct setup *s)
+{
+    char url[SETUP_URL_SIZE];
+    for (size_t i = 0; i < ARRAY_COUNT(shared_secrets); i++) {
+        if (!files_exist(s, shared_secrets[i])) {
+            ctl_say("%s is missing, and the new hosts need it",
+                    files_path(s, shared_secrets[i]).text);
+            return false;
+        }
+    }
+    bool is_self_signed = certificate_is_self_signed(s);
+    if (!answers_set(s, "certificate",
+                     is_self_signed ? "self-signed" : files_path(s, SETUP_CERTIFICATE).text)) {
+        return false;
+    }
+    if (!is_self_signed) {
+        ctl_say("warning: the new hosts get a copy of the certificate, which you must renew there "
+                "too: see docs/operations/https.md");
+    }
+    if (s->database == DATABASE_NONE) {
+        return true;
+    }
+    if (!files_read_option(s, "node.ini", "postgres-url", url, sizeof url)) {
+        ctl_say("%s has no postgres-url", files_path(s, "node.ini").text);
+        return false;
+    }
+    bool is_local = strstr(url, "@localhost") != NULL;
+    if (!database_parse_url(s, url, is_local ? s->hosts[s->node_id - 1] : NULL)) {
+        return false;
+    }
+    memcpy(url, s->url, sizeof url);
+    return answers_set(s, "postgres", url);
+}
+
+/* Continues an interrupted run with the secrets of a bundle that it wrote. */
+static bool adopt_earlier(struct setup *s, const char *path, bool is_first)
+{
+    json_t *bundle = load(path);
+    const char *cluster_id = json_string_value(json_object_get(bundle, "cluster_id"));
+    bool fits = cluster_id != NULL && json_equal(json_object_get(bundle, "answers"), s->answers) &&
+                ((is_first && s->hosts_known == 0) || strcmp(cluster_id, s->cluster_id) == 0);
+    if (bundle != NULL && !fits) {
+        ctl_say("%s exists, and was written with other answers", path);
+        ctl_hint("another working directory; or remove the bundles, if no host has used them");
+    }
+    bool good = fits && state_unpack(s, bundle, path);
+    if (good) {
+        adopt_secrets(s, bundle);
+    }
+    json_decref(bundle);
+    return good;
+}
+
+static bool write_bundle(struct setup *s, size_t node_id, json_t *shared)
+{
+    json_t *bundle = state_pack(s);
+    json_object_set_new(bundle, "node_id", ctl_json_u64(node_id));
+    json_object_set(bundle, "files", shared);
+    char *json = json_dumps(bundle, JSON_INDENT(2));
+    CHECK(json != NULL);
+    bool good = files_write(bundle_name(node_id).text, json, 0600);
+    free(json);
+    json_decref(bundle);
+    return good;
+}
+
+static bool write_missing(struct setup *s)
+{
+    json_t *shared = files_pack_shared(s);
+    bool good = shared != NULL;
+    for (size_t id = s->hosts_known + 1; good && id <= s->hosts_count; id++) {
+        good = access(bundle_name(id).text, F_OK) == 0 || write_bundle(s, id, shared);
+    }
+    json_decref(shared);
+    return good;
+}
+
+static void print_bundles(const struct setup *s)
+{
+    json_t *records = json_array();
+    for (size_t id = s->hosts_known + 1; id <= s->hosts_count; id++) {
+        json_array_append_new(records,
+                              json_pack("{s:I, s:s, s:s}", "node_id", (json_int_t)id, "host",
+                                        s->hosts[id - 1], "bundle", bundle_name(id).text));
+    }
+    ctl_print(s->ctl, "node_id=NODE, host, bundle", records);
+    (void)fflush(stdout);
+}
+
+static void explain_next(const struct setup *s)
+{
+    const char *dir = s->uses_systemd ? "" : " --dir DIR";
+    fprintf(stderr, "\nInstall the package on each host, and give the host its bundle:\n");
+    for (size_t id = s->hosts_known + 1; id <= s->hosts_count; id++) {
+        fprintf(stderr, "  ssh root@%s holdfastctl setup -%s --yes < %s\n",
+                shell_word(s->hosts[id - 1]), dir, bundle_name(id).text);
+    }
+    fprintf(stderr,
+            "On the host itself, the command is: holdfastctl setup BUNDLE%s\n"
+            "The bundles contain the root key. Delete them afterwards.\n",
+            dir);
+}
+
+enum ctl_exit bundles_write(struct setup *s)
+{
+    bool good = s->hosts_known == 0 || prepare_growing(s), is_first = true;
+    for (size_t id = s->hosts_known + 1; good && id <= s->hosts_count; id++) {
+        if (access(bundle_name(id).text, F_OK) == 0) {
+            good = adopt_earlier(s, bundle_name(id).text, is_first);
+            is_first = false;
+        }
+    }
+    s->node_id = 0; /* this machine need not be one of the new hosts */
+    if (!good || !preflight_bundles(s)) {
+        ctl_say("nothing was changed");
+        return CTL_FAILURE;
+    }
+    struct sizes sizes;
+    CHECK(sizes_choose(&s->machine, &sizes));
+    fprintf(stderr, "Plan:\n  1. write a bundle for each new host into this directory, with %s\n",
+            sizes.summary);
+    if (!ctl_given(s->ctl, "dry-run") && !write_missing(s)) {
+        return CTL_FAILURE;
+    }
+    print_bundles(s);
+    if (!ctl_given(s->ctl, "dry-run")) {
+        explain_next(s);
+    }
+    return CTL_OK;
+}

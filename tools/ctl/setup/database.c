@@ -1,0 +1,289 @@
+/* A database that the administrator names: its URL, its password, and whether the cluster can use it. Nothing here writes. */
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/postgres/postgres.h"
+#include "tools/ctl/setup/setup.h"
+
+#define SERVER_VERSION_MIN 130000
+#define PASSFILE_PREFIX    "*:*:*:*:" /* the file is only ever used with one URL */
+
+/* ---- the URL ---- */
+
+void database_append_encoded(struct text *t, const char *value)
+{
+    for (const unsigned char *c = (const unsigned char *)value; *c != '\0'; c++) {
+        bool is_plain = *c < 0x80 && (isalnum(*c) || strchr("-._/", *c) != NULL);
+        text_appendf(t, is_plain ? "%c" : "%%%02X", *c);
+    }
+}
+
+/* Returns an option's value and removes it from the list. The caller frees it. */
+static char *remove_option(PQconninfoOption *options, const char *keyword)
+{
+    for (PQconninfoOption *o = options; o->keyword != NULL; o++) {
+        if (strcmp(o->keyword, keyword) == 0) {
+            char *value = o->val;
+            o->val = NULL;
+            return value;
+        }
+    }
+    return NULL;
+}
+
+/* Whether a value can stand before the query of a URL as it is. */
+static bool is_simple(const char *value)
+{
+    for (const char *c = value; *c != '\0'; c++) {
+        if ((unsigned char)*c >= 0x80 ||
+            (!isalnum((unsigned char)*c) && strchr("-._", *c) == NULL)) {
+            return false;
+        }
+    }
+    return value[0] != '\0';
+}
+
+static const char *find_option(const PQconninfoOption *options, const char *keyword)
+{
+    while (strcmp(options->keyword, keyword) != 0) {
+        options++;
+    }
+    return options->val != NULL ? options->val : "";
+}
+
+/* Moves an option to its place before the query, if it is simple enough. */
+static void append_part(struct text *url, PQconninfoOption *options, const char *keyword,
+                        const char *before, const char *after)
+{
+    if (is_simple(find_option(options, keyword))) {
+        char *value = remove_option(options, keyword);
+        text_appendf(url, "%s%s%s", before, value, after);
+        free(value);
+    }
+}
+
+static void build_url(PQconninfoOption *options, const char *host, struct text *url)
+{
+    text_appendf(url, "postgresql://");
+    append_part(url, options, "user", "", "@");
+    if (host != NULL) {
+        free(remove_option(options, "host"));
+        text_appendf(url, "%s", host);
+    } else {
+        append_part(url, options, "host", "", "");
+    }
+    append_part(url, options, "port", ":", "");
+    text_appendf(url, "/");
+    append_part(url, options, "dbname", "", "");
+    char separator = '?';
+    for (const PQconninfoOption *o = options; o->keyword != NULL; o++) {
+        if (o->val != NULL) {
+            text_appendf(url, "%c%s=", separator, o->keyword);
+            database_append_encoded(url, o->val);
+            separator = '&';
+        }
+    }
+}
+
+/* Returns why the options cannot be used, or NULL. */
+static const char *take_options(struct setup *s, PQconninfoOption *options, const char *host)
+{
+    if (find_option(options, "user")[0] == '\0' || find_option(options, "dbname")[0] == '\0') {
+        return "it must name the role and the database";
+    }
+    if (find_option(options, "sslpassword")[0] != '\0' ||
+        find_option(options, "service")[0] != '\0') {
+        return "setup does not support sslpassword and service";
+    }
+    char *password = remove_option(options, "password");
+    char *passfile = remove_option(options, "passfile");
+    struct text url = TEXT_INIT;
+    build_url(options, host, &url);
+    bool fits = str_copy(s->url, sizeof s->url, str_from(text_cstring(&url))) &&
+                (password == NULL || str_copy(s->password, sizeof s->password, str_from(password)));
+    CHECK(passfile == NULL || setenv("PGPASSFILE", passfile, 1) == 0);
+    text_close(&url);
+    free(password);
+    free(passfile);
+    return fits ? NULL : "it is too long";
+}
+
+bool database_parse_url(struct setup *s, const char *text, const char *host)
+{
+    /* libpq's message would repeat the password. */
+    PQconninfoOption *options = PQconninfoParse(text, NULL);
+    const char *wrong =
+        options != NULL ? take_options(s, options, host) : "it is not local, none or a valid URL";
+    PQconninfoFree(options);
+    if (wrong != NULL) {
+        ctl_say("the answer for PostgreSQL cannot be used: %s", wrong);
+        ctl_hint("postgresql://ROLE@HOST/DATABASE; in a password, write @ as %%40 and / as %%2F");
+    }
+    return wrong == NULL;
+}
+
+/* ---- the password file ---- */
+
+void database_append_passfile(const char *password, struct text *t)
+{
+    text_appendf(t, PASSFILE_PREFIX);
+    for (const char *c = password; *c != '\0'; c++) {
+        text_appendf(t, "%s%c", *c == ':' || *c == '\\' ? "\\" : "", *c);
+    }
+    text_appendf(t, "\n");
+}
+
+void database_read_passfile(struct setup *s, const char *content)
+{
+    size_t size = 0, colons = 0;
+    for (const char *c = content; *c != '\0' && *c != '\n' && *c != '\r'; c++) {
+        bool is_escaped = *c == '\\' && c[1] != '\0';
+        c += is_escaped ? 1 : 0;
+        if (*c == ':' && !is_escaped) {
+            colons++;
+        } else if (colons == 4 && size < sizeof s->password - 1) {
+            s->password[size++] = *c;
+        }
+    }
+    s->password[size] = '\0';
+}
+
+/* ---- the checks ---- */
+
+static PGconn *open_database(const struct setup *s, char error[static CONNECT_ERROR_SIZE])
+{
+    struct text url = TEXT_INIT;
+    text_appendf(&url, "%s", s->url);
+    if (s->password[0] != '\0') {
+        text_appendf(&url, "%cpassword=", strchr(s->url, '?') != NULL ? '&' : '?');
+        database_append_encoded(&url, s->password);
+    }
+    const struct connect_config config = {.url = text_cstring(&url),
+                                          .application_name = "holdfastctl",
+                                          .purpose = CONNECT_SESSION,
+                                          .timeout_ms = s->ctl->timeout_ms};
+    PGconn *c = connect_database(&config, error);
+    text_close(&url);
+    return c;
+}
+
+static void connect_as_node(const void *s, void *error)
+{
+    (void)unsetenv("HOME"); /* libpq would look for root's certificates */
+    PGconn *c = open_database(s, error);
+    if (c != NULL) {
+        *(char *)error = '\0';
+    }
+    PQfinish(c);
+}
+
+/* Root may get in where a service does not: by peer authentication, or with files that only root can read. */
+static bool check_as_node(const struct setup *s)
+{
+    char error[CONNECT_ERROR_SIZE] = "the check could not be run";
+    const struct passwd *user = host_user(s, services[SERVICE_NODE].user);
+    if (user == NULL || s->node_id == 0 ||
+        (checkup_run_as(user, connect_as_node, s, error, sizeof error) && error[0] == '\0')) {
+        return true;
+    }
+    ctl_say("root can connect to PostgreSQL, but the user %s cannot: %s",
+            services[SERVICE_NODE].user, error);
+    ctl_hint("a role with a password, and certificates outside /root and /home");
+    return false;
+}
+
+static bool check_owner(struct setup *s, PGconn *c)
+{
+    char owner[CLUSTER_ID_TEXT_SIZE] = "", is_allowed[2];
+    bool has_schema =
+        postgres_value(c, "SELECT FROM pg_namespace WHERE nspname = 'holdfast'", NULL, NULL, 0) > 0;
+    (void)postgres_value(c,
+                         has_schema ? "SELECT has_schema_privilege('holdfast', 'CREATE')"
+                                    : "SELECT has_database_privilege(current_database(), 'CREATE')",
+                         NULL, is_allowed, sizeof is_allowed);
+    if (is_allowed[0] != 't') {
+        ctl_say("the role %s may not create tables in the schema holdfast of the database %s",
+                PQuser(c), PQdb(c));
+        ctl_hint("in psql: CREATE DATABASE NAME OWNER %s ENCODING 'UTF8' TEMPLATE template0",
+                 PQuser(c));
+        return false;
+    }
+    (void)postgres_value(c, "SELECT cluster_id FROM holdfast.cluster", NULL, owner, sizeof owner);
+    s->has_history = strcmp(owner, s->cluster_id) == 0;
+    if (owner[0] != '\0' && !s->has_history) {
+        ctl_say("the database %s holds the orders of another holdfast cluster, %s", PQdb(c), owner);
+        ctl_hint("an empty database; to restore that cluster, see "
+                 "docs/operations/backup-and-restore.md");
+        return false;
+    }
+    return true;
+}
+
+static bool check_server(PGconn *c)
+{
+    char encoding[256];
+    if (PQserverVersion(c) < SERVER_VERSION_MIN) {
+        ctl_say("holdfast needs PostgreSQL %d or newer", SERVER_VERSION_MIN / 10000);
+        return false;
+    }
+    if (connect_has_other_encoding(c, encoding, sizeof encoding)) {
+        ctl_say("%s", encoding);
+        ctl_hint("in psql: CREATE DATABASE NAME OWNER %s ENCODING 'UTF8' TEMPLATE template0",
+                 PQuser(c));
+        return false;
+    }
+    return true;
+}
+
+static void warn_of_old_pg_dump(PGconn *c)
+{
+    struct text output = TEXT_INIT;
+    long needed = PQserverVersion(c) / 10000;
+    const char *version = host_run(HOST_WORDS("pg_dump", "--version"), &output) == 0
+                              ? strstr(text_cstring(&output), "(PostgreSQL) ")
+                              : NULL;
+    if (version == NULL || strtol(version + strlen("(PostgreSQL) "), NULL, 10) < needed) {
+        ctl_say("warning: the backup cannot save PostgreSQL %ld without pg_dump %ld or newer",
+                needed, needed);
+        ctl_hint("install postgresql-client-%ld; or back up PostgreSQL yourself, and put "
+                 "--no-postgres into backup.conf",
+                 needed);
+    }
+    text_close(&output);
+}
+
+static bool keep_password(struct setup *s, const PGconn *c)
+{
+    const char *password = PQpass(c);
+    if (!str_copy(s->password, sizeof s->password, str_from(password)) ||
+        strpbrk(password, "\r\n") != NULL || !str_is_utf8(str_from(password))) {
+        ctl_say("PostgreSQL's password must be one line of UTF-8, of at most %d bytes",
+                SETUP_PASSWORD_SIZE - 1);
+        return false;
+    }
+    return true;
+}
+
+bool database_check(struct setup *s)
+{
+    char error[CONNECT_ERROR_SIZE];
+    PGconn *c = open_database(s, error);
+    if (c == NULL) {
+        ctl_say("cannot connect to PostgreSQL at %s: %s", s->url, error);
+        ctl_hint("%s", s->hosts_known > 0
+                           ? "let the new hosts in: see docs/operations/growing.md"
+                           : "check the URL, the password in PGPASSWORD, and listen_addresses and "
+                             "pg_hba.conf on the server");
+        return false;
+    }
+    bool good = keep_password(s, c) && check_server(c) && check_owner(s, c);
+    if (good && config_runs(s, SERVICE_BACKUP)) {
+        warn_of_old_pg_dump(c);
+    }
+    PQfinish(c);
+    return good && check_as_node(s);
+}

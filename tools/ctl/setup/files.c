@@ -1,0 +1,345 @@
+/* The files in DIR: one table gives each its owner, its mode and the way to generate it.
+ *
+ * A file that exists always wins, and a file that derives from another one is generated from that one's content. An
+ * interrupted run therefore continues with the same secrets. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/config/options.h"
+#include "proto/credential.h"
+#include "tools/ctl/backup/config_host.h"
+#include "tools/ctl/setup/setup.h"
+
+#define FILE_SIZE_MAX    (1 << 20)
+#define SECRET_SIZE      32
+#define API_KEY_LETTERS  40
+#define PASSWORD_LETTERS 32
+
+/* Who can read a file. Root always can. */
+enum access { ACCESS_ROOT, ACCESS_SERVICE, ACCESS_GATEWAYS, ACCESS_ALL };
+
+struct file {
+    const char *name;
+    enum service_kind service; /* without it, the host does not get the file */
+    enum access access;
+    bool is_shared; /* the same on all hosts, so a bundle has it */
+    /* Appends the content, or nothing if this host needs no such file. */
+    bool (*generate)(struct setup *s, const struct file *f, struct text *t);
+    const char *credential;                                /* its name without the node's ID */
+    void (*config)(const struct setup *s, struct text *t); /* instead of generate */
+};
+
+/* ---- generating ---- */
+
+static bool generate_hex(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)s, (void)f;
+    uint8_t secret[SECRET_SIZE];
+    char hex[2 * SECRET_SIZE + 1];
+    randombytes_buf(secret, sizeof secret);
+    text_appendf(t, "%s\n", sodium_bin2hex(hex, sizeof hex, secret, sizeof secret));
+    return true;
+}
+
+static bool generate_payment_secret(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)s, (void)f;
+    uint8_t secret[SECRET_SIZE];
+    char base64[2 * SECRET_SIZE];
+    randombytes_buf(secret, sizeof secret);
+    text_appendf(t, "whsec_%s\n",
+                 sodium_bin2base64(base64, sizeof base64, secret, sizeof secret,
+                                   sodium_base64_VARIANT_ORIGINAL));
+    return true;
+}
+
+/* A cluster that grows keeps the keys that it has, even if they were taken off the host. */
+static bool generate_api_key(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)f;
+    char key[API_KEY_LETTERS + 1];
+    if (s->hosts_known == 0) {
+        ctl_random_letters(key, API_KEY_LETTERS);
+        text_appendf(t, "%s\n", key);
+    }
+    return true;
+}
+
+static bool append_key_line(struct setup *s, const char *caller, const char *file, struct text *t)
+{
+    uint8_t digest[crypto_hash_sha256_BYTES];
+    char hex[2 * sizeof digest + 1];
+    const char *key = files_content(s, file);
+    if (key != NULL) {
+        crypto_hash_sha256(digest, (const uint8_t *)key, strcspn(key, "\n"));
+        text_appendf(t, "%s %s\n", caller, sodium_bin2hex(hex, sizeof hex, digest, sizeof digest));
+    }
+    return key != NULL;
+}
+
+static bool generate_api_keys(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)f;
+    return append_key_line(s, "shop backend", "shop.key", t) &&
+           append_key_line(s, "admin admin", "admin.key", t);
+}
+
+static bool generate_credential(struct setup *s, const struct file *f, struct text *t)
+{
+    const char *root_key = files_content(s, "root.key");
+    struct credential_roots roots = {{0}};
+    struct credential c;
+    char name[CREDENTIAL_NAME_SIZE], hex[2 * CREDENTIAL_KEY_SIZE + 1];
+    if (root_key == NULL) {
+        return false;
+    }
+    if (strnlen(root_key, sizeof hex) < sizeof hex - 1 ||
+        sodium_hex2bin(roots.keys, CREDENTIAL_KEY_SIZE, root_key, sizeof hex - 1, NULL, NULL,
+                       NULL) != 0) {
+        ctl_say("root.key does not begin with %zu hexadecimal digits", sizeof hex - 1);
+        return false;
+    }
+    snprintf(name, sizeof name, "%s-%zu", f->credential, s->node_id);
+    credential_derive(&c, &roots, str_from(name));
+    text_appendf(t, "%s %s %s\n", c.name, c.root,
+                 sodium_bin2hex(hex, sizeof hex, c.key, sizeof c.key));
+    return true;
+}
+
+static bool generate_passfile(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)f;
+    if (s->database == DATABASE_LOCAL) {
+        ctl_random_letters(s->password, PASSWORD_LETTERS);
+    }
+    if (s->database != DATABASE_NONE) {
+        database_append_passfile(s->password, t);
+    }
+    return true;
+}
+
+/* libpq ignores a password file that a group can read, so every service has its own copy. */
+static bool copy_passfile(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)f;
+    const char *content = files_content(s, "pgpass");
+    text_appendf(t, "%s", content != NULL ? content : "");
+    return content != NULL;
+}
+
+static bool generate_certificate(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)f;
+    return certificate_provide(s, t);
+}
+
+static bool copy_self_signed(struct setup *s, const struct file *f, struct text *t)
+{
+    (void)f;
+    const char *pem = files_content(s, SETUP_CERTIFICATE);
+    const char *public = pem != NULL ? strstr(pem, "-----BEGIN CERTIFICATE-----") : NULL;
+    if (public != NULL && s->certificate != CERTIFICATE_FILE && s->hosts_known == 0) {
+        text_appendf(t, "%s", public);
+    }
+    return pem != NULL;
+}
+
+/* In the order in which they are written: a file comes after those from which it derives, and a service's configuration
+ * comes last, because it lets the unit start. */
+static const struct file files[] = {
+    {"root.key", SERVICE_NODE, ACCESS_SERVICE, true, .generate = generate_hex},
+    {"user.secret", SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_hex},
+    {"payment.secret", SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_payment_secret},
+    {"shop.key", SERVICE_GATEWAY, ACCESS_ROOT, true, .generate = generate_api_key},
+    {"admin.key", SERVICE_GATEWAY, ACCESS_ROOT, true, .generate = generate_api_key},
+    {"api-keys", SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_api_keys},
+    {SETUP_CERTIFICATE, SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_certificate},
+    {SETUP_SELF_SIGNED, SERVICE_GATEWAY, ACCESS_ALL, true, .generate = copy_self_signed},
+    {"pgpass", SERVICE_NODE, ACCESS_SERVICE, true, .generate = generate_passfile},
+    {"relay.pgpass", SERVICE_RELAY, ACCESS_SERVICE, .generate = copy_passfile},
+    {"backup.pgpass", SERVICE_BACKUP, ACCESS_SERVICE, .generate = copy_passfile},
+    {"admin.credential", SERVICE_NODE, ACCESS_ROOT, .generate = generate_credential,
+     .credential = "admin/host"},
+    {"gateway.credential", SERVICE_GATEWAY, ACCESS_SERVICE, .generate = generate_credential,
+     .credential = "gateway/host"},
+    {"admin-gateway.credential", SERVICE_ADMIN, ACCESS_SERVICE, .generate = generate_credential,
+     .credential = "admin/gateway"},
+    {"backup.credential", SERVICE_BACKUP, ACCESS_SERVICE, .generate = generate_credential,
+     .credential = "operator/backup"},
+    {"ctl.ini", SERVICE_NODE, ACCESS_ALL, .config = config_ctl},
+    {"node.ini", SERVICE_NODE, ACCESS_ALL, .config = config_node},
+    {"gateway.ini", SERVICE_GATEWAY, ACCESS_ALL, .config = config_gateway},
+    {"admin.ini", SERVICE_ADMIN, ACCESS_ALL, .config = config_admin},
+    {"relay.ini", SERVICE_RELAY, ACCESS_ALL, .config = config_relay},
+    {"backup.conf", SERVICE_BACKUP, ACCESS_ALL, .config = config_backup},
+};
+
+static const struct file *find_file(const char *name)
+{
+    const struct file *f = files;
+    while (strcmp(f->name, name) != 0) {
+        CHECK(++f < files + ARRAY_COUNT(files));
+    }
+    return f;
+}
+
+/* ---- reading ---- */
+
+struct setup_path files_path(const struct setup *s, const char *name)
+{
+    struct setup_path path;
+    snprintf(path.text, sizeof path.text, "%s/%s", s->dir, name);
+    return path;
+}
+
+bool files_exist(const struct setup *s, const char *name)
+{
+    return faccessat(AT_FDCWD, files_path(s, name).text, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+const char *files_find_existing(const struct setup *s)
+{
+    for (size_t i = ARRAY_COUNT(files); i-- > 0;) {
+        if (files_exist(s, files[i].name)) {
+            return files[i].name;
+        }
+    }
+    return NULL;
+}
+
+static bool read_file(const struct setup *s, const char *name, struct text *content)
+{
+    struct text wrong = TEXT_INIT;
+    bool good = ctl_read_file(files_path(s, name).text, FILE_SIZE_MAX, content, &wrong);
+    if (!good) {
+        ctl_say("cannot read %s: %s", files_path(s, name).text, text_cstring(&wrong));
+    }
+    text_close(&wrong);
+    return good;
+}
+
+const char *files_content(struct setup *s, const char *name)
+{
+    const struct file *f = find_file(name);
+    struct text content = TEXT_INIT;
+    bool good = true;
+    if (s->progress != PROGRESS_NONE && files_exist(s, name)) {
+        good = read_file(s, name, &content);
+    } else if (json_object_get(s->files, name) != NULL) {
+        return json_string_value(json_object_get(s->files, name));
+    } else if (f->config != NULL) {
+        f->config(s, &content);
+    } else {
+        good = f->generate(s, f, &content);
+    }
+    if (good) {
+        json_object_set_new(s->files, name, ctl_json_text(text_cstring(&content)));
+    }
+    text_close(&content);
+    return good ? json_string_value(json_object_get(s->files, name)) : NULL;
+}
+
+json_t *files_pack_shared(struct setup *s)
+{
+    json_t *shared = json_object();
+    for (const struct file *f = files; f < files + ARRAY_COUNT(files); f++) {
+        const char *content = f->is_shared ? files_content(s, f->name) : "";
+        if (content == NULL) {
+            json_decref(shared);
+            return NULL;
+        }
+        if (f->is_shared) {
+            json_object_set_new(shared, f->name, json_string(content));
+        }
+    }
+    return shared;
+}
+
+bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
+                       size_t size)
+{
+    struct text content = TEXT_INIT;
+    bool found = false;
+    char *rest = files_exist(s, file) && read_file(s, file, &content) ? content.data : NULL;
+    for (char *line, *name, *text; (line = strsep(&rest, "\r\n")) != NULL;) {
+        if (options_split_line(line, &name, &text) && strcmp(name, option) == 0) {
+            found = str_copy(value, size, str_from(text));
+        }
+    }
+    text_close(&content);
+    return found;
+}
+
+/* ---- writing ---- */
+
+static bool write_file(const char *path, const char *content, struct config_attributes attributes)
+{
+    const char *slash = strrchr(path, '/');
+    struct setup_path parent = {"."};
+    if (slash != NULL) {
+        snprintf(parent.text, sizeof parent.text, "%.*s/", (int)(slash - path), path);
+    }
+    const struct text text = {.data = ctl_lend(content), .len = strlen(content)};
+    int directory = open(parent.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool good = directory >= 0 && config_write_file(directory, slash != NULL ? slash + 1 : path,
+                                                    &text, attributes) == 0;
+    if (!good) {
+        ctl_say("cannot write %s: %s", path, strerror(errno));
+    }
+    if (directory >= 0) {
+        close(directory);
+    }
+    return good;
+}
+
+bool files_write(const char *path, const char *content, mode_t mode)
+{
+    return write_file(path, content, (struct config_attributes){mode, (uid_t)-1, (gid_t)-1});
+}
+
+bool files_replace(struct setup *s, const char *name, const char *content)
+{
+    const struct file *f = find_file(name);
+    const struct passwd *user = host_user(s, services[f->service].user);
+    struct config_attributes a = {f->access == ACCESS_ALL ? 0644 : 0600, (uid_t)-1, (gid_t)-1};
+    if (user != NULL && f->access == ACCESS_SERVICE) {
+        a.owner = user->pw_uid;
+    } else if (user != NULL && f->access == ACCESS_GATEWAYS) {
+        a.group = user->pw_gid;
+        a.mode = 0640;
+    }
+    return write_file(files_path(s, name).text, content, a);
+}
+
+bool files_write_missing(struct setup *s)
+{
+    for (const struct file *f = files; f < files + ARRAY_COUNT(files); f++) {
+        if (!config_runs(s, f->service) || files_exist(s, f->name)) {
+            continue;
+        }
+        const char *content = files_content(s, f->name);
+        if (content == NULL || (content[0] != '\0' && !files_replace(s, f->name, content))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void files_remove_temporary(const struct setup *s)
+{
+    DIR *d = opendir(s->dir);
+    for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+        if (strncmp(e->d_name, CONFIG_TEMPORARY_PREFIX, strlen(CONFIG_TEMPORARY_PREFIX)) == 0) {
+            (void)unlinkat(dirfd(d), e->d_name, 0);
+        }
+    }
+    if (d != NULL) {
+        closedir(d);
+    }
+}

@@ -1,0 +1,201 @@
+/* What setup needs from the host: other programs, Debian's packages, user accounts and connections. */
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "tools/ctl/backup/config_host.h"
+#include "tools/ctl/setup/setup.h"
+
+#define OUTPUT_SIZE_MAX  (1 << 20)
+#define WORDS_MAX        32
+#define ANSWER_TIMEOUT_S 2
+
+/* ---- programs ---- */
+
+static _Noreturn void execute(const char *const *words, int output)
+{
+    int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    char *arguments[WORDS_MAX + 1] = {NULL};
+    for (size_t i = 0; i < WORDS_MAX && words[i] != NULL; i++) {
+        arguments[i] = ctl_lend(words[i]);
+    }
+    (void)signal(SIGPIPE, SIG_DFL);
+    /* The packages' scripts create files that their services must read. */
+    (void)umask(022);
+    /* A context of the user may name another cluster. */
+    if (dup2(nothing, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 &&
+        dup2(output, STDERR_FILENO) >= 0 && setenv("XDG_CONFIG_HOME", "/nonexistent", 1) == 0) {
+        execvp(words[0], arguments);
+    }
+    fprintf(stderr, "cannot run %s: %s\n", words[0], strerror(errno));
+    _exit(127);
+}
+
+int host_run(const char *const *words, struct text *output)
+{
+    int fd = output != NULL ? memfd_create("output", MFD_CLOEXEC) : STDERR_FILENO, status = -1;
+    pid_t child = fd >= 0 ? fork() : -1;
+    if (child == 0) {
+        execute(words, fd);
+    }
+    if (child < 0) {
+        ctl_say("cannot run %s: %s", words[0], strerror(errno));
+    }
+    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    if (output != NULL && fd >= 0) {
+        (void)lseek(fd, 0, SEEK_SET);
+        (void)config_read_all(fd, OUTPUT_SIZE_MAX, output);
+        close(fd);
+    }
+    return child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+static bool report(int status, const char *program, const char *const *words, struct text *output)
+{
+    if (status != 0) {
+        ctl_say("'%s %s' failed:\n%s", program, words[0] != NULL ? words[0] : "",
+                text_cstring(output));
+    }
+    text_close(output);
+    return status == 0;
+}
+
+bool host_must(const char *const *words)
+{
+    struct text output = TEXT_INIT;
+    return report(host_run(words, &output), words[0], words + 1, &output);
+}
+
+int host_run_ctl(const struct setup *s, const char *const *words, struct text *output)
+{
+    char program[SETUP_PATH_SIZE * 4] = "";
+    CHECK(readlink("/proc/self/exe", program, sizeof program - 1) > 0);
+    const char *all[WORDS_MAX] = {program};
+    size_t count = 1;
+    while (*words != NULL) {
+        CHECK(count < WORDS_MAX - 5);
+        all[count++] = *words++;
+    }
+    /* In the usual directory it reads ctl.ini, which the administrator may have changed. */
+    struct text endpoints = TEXT_INIT;
+    const struct setup_path credential = files_path(s, "admin.credential");
+    if (strcmp(s->dir, SERVICES_CONFIG_DIR) != 0) {
+        config_append_endpoints(s, &endpoints);
+        all[count++] = "--endpoints";
+        all[count++] = text_cstring(&endpoints);
+        all[count++] = "--cluster-key-file";
+        all[count++] = credential.text;
+    }
+    int status = host_run(all, output);
+    text_close(&endpoints);
+    return status;
+}
+
+bool host_must_ctl(const struct setup *s, const char *const *words)
+{
+    struct text output = TEXT_INIT;
+    return report(host_run_ctl(s, words, &output), "holdfastctl", words, &output);
+}
+
+/* ---- directories, packages and users ---- */
+
+bool host_make_directory(const char *path, mode_t mode)
+{
+    struct setup_path part;
+    mode_t mask = umask(022);
+    bool good = true;
+    for (const char *end = path; good && *end != '\0';) {
+        end = strchrnul(end + 1, '/');
+        snprintf(part.text, sizeof part.text, "%.*s", (int)(end - path), path);
+        good = access(part.text, F_OK) == 0 || mkdir(part.text, *end == '\0' ? mode : 0755) == 0;
+    }
+    if (!good) {
+        ctl_say("cannot create %s: %s", part.text, strerror(errno));
+    }
+    (void)umask(mask);
+    return good;
+}
+
+bool host_has_package(const char *name)
+{
+    struct text status = TEXT_INIT;
+    bool has =
+        host_run(HOST_WORDS("dpkg-query", "-W", "-f=${db:Status-Status}", name), &status) == 0 &&
+        strcmp(text_cstring(&status), "installed") == 0;
+    text_close(&status);
+    return has;
+}
+
+bool host_install_package(const char *name)
+{
+    if (host_has_package(name)) {
+        return true;
+    }
+    CHECK(setenv("DEBIAN_FRONTEND", "noninteractive", 1) == 0);
+    /* An interrupted installation blocks apt, and a new host has old package lists. If either command fails, the
+     * installation reports what matters. */
+    (void)host_run(HOST_WORDS("dpkg", "--configure", "--pending"), NULL);
+    (void)host_run(HOST_WORDS("apt-get", "-qq", "update"), NULL);
+    if (host_run(HOST_WORDS("apt-get", "-qq", "--no-remove", "-o", "DPkg::Lock::Timeout=300",
+                            "install", name),
+                 NULL) != 0) {
+        ctl_say("the package %s could not be installed", name);
+        ctl_hint("apt install %s", name);
+        return false;
+    }
+    return true;
+}
+
+const struct passwd *host_user(const struct setup *s, const char *name)
+{
+    return s->uses_systemd && name != NULL ? getpwnam(name) : NULL;
+}
+
+/* ---- connections ---- */
+
+static bool ask_http(int fd, const char *path)
+{
+    static const char success[] = "HTTP/1.1 200";
+    char status[sizeof success - 1];
+    return dprintf(fd, "GET %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n", path) >
+               0 &&
+           recv(fd, status, sizeof status, MSG_WAITALL) == (ssize_t)sizeof status &&
+           memcmp(status, success, sizeof status) == 0;
+}
+
+bool host_answers(const char *address, const char *path)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    const struct timeval timeout = {.tv_sec = ANSWER_TIMEOUT_S};
+    struct addrinfo *found;
+    char host[ADDRESS_HOST_SIZE];
+    uint16_t port;
+    if (address_parse(address, host, &port) != 0 ||
+        getaddrinfo(host, strrchr(address, ':') + 1, &hints, &found) != 0) {
+        return false;
+    }
+    bool answers = false;
+    for (const struct addrinfo *a = found; a != NULL && !answers; a = a->ai_next) {
+        int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        answers =
+            fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
+            setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+            connect(fd, a->ai_addr, a->ai_addrlen) == 0 && (path == NULL || ask_http(fd, path));
+        if (fd >= 0) {
+            close(fd);
+        }
+    }
+    freeaddrinfo(found);
+    return answers;
+}

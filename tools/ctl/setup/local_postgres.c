@@ -1,0 +1,222 @@
+/* Debian's PostgreSQL on this host: the server `main`, with a role and a database named holdfast.
+ *
+ * The server's configuration and its other databases are never changed. A comment on the role marks it as made for this
+ * cluster, in the transaction that creates it; the database is ours if that role owns it. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/postgres/postgres.h"
+#include "tools/ctl/setup/setup.h"
+
+#define ROLE_COMMENT "Created by holdfastctl setup for the cluster "
+
+struct server {
+    char version[16], port[8];
+    bool is_online;
+};
+
+/* Finds the newest server named main. */
+static bool find_server(struct server *found)
+{
+    struct text list = TEXT_INIT;
+    *found = (struct server){.is_online = false};
+    char *rest =
+        host_run(HOST_WORDS("pg_lsclusters", "--no-header"), &list) == 0 ? list.data : NULL;
+    for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
+        struct server s;
+        char name[16], status[32];
+        if (sscanf(line, "%15s %15s %7s %31s", s.version, name, s.port, status) == 4 &&
+            strcmp(name, "main") == 0) {
+            s.is_online = strncmp(status, "online", 6) == 0;
+            *found = s.is_online || !found->is_online ? s : *found;
+        }
+    }
+    text_close(&list);
+    return found->version[0] != '\0';
+}
+
+bool local_postgres_is_running(struct setup *s)
+{
+    struct server server;
+    bool runs = find_server(&server) && server.is_online;
+    if (runs) {
+        snprintf(s->url, sizeof s->url, "postgresql://holdfast@localhost:%s/holdfast", server.port);
+    }
+    return runs;
+}
+
+static bool create_server(void)
+{
+    struct text version = TEXT_INIT;
+    bool good = host_run(HOST_WORDS("perl", "-MPgCommon", "-e",
+                                    "print PgCommon::get_newest_version('postgres')"),
+                         &version) == 0 &&
+                host_must(HOST_WORDS("pg_createcluster", text_cstring(&version), "main")) &&
+                host_must(HOST_WORDS("systemctl", "daemon-reload"));
+    text_close(&version);
+    return good;
+}
+
+bool local_postgres_start(struct setup *s)
+{
+    struct server server;
+    char unit[64];
+    if (!host_install_package("postgresql")) {
+        return false;
+    }
+    if (!find_server(&server) && !(create_server() && find_server(&server))) {
+        ctl_say("PostgreSQL's server 'main' could not be created");
+        return false;
+    }
+    snprintf(unit, sizeof unit, "postgresql@%s-main", server.version);
+    if (!host_must(HOST_WORDS("systemctl", "enable", "postgresql")) ||
+        !host_must(HOST_WORDS("systemctl", "start", unit)) || !local_postgres_is_running(s)) {
+        ctl_say("PostgreSQL does not start");
+        ctl_hint("read /var/log/postgresql/postgresql-%s-main.log", server.version);
+        return false;
+    }
+    return local_postgres_check(s);
+}
+
+/* ---- as the user postgres ---- */
+
+struct request {
+    const struct setup *setup;
+    struct server server;
+    bool creates;
+};
+
+struct state {
+    bool has_role, has_database, is_foreign;
+    char error[CONNECT_ERROR_SIZE];
+};
+
+static void read_state(PGconn *c, const struct setup *s, struct state *state)
+{
+    char comment[256], owner[64];
+    int roles = postgres_value(
+        c, "SELECT shobj_description(oid, 'pg_authid') FROM pg_roles WHERE rolname = 'holdfast'",
+        NULL, comment, sizeof comment);
+    int databases = postgres_value(
+        c, "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = 'holdfast'", NULL,
+        owner, sizeof owner);
+    if (roles < 0 || databases < 0) {
+        snprintf(state->error, sizeof state->error, "%s", PQerrorMessage(c));
+    }
+    state->has_role = roles > 0;
+    state->has_database = databases > 0;
+    bool is_ours = strncmp(comment, ROLE_COMMENT, strlen(ROLE_COMMENT)) == 0 &&
+                   strcmp(comment + strlen(ROLE_COMMENT), s->cluster_id) == 0;
+    state->is_foreign =
+        (state->has_role && !is_ours) || (state->has_database && strcmp(owner, "holdfast") != 0);
+}
+
+static bool execute(PGconn *c, const char *sql, struct state *state)
+{
+    PGresult *result = PQexec(c, sql);
+    bool good = PQresultStatus(result) == PGRES_COMMAND_OK;
+    if (!good) {
+        snprintf(state->error, sizeof state->error, "%s", PQerrorMessage(c));
+    }
+    PQclear(result);
+    return good;
+}
+
+/* The server gets only a hash of the password, which is safe in its log and needs no quoting. */
+static bool create_role(PGconn *c, const struct setup *s, struct state *state)
+{
+    struct text sql = TEXT_INIT;
+    char *hash = PQencryptPasswordConn(c, s->password, "holdfast", "scram-sha-256");
+    CHECK(hash != NULL);
+    text_appendf(&sql,
+                 "CREATE ROLE holdfast LOGIN PASSWORD '%s';"
+                 "COMMENT ON ROLE holdfast IS '" ROLE_COMMENT "%s'",
+                 hash, s->cluster_id);
+    bool good = execute(c, text_cstring(&sql), state);
+    PQfreemem(hash);
+    text_close(&sql);
+    return good;
+}
+
+static void serve_request(const void *question, void *result)
+{
+    const struct request *r = question;
+    struct state *state = result;
+    char url[128];
+    (void)unsetenv("HOME");
+    snprintf(url, sizeof url, "host=/var/run/postgresql port=%s user=postgres dbname=postgres",
+             r->server.port);
+    const struct connect_config config = {
+        .url = url, .application_name = "holdfastctl", .purpose = CONNECT_WRITE};
+    PGconn *c = connect_database(&config, state->error);
+    if (c == NULL) {
+        return;
+    }
+    state->error[0] = '\0';
+    /* The statements of a killed setup may still be running. */
+    (void)postgres_value(c, "SELECT pg_advisory_lock(hashtext('holdfastctl setup'))", NULL, NULL,
+                         0);
+    read_state(c, r->setup, state);
+    if (r->creates && state->error[0] == '\0' && !state->is_foreign &&
+        (state->has_role || create_role(c, r->setup, state)) && !state->has_database) {
+        (void)execute(c,
+                      "CREATE DATABASE holdfast OWNER holdfast ENCODING 'UTF8' LOCALE 'C' "
+                      "TEMPLATE template0",
+                      state);
+    }
+    PQfinish(c);
+}
+
+static bool ask_server(const struct setup *s, bool creates, struct state *state)
+{
+    struct request r = {.setup = s, .creates = creates};
+    *state = (struct state){.has_role = false};
+    const struct passwd *user = find_server(&r.server) ? host_user(s, "postgres") : NULL;
+    if (user == NULL || !checkup_run_as(user, serve_request, &r, state, sizeof *state)) {
+        snprintf(state->error, sizeof state->error, "cannot act as the user postgres");
+    }
+    return state->error[0] == '\0' && !state->is_foreign;
+}
+
+static bool explain(const struct state *state)
+{
+    if (state->error[0] != '\0') {
+        ctl_say("the PostgreSQL server of this host: %s", state->error);
+        ctl_hint("repair that, or create a database yourself and pass --postgres URL");
+    } else {
+        ctl_say("PostgreSQL already has a role or a database named holdfast, which this setup did "
+                "not create");
+        ctl_hint("--postgres URL with an empty database; or, if nobody needs their data, in psql: "
+                 "DROP DATABASE holdfast; DROP ROLE holdfast");
+    }
+    return false;
+}
+
+bool local_postgres_has_database(struct setup *s)
+{
+    struct state state;
+    (void)ask_server(s, false, &state);
+    return state.has_database;
+}
+
+bool local_postgres_check(struct setup *s)
+{
+    struct state state;
+    /* A restore gives the cluster another ID than the comment has. */
+    return ask_server(s, false, &state) ||
+           (s->progress >= PROGRESS_CONFIGURED && state.error[0] == '\0') || explain(&state);
+}
+
+bool local_postgres_create_database(struct setup *s)
+{
+    struct state state;
+    const char *passfile = files_content(s, "pgpass");
+    if (passfile == NULL) {
+        return false;
+    }
+    database_read_passfile(s, passfile);
+    return ask_server(s, true, &state) || explain(&state);
+}

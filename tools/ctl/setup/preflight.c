@@ -1,0 +1,421 @@
+/* What can be wrong with a host, found before anything is changed. Every problem is reported, not just the first. */
+#include <dirent.h>
+#include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "server/start/data_dir.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/setup/setup.h"
+
+#define MIB               ((uint64_t)1 << 20)
+#define CONFIG_FREE_MIN   (1 * MIB)
+#define BACKUP_FREE_MIN   (256 * MIB)
+#define POSTGRES_FREE_MIN (512 * MIB)
+
+/* ---- directories ---- */
+
+/* The path itself, or its nearest parent that exists. */
+static struct setup_path find_existing(const char *path)
+{
+    struct setup_path p;
+    snprintf(p.text, sizeof p.text, "%s", path);
+    for (char *slash; access(p.text, F_OK) != 0 && (slash = strrchr(p.text, '/')) != NULL;) {
+        slash[slash == p.text ? 1 : 0] = '\0';
+    }
+    return p;
+}
+
+static bool is_empty(const char *path)
+{
+    DIR *d = opendir(path);
+    bool empty = d != NULL || errno == ENOENT;
+    for (const struct dirent *e; d != NULL && empty && (e = readdir(d)) != NULL;) {
+        empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
+                strcmp(e->d_name, DATA_DIR_LOST_FOUND) == 0;
+    }
+    if (d != NULL) {
+        closedir(d);
+    }
+    return empty;
+}
+
+static bool is_below(const char *path, const char *directory)
+{
+    size_t size = strlen(directory);
+    return strncmp(path, directory, size) == 0 && (path[size] == '/' || path[size] == '\0');
+}
+
+static bool check_writable(const char *path, uint64_t free_min)
+{
+    const struct setup_path existing = find_existing(path);
+    struct stat status;
+    struct statvfs space;
+    if (stat(existing.text, &status) == 0 && !S_ISDIR(status.st_mode)) {
+        ctl_say("%s is not a directory", existing.text);
+        ctl_hint("move that file away, or choose another directory");
+        return false;
+    }
+    if (access(existing.text, W_OK | X_OK) != 0 || statvfs(existing.text, &space) != 0) {
+        ctl_say("cannot write to %s: %s", existing.text, strerror(errno));
+        ctl_hint("correct its owner or its mount, or choose another directory");
+        return false;
+    }
+    uint64_t free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
+    if (free_bytes < free_min) {
+        ctl_say("the disk of %s is too full: %llu MiB are free, and at least %llu MiB are needed",
+                path, (unsigned long long)(free_bytes / MIB), (unsigned long long)(free_min / MIB));
+        ctl_hint("free some space, or mount a larger disk there");
+        return false;
+    }
+    return true;
+}
+
+static bool check_data_dir(const struct setup *s)
+{
+    if (!check_writable(s->data_dir, 0)) {
+        return false;
+    }
+    if (s->progress == PROGRESS_NONE && !is_empty(s->data_dir)) {
+        ctl_say("%s is not empty, and may hold the orders of an earlier installation", s->data_dir);
+        ctl_hint("restore that installation's configuration with 'holdfastctl config import', or "
+                 "move the directory away");
+        return false;
+    }
+    return true;
+}
+
+static void try_entering(const void *path, void *error)
+{
+    *(int *)error = access(path, X_OK) == 0 ? 0 : errno;
+}
+
+/* Whether the backup's unit can reach the directory, once setup has given it to the unit's user. */
+static bool is_reachable(const struct setup *s)
+{
+    static const char *const hidden[] = {"/home", "/root", "/run", "/tmp", "/var/tmp", "/dev"};
+    struct setup_path parent;
+    snprintf(parent.text, sizeof parent.text, "%.*s/",
+             (int)(strrchr(s->backup_dir, '/') - s->backup_dir), s->backup_dir);
+    parent = find_existing(parent.text);
+    char *real = realpath(find_existing(s->backup_dir).text, NULL);
+    bool is_hidden = real == NULL;
+    for (size_t i = 0; i < ARRAY_COUNT(hidden) && !is_hidden; i++) {
+        is_hidden = is_below(real, hidden[i]);
+    }
+    free(real);
+    int error = 0;
+    return !is_hidden &&
+           checkup_run_as(host_user(s, services[SERVICE_BACKUP].user), try_entering, parent.text,
+                          &error, sizeof error) &&
+           error == 0;
+}
+
+/* The same text for all partitions of one disk. */
+static struct setup_path identify_disk(const char *path)
+{
+    struct setup_path disk, partition;
+    struct stat status = {0};
+    (void)stat(find_existing(path).text, &status);
+    snprintf(disk.text, sizeof disk.text, "/sys/dev/block/%u:%u", major(status.st_dev),
+             minor(status.st_dev));
+    snprintf(partition.text, sizeof partition.text, "%.64s/partition", disk.text);
+    char *real = realpath(disk.text, NULL);
+    if (real != NULL) {
+        const char *end =
+            access(partition.text, F_OK) == 0 ? strrchr(real, '/') : strchr(real, '\0');
+        snprintf(disk.text, sizeof disk.text, "%.*s", (int)(end - real), real);
+    }
+    free(real);
+    return disk;
+}
+
+static bool check_backup_dir(const struct setup *s)
+{
+    const char *dir = s->backup_dir;
+    if (is_below(dir, s->data_dir) || is_below(s->data_dir, dir) || is_below(s->dir, dir) ||
+        (s->uses_systemd && is_below(dir, s->dir))) {
+        ctl_say("the backup needs a directory apart from %s and %s", s->data_dir, s->dir);
+        ctl_hint("--backup-dir with another directory");
+        return false;
+    }
+    if (!check_writable(dir, BACKUP_FREE_MIN)) {
+        return false;
+    }
+    const struct passwd *user = host_user(s, services[SERVICE_BACKUP].user);
+    struct stat status;
+    if (user != NULL && !is_empty(dir) &&
+        (stat(dir, &status) != 0 || status.st_uid != user->pw_uid)) {
+        ctl_say("%s holds other files, and the backup needs a directory of its own", dir);
+        ctl_hint("--backup-dir %s/holdfast", dir);
+        return false;
+    }
+    if (s->uses_systemd && !is_reachable(s)) {
+        ctl_say("the backup service cannot reach %s", dir);
+        ctl_hint("a directory outside /home, /root, /run and /tmp whose parents every user may "
+                 "enter, such as --backup-dir /mnt/backup/holdfast");
+        return false;
+    }
+    if (strcmp(identify_disk(dir).text, identify_disk(s->data_dir).text) == 0) {
+        ctl_say("warning: the backup in %s shares its disk with the data. One failure can destroy "
+                "both, and the backup can fill that disk",
+                dir);
+        ctl_hint("--backup-dir on another disk, and a copy of the backup off this host");
+    }
+    return true;
+}
+
+/* ---- addresses ---- */
+
+/* Returns 0 if one of the host's addresses belongs to this machine, ENOENT if it has none, or else EADDRNOTAVAIL. */
+static int locate_host(const char *name)
+{
+    char address[2 * ADDRESS_HOST_SIZE], host[ADDRESS_HOST_SIZE], numeric[NI_MAXHOST];
+    uint16_t port;
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
+    snprintf(address, sizeof address, "%s:0", name);
+    if (address_parse(address, host, &port) != 0 || getaddrinfo(host, NULL, &hints, &found) != 0) {
+        return ENOENT;
+    }
+    bool is_local = false;
+    for (const struct addrinfo *a = found; a != NULL && !is_local; a = a->ai_next) {
+        is_local = getnameinfo(a->ai_addr, a->ai_addrlen, numeric, sizeof numeric, NULL, 0,
+                               NI_NUMERICHOST) == 0 &&
+                   checkup_try_address(numeric, 0) == 0;
+    }
+    freeaddrinfo(found);
+    return is_local ? 0 : EADDRNOTAVAIL;
+}
+
+/* A bundle on the wrong host would give two machines the same node ID. */
+static bool check_hosts(const struct setup *s)
+{
+    bool good = true;
+    for (size_t i = 0; i < s->hosts_count; i++) {
+        int error = locate_host(s->hosts[i]);
+        if (error == ENOENT) {
+            ctl_say("the name %s does not resolve on this host", s->hosts[i]);
+            ctl_hint("add it to /etc/hosts or to your DNS");
+            good = false;
+        } else if (error != 0 && i + 1 == s->node_id) {
+            ctl_say("%s is not this host: it resolves to no address of this machine", s->hosts[i]);
+            ctl_hint("%s; behind NAT, map the name to this host's own address in /etc/hosts",
+                     s->hosts_count > 1 ? "this host's own bundle"
+                                        : "--hosts with this host's name");
+            good = false;
+        }
+    }
+    return good;
+}
+
+static bool check_port(const char *address, const char *purpose, const char *alternative)
+{
+    char host[ADDRESS_HOST_SIZE], why[256], name[32], holder[64] = "";
+    uint16_t port;
+    CHECK(address_resolve(address, host, &port, why, sizeof why) == 0);
+    int error = checkup_try_address(host, port);
+    if (error == 0) {
+        return true;
+    }
+    const struct checkup_program nobody = {.name = "", .file = ""};
+    int pid = error == EADDRINUSE ? checkup_find_listener(&nobody, host, port, name) : 0;
+    if (pid != 0) {
+        snprintf(holder, sizeof holder, " by %s (process %d)", name, pid);
+    }
+    if (error == EADDRINUSE) {
+        ctl_say("port %u, for %s, is in use%s", port, purpose, holder);
+        ctl_hint("stop that program, or %s", alternative);
+    } else {
+        ctl_say("cannot listen at %s, for %s: %s", address, purpose, strerror(error));
+        ctl_hint("%s", alternative);
+    }
+    return false;
+}
+
+static bool check_ports(const struct setup *s)
+{
+    static const char by_hand[] = "choose other ports as docs/operations/manual-setup.md describes";
+    char https[8], raft[8], node[8];
+    snprintf(https, sizeof https, ":%u", s->port);
+    snprintf(raft, sizeof raft, ":%d", SETUP_PORT_RAFT);
+    snprintf(node, sizeof node, ":%d", SETUP_PORT_NODE);
+    const struct {
+        const char *address, *purpose, *alternative;
+    } ports[] = {
+        {https, "HTTPS", "choose another port with --domain NAME:8443"},
+        {config_redirects(s) ? ":80" : NULL, "redirects and certbot",
+         "do without it: --domain NAME:8443, and a certificate that is not from certbot"},
+        {s->listen_admin, "administration",
+         "choose another port with --listen-admin 127.0.0.1:8181"},
+        {raft, "the node", by_hand},
+        {node, "the node", by_hand},
+        {SETUP_NODE_MONITORING, "the node's metrics", by_hand},
+        {SETUP_GATEWAY_MONITORING, "the gateway's metrics", by_hand},
+        {SETUP_ADMIN_API, "the administration gateway", by_hand},
+        {config_runs(s, SERVICE_RELAY) ? SETUP_RELAY_MONITORING : NULL, "the relay's metrics",
+         by_hand},
+    };
+    bool good = true;
+    for (size_t i = 0; i < ARRAY_COUNT(ports); i++) {
+        for (size_t k = 0; k < i && ports[i].address != NULL; k++) {
+            if (ports[k].address != NULL &&
+                strcmp(strrchr(ports[k].address, ':'), strrchr(ports[i].address, ':')) == 0) {
+                ctl_say("port %s is needed for %s, and cannot also serve %s",
+                        strrchr(ports[i].address, ':') + 1, ports[i].purpose, ports[k].purpose);
+                ctl_hint("%s", ports[k].alternative);
+                good = false;
+            }
+        }
+        if (s->uses_systemd && ports[i].address != NULL) { /* serve may run elsewhere */
+            good = check_port(ports[i].address, ports[i].purpose, ports[i].alternative) && good;
+        }
+    }
+    return good;
+}
+
+static bool check_cluster_answers(const struct setup *s)
+{
+    char address[2 * ADDRESS_HOST_SIZE];
+    for (size_t i = 0; i < s->hosts_known; i++) {
+        snprintf(address, sizeof address, "%s:%d", s->hosts[i], SETUP_PORT_NODE);
+        if (host_answers(address, NULL)) {
+            return true;
+        }
+    }
+    ctl_say("the cluster that this host is to join does not answer at %s:%d", s->hosts[0],
+            SETUP_PORT_NODE);
+    ctl_hint("open the ports %d and %d between the hosts", SETUP_PORT_RAFT, SETUP_PORT_NODE);
+    return false;
+}
+
+/* ---- the machine ---- */
+
+static bool check_size(const struct machine *m, struct sizes *sizes)
+{
+    if (!sizes_choose(m, sizes)) {
+        ctl_say("this host is too small: %s", sizes->summary);
+        ctl_hint("more memory or free disk space: see docs/operations/sizing.md");
+        return false;
+    }
+    return true;
+}
+
+/* All nodes have the limits of the machine that wrote the bundles, whose memory another host must nearly reach. */
+static bool check_machine(const struct setup *s)
+{
+    struct machine own = s->machine;
+    struct sizes sizes;
+    machine_measure(s->data_dir, &own);
+    if (!check_size(&own, &sizes)) {
+        return false;
+    }
+    if (own.memory_bytes < s->machine.memory_bytes / 10 * 9) {
+        ctl_say(
+            "the cluster's limits were chosen for %llu MiB of memory, but this host has %llu MiB",
+            (unsigned long long)(s->machine.memory_bytes / MIB),
+            (unsigned long long)(own.memory_bytes / MIB));
+        ctl_hint("a larger host; for a new cluster, write the bundles on the smallest host");
+        return false;
+    }
+    return true;
+}
+
+static bool check_system(const struct setup *s)
+{
+    if (access("/run/systemd/system", F_OK) != 0) {
+        ctl_say("systemd does not run here");
+        ctl_hint("--dir DIR, and then: holdfastctl serve DIR");
+        return false;
+    }
+    for (const struct service *service = services; service < services + SERVICES; service++) {
+        if (host_user(s, service->user) == NULL) {
+            ctl_say("the user %s does not exist, so the package is not installed", service->user);
+            ctl_hint("apt install ./holdfast_*.deb; to try holdfast without it, pass --dir DIR");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- certificate and database ---- */
+
+static bool check_certificate(struct setup *s)
+{
+    bool is_bundled = json_object_get(s->files, SETUP_CERTIFICATE) != NULL;
+    const char *pem = files_content(s, SETUP_CERTIFICATE);
+    return pem != NULL && (!is_bundled || certificate_check(s, pem));
+}
+
+static bool check_replacement(const struct setup *s)
+{
+    struct text pem = TEXT_INIT;
+    char directory[SETUP_PATH_SIZE];
+    bool good = s->certificate != CERTIFICATE_FILE || certificate_provide(s, &pem);
+    text_close(&pem);
+    if (s->certificate == CERTIFICATE_CERTBOT &&
+        !files_read_option(s, "gateway.ini", "acme-dir", directory, sizeof directory)) {
+        ctl_say("the gateway does not answer certbot's challenges on port 80");
+        ctl_hint("add 'listen-redirect = :80' and 'acme-dir = " SETUP_ACME_DIR "' to %s, create "
+                 "that directory, and restart the gateway",
+                 files_path(s, "gateway.ini").text);
+        return false;
+    }
+    return good;
+}
+
+static bool check_database(struct setup *s)
+{
+    if (s->database == DATABASE_LOCAL) {
+        return check_writable("/var/lib/postgresql", POSTGRES_FREE_MIN) &&
+               (!local_postgres_is_running(s) || local_postgres_check(s));
+    }
+    bool has_passfile = json_object_get(s->files, "pgpass") != NULL ||
+                        (s->progress != PROGRESS_NONE && files_exist(s, "pgpass"));
+    const char *passfile = has_passfile ? files_content(s, "pgpass") : NULL;
+    if (passfile != NULL) {
+        database_read_passfile(s, passfile);
+    }
+    return s->database == DATABASE_NONE || database_check(s);
+}
+
+bool preflight_host(struct setup *s)
+{
+    if (s->uses_systemd && !check_system(s)) {
+        return false;
+    }
+    if (s->progress >= PROGRESS_CONFIGURED) { /* `check` examines the files as they are now */
+        return !certificate_is_pending(s) || check_replacement(s);
+    }
+    const char *existing = s->progress == PROGRESS_NONE ? files_find_existing(s) : NULL;
+    if (existing != NULL) {
+        ctl_say("%s exists, but setup did not write it. This host seems to be configured by hand",
+                files_path(s, existing).text);
+        ctl_hint("holdfastctl check; to begin again, move the files in %s away", s->dir);
+        return false;
+    }
+    bool good = check_writable(s->dir, CONFIG_FREE_MIN);
+    good = check_data_dir(s) && check_machine(s) && good;
+    good = (!config_runs(s, SERVICE_BACKUP) || check_backup_dir(s)) && good;
+    good = (!s->uses_systemd || check_hosts(s)) && good;
+    good = check_ports(s) && good;
+    good = check_certificate(s) && good;
+    good = (s->hosts_known == 0 || check_cluster_answers(s)) && good;
+    return check_database(s) && good;
+}
+
+bool preflight_bundles(struct setup *s)
+{
+    struct sizes sizes;
+    bool good = check_size(&s->machine, &sizes);
+    good = check_writable(".", CONFIG_FREE_MIN) && good;
+    good = check_certificate(s) && good;
+    return check_database(s) && good;
+}

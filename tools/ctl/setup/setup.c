@@ -1,0 +1,318 @@
+/* holdfastctl setup: the plan, the confirmation and the summary. See setup.h. */
+#include "tools/ctl/setup/setup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/check.h"
+
+/* ---- before the plan ---- */
+
+/* The services get none of these variables, so nothing that setup tests may depend on them. */
+static void clear_environment(void)
+{
+    extern char **environ;
+    for (size_t i = 0; environ[i] != NULL;) {
+        char name[128];
+        bool is_cleared = str_copy(name, sizeof name,
+                                   (struct str){environ[i], (uint32_t)strcspn(environ[i], "=")}) &&
+                          (strncmp(name, "HOLDFAST_", 9) == 0 || strncmp(name, "PG", 2) == 0) &&
+                          strcmp(name, "PGPASSWORD") != 0 && strcmp(name, "PGPASSFILE") != 0;
+        i = is_cleared && unsetenv(name) == 0 ? 0 : i + 1;
+    }
+}
+
+static void begin_cluster(struct setup *s)
+{
+    uint8_t id[CLUSTER_ID_SIZE];
+    randombytes_buf(id, sizeof id);
+    id[6] = (uint8_t)((id[6] & 0x0f) | 0x40); /* a UUID of version 4 */
+    id[8] = (uint8_t)((id[8] & 0x3f) | 0x80);
+    cluster_id_format(id, s->cluster_id);
+    s->node_id = 1;
+    s->machine.has_local_postgres = s->database == DATABASE_LOCAL;
+}
+
+/* Finds the answers. *writes_bundles: they name hosts that this host cannot set up itself. */
+static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
+{
+    const char *bundle = ctl_text(s->ctl, "BUNDLE");
+    machine_measure(s->data_dir, &s->machine);
+    if (!state_read(s) || (bundle != NULL && !bundle_read(s, bundle))) {
+        return CTL_FAILURE;
+    }
+    if (s->progress == PROGRESS_NONE && bundle == NULL) {
+        enum ctl_exit rv = answers_collect(s);
+        begin_cluster(s);
+        *writes_bundles = s->hosts_count > 1;
+        return rv;
+    }
+    if (s->progress == PROGRESS_ANSWERED && s->hosts_count > 1 && bundle == NULL) {
+        ctl_say("the setup of this host was interrupted, and needs its bundle to continue");
+        ctl_hint("holdfastctl setup host-%zu.bundle", s->node_id);
+        return CTL_FAILURE;
+    }
+    size_t hosts_before = s->hosts_count;
+    enum ctl_exit rv = answers_reconcile(s);
+    *writes_bundles = s->hosts_count > hosts_before;
+    return rv;
+}
+
+/* Holds the lock of DIR until the process ends. Another setup may have finished since this one read the record. */
+static bool lock_directory(const struct setup *s)
+{
+    if (!host_make_directory(s->dir, 0755)) {
+        return false;
+    }
+    struct setup now = *s;
+    now.progress = PROGRESS_NONE;
+    now.answers = json_object();
+    int fd = open(s->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool is_alone = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0 && state_read(&now) &&
+                    now.progress == s->progress;
+    json_decref(now.answers);
+    if (!is_alone) {
+        ctl_say("another setup is changing %s", s->dir);
+        ctl_hint("the same command, when that one has ended");
+    }
+    return is_alone;
+}
+
+/* ---- the plan ---- */
+
+/* Returns an item for each of setup_steps: its description, or null if it is done. */
+static json_t *make_plan(struct setup *s)
+{
+    json_t *plan = json_array();
+    for (size_t i = 0; i < setup_steps_count; i++) {
+        struct text description = TEXT_INIT, harmless = TEXT_INIT;
+        setup_steps[i].describe(s, &description);
+        output_append_harmless(&harmless, text_cstring(&description));
+        json_array_append_new(plan, harmless.len > 0 ? json_string(text_cstring(&harmless))
+                                                     : json_null());
+        text_close(&description);
+        text_close(&harmless);
+    }
+    return plan;
+}
+
+/* Prints the plan for a person, or with --dry-run as data. Returns the number of steps. */
+static size_t print_plan(const struct setup *s, const json_t *plan)
+{
+    bool is_data = ctl_given(s->ctl, "dry-run");
+    json_t *records = json_array();
+    for (size_t i = 0; i < json_array_size(plan); i++) {
+        const char *description = json_string_value(json_array_get(plan, i));
+        size_t number = json_array_size(records) + 1;
+        if (description == NULL) {
+            continue;
+        }
+        json_array_append_new(
+            records, json_pack("{s:I, s:s}", "step", (json_int_t)number, "action", description));
+        if (!is_data) {
+            fprintf(stderr, "%s  %zu. %s\n", number == 1 ? "\nPlan:\n" : "", number, description);
+        }
+    }
+    size_t count = json_array_size(records);
+    if (is_data) {
+        ctl_print(s->ctl, "step, action", json_incref(records));
+    }
+    json_decref(records);
+    return count;
+}
+
+static bool run_plan(struct setup *s, const json_t *plan, size_t count)
+{
+    files_remove_temporary(s);
+    for (size_t i = 0, number = 0; i < setup_steps_count; i++) {
+        const char *description = json_string_value(json_array_get(plan, i));
+        if (description == NULL) {
+            continue;
+        }
+        fprintf(stderr, "[%zu/%zu] %s\n", ++number, count, description);
+        if (!setup_steps[i].run(s)) {
+            ctl_say("setup has stopped at step %zu. Run it again to continue from there", number);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- the end ---- */
+
+static bool run_check(const struct setup *s)
+{
+    struct setup_path paths[SERVICES];
+    const char *words[2 + 2 * SERVICES] = {"check"};
+    size_t count = 1;
+    for (enum service_kind kind = 0; kind < SERVICE_BACKUP; kind++) {
+        if (files_exist(s, services[kind].file)) {
+            paths[kind] = files_path(s, services[kind].file);
+            words[count++] = "--config";
+            words[count++] = paths[kind].text;
+        }
+    }
+    fprintf(stderr, "\nholdfastctl check\n");
+    return host_run_ctl(s, s->uses_systemd ? HOST_WORDS("check") : words, NULL) == 0;
+}
+
+static json_t *path_or_null(const struct setup *s, const char *name)
+{
+    return files_exist(s, name) ? json_string(files_path(s, name).text) : json_null();
+}
+
+static void print_addresses(const struct setup *s)
+{
+    const char *domain = answers_get(s, "domain");
+    int size = (int)(s->port == 443 ? (size_t)(strrchr(domain, ':') - domain) : strlen(domain));
+    ctl_print(
+        s->ctl,
+        "url=URL, dashboard_url=DASHBOARD, admin_key_file=KEY FOR THE DASHBOARD, "
+        "backend_key_file=KEY FOR YOUR BACK END, user_token_secret_file=SECRET FOR USER TOKENS, "
+        "payment_secret_file=SECRET FOR PAYMENT EVENTS, config_dir=CONFIGURATION, "
+        "backup_dir=BACKUP",
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:s, s:I}", "url",
+                  json_sprintf("https://%.*s", size, domain), "dashboard_url",
+                  json_sprintf("http://%s/dashboard", s->listen_admin), "admin_key_file",
+                  path_or_null(s, "admin.key"), "backend_key_file", path_or_null(s, "shop.key"),
+                  "user_token_secret_file", path_or_null(s, "user.secret"), "payment_secret_file",
+                  path_or_null(s, "payment.secret"), "config_dir", s->dir, "backup_dir",
+                  ctl_text_or_null(config_runs(s, SERVICE_BACKUP) ? s->backup_dir : NULL),
+                  "cluster_id", s->cluster_id, "node_id", (json_int_t)s->node_id));
+    (void)fflush(stdout);
+}
+
+static void explain_serving(const struct setup *s)
+{
+    fprintf(stderr, "\nTo start the services: holdfastctl serve %s\n", s->dir);
+    if (strcmp(s->dir, SERVICES_CONFIG_DIR) != 0) {
+        struct text t = TEXT_INIT;
+        config_append_endpoints(s, &t);
+        text_appendf(&t, " HOLDFAST_CLUSTER_KEY_FILE=%s", files_path(s, "admin.credential").text);
+        if (s->database != DATABASE_NONE) {
+            text_appendf(&t, " HOLDFAST_POSTGRES_URL='");
+            config_append_url(s, "pgpass", &t);
+            text_appendf(&t, "'");
+        }
+        fprintf(stderr, "For other commands: export HOLDFAST_ENDPOINTS=%s\n", text_cstring(&t));
+        text_close(&t);
+    }
+    if (s->hosts_known > 0) {
+        fprintf(stderr, "Then add this node to the cluster: see docs/operations/membership.md\n");
+    } else if (s->database == DATABASE_NONE) {
+        fprintf(stderr, "Before the first sale: holdfastctl cluster database none --yes\n");
+    }
+}
+
+static void explain_cluster(const struct setup *s, enum setup_progress before)
+{
+    if (s->progress < PROGRESS_RUNNING) {
+        fprintf(stderr,
+                "\nThe cluster begins when all hosts are set up and reach each other at the ports "
+                "%d and %d.\n",
+                SETUP_PORT_RAFT, SETUP_PORT_NODE);
+    } else if (s->hosts_known > 0 && before < PROGRESS_RUNNING) {
+        fprintf(stderr, "\nThis node does not vote yet. When all new hosts are set up, run:\n");
+        for (size_t id = s->hosts_known + 1; id <= s->hosts_count; id++) {
+            fprintf(stderr, "  holdfastctl member promote %zu\n", id);
+        }
+    }
+}
+
+static void print_summary(const struct setup *s, enum setup_progress before)
+{
+    fprintf(stderr, "\n");
+    print_addresses(s);
+    fprintf(stderr, "\nKeep these off this host, or its loss is the loss of the shop:\n");
+    fprintf(stderr,
+            "  - the keys and the configuration: holdfastctl config export host-%zu.config%s%s\n",
+            s->node_id, strcmp(s->dir, SERVICES_CONFIG_DIR) != 0 ? " --config-dir " : "",
+            strcmp(s->dir, SERVICES_CONFIG_DIR) != 0 ? s->dir : "");
+    if (config_runs(s, SERVICE_BACKUP)) {
+        fprintf(stderr, "  - a continually updated copy of %s\n", s->backup_dir);
+    }
+    if (certificate_is_self_signed(s)) {
+        fprintf(stderr,
+                "\nThe certificate is self-signed, so browsers warn about it, and curl needs "
+                "--cacert %s.\nTo replace it, run setup again with --certificate FILE%s.\n",
+                files_path(s, SETUP_SELF_SIGNED).text,
+                s->uses_systemd && s->hosts_count == 1 ? " or --certificate certbot" : "");
+    }
+    if (s->uses_systemd) {
+        explain_cluster(s, before);
+    } else {
+        explain_serving(s);
+    }
+}
+
+static enum ctl_exit refuse_lost_data(const struct setup *s)
+{
+    ctl_say("this host was set up before, but its data in %s is gone. setup has started nothing, "
+            "because an empty cluster would sell the same stock again",
+            s->data_dir);
+    ctl_hint(
+        "mount the disk if it still exists. If other nodes have the data, start this node, "
+        "which copies it. Otherwise restore the backup: see docs/operations/all-hosts-lost.md. "
+        "Then run setup again");
+    return CTL_FAILURE;
+}
+
+static enum ctl_exit set_up_host(struct setup *s)
+{
+    if (!preflight_host(s)) {
+        ctl_say("nothing was changed");
+        return CTL_FAILURE;
+    }
+    (void)unsetenv("PGPASSWORD"); /* from here on, the password files must work */
+    enum setup_progress before = s->progress;
+    json_t *plan = make_plan(s);
+    size_t count = print_plan(s, plan);
+    bool is_dry = ctl_given(s->ctl, "dry-run");
+    enum ctl_exit rv = CTL_OK;
+    if (count > 0 && !is_dry) {
+        rv = ctl_confirm(s->ctl, "setup", "setup will carry out this plan");
+        rv = rv == CTL_OK && !(lock_directory(s) && run_plan(s, plan, count)) ? CTL_FAILURE : rv;
+    }
+    json_decref(plan);
+    if (rv == CTL_OK && steps_data_is_lost(s)) {
+        return refuse_lost_data(s);
+    }
+    if (rv == CTL_OK && count == 0) {
+        ctl_say("this host is set up already: nothing was changed");
+    }
+    if (rv != CTL_OK || is_dry) {
+        return rv;
+    }
+    bool is_checked = run_check(s);
+    print_summary(s, before);
+    if (!is_checked) {
+        ctl_say("check has found something wrong: see above");
+    }
+    return is_checked ? CTL_OK : CTL_FAILURE;
+}
+
+enum ctl_exit setup_run(struct ctl *ctl)
+{
+    struct setup s = {.ctl = ctl, .answers = json_object(), .files = json_object()};
+    bool writes_bundles = false;
+    enum ctl_exit rv = answers_choose_directories(&s);
+    if (rv == CTL_OK && s.uses_systemd && geteuid() != 0) {
+        ctl_say("setup must run as root");
+        ctl_hint("sudo holdfastctl setup; to try holdfast as this user, pass --dir DIR");
+        rv = CTL_FAILURE;
+    }
+    clear_environment();
+    rv = rv == CTL_OK ? find_answers(&s, &writes_bundles) : rv;
+    if (rv == CTL_OK) {
+        rv = writes_bundles ? bundles_write(&s) : set_up_host(&s);
+    }
+    json_decref(s.answers);
+    json_decref(s.files);
+    return rv;
+}

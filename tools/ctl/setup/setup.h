@@ -1,0 +1,225 @@
+/* setup: turns five answers into a running host. docs/internals/adr/0073-setup.md
+ *
+ * Happy path: collect the answers (answers.c) → check everything that can be wrong, without changing anything
+ * (preflight.c, certificate.c, database.c) → print the steps that are not done yet → confirm → run them (steps.c) → check.
+ * With several hosts, the answers and the shared secrets go into bundles instead (bundle.c), and each host continues from
+ * its bundle.
+ *
+ * Failure modes: every step finds out from the host whether it is done, and can be interrupted anywhere. A function that
+ * returns false has already printed the cause and the cure. */
+#ifndef TOOLS_CTL_SETUP_H
+#define TOOLS_CTL_SETUP_H
+
+#include <pwd.h>
+
+#include "net/link/address.h"
+#include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/services.h"
+#include "tools/ctl/setup/sizes.h"
+
+#define SETUP_HOSTS_MAX     7
+#define SETUP_PATH_SIZE     256 /* of a directory that an answer names */
+#define SETUP_URL_SIZE      2048
+#define SETUP_PASSWORD_SIZE 512
+
+#define SETUP_RECORD      "setup.json"
+#define SETUP_ACME_DIR    "/var/lib/holdfast-acme"
+#define SETUP_CERTIFICATE "tls.pem"
+#define SETUP_SELF_SIGNED "self-signed.crt" /* the public part, for clients */
+
+#define SETUP_PORT_RAFT 7001
+#define SETUP_PORT_NODE 7101
+/* Listeners on the loopback interface, which no question asks for. */
+#define SETUP_NODE_MONITORING    "127.0.0.1:7201"
+#define SETUP_GATEWAY_MONITORING "127.0.0.1:8082"
+#define SETUP_ADMIN_API          "127.0.0.1:8083"
+#define SETUP_RELAY_MONITORING   "127.0.0.1:8090"
+
+enum setup_certificate { CERTIFICATE_SELF_SIGNED, CERTIFICATE_CERTBOT, CERTIFICATE_FILE };
+enum setup_database { DATABASE_LOCAL, DATABASE_URL, DATABASE_NONE };
+
+/* What the record says is done. It never goes back. */
+enum setup_progress {
+    PROGRESS_NONE,       /* there is no record */
+    PROGRESS_ANSWERED,   /* the answers are fixed */
+    PROGRESS_CONFIGURED, /* the files and the data directory exist, and are never created again */
+    PROGRESS_RUNNING,    /* the node has been a member of a running cluster */
+};
+
+struct setup_path {
+    char text[2 * SETUP_PATH_SIZE];
+};
+
+struct setup {
+    struct ctl *ctl;
+    bool uses_systemd; /* false with --dir */
+    char dir[SETUP_PATH_SIZE], data_dir[SETUP_PATH_SIZE];
+
+    /* The answers as texts, by the names of their flags, and what they mean. */
+    json_t *answers;
+    char hosts[SETUP_HOSTS_MAX][ADDRESS_HOST_SIZE + 2]; /* an IPv6 address is in brackets */
+    size_t hosts_count;
+    char domain[ADDRESS_HOST_SIZE];
+    uint16_t port;
+    enum setup_certificate certificate;
+    char chain_file[SETUP_PATH_SIZE], key_file[SETUP_PATH_SIZE];
+    enum setup_database database;
+    char url
+        [SETUP_URL_SIZE]; /* without password and passfile; for DATABASE_LOCAL, once the server runs */
+    char backup_dir[SETUP_PATH_SIZE];
+    char listen_admin[ADDRESS_HOST_SIZE + 8];
+
+    /* The rest of the record, which a bundle has too. */
+    size_t node_id;     /* hosts[node_id - 1] is this host */
+    size_t hosts_known; /* growing: this many hosts form the cluster already; otherwise 0 */
+    char cluster_id[CLUSTER_ID_TEXT_SIZE];
+    struct machine machine;
+    enum setup_progress progress;
+
+    json_t *files; /* contents by name: from a bundle, or generated and not written yet */
+    char password[SETUP_PASSWORD_SIZE];
+    bool has_history; /* the database has belonged to this cluster before: never found it again */
+};
+
+/* ---- answers.c ---- */
+
+/* Sets the directories from --dir. */
+enum ctl_exit answers_choose_directories(struct setup *s);
+/* Takes the answers from flags, questions and defaults. */
+enum ctl_exit answers_collect(struct setup *s);
+/* The answers of a record or a bundle are loaded: refuses flags that contradict them, and accepts those that may change. */
+enum ctl_exit answers_reconcile(struct setup *s);
+/* Validates and stores one answer. */
+bool answers_set(struct setup *s, const char *name, const char *text);
+const char *answers_get(const struct setup *s, const char *name);
+/* Validates and stores all answers of a record. */
+bool answers_load(struct setup *s, const json_t *answers);
+
+/* ---- state.c: the record ---- */
+
+/* The answers and the rest of the record, without secrets. */
+json_t *state_pack(const struct setup *s);
+bool state_unpack(struct setup *s, const json_t *record, const char *origin);
+/* Loads DIR/setup.json if it exists. */
+bool state_read(struct setup *s);
+bool state_write(struct setup *s, enum setup_progress progress);
+
+/* ---- bundle.c ---- */
+
+/* Writes a bundle for every host that is not in the cluster yet into the current directory. */
+enum ctl_exit bundles_write(struct setup *s);
+/* Loads a bundle, which must fit the host's record if it has one. */
+bool bundle_read(struct setup *s, const char *path);
+
+/* ---- files.c ---- */
+
+struct setup_path files_path(const struct setup *s, const char *name);
+bool files_exist(const struct setup *s, const char *name);
+/* The content of a file: from DIR if it is there, else from the bundle, else generated. NULL: it cannot be had. */
+const char *files_content(struct setup *s, const char *name);
+/* The name of a file that setup would write and that exists, or NULL. */
+const char *files_find_existing(const struct setup *s);
+/* The secrets that all hosts share, by name. */
+json_t *files_pack_shared(struct setup *s);
+bool files_write_missing(struct setup *s);
+/* Replaces one of setup's files. */
+bool files_replace(struct setup *s, const char *name, const char *content);
+/* Writes any file atomically, for the current user. */
+bool files_write(const char *path, const char *content, mode_t mode);
+/* Removes what an interrupted write has left in DIR. */
+void files_remove_temporary(const struct setup *s);
+/* Reads an option from one of the .ini files in DIR. False: the file does not set it. */
+bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
+                       size_t size);
+
+/* ---- config.c: the configuration files ---- */
+
+/* Whether this host runs the service. */
+bool config_runs(const struct setup *s, enum service_kind kind);
+bool config_redirects(const struct setup *s);
+/* "one:7101,two:7101" */
+void config_append_endpoints(const struct setup *s, struct text *t);
+/* The URL with a password file of DIR. */
+void config_append_url(const struct setup *s, const char *passfile, struct text *t);
+void config_node(const struct setup *s, struct text *t);
+void config_gateway(const struct setup *s, struct text *t);
+void config_admin(const struct setup *s, struct text *t);
+void config_relay(const struct setup *s, struct text *t);
+void config_backup(const struct setup *s, struct text *t);
+void config_ctl(const struct setup *s, struct text *t);
+
+/* ---- certificate.c ---- */
+
+/* Appends the key and the chain: the files of the answer, or a new self-signed certificate. */
+bool certificate_provide(const struct setup *s, struct text *pem);
+/* Whether a gateway can use this key and chain for the domain. */
+bool certificate_check(const struct setup *s, const char *pem);
+/* Whether the installed certificate is the self-signed one that setup made. */
+bool certificate_is_self_signed(const struct setup *s);
+bool certificate_is_pending(struct setup *s);
+bool certificate_install(struct setup *s);
+
+/* ---- database.c ---- */
+
+/* Writes a libpq URL or connection string to s->url in a form that needs no quoting, and keeps its password apart. host:
+ * replaces that of the text, unless NULL. */
+bool database_parse_url(struct setup *s, const char *text, const char *host);
+/* Appends a value of a URL's query. */
+void database_append_encoded(struct text *t, const char *value);
+/* Connects to s->url and checks that the cluster can use the database. Sets password and has_history. */
+bool database_check(struct setup *s);
+/* The line of a password file, and back. */
+void database_append_passfile(const char *password, struct text *t);
+void database_read_passfile(struct setup *s, const char *content);
+
+/* ---- local_postgres.c: Debian's PostgreSQL on this host ---- */
+
+bool local_postgres_is_running(struct setup *s);
+bool local_postgres_start(struct setup *s);
+/* Refuses a role or database that setup has not created for this cluster. The server runs. */
+bool local_postgres_check(struct setup *s);
+bool local_postgres_has_database(struct setup *s);
+bool local_postgres_create_database(struct setup *s);
+
+/* ---- preflight.c ---- */
+
+/* Checks this host before anything is changed, and prints warnings. */
+bool preflight_host(struct setup *s);
+/* Checks what is needed to write bundles. */
+bool preflight_bundles(struct setup *s);
+
+/* ---- steps.c ---- */
+
+struct setup_step {
+    /* Appends what the step will do, or nothing if it is done or not needed. */
+    void (*describe)(struct setup *s, struct text *t);
+    bool (*run)(struct setup *s);
+};
+extern const struct setup_step setup_steps[];
+extern const size_t setup_steps_count;
+
+/* The data directory was created, and is now empty or gone. */
+bool steps_data_is_lost(const struct setup *s);
+
+/* ---- host.c: programs, users and ports of this host ---- */
+
+#define HOST_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* Runs a program and returns its exit status, -1 if it did not end normally. Its standard output and error go to `output`;
+ * if that is NULL, to standard error. */
+int host_run(const char *const *words, struct text *output);
+/* The same without output, unless the program fails. */
+bool host_must(const char *const *words);
+/* Runs holdfastctl against this host's cluster, whatever contexts and variables the user has. */
+int host_run_ctl(const struct setup *s, const char *const *words, struct text *output);
+bool host_must_ctl(const struct setup *s, const char *const *words);
+/* Creates a directory with this mode, and its parents, as far as they are missing. */
+bool host_make_directory(const char *path, mode_t mode);
+bool host_has_package(const char *name);
+bool host_install_package(const char *name);
+/* The account that a service runs as; NULL for a NULL name, and without systemd. Valid until the next call. */
+const struct passwd *host_user(const struct setup *s, const char *name);
+/* Whether something accepts connections at HOST:PORT. With an HTTP path, it must also answer that with status 200. */
+bool host_answers(const char *address, const char *path);
+
+#endif

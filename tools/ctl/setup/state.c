@@ -1,0 +1,112 @@
+/* The record, DIR/setup.json: the answers and how far setup has come. It holds no secret, and no service reads it. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "tools/ctl/setup/setup.h"
+
+#define RECORD_VERSION 1
+
+static const char *const progress_names[] = {[PROGRESS_ANSWERED] = "answered",
+                                             [PROGRESS_CONFIGURED] = "configured",
+                                             [PROGRESS_RUNNING] = "running"};
+
+json_t *state_pack(const struct setup *s)
+{
+    return json_pack(
+        "{s:i, s:o, s:I, s:I, s:s, s:I, s:I, s:b, s:b}", "holdfast_setup", RECORD_VERSION,
+        "answers", json_deep_copy(s->answers), "node_id", (json_int_t)s->node_id, "hosts_known",
+        (json_int_t)s->hosts_known, "cluster_id", s->cluster_id, "memory_bytes",
+        (json_int_t)s->machine.memory_bytes, "disk_bytes", (json_int_t)s->machine.disk_bytes,
+        "local_postgres", (int)s->machine.has_local_postgres, "systemd", (int)s->uses_systemd);
+}
+
+bool state_unpack(struct setup *s, const json_t *record, const char *origin)
+{
+    json_int_t version = json_integer_value(json_object_get(record, "holdfast_setup"));
+    if (version > RECORD_VERSION) {
+        ctl_say("%s was written by a newer release of holdfast", origin);
+        ctl_hint("the same release on every host");
+        return false;
+    }
+    const json_t *systemd = json_object_get(record, "systemd");
+    if (json_is_boolean(systemd) && json_is_true(systemd) != s->uses_systemd) {
+        ctl_say("%s was written %s --dir", origin, s->uses_systemd ? "with" : "without");
+        ctl_hint("the same command %s --dir", s->uses_systemd ? "with" : "without");
+        return false;
+    }
+    const char *cluster_id = json_string_value(json_object_get(record, "cluster_id"));
+    uint8_t id[CLUSTER_ID_SIZE];
+    s->node_id = (size_t)json_integer_value(json_object_get(record, "node_id"));
+    s->hosts_known = (size_t)json_integer_value(json_object_get(record, "hosts_known"));
+    s->machine.memory_bytes = (uint64_t)json_integer_value(json_object_get(record, "memory_bytes"));
+    s->machine.disk_bytes = (uint64_t)json_integer_value(json_object_get(record, "disk_bytes"));
+    s->machine.has_local_postgres = json_is_true(json_object_get(record, "local_postgres"));
+    struct sizes sizes;
+    if (version != RECORD_VERSION || cluster_id == NULL || cluster_id_parse(cluster_id, id) != 0 ||
+        !answers_load(s, json_object_get(record, "answers")) || s->node_id <= s->hosts_known ||
+        s->node_id > s->hosts_count || !sizes_choose(&s->machine, &sizes)) {
+        ctl_say("%s is damaged, or setup did not write it", origin);
+        return false;
+    }
+    cluster_id_format(id, s->cluster_id);
+    return true;
+}
+
+/* A restore changes the cluster's ID, and an administrator can move the data. */
+static void follow_configuration(struct setup *s)
+{
+    char value[SETUP_PATH_SIZE];
+    uint8_t id[CLUSTER_ID_SIZE];
+    if (files_read_option(s, "node.ini", "cluster-id", value, sizeof value) &&
+        cluster_id_parse(value, id) == 0) {
+        cluster_id_format(id, s->cluster_id);
+    }
+    if (files_read_option(s, "node.ini", "data-dir", value, sizeof value)) {
+        memcpy(s->data_dir, value, sizeof value);
+    }
+}
+
+bool state_read(struct setup *s)
+{
+    const struct setup_path path = files_path(s, SETUP_RECORD);
+    if (access(path.text, F_OK) != 0 && errno == ENOENT) {
+        return true;
+    }
+    struct text wrong = TEXT_INIT;
+    json_t *record = ctl_read_json(path.text, &wrong);
+    if (record == NULL) {
+        ctl_say("cannot read %s: %s", path.text, text_cstring(&wrong));
+    }
+    bool good = record != NULL && state_unpack(s, record, path.text);
+    const char *progress = json_string_value(json_object_get(record, "progress"));
+    s->progress = PROGRESS_RUNNING; /* if in doubt, create nothing */
+    for (enum setup_progress p = PROGRESS_ANSWERED; progress != NULL && p < PROGRESS_RUNNING; p++) {
+        s->progress = strcmp(progress, progress_names[p]) == 0 ? p : s->progress;
+    }
+    if (good && s->progress >= PROGRESS_CONFIGURED) {
+        follow_configuration(s);
+    }
+    json_decref(record);
+    text_close(&wrong);
+    return good;
+}
+
+bool state_write(struct setup *s, enum setup_progress progress)
+{
+    CHECK(progress > PROGRESS_NONE && progress >= s->progress);
+    json_t *record = state_pack(s);
+    json_object_set_new(record, "progress", json_string(progress_names[progress]));
+    char *json = json_dumps(record, JSON_INDENT(2));
+    CHECK(json != NULL);
+    struct text content = TEXT_INIT;
+    text_appendf(&content, "%s\n", json);
+    bool good = files_write(files_path(s, SETUP_RECORD).text, text_cstring(&content), 0644);
+    s->progress = good ? progress : s->progress;
+    text_close(&content);
+    free(json);
+    json_decref(record);
+    return good;
+}
