@@ -98,6 +98,21 @@ class TheAudit(Case):
         self.assertEqual(status, FAILURE)
         self.assertIn("give --postgres-url", out)
 
+    def test_an_error_of_postgres_is_one_line(self):
+        CLUSTER.sql("CREATE ROLE stranger; GRANT USAGE ON SCHEMA holdfast TO stranger;"
+                    "GRANT SELECT ON ALL TABLES IN SCHEMA holdfast TO stranger;"
+                    "REVOKE SELECT ON holdfast.orders FROM stranger")
+        self.addCleanup(CLUSTER.sql, "DROP OWNED BY stranger; DROP ROLE stranger")
+        status, out, err = run("audit", environment={**CLUSTER.environment(), "PGOPTIONS": "-c role=stranger"})
+        self.assertEqual(status, FAILURE, out + err)
+        self.assertIn("permission denied for table orders", out)
+        self.assertNotIn("\\n", out + err)
+        CLUSTER.sql("REVOKE USAGE ON SCHEMA holdfast FROM stranger")  # For this error, libpq quotes the statement.
+        status, out, err = run("audit", environment={**CLUSTER.environment(), "PGOPTIONS": "-c role=stranger"})
+        self.assertNotEqual(status, OK)
+        self.assertIn("permission denied for schema holdfast", out + err)
+        self.assertNotRegex(out + err, r"\\n|LINE \d|\^")
+
     def test_a_deleted_order(self):
         self.save("orders", f"id = {self.id('w')}")
         self.tamper(f"DELETE FROM holdfast.orders WHERE id = {self.id('w')}",

@@ -21,9 +21,7 @@ PGresult *audit_query(struct audit *a, PGconn *first, const char *check, const c
         PGconn *c = i == 0 ? first : a->servers.connections[i];
         answers[i] = PQexec(c, sql);
         if (PQresultStatus(answers[i]) != PGRES_TUPLES_OK) {
-            char message[300];
-            str_copy(message, sizeof message, str_from(PQerrorMessage(c)));
-            audit_verdict(a, check, "PostgreSQL", AUDIT_WRONG, "%s", message);
+            audit_verdict(a, check, "PostgreSQL", AUDIT_WRONG, "%s", postgres_error(c));
             for (size_t k = 0; k <= i; k++) {
                 PQclear(answers[k]);
             }

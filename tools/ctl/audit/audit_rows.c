@@ -151,7 +151,7 @@ static bool fill_source(struct audit *a, struct source *s)
     s->at = 0;
     s->rows = PQexec(s->connection, "FETCH " FETCH_ROWS " FROM audit_orders");
     if (PQresultStatus(s->rows) != PGRES_TUPLES_OK) {
-        audit_verdict(a, "orders", "PostgreSQL", AUDIT_WRONG, "%s", PQerrorMessage(s->connection));
+        audit_verdict(a, "orders", "PostgreSQL", AUDIT_WRONG, "%s", postgres_error(s->connection));
         return false;
     }
     return true;
@@ -257,7 +257,7 @@ static bool declare_orders(struct audit *a, PGconn *connection)
     bool good = PQresultStatus(declared) == PGRES_COMMAND_OK;
     PQclear(declared);
     if (!good) {
-        audit_verdict(a, "orders", "PostgreSQL", AUDIT_WRONG, "%s", PQerrorMessage(connection));
+        audit_verdict(a, "orders", "PostgreSQL", AUDIT_WRONG, "%s", postgres_error(connection));
     }
     return good;
 }

@@ -210,7 +210,7 @@ static enum ctl_exit mark_sinks_suspect(const struct ctl_servers *s)
         PQclear(r);
         if (!done) {
             ctl_say("the PostgreSQL server '%s': %s", s->known.items[i].name,
-                    PQerrorMessage(s->connections[i]));
+                    postgres_error(s->connections[i]));
             ctl_hint("the same command again");
             return CTL_FAILURE;
         }

@@ -302,7 +302,7 @@ static enum ctl_exit put_some(struct ctl *ctl, PGconn *c, const char *const stat
     }
     PGresult *end = PQexec(c, rv == CTL_OK ? "COMMIT" : "ROLLBACK");
     if (rv == CTL_OK && strcmp(PQcmdStatus(end), "COMMIT") != 0) {
-        ctl_say("PostgreSQL: %s", PQerrorMessage(c));
+        ctl_say("PostgreSQL: %s", postgres_error(c));
         ctl_hint("the same command again");
         rv = CTL_UNKNOWN;
     }

@@ -48,6 +48,25 @@ PGconn *postgres_connect(struct ctl *ctl, const char *url, enum connect_purpose 
     return connection;
 }
 
+const char *postgres_error(const PGconn *c)
+{
+    static _Thread_local char joined[CONNECT_ERROR_SIZE];
+    struct text all = TEXT_INIT;
+    const char *line = PQerrorMessage(c);
+    while (*(line += strspn(line, " \t\n")) != '\0') {
+        size_t size = strcspn(line, "\n");
+        bool is_excerpt = strncmp(line, "LINE ", strlen("LINE ")) == 0 || line[0] == '^';
+        if (!is_excerpt) {
+            text_appendf(&all, "%s%.*s", all.len > 0 ? " " : "", (int)size, line);
+        }
+        line += size;
+    }
+    (void)str_copy(joined, sizeof joined,
+                   str_utf8_prefix(str_from(text_cstring(&all)), sizeof joined - 1));
+    text_close(&all);
+    return joined;
+}
+
 void postgres_begin(PGconn *c, const char *mode, uint64_t timeout_ms)
 {
     struct text sql = TEXT_INIT;
@@ -150,7 +169,7 @@ enum ctl_exit postgres_change(struct ctl *ctl, PGconn *c, const struct postgres_
     enum ctl_exit rv = postgres_run(ctl, c, s, records);
     PGresult *end = PQexec(c, dry || rv != CTL_OK ? "ROLLBACK" : "COMMIT");
     if (rv == CTL_OK && !dry && strcmp(PQcmdStatus(end), "COMMIT") != 0) {
-        ctl_say("PostgreSQL: %s: whether it was done is not known", PQerrorMessage(c));
+        ctl_say("PostgreSQL: %s: whether it was done is not known", postgres_error(c));
         ctl_hint("the same command again: it says so when it was done");
         json_decref(*records);
         *records = NULL;

@@ -24,6 +24,10 @@ PGconn *postgres_connect(struct ctl *ctl, const char *url, enum connect_purpose 
  * milliseconds. */
 void postgres_begin(PGconn *c, const char *mode, uint64_t timeout_ms);
 
+/* The connection's last error as one line, without the excerpt of the statement that libpq appends. It is valid until
+ * this thread calls the function again. */
+const char *postgres_error(const PGconn *c);
+
 struct postgres_statement {
     const char *sql; /* one that gives rows; $1, $2, … are the values */
     const char *const *values;

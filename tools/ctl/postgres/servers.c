@@ -362,7 +362,7 @@ enum ctl_exit servers_outcome(const struct ctl_servers *s)
 static void say_unknown(const struct ctl_servers *s, size_t at, const char *hint)
 {
     ctl_say("PostgreSQL server '%s': %s: whether it was done there is not known",
-            s->known.items[at].name, PQerrorMessage(s->connections[at]));
+            s->known.items[at].name, postgres_error(s->connections[at]));
     for (size_t i = at + 1; i < s->known.count; i++) {
         ctl_say("PostgreSQL server '%s': nothing was changed", s->known.items[i].name);
     }

@@ -34,7 +34,7 @@ static enum ctl_exit list_server(const struct ctl_servers *s, size_t i, json_t *
     PGresult *r = PQexec(s->connections[i], sql);
     if (PQresultStatus(r) != PGRES_TUPLES_OK) {
         ctl_say("PostgreSQL server '%s': %s", s->known.items[i].name,
-                PQerrorMessage(s->connections[i]));
+                postgres_error(s->connections[i]));
         ctl_hint("holdfastctl migrate up");
         PQclear(r);
         return CTL_FAILURE;

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/postgres/interrupt.h"
+#include "tools/ctl/postgres/postgres.h"
 
 PGresult *shard_run(PGconn *c, const char *sql, const char *state, bool *expected)
 {
@@ -24,7 +25,7 @@ PGresult *shard_run(PGconn *c, const char *sql, const char *state, bool *expecte
     if (state != NULL && is != NULL && strcmp(is, state) == 0) {
         *expected = true;
     } else if (!interrupt_came()) { /* else the user ended it */
-        ctl_say("PostgreSQL: %s", message != NULL ? message : PQerrorMessage(c));
+        ctl_say("PostgreSQL: %s", message != NULL ? message : postgres_error(c));
     }
     PQclear(r);
     return NULL;
@@ -86,8 +87,10 @@ static int64_t copy_rows(PGconn *source, const char *rows_of, PGconn *target, co
         return -1;
     }
     if (!good || rows < 0) {
-        ctl_say("%s could not be copied: %s%s", table, PQerrorMessage(source),
-                PQerrorMessage(target));
+        char of_source[CONNECT_ERROR_SIZE];
+        (void)str_copy(of_source, sizeof of_source, str_from(postgres_error(source)));
+        ctl_say("%s could not be copied: %s%s%s", table, of_source, of_source[0] != '\0' ? " " : "",
+                postgres_error(target));
         return -1;
     }
     return rows;
@@ -254,7 +257,7 @@ static bool copy_sinks(PGconn *source, PGconn *target)
         PQexecParams(target, "SELECT holdfast.copy_sinks($1)", 1, NULL, values, NULL, NULL, 0);
     bool good = PQresultStatus(r) == PGRES_TUPLES_OK;
     if (!good && !interrupt_came()) {
-        ctl_say("the sinks could not be copied: %s", PQerrorMessage(target));
+        ctl_say("the sinks could not be copied: %s", postgres_error(target));
     }
     PQclear(r);
     PQclear(sinks);

@@ -65,8 +65,7 @@ enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
         PGconn *c = s->connections[i];
         PGresult *result = PQexec(c, sql);
         if (PQresultStatus(result) != PGRES_COMMAND_OK) {
-            const char *why = PQerrorMessage(c);
-            ctl_say("the database cannot be marked as rebuilt: %.*s", (int)strcspn(why, "\n"), why);
+            ctl_say("the database cannot be marked as rebuilt: %s", postgres_error(c));
             ctl_hint("the same command with the URL of the schema's owner");
             rv = CTL_FAILURE;
         }
