@@ -5,7 +5,8 @@ import os
 import time
 
 import harness  # noqa: F401
-from ctl_case import BASE, CLUSTER, OK, REFUSED, USAGE, Case, main, remove_all, start
+from ctl_case import BASE, CLUSTER, CTL, ENVIRONMENT, FAILURE, OK, REFUSED, USAGE, Case, main, remove_all, start
+from terminal import Terminal
 
 SHOPIFY = ("Handle,Title,Option1 Name,Option1 Value,SKU,Location,Unavailable (not editable),"
            "Committed (not editable),Available (not editable),On hand (current),On hand (new)\r\n")
@@ -142,6 +143,71 @@ class Counts(Case):
         self.open_sale("c", "c-1")
         self.sell("c", "c-1", ["u1", "u2"])
         e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="call the column stock")
+
+
+class LastUnits(Case):
+    """At a terminal, and only there, a command asks before it leaves no unit for sale."""
+
+    def at_terminal(self, command, answer=None):
+        """Returns the exit status. `command` is the rest of a shell's line."""
+        terminal = Terminal(["sh", "-c", f'"$0" sku {command}', CTL], {**ENVIRONMENT, **CLUSTER.environment()})
+        if answer is not None:
+            self.asked = terminal.wait_for("to go on: ")
+        terminal.type(f"{answer or 'unexpected question'}\n")
+        status, said = terminal.finish()
+        self.assertNotIn("to go on", said, command)
+        return status
+
+    def available(self, sku):
+        return CLUSTER.json("sku", "get", sku)["available"]
+
+    def fill(self, sku):
+        self.expect(OK, "sku", "put", sku)
+        self.expect(OK, "sku", "adjust", sku, 10)
+
+    def test_each_command(self):
+        totals = write("last.csv", "sku,received\nlast,0\n")
+        for command in ("write-off last 10", "adjust last -10", "count last 0", f"import {totals} --lower"):
+            with self.subTest(command):
+                self.fill("last")
+                self.assertEqual((self.at_terminal(command, "yes"), self.available("last")), (FAILURE, 10))
+                self.assertIn("no units of last will be left for sale", self.asked)
+                self.assertEqual((self.at_terminal(command, "last"), self.available("last")), (OK, 0))
+                self.fill("last")
+                self.assertEqual((self.at_terminal(command + " --yes"), self.available("last")), (OK, 0))
+                self.fill("last")
+                self.assertEqual(self.expect(OK, "sku", *command.split())[1], "")
+                self.assertEqual(self.available("last"), 0)
+
+    def test_a_script_at_a_terminal(self):
+        for form in ("{} </dev/null", "{} >/dev/null", "{} 2>/dev/null"):
+            self.fill("script")
+            self.assertEqual((self.at_terminal(form.format("write-off script 10")), self.available("script")), (OK, 0))
+
+    def test_no_question_if_units_remain_or_nothing_changes(self):
+        self.fill("some")
+        for command, status in (("write-off some 11", REFUSED), ("adjust some -11", REFUSED), ("write-off none 1", REFUSED),
+                                ("count some 0 --unshipped 1", REFUSED), ("write-off some 1", OK), ("adjust some -1", OK),
+                                ("count some 1", OK), ("count some 0 --yes", OK), ("count some 0", OK)):
+            self.assertEqual(self.at_terminal(command), status, command)
+
+    def test_units_that_orders_hold(self):
+        self.fill("held")
+        self.expect(OK, "sale", "put", "held", "--currency", "EUR", "--offer", "held=100", "--opens", "now", "--closes", "+1h")
+        self.expect(OK, "order", "place", "held", "--user", "ann", "--line", "held")
+        self.assertEqual(self.at_terminal("count held 0"), REFUSED)
+        for command in ("count held 1", "write-off held 9", "write-off held 10"):
+            self.assertEqual(self.at_terminal(command, "no"), FAILURE)
+        self.assertEqual(self.available("held"), 9)
+
+    def test_an_import_asks_once(self):
+        for sku in ("all-1", "all-2", "all-3"):
+            self.fill(sku)
+        path = write("all.csv", "sku,received,add\nall-1,10,-10\nall-2,10,-9\nall-3,10,-10\n")
+        self.assertEqual(self.at_terminal(f"import {path} --idempotency-key all --dry-run"), OK)
+        self.assertEqual(self.at_terminal(f"import {path} --idempotency-key all", "all-1"), OK)
+        self.assertIn("no units of all-1 and 1 other SKU will", self.asked)
+        self.assertEqual([self.available(f"all-{n}") for n in (1, 2, 3)], [0, 1, 0])
 
 
 if __name__ == "__main__":

@@ -112,7 +112,7 @@ static bool names(const char *typed, const char *name)
 
 static enum ctl_exit confirm(struct ctl *ctl, const char *name, const char *what)
 {
-    const char *confirm = ctl_text(ctl, "confirm");
+    const char *confirm = ctl->arguments.command->severe ? ctl_text(ctl, "confirm") : NULL;
     if (confirm != NULL) {
         if (names(confirm, name)) {
             return CTL_OK;

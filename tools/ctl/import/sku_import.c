@@ -28,6 +28,7 @@
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/import/sku_import.h"
 #include "tools/ctl/import/stock_columns.h"
+#include "tools/ctl/shop/stock_confirm.h"
 
 #define ATTEMPTS_MAX 64 /* times that one adjustment may be repeated within the life of its key */
 
@@ -153,6 +154,20 @@ static bool may_lower_totals(const struct import *m, const char *path)
         "holdfastctl sku export, for a new file; or the same command with --lower, to take the "
         "units away");
     return false;
+}
+
+static enum ctl_exit confirm_emptied_skus(const struct import *m)
+{
+    size_t count = 0;
+    const char *first = NULL;
+    for (size_t i = m->count; i-- > 0;) {
+        const struct change *c = &m->changes[i];
+        if (c->now != NULL && stock_is_emptied(c->now->available, c->after - c->before)) {
+            first = c->now->id;
+            count++;
+        }
+    }
+    return count > 0 ? stock_confirm_emptied(m->ctl, first, count - 1) : CTL_OK;
 }
 
 static void say_held_back(const struct import *m, const char *path)
@@ -293,7 +308,8 @@ static enum ctl_exit import_data(struct import *m, const char *path)
         ctl_say("nothing was changed");
         return CTL_REFUSED;
     }
-    return apply(m, path);
+    rv = confirm_emptied_skus(m);
+    return rv == CTL_OK ? apply(m, path) : rv;
 }
 
 /* When the file was written, and until when sold units are no longer in a count: never later than that. */

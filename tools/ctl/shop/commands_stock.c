@@ -9,6 +9,8 @@
 
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
+#define YES_OPTION /* stock_confirm.h */ \
+    {"yes", CTL_FLAG, NULL, "do not ask at a terminal if no units will be left for sale"}
 static const struct ctl_command rows[] = {
     {"sku put", "create a SKU or change its settings",
      "Creates a SKU with no units. If the SKU exists, the command changes only the settings\n"
@@ -39,7 +41,7 @@ static const struct ctl_command rows[] = {
        SKU_OPERAND,
        {"DELTA", CTL_I64, NULL, "number of units to add; a negative number removes units",
         .flags = CTL_REQUIRED}),
-     OPTIONS(REASON_OPTION), .role = CTL_WRITER, .run = sku_adjust},
+     OPTIONS(REASON_OPTION, YES_OPTION), .role = CTL_WRITER, .run = sku_adjust},
     {"sku count", "record a physical stock count",
      "Corrects the stock of a SKU to match a physical count. The units on the shelf should\n"
      "equal the available units, plus the reserved units, plus the sold units that have not\n"
@@ -56,7 +58,7 @@ static const struct ctl_command rows[] = {
        {"unshipped", CTL_U64, "N",
         "how many of the counted units are sold but not shipped; default: all sold units",
         .max = STOCK_MAX},
-       REASON_OPTION),
+       REASON_OPTION, YES_OPTION),
      .role = CTL_WRITER, .run = sku_count},
     {"sku write-off", "write off lost or damaged units",
      "Removes lost or damaged units from stock, starting with available units. If you write\n"
@@ -70,7 +72,7 @@ static const struct ctl_command rows[] = {
        SKU_OPERAND,
        {"UNITS", CTL_U64, NULL, "number of units to write off", .min = 1, .max = STOCK_MAX,
         .flags = CTL_REQUIRED}),
-     OPTIONS(REASON_OPTION), .role = CTL_WRITER, .run = sku_write_off,
+     OPTIONS(REASON_OPTION, YES_OPTION), .role = CTL_WRITER, .run = sku_write_off,
      .columns = MISSING_COLUMNS},
     {"sku missing", "list the orders affected by missing units",
      "Lists the orders that cannot be fulfilled because units were written off. Unpaid orders\n"
@@ -128,7 +130,8 @@ static const struct ctl_command rows[] = {
        {"encoding", CTL_TEXT, "NAME",
         "file encoding, such as windows-1250; default: UTF-8, UTF-16 or Windows-1252"},
        {"decimal", CTL_CHOICE, "MARK", "decimal mark, if a number such as 1.000 is ambiguous",
-        .choices = "point|comma"}),
+        .choices = "point|comma"},
+       YES_OPTION),
      .role = CTL_WRITER, .run = sku_import},
     {"sku export", "export all SKUs as CSV",
      "Prints all SKUs as CSV with the columns sku, title, received, add and export. To record\n"

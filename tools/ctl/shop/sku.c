@@ -7,6 +7,7 @@
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
+#include "tools/ctl/shop/stock_confirm.h"
 
 void sku_print_reply(struct ctl *ctl, const char *id, const struct reply *r, json_t *more)
 {
@@ -99,8 +100,12 @@ enum ctl_exit sku_adjust(struct ctl *ctl)
                 (int64_t)STOCK_MAX);
         return CTL_USAGE;
     }
+    enum ctl_exit rv = stock_confirm_command(ctl, &command);
+    if (rv != CTL_OK) {
+        return rv;
+    }
     struct reply reply;
-    enum ctl_exit rv = ctl_submit(ctl, &command, &reply);
+    rv = ctl_submit(ctl, &command, &reply);
     if (rv == CTL_OK) {
         sku_print_reply(ctl, id, &reply, NULL);
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INSUFFICIENT_STOCK &&

@@ -6,6 +6,7 @@
 #include "proto/record/held_back.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
+#include "tools/ctl/shop/stock_confirm.h"
 
 /* Reads the units that are held back for lost orders. Only a restored cluster is asked for its ledger. */
 static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held_back *held)
@@ -73,6 +74,7 @@ enum ctl_exit sku_count(struct ctl *ctl)
     struct reply reply;
     int64_t held;
     enum ctl_exit rv = deduct_held_back(ctl, id, &command, &held);
+    rv = rv == CTL_OK ? stock_confirm_command(ctl, &command) : rv;
     if (rv != CTL_OK) {
         return rv;
     }
@@ -153,7 +155,8 @@ enum ctl_exit sku_write_off(struct ctl *ctl)
     command.stock_write_off.units = (int64_t)ctl_value(ctl, "UNITS")->u64;
     command.stock_write_off.reason = ctl_str(ctl, "reason");
     struct reply reply;
-    enum ctl_exit rv = ctl_submit(ctl, &command, &reply);
+    enum ctl_exit rv = stock_confirm_command(ctl, &command);
+    rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv == CTL_OK) {
         print_written_off(ctl, id, &reply);
     }
