@@ -52,8 +52,8 @@ static void warn_if_staff_is_refused(const struct secrets *s)
     for (size_t i = 0; credential_kind_of(name) == CREDENTIAL_GATEWAY && i < s->keys.count; i++) {
         if ((s->keys.keys[i].role & ROLES_OF_PEOPLE) != 0) {
             log_warn("the API key file has keys for staff, but with the credential %s, refunds and "
-                     "other changes on the administration listener get 403. To allow them, give "
-                     "this gateway a credential admin/NAME",
+                     "other changes on the administration listener get 403. Staff need a gateway "
+                     "with a credential admin/NAME, which buyers should not reach",
                      name);
             return;
         }

@@ -184,6 +184,16 @@ static void report_certificate(struct checkup *c, const char *loaded, const char
     }
 }
 
+/* Whether staff have a gateway of their own, configured beside this file. */
+static bool has_admin_gateway(const char *file)
+{
+    char path[PATH_MAX];
+    const char *slash = strrchr(file, '/');
+    snprintf(path, sizeof path, "%.*s%s", slash != NULL ? (int)(slash + 1 - file) : 0, file,
+             services[SERVICE_ADMIN].file);
+    return access(path, F_OK) == 0;
+}
+
 /* False: the program does not take the file, and that was not told because of `quiet`. */
 static bool look_at(struct checkup *c, const struct service *p, const char *file, bool quiet)
 {
@@ -206,6 +216,10 @@ static bool look_at(struct checkup *c, const struct service *p, const char *file
     char loaded[MESSAGE_SIZE], expiring[MESSAGE_SIZE];
     take_message(a.error, "loaded the TLS certificate ", loaded);
     take_message(a.error, "the TLS certificate expire", expiring);
+    if (p == &services[SERVICE_GATEWAY] && has_admin_gateway(file)) {
+        char expected[MESSAGE_SIZE];
+        take_message(a.error, "the API key file has keys for staff", expected);
+    }
     if (a.status != 0 && quiet) {
         free(kept);
         return false;

@@ -30,6 +30,8 @@ static _Noreturn void execute(const char *const *words, int output)
         arguments[i] = ctl_lend(words[i]);
     }
     (void)signal(SIGPIPE, SIG_DFL);
+    /* Ctrl-C or a lost SSH connection must not leave a package or a PostgreSQL server half made. */
+    (void)setsid();
     /* The packages' scripts create files that their services must read. */
     (void)umask(022);
     /* A context of the user may name another cluster. */

@@ -64,24 +64,28 @@ static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
     return rv;
 }
 
-/* Holds the lock of DIR until the process ends. Another setup may have finished since this one read the record. */
+/* Locks DIR, if it exists, until this process and the programs that it starts have ended. The next setup therefore waits for
+ * an installation that an interrupted one has left running. */
 static bool lock_directory(const struct setup *s)
 {
-    if (!host_make_directory(s->dir, 0755)) {
+    int fd = open(s->dir, O_RDONLY | O_DIRECTORY); /* NOLINT(android-cloexec-open) */
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        ctl_say("waiting for another setup in %s, or for a program that it has started", s->dir);
+        (void)flock(fd, LOCK_EX);
+    }
+    return fd >= 0;
+}
+
+static bool create_directory(const struct setup *s)
+{
+    if (!host_make_directory(s->dir, 0755) || !lock_directory(s)) {
         return false;
     }
-    struct setup now = *s;
-    now.progress = PROGRESS_NONE;
-    now.answers = json_object();
-    int fd = open(s->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_alone = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0 && state_read(&now) &&
-                    now.progress == s->progress;
-    json_decref(now.answers);
-    if (!is_alone) {
-        ctl_say("another setup is changing %s", s->dir);
-        ctl_hint("the same command, when that one has ended");
+    if (files_exist(s, SETUP_RECORD)) {
+        ctl_say("another setup has created %s meanwhile: nothing was changed", s->dir);
+        return false;
     }
-    return is_alone;
+    return true;
 }
 
 /* ---- the plan ---- */
@@ -263,7 +267,7 @@ static enum ctl_exit refuse_lost_data(const struct setup *s)
     return CTL_FAILURE;
 }
 
-static enum ctl_exit set_up_host(struct setup *s)
+static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
 {
     if (!preflight_host(s)) {
         ctl_say("nothing was changed");
@@ -277,7 +281,9 @@ static enum ctl_exit set_up_host(struct setup *s)
     enum ctl_exit rv = CTL_OK;
     if (count > 0 && !is_dry) {
         rv = ctl_confirm(s->ctl, "setup", "setup will carry out this plan");
-        rv = rv == CTL_OK && !(lock_directory(s) && run_plan(s, plan, count)) ? CTL_FAILURE : rv;
+        if (rv == CTL_OK && !((has_directory || create_directory(s)) && run_plan(s, plan, count))) {
+            rv = CTL_FAILURE;
+        }
     }
     json_decref(plan);
     if (rv == CTL_OK && steps_data_is_lost(s)) {
@@ -308,9 +314,10 @@ enum ctl_exit setup_run(struct ctl *ctl)
         rv = CTL_FAILURE;
     }
     clear_environment();
+    bool has_directory = rv == CTL_OK && lock_directory(&s);
     rv = rv == CTL_OK ? find_answers(&s, &writes_bundles) : rv;
     if (rv == CTL_OK) {
-        rv = writes_bundles ? bundles_write(&s) : set_up_host(&s);
+        rv = writes_bundles ? bundles_write(&s) : set_up_host(&s, has_directory);
     }
     json_decref(s.answers);
     json_decref(s.files);
