@@ -1,27 +1,20 @@
 """What processes say to each other over the network, as somebody hears it who listens in between. Needs root, and a network
 namespace in which nobody else talks."""
-import os
 import socket
-import subprocess
-import sys
 import time
 
+import own_network
 from skips import skip_part
 
 ETH_P_ALL = 3
-OWN_NETWORK = "HOLDFAST_TEST_OWN_NETWORK"
 
 
 def enter_network():
     """If root runs this script, starts it again in a network namespace of its own. Returns whether it is in one."""
-    if os.environ.get(OWN_NETWORK):
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    elif os.geteuid() == 0:
-        os.environ[OWN_NETWORK] = "1"
-        os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
-    else:
+    entered = own_network.enter()
+    if not entered:
         skip_part("the capture of network traffic", "a network namespace needs root")
-    return OWN_NETWORK in os.environ
+    return entered
 
 
 def overheard(ports, seconds=1.0):

@@ -34,3 +34,7 @@ test('ctl-host-services', find_program('python3'), args: [files('host_services.p
 # It limits the address space, which sanitizers cannot work with.
 test('ctl-memory', find_program('python3'), args: [files('ctl_memory.py'), meson.project_build_root()],
   depends: [holdfastctl], suite: 'cluster', timeout: 120)
+
+# holdfastctl setup --dir, which starts no service.
+test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.project_build_root()],
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)

@@ -7,37 +7,30 @@ It runs in a network of its own, where a setting of the kernel can be changed. E
 import concurrent.futures
 import http.client
 import json
-import os
 import pathlib
 import signal
 import socket
 import struct
-import subprocess
 import sys
 import threading
 import time
 
 import harness  # noqa: F401
 import gateway_harness
+import own_network
 from gateway_harness import PATIENCE_S, Wire
 from processes import Process, free_port, wait_until
 from skips import skip_all
 
-ENTERED = "HOLDFAST_TEST_OWN_NETWORK"
 PROXY = "127.0.0.2"  # the address from which connections begin with a header
 
 
 def enter():
     """Goes on in a network namespace that has a loopback device only."""
-    if os.environ.get(ENTERED):
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        # Connections that a gateway has not accepted when it ends go to another one.
-        pathlib.Path("/proc/sys/net/ipv4/tcp_migrate_req").write_text("1")
-        return
-    if os.geteuid() != 0:
+    if not own_network.enter():
         skip_all("a network namespace needs root")
-    os.environ[ENTERED] = "1"
-    os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
+    # Connections that a gateway has not accepted when it ends go to another one.
+    pathlib.Path("/proc/sys/net/ipv4/tcp_migrate_req").write_text("1")
 
 
 # ---- one port ----

@@ -1,0 +1,242 @@
+#!/usr/bin/env python3
+"""`holdfastctl setup --dir`: questions, files, repetition, bundles and wrong answers. tests/integration/setup has the same
+command on hosts with systemd.
+
+Usage: setup_dir.py BUILD [TEST...]
+"""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import harness  # noqa: F401
+import own_network
+from certificates import DAY_S, Authority
+from private_pg import PrivatePostgres
+from skips import require_postgres, skip_all
+from terminal import Terminal
+
+if not own_network.enter():  # the ports are fixed
+    skip_all("a network namespace needs root")
+CTL = pathlib.Path(sys.argv.pop(1)).resolve() / "tools/ctl/holdfastctl"
+ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+ONE = ("--dir", "d", "--hosts", "localhost", "--postgres", "none", "--yes")
+THREE = ("--dir", "d", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", "none", "--yes")
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-setup-"))
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.dir = self.folder / "d"
+
+    def setup(self, *words, stdin="", **environment):
+        return subprocess.run([CTL, "setup", *map(str, words)], cwd=self.folder, env={**ENVIRONMENT, **environment},
+                              input=stdin, capture_output=True, text=True, timeout=120, check=False)
+
+    def finish(self, *words, **more):
+        done = self.setup(*words, **more)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotRegex(done.stderr, r"(?m)^(wrong|warning) +(configuration|certificate|key|postgresql)")
+        return done
+
+    def tree(self):
+        return {str(p.relative_to(self.folder)): p.read_bytes() if p.is_file() else None for p in self.folder.rglob("*")}
+
+    def refuses(self, message, *words, **more):
+        before = self.tree()
+        done = self.setup(*words, **more)
+        self.assertIn(done.returncode, (1, 2), done.stderr)
+        self.assertIn(message, done.stderr)
+        self.assertEqual(self.tree(), before)
+        return done
+
+    def interrupt(self, *missing):
+        """Leaves what a setup leaves that is killed before it has written these files."""
+        record = self.dir / "setup.json"
+        record.write_text(json.dumps({**json.loads(record.read_text()), "progress": "answered"}))
+        shutil.rmtree(self.dir / "data")
+        for name in missing:
+            (self.dir / name).unlink()
+        (self.dir / ".holdfast-halfwritten").write_text("secret")
+
+
+class OneHost(Case):
+    def test_plan_files_and_repetition(self):
+        plan = self.setup(*ONE, "--dry-run", "-o", "json")
+        self.assertEqual([row["step"] for row in json.loads(plan.stdout)], [1, 2, 3])
+        self.assertIn("shares its disk with the data", plan.stderr)
+        self.assertEqual(self.tree(), {})
+        self.refuses("without being confirmed", *ONE[:-1])
+
+        summary = json.loads(self.finish(*ONE, "--domain", "https://shop.example/", "-o", "json").stdout)
+        self.assertEqual(summary["url"], "https://shop.example:8443")
+        public = {p.name for p in self.dir.iterdir() if p.stat().st_mode & 0o077}
+        self.assertEqual(public, {"setup.json", "self-signed.crt", "node.ini", "gateway.ini", "admin.ini", "ctl.ini",
+                                  "backup.conf"})
+        self.assertNotIn("PRIVATE", (self.dir / "self-signed.crt").read_text())
+        self.assertTrue((self.dir / "gateway.credential").read_text().startswith("gateway/"))
+        self.assertIn("state told", (self.dir / "data/identity").read_text())
+
+        # What the administrator has changed or taken away stays so.
+        (self.dir / "shop.key").unlink()
+        with open(self.dir / "gateway.ini", "a", encoding="utf-8") as file:
+            file.write("hsts = 5m\n")
+        before = self.tree()
+        self.assertIn("set up already", self.finish(*ONE).stderr)
+        self.assertEqual(self.tree(), before)
+        self.refuses("gateway.ini", *ONE, "--domain", "other.example")
+        self.refuses("cannot reach a node at 127.0.0.1", "--dir", "d", "--hosts", "localhost,b,c")
+
+        # Without its data, the host never gets the permission to found a cluster again.
+        shutil.rmtree(self.dir / "data")
+        for _ in range(2):
+            done = self.setup(*ONE)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("is gone", done.stderr)
+            self.assertEqual(list((self.dir / "data").iterdir()), [])
+
+    def test_an_interrupted_run_keeps_its_secrets(self):
+        self.finish(*ONE)
+        whole = self.tree()
+        self.interrupt("api-keys", "self-signed.crt", "gateway.credential", "backup.credential", "node.ini", "backup.conf")
+        self.refuses("nothing has started yet", *ONE, "--domain", "other.example")
+        self.finish("--dir", "d", "--yes")
+        self.assertEqual(self.tree(), whole)
+
+    def test_five_questions(self):
+        terminal = Terminal([CTL, "setup", "--dir", self.dir], ENVIRONMENT)
+        for prompt, answer in (("hosts [", "a,b"), ("needs 1, 3, 5 or 7 hosts", "localhost"),
+                               ("domain [127.0.0.1]: ", " shop.example:9443 "), ("certificate [self-signed]: ", ""),
+                               ("postgres: ", "none"), ("backup-dir [", ""), ("Type setup to go on: ", "setup")):
+            seen = terminal.wait_for(prompt)
+            self.assertEqual(self.tree(), {})
+            terminal.type(answer + "\n")
+        self.assertIn("Plan:", seen)
+        self.assertIn("https://shop.example:9443", terminal.finish()[1])
+
+    def test_wrong_answers(self):
+        for message, words in (
+                ("is not a host name", ("--hosts", "a\nnew-cluster = true")),
+                ("listed twice", ("--hosts", "a,b,A")),
+                ("is not a domain name", ("--domain", "shöp.example")),
+                ("is not a domain name", ("--domain", "shop.example:0")),
+                ("port 7101 is needed for the node", ("--domain", "shop.example:7101")),
+                ("only letters, digits", ("--backup-dir", "/mnt/a b")),
+                ("apart from", ("--backup-dir", "d/data/backup")),
+                ("is not a directory", ("--backup-dir", f"{CTL}/backup")),
+                ("certbot only on a single host with systemd", ("--certificate", "certbot")),
+                ("No such file", ("--certificate", "cerbot")),
+                ("installs PostgreSQL only", ("--postgres", "local")),
+                ("not local, none or a valid URL", ("--postgres", "locale")),
+                ("must name the role and the database", ("--postgres", "postgresql://db")),
+                ("can be read by everybody", ("--postgres", "postgresql://a:hunter2@db/shop")),
+                ("cannot connect to PostgreSQL", ("--postgres", f"host={self.folder} user=a dbname=b"))):
+            with self.subTest(words):
+                given = {"--hosts": "localhost", "--postgres": "none", words[0]: words[1]}
+                done = self.refuses(message, "--dir", "d", "--yes", *(word for pair in given.items() for word in pair))
+                self.assertNotIn("hunter2", done.stderr)
+        self.refuses("--postgres is needed", "--dir", "d", "--yes", "--hosts", "localhost")
+
+        (self.dir / "data").mkdir(parents=True)
+        (self.dir / "data/identity").write_text("of an earlier node")
+        self.refuses("may hold the orders of an earlier installation", *ONE)
+        (self.dir / "node.ini").write_text("id = 1\n")
+        self.refuses("configured by hand", *ONE)
+
+    def test_certificates(self):
+        authority = Authority(self.folder / "authority")
+        for name, changes in (("good", {}), ("other", {}), ("expired", {"begins_in_s": -9 * DAY_S, "expires_in_s": -DAY_S})):
+            authority.issue(str(self.folder / f"{name}.crt"), str(self.folder / f"{name}.key"), **changes)
+        self.refuses("does not belong", *ONE, "--certificate", "good.crt,other.key")
+        self.refuses("expired at", *ONE, "--certificate", "expired.crt,expired.key")
+        self.refuses("private key", *ONE, "--certificate", "good.crt")
+        self.refuses("not for shop.example", *ONE, "--certificate", "good.crt,good.key", "--domain", "shop.example")
+
+        # Only the self-signed certificate is ever replaced. This key was saved on Windows, without a last line break.
+        self.finish(*ONE)
+        self.refuses("expired at", *ONE, "--certificate", "expired.crt,expired.key")
+        key = self.folder / "good.key"
+        key.write_bytes(b"\xef\xbb\xbf" + key.read_bytes().strip().replace(b"\n", b"\r\n"))
+        self.finish(*ONE, "--certificate", "good.crt,good.key")
+        self.assertIn((self.folder / "good.crt").read_text(), (self.dir / "tls.pem").read_text())
+        self.assertFalse((self.dir / "self-signed.crt").exists())
+        self.refuses("tls.pem", *ONE, "--certificate", "other.crt,other.key")
+
+
+class Bundles(Case):
+    def bundle(self, number):
+        return json.loads((self.folder / f"host-{number}.bundle").read_text())
+
+    def test_bundles(self):
+        for number in 1, 2, 3:
+            subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
+        self.assertEqual((self.setup(*THREE, "--dry-run").returncode, self.tree()), (0, {}))
+        self.assertEqual(self.setup(*THREE).returncode, 0)
+        self.assertEqual({p.name: p.stat().st_mode & 0o777 for p in self.folder.iterdir()},
+                         {f"host-{n}.bundle": 0o600 for n in (1, 2, 3)})
+        whole = self.tree()
+        (self.folder / "host-3.bundle").unlink()
+        self.assertEqual(self.setup(*THREE).returncode, 0)
+        self.assertEqual(self.tree(), whole)
+        self.refuses("written with other answers", *THREE, "--domain", "other.example")
+
+        text = (self.folder / "host-2.bundle").read_text()
+        root_key = self.bundle(2)["files"]["root.key"]
+        for damaged in (text[:text.index(root_key.strip()) + 60], "{}", text.replace('"node_id": 2', '"node_id": 4'),
+                        text.replace("10.0.0.1:8443", "a\\nlisten = :1")):
+            done = self.refuses("holdfastctl: ", "--dir", "d", "-", "--yes", stdin=damaged)
+            self.assertNotIn(root_key[:12], done.stderr)
+        self.refuses("without --domain", "--dir", "d", "host-2.bundle", "--domain", "other.example", "--yes")
+
+        self.finish("--dir", "d", "-", "--yes", stdin=text)
+        self.assertEqual((self.dir / "root.key").read_text(), root_key)
+        self.assertIn("\nid = 2\n", (self.dir / "node.ini").read_text())
+        self.assertIn("state waiting", (self.dir / "data/identity").read_text())
+        self.assertFalse((self.dir / "backup.conf").exists())
+        self.refuses("already node 2", "--dir", "d", "host-1.bundle", "--yes")
+        self.interrupt("user.secret")
+        self.refuses("needs its bundle", "--dir", "d", "--yes")
+
+
+class Database(Case):
+    def test_a_database_of_the_administrator(self):
+        password = "a:b\\c @/%'é"
+        with PrivatePostgres() as server:
+            server.sql("CREATE ROLE shop LOGIN PASSWORD 'a:b\\c @/%''é'")
+            server.sql("CREATE DATABASE \"my shop\" OWNER shop ENCODING 'UTF8' TEMPLATE template0")
+            server.sql("CREATE DATABASE latin OWNER shop ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
+            hba = pathlib.Path(server.sql("SHOW hba_file"))
+            hba.write_text("local all shop scram-sha-256\n" + hba.read_text())
+            server.run("stop")
+            server.run("start")
+
+            def answers(database, directory="d"):
+                url = server.url.replace("dbname=postgres", f"dbname='{database}'").replace("user=postgres", "user=shop")
+                return "--dir", directory, "--hosts", "localhost", "--postgres", url, "--yes"
+
+            self.refuses("password authentication failed", *answers("my shop"), PGPASSWORD="wrong")
+            self.refuses("may not create tables", *answers("postgres"), PGPASSWORD=password)
+            self.refuses("LATIN1", *answers("latin"), PGPASSWORD=password)
+            done = self.finish(*answers("my shop"), PGPASSWORD=password)
+            self.assertIn("the schema is up to date", done.stderr)
+            self.assertEqual({name for name, content in self.tree().items() if b" @/" in (content or b"")},
+                             {"d/pgpass", "d/relay.pgpass", "d/backup.pgpass"})
+
+            # The database has been used by this cluster, so a new data directory must not found it again.
+            cluster_id = json.loads((self.dir / "setup.json").read_text())["cluster_id"]
+            server.sql(f"INSERT INTO holdfast.cluster (cluster_id, shards) VALUES ('{cluster_id}', 4)",
+                       server.url.replace("dbname=postgres", "dbname='my shop'"))
+            self.interrupt()
+            self.finish("--dir", "d", "--yes")
+            self.assertIn("state waiting", (self.dir / "data/identity").read_text())
+            self.refuses("orders of another holdfast cluster", *answers("my shop", "e"), PGPASSWORD=password)
+
+
+if __name__ == "__main__":
+    require_postgres()
+    unittest.main()
