@@ -113,7 +113,7 @@ bool environment_next_unknown(size_t *at, char warning[static ENVIRONMENT_WARNIN
             continue;
         }
         for (char *c = name; *c != '\0'; c++) {
-            *c = *c >= ' ' && *c <= '~' ? *c : '?';
+            *c = (char)(*c >= ' ' && *c <= '~' ? *c : '?');
         }
         snprintf(warning, ENVIRONMENT_WARNING_SIZE,
                  "the variable %s is unknown and has no effect; the nearest name is " PREFIX "%s",

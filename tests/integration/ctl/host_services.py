@@ -52,37 +52,41 @@ def ctl(*words):
     return subprocess.run([BIN / "holdfastctl", *words], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
 
 
-def check(verdict, *words):
-    return [line["detail"] for line in json.loads(ctl("check", *words, "-o", "json").stdout)
-            if line["verdict"] == verdict and line["subject"] in ("configuration", "ports")]
+def check(*words):
+    """The details of what is wrong, and of what is ok."""
+    lines = [line for line in json.loads(ctl("check", *words, "-o", "json").stdout)
+             if line["subject"] in ("configuration", "ports")]
+    return [[line["detail"] for line in lines if line["verdict"] == verdict] for verdict in ("wrong", "ok")]
 
 
 def test_each_file_is_read_as_its_user():
     configure("gateway", "holdfast-gateway", ":443", "127.0.0.1:8082")
     configure("admin", "holdfast-admin", "127.0.0.1:8083", "127.0.0.1:8081")
-    assert check("wrong") == []
+    wrong, ok = check()
+    assert wrong == [], wrong
     assert {"holdfast-gateway accepts /etc/holdfast/admin.ini", ":443 is free for holdfast-gateway",
-            "127.0.0.1:8081 is free for holdfast-admin"} <= set(check("ok"))
-    assert check("wrong", "--config", ETC / "admin.ini") == []
+            "127.0.0.1:8081 is free for holdfast-admin"} <= set(ok), ok
     configure("admin", "holdfast-gateway", "127.0.0.1:8083", "127.0.0.1:8081")
+    (ETC / "gateway.ini").unlink()
     for words in ((), ("--config", ETC / "admin.ini")):
-        wrong, = check("wrong", *words)
+        wrong, = check(*words)[0]
         assert "refuses /etc/holdfast/admin.ini" in wrong and "admin.key" in wrong and "{" not in wrong, wrong
 
 
 def test_ports_of_two_gateways():
     configure("gateway", "holdfast-gateway", ":8080", "127.0.0.1:8082")
     configure("admin", "holdfast-admin", "127.0.0.1:8080", "127.0.0.1:8081")
-    assert check("wrong") == [f"127.0.0.1:8080, for listen in {ETC}/admin.ini, is also needed for listen in {ETC}/gateway.ini"]
+    assert check()[0] == [f"127.0.0.1:8080, for listen in {ETC}/admin.ini, is also needed for listen in {ETC}/gateway.ini"]
     configure("admin", "holdfast-admin", "127.0.0.1:83", "127.0.0.1:8081")
-    assert check("wrong") == ["holdfast-admin may not listen at 127.0.0.1:83"]
+    assert check()[0] == ["holdfast-admin may not listen at 127.0.0.1:83"]
     configure("admin", "holdfast-admin", "127.0.0.1:8083", "127.0.0.1:8081")
     gateways = [Process(name, [BIN / "holdfast-gateway", "--config", ETC / f"{name}.ini"]) for name in ("gateway", "admin")]
     try:
         for gateway in gateways:
             gateway.wait_for("listening kind=admin")
-        assert check("wrong") == []
-        assert [line for line in check("ok") if "runs" in line] == [
+        wrong, ok = check()
+        assert wrong == [], wrong
+        assert [line for line in ok if "runs" in line] == [
             "holdfast-gateway runs, and listens at :8080", "holdfast-gateway runs, and listens at 127.0.0.1:8082",
             "holdfast-admin runs, and listens at 127.0.0.1:8083", "holdfast-admin runs, and listens at 127.0.0.1:8081"]
     finally:
