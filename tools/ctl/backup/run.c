@@ -15,7 +15,9 @@
 #include "base/clock.h"
 #include "tools/ctl/backup/run_jobs.h"
 
-#define REPORT_TIMEOUT_MS 2000
+#define REPORT_TIMEOUT_MS      2000
+#define LAST_SAVE_MS           60000 /* systemd and `serve` kill the service 90 s after the signal */
+#define LAST_SAVE_FAILURES_MAX 5
 
 /* Reports are sent without waiting, so that a node that hangs does not delay the log. */
 struct report {
@@ -231,6 +233,22 @@ static void explain_waiting(struct service *s)
     }
 }
 
+/* Saves what was committed before the signal. That takes several steps if the backup has fallen behind. */
+static void save_rest_of_log(struct service *s)
+{
+    uint64_t begun_ms = clock_monotonic_ms();
+    unsigned failures = 0;
+    while (failures < LAST_SAVE_FAILURES_MAX && clock_monotonic_ms() - begun_ms < LAST_SAVE_MS) {
+        struct client_info cluster;
+        client_get_info(client_sync_client(s->ctl->session), &cluster);
+        failures += !run_log_step(&s->log, &cluster);
+        if (s->log.complete_ms >= begun_ms || s->log.snapshots_only) {
+            return;
+        }
+    }
+    log_warn("stopping without the end of the log; it is saved after the next start");
+}
+
 static enum ctl_exit serve(struct service *s)
 {
     struct client *client = client_sync_client(s->ctl->session);
@@ -250,9 +268,7 @@ static enum ctl_exit serve(struct service *s)
         }
     }
     if (stopping && s->has_folder) {
-        struct client_info cluster;
-        client_get_info(client, &cluster);
-        (void)run_log_step(&s->log, &cluster); /* what was committed during the last pause */
+        save_rest_of_log(s);
     } else if (!stopping) {
         log_error("the credential %s was revoked", client_revoked(client));
     }
