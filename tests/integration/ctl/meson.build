@@ -38,3 +38,7 @@ test('ctl-memory', find_program('python3'), args: [files('ctl_memory.py'), meson
 # holdfastctl setup --dir, which starts no service.
 test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+
+# holdfastctl serve with the real programs. One test: tests/integration/ctl/serve.py build test_second_signal
+test('ctl-serve', find_program('python3'), args: [files('serve.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultclock, faultio], suite: 'cluster', timeout: 300)

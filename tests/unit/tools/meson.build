@@ -13,6 +13,8 @@ foreach name : ['backup_prune', 'config_archive', 'host_config', 'parse', 'refus
 endforeach
 test('ctl-sizes', executable('test_ctl_sizes', 'test_ctl_sizes.c', dependencies: [ctl_dep, cmocka]),
   args: files('../../../docs/operations/sizing.md'), suite: 'unit')
+test('ctl-serve-rules', executable('test_ctl_serve', 'test_ctl_serve.c', dependencies: [ctl_dep, cmocka]),
+  args: meson.project_source_root(), suite: 'unit')
 test('ctl-key', find_program('python3'), suite: 'unit', args: [files('test_ctl_key.py'), holdfastctl])
 test('ctl-trace', find_program('python3'), suite: 'unit', args: [files('test_ctl_trace.py'), holdfastctl])
 test('ctl-config', find_program('python3'), suite: 'cluster', timeout: 120, args: [files('test_ctl_config.py'), holdfastctl])

@@ -151,9 +151,9 @@ static void continue_stopping(struct supervisor *s, uint64_t now_ms)
     for (struct child *c = s->children; c < s->children + SERVICES; c++) {
         if (c->state == CHILD_CHECKING ||
             (c->state == CHILD_RUNNING && c->unit.rules->stop_stage == stage)) {
-            log_info("stopping %s", c->unit.service->unit);
             (void)kill(c->pid, SIGTERM);
             (void)kill(c->pid, SIGCONT);
+            log_info("stopping %s", c->unit.service->unit);
             c->state = CHILD_STOPPING;
             c->due_ms = now_ms + c->unit.rules->stop_timeout_s * UINT64_C(1000);
         } else if (c->state == CHILD_STOPPING && c->due_ms <= now_ms) {
