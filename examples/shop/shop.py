@@ -183,7 +183,7 @@ class Shop(http.server.BaseHTTPRequestHandler):
     sale = ""
 
     def buyer(self) -> str:
-        cookies: http.cookies.SimpleCookie[str] = http.cookies.SimpleCookie(self.headers.get("Cookie", ""))
+        cookies: http.cookies.BaseCookie[str] = http.cookies.SimpleCookie(self.headers.get("Cookie", ""))
         return cookies["buyer"].value if "buyer" in cookies else ""
 
     def answer(self, status: int, body: str, kind: str = "text/html", **headers: str) -> None:
