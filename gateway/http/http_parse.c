@@ -156,6 +156,12 @@ static int refuse_field(struct http_parser *p, int status, enum http_field field
     return refuse(p, status, p->why_memory);
 }
 
+static int refuse_length(struct http_parser *p)
+{
+    return refuse_field(p, 400, FIELD_CONTENT_LENGTH,
+                        "must be one number, given once and not with Transfer-Encoding.");
+}
+
 /* ---- llhttp's callbacks: the head is in one piece, so each comes once with the whole run ---- */
 
 static struct http_parser *parser_of(llhttp_t *llhttp)
@@ -175,7 +181,14 @@ static int on_url(llhttp_t *llhttp, const char *at, size_t size)
 
 static int on_header_field(llhttp_t *llhttp, const char *at, size_t size)
 {
-    parser_of(llhttp)->field = field_of(at, size);
+    struct http_parser *p = parser_of(llhttp);
+    const struct str *fields = p->request->fields;
+    p->field = field_of(at, size);
+    /* Before llhttp refuses the pair, because its versions blame different fields. */
+    if ((p->field == FIELD_CONTENT_LENGTH && fields[FIELD_TRANSFER_ENCODING].ptr != NULL) ||
+        (p->field == FIELD_TRANSFER_ENCODING && fields[FIELD_CONTENT_LENGTH].ptr != NULL)) {
+        return refuse_length(p);
+    }
     return 0;
 }
 
@@ -298,8 +311,7 @@ static enum http_event parse_failed(struct http_parser *p, llhttp_errno_t error)
             p->why = "Use HTTP/1.1 or HTTP/1.0.";
         }
         if (error == HPE_INVALID_CONTENT_LENGTH || error == HPE_UNEXPECTED_CONTENT_LENGTH) {
-            refuse_field(p, 400, FIELD_CONTENT_LENGTH,
-                         "must be one number, given once and not with Transfer-Encoding.");
+            refuse_length(p);
         }
     }
     return HTTP_REFUSED;
