@@ -168,7 +168,8 @@ void connection_close(struct connection *c, enum http_end why)
     if (c->state == CONNECTION_CLOSING) {
         return;
     }
-    if (c->state != CONNECTION_LINGERING && why != HTTP_END_LOST && why != HTTP_END_CALLER) {
+    /* A caller that has stopped sending may still read, and needs close_notify (RFC 8446 §6.1). */
+    if (c->state != CONNECTION_LINGERING && why != HTTP_END_LOST) {
         connection_write_tls_end(c);
     }
     c->state = CONNECTION_CLOSING;

@@ -82,6 +82,18 @@ class Client(Wire):
             raise ssl.SSLZeroReturnError()
         self.buffer += data
 
+    def close_notify(self):
+        with contextlib.suppress(ssl.SSLWantReadError):
+            self.session.unwrap()
+        return self.outgoing.read()
+
+    def expect_close_notify(self):
+        try:
+            self.read()
+        except ssl.SSLZeroReturnError:
+            return
+        raise AssertionError("there is another response")
+
 
 def context_for(stage, version):
     context = stage.authority.client_context()
@@ -178,25 +190,30 @@ def test_request_and_end_arrive_with_the_handshake(stage):
         client = Client(stage).shake_hands()
         data = client.encrypt(stage.request_bytes("GET", "/v1/sales/S"))
         if close_notify:
-            try:
-                client.session.unwrap()
-            except ssl.SSLWantReadError:
-                data += client.outgoing.read()
+            data += client.close_notify()
         with stopped(stage):
             client.send(data)
             client.end()
         assert client.read().status == 200
+        client.expect_close_notify()
 
 
 def test_last_response_ends_with_close_notify(stage):
     client = Client(stage).shake_hands()
     client.send(client.encrypt(stage.request_bytes("GET", "/livez", headers={"Connection": "close"})))
     assert client.read().status == 200
-    try:
-        client.read()
-    except ssl.SSLZeroReturnError:
-        return
-    raise AssertionError("there is a second response")
+    client.expect_close_notify()
+
+
+def test_a_client_that_stops_sending_gets_close_notify(stage):
+    """Without it, OpenSSL 3 reports an error to the client instead of the end of the stream."""
+    for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+        for stop in Client.end, lambda client: client.send(client.close_notify()):
+            client = Client(stage, context=context_for(stage, version)).shake_hands()
+            client.send(client.encrypt(LIVE))
+            assert client.read().status == 200
+            stop(client)
+            client.expect_close_notify()
 
 
 def test_responses_that_fill_the_socket(stage):
