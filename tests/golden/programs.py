@@ -5,7 +5,8 @@
     programs.py --record BUILD FILE COMMIT     writes FILE, with the programs of the release in BUILD
 
 An answer may say more than it did: members of objects and headers are only added, and columns of `-o plain` come last.
-DIFFERENCES names what is otherwise on purpose. Texts for people (`title`, `detail`) are not compared.
+DIFFERENCES names what is otherwise on purpose. Texts for people (`title`, `detail`) are not compared. A message that a
+command passes on from a library must be there, in any words.
 
 What differs between the two recordings of one release, such as times and log indexes, only keeps its type. So do all
 numbers that commands tell of nodes and databases; and these may list more than they did.
@@ -34,6 +35,7 @@ ROLES = ("admin", "backend", "viewer", "payments")  # that there were
 FOR_PEOPLE = ("detail", "title")
 GOODS = ("sku", "sale", "eligibility", "order", "lease", "denylist")  # commands that tell of nothing else
 ANY = {"number": "any number", "text": "any text"}
+LIBRARY_MESSAGE = re.compile(r"Failed to connect to .*")  # in a recording: libcurl's, which its versions word differently
 
 # Request or command: (the formats in which it is answered otherwise, why).
 RECORDED = "a signed payment event is answered with 200 once it is recorded: `outcome` says what became of it"
@@ -182,6 +184,8 @@ def compare(old: object, new: object, where: str = "", of_goods: bool = True) ->
     if old == ANY["text"] and new is not None:
         return
     if old == ANY["number"] and re.fullmatch(r"-?\d+", str(new)):
+        return
+    if isinstance(old, str) and LIBRARY_MESSAGE.fullmatch(old) and isinstance(new, str) and new:
         return
     if isinstance(old, dict) and isinstance(new, dict):
         for key, value in old.items():
