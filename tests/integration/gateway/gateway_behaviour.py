@@ -408,14 +408,14 @@ def in_flight(stage):
     return metric(stage, "holdfast_http_requests_in_flight") - 1  # without the one that asks
 
 
-def crowd(stage, path, wires=40, each=50, **headers):
-    """So many long polls of path, on a few connections."""
-    there = in_flight(stage)
+def crowd(stage, path, wires=40, each=50, others=0, **headers):
+    """So many long polls of path, on a few connections. others: the requests that wait already. They are not measured,
+    because a worker still counts a request for a moment after it has sent the response."""
     request = stage.request_bytes("GET", path, None, {**stage.authorization("backend"), **headers})
     all_wires = [stage.connect("public") for _ in range(wires)]
     for wire in all_wires:
         wire.send(request * each)
-    eventually("the crowd does not wait", lambda: in_flight(stage) == there + wires * each)
+    eventually("the crowd does not wait", lambda: in_flight(stage) == others + wires * each)
     return all_wires, each
 
 
@@ -427,11 +427,11 @@ def vanish(stage, wires):
     eventually("requests of callers that vanished still wait", lambda: in_flight(stage) == 0)
 
 
-def crowd_costs_nothing(stage, path, **headers):
+def crowd_costs_nothing(stage, path, **options):
     """Two seconds of waiting cost less than taking the requests in did, with whatever compiler and machine. A
     gateway that looked after each of them every few milliseconds would need more."""
     alone, before = spent_in(stage.gateway, 2), processor_seconds(stage.gateway)
-    wires, each = crowd(stage, path, **headers)
+    wires, each = crowd(stage, path, **options)
     time.sleep(0.2)  # what taking them in still has to do
     arrival = processor_seconds(stage.gateway) - before
     waiting = spent_in(stage.gateway, 2)
@@ -449,7 +449,7 @@ def test_who_waits_costs_nothing(stage):
     try:
         stage.expect(202, "POST", "/v1/orders", order_body("crowd"), who="backend", key="crowd-1",
                      headers={"Prefer": "respond-async"})
-        wires, each = crowd_costs_nothing(stage, "/v1/order-requests/crowd-1?wait=60")
+        wires, each = crowd_costs_nothing(stage, "/v1/order-requests/crowd-1?wait=60", others=1)
     finally:
         stage.node.child.send_signal(signal.SIGCONT)
     states = {wire.read().json["state"] for wire in wires for _ in range(each)}

@@ -74,8 +74,9 @@ def test_a_crowd_that_waits_leaves_room(stage):
     for i in range(100):
         crowd.append(stage.connect("public", f"127.0.0.{2 + i % 50}"))
         crowd[-1].send(wait * 20)
-    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    assert 'holdfast_http_requests_admitted{class="waits"} 100' in page, page
+    admitted = 'holdfast_http_requests_admitted{class="waits"}'
+    assert wait_until(lambda: metric(stage, admitted) >= 100)  # a scrape can overtake requests that are not read yet
+    assert metric(stage, admitted) == 100
     for i in range(20):
         assert stage.place("open", f"calm{i}", f"calm-{i}").status == 201
         assert get(stage, "/v1/sales/open", f"127.0.0.{2 + i}").status == 200
@@ -192,7 +193,8 @@ def test_the_budget_is_shared(stage):
             for i in range(800 * workers):
                 send(load, f"127.0.1.{1 + i % 50}")
             assert wait_until(lambda: metric(stage, 'holdfast_shed_total{reason="buffers"}') > 0), name
-            assert metric(stage, "holdfast_http_buffered_bytes") <= 8 * workers * MIB, name
+            # A scrape can see another worker between a read and the eviction. Waiting ends long before the polls do.
+            assert wait_until(lambda: metric(stage, "holdfast_http_buffered_bytes") <= 8 * workers * MIB, 20), name
             buyer.send(order[-1:])
             back_end.send(batch[-1:])
             assert buyer.read().status == 201, name
@@ -260,7 +262,7 @@ def test_limits_of_the_operator(stage):
 def test_limits_change_without_a_restart(stage):
     config = stage.path("gateway.ini")
 
-    def set_limits(lines, says):
+    def set_limits(lines, says=" reloaded "):  # the spaces keep a late "not reloaded:" from counting
         with open(config, "w") as f:
             f.write("[holdfast-gateway]\n" + lines)
         before = sum(says in line for line in stage.gateway.lines)
@@ -275,7 +277,7 @@ def test_limits_change_without_a_restart(stage):
     stage.restart("--config", config)
     assert all(get(stage, "/v1/sales/open").status == 200 for _ in range(5))
     set_limits("limit = address GET /v1/sales/{sale} 1/h burst 2\n"
-               "trusted-proxies = 127.0.0.1\n", "reloaded")
+               "trusted-proxies = 127.0.0.1\n")
     assert [get(stage, "/v1/sales/open").status for _ in range(3)] == [200, 200, 429]
     # Behind a proxy each client has its own; what the client itself claims does not count.
     assert [get(stage, "/v1/sales/open", **{"X-Forwarded-For": f"1.1.1.{i}, 192.0.2.7"}).status
@@ -286,7 +288,7 @@ def test_limits_change_without_a_restart(stage):
     set_limits("limit = address GET /v1/nothing 1/h\n", "the second word must be")
     set_limits("limit = address GET /livez 1/h\n", "the second word must be")  # probes have none
     assert get(stage, "/v1/sales/open").status == 429, "the limits before stay in force"
-    set_limits("", "reloaded")
+    set_limits("")
     assert get(stage, "/v1/sales/open").status == 200
 
 

@@ -98,7 +98,7 @@ def test_switched(stage):
     config.write_text("")
     stage.restart("--config", str(config))
 
-    def configure(text, says="reloaded"):
+    def configure(text, says=" reloaded "):  # the spaces keep a late "not reloaded:" from counting
         before = sum(says in line for line in stage.gateway.lines)
         config.write_text(text)
         stage.gateway.child.send_signal(signal.SIGHUP)

@@ -100,6 +100,7 @@ def launch(stage, *options, prefix=(), **addresses):
 def test_number_of_workers(stage):
     assert pids(stage.gateway) == [] and metrics(stage)["holdfast_workers"] == 1
     start(stage, "--listen-monitoring", "127.0.0.1:0", workers=3)
+    stage.gateway.wait_for("listening kind=monitoring")  # start waits only for the other two lines
     assert len(pids(stage.gateway)) == 3 and metrics(stage)["holdfast_workers"] == 3
     assert len(logged(stage, "listening kind=")) == 3 and len(logged(stage, "starting|loaded the TLS")) == 2
     pinned = launch(stage, "--workers", "auto", prefix=["taskset", "-c", str(min(os.sched_getaffinity(0)))])
