@@ -197,6 +197,7 @@ void gateway_start(struct gateway *g)
     randombytes_buf(&random, sizeof random);
     snprintf(g->request_id_prefix, sizeof g->request_id_prefix, "%016llx",
              (unsigned long long)random);
+    randombytes_buf(&g->request_id_next, sizeof g->request_id_next);
     for (unsigned i = 0; i < LISTENERS; i++) {
         g->listeners[i].server = &g->http;
         g->listeners[i].number = i;

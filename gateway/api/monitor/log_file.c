@@ -17,6 +17,7 @@
 
 #define BUFFER_SIZE (1u << 20)
 #define FLUSH_MS    200
+#define FILE_MODE   0640 /* collectors of logs and traces read as members of the group */
 
 struct log_file {
     const char *what;
@@ -159,12 +160,23 @@ struct log_file *log_file_create(uv_loop_t *loop, const char *what)
     return f;
 }
 
+/* A new file gets FILE_MODE whatever the umask is. An existing one keeps the mode that its owner chose. */
+static int open_file(const char *path)
+{
+    int flags = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC;
+    int fd = open(path, flags | O_EXCL, FILE_MODE);
+    if (fd < 0) {
+        return open(path, flags, FILE_MODE);
+    }
+    (void)fchmod(fd, FILE_MODE); /* a file system without modes is no reason to write nothing */
+    return fd;
+}
+
 int log_file_set(struct log_file *f, const char *path)
 {
     int fd = -1;
     if (path != NULL) {
-        fd = strcmp(path, "-") == 0 ? STDOUT_FILENO
-                                    : open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+        fd = strcmp(path, "-") == 0 ? STDOUT_FILENO : open_file(path);
         if (fd < 0) {
             log_error("cannot open the %s %s: %s", f->what, path, strerror(errno));
             return -1;

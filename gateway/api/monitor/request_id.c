@@ -1,5 +1,7 @@
 #include "gateway/api/monitor/request_id.h"
 
+#include "base/prng.h"
+
 bool request_id_is_trace(struct str s)
 {
     static const char zeros[] = "00000000000000000000000000000000";
@@ -16,7 +18,8 @@ bool request_id_is_trace(struct str s)
 void request_id_make(struct gateway *g, char id[static REQUEST_ID_SIZE])
 {
     static const char hex[] = "0123456789abcdef";
-    uint64_t number = g->request_id_next++;
+    /* Trace samplers need the last digits to be uniformly distributed. Seeding is a bijection, so ids stay unique. */
+    uint64_t number = prng_init(g->request_id_next++).s[0];
     memcpy(id, g->request_id_prefix, 16);
     for (int i = 31; i >= 16; i--) {
         id[i] = hex[number & 15];

@@ -6,7 +6,7 @@
 
 #define REQUEST_ID_SIZE 32 /* of those made here */
 
-/* Hex digits that no other answer has; the last 16 count. */
+/* Hex digits that no other answer has; the first 16 identify the process, the last 16 are pseudo-random. */
 void request_id_make(struct gateway *g, char id[static REQUEST_ID_SIZE]);
 /* Takes the caller's X-Request-Id when it is one that may stand in a head and a log, else makes one. */
 void request_id_settle(struct exchange *x);

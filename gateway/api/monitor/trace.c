@@ -99,6 +99,7 @@ void trace_submitted(struct exchange *x)
 /* ---- spans ---- */
 
 enum { SPAN_INTERNAL = 1, SPAN_SERVER = 2, SPAN_CLIENT = 3 }; /* of OTLP */
+enum { STATUS_ERROR = 2 };
 
 struct span_writer {
     struct json_writer w;
@@ -123,15 +124,22 @@ static void write_time(struct span_writer *s, const char *key, uint64_t ns)
     json_text(&s->w, str_from(text));
 }
 
-static void write_attribute(struct span_writer *s, const char *key, struct str value)
+/* type: "stringValue" or "intValue". OTLP's JSON has both as strings. */
+static void write_typed(struct span_writer *s, const char *key, const char *type, struct str value)
 {
     json_object_begin(&s->w);
     json_put(&s->w, "key", text, str_from(key));
     json_key(&s->w, STR_LITERAL("value"));
     json_object_begin(&s->w);
-    json_put(&s->w, "stringValue", text, value);
+    json_key(&s->w, str_from(type));
+    json_text(&s->w, value);
     json_object_end(&s->w);
     json_object_end(&s->w);
+}
+
+static void write_attribute(struct span_writer *s, const char *key, struct str value)
+{
+    write_typed(s, key, "stringValue", value);
 }
 
 /* The spans of one process, until end_process. node 0: this gateway. */
@@ -234,21 +242,60 @@ static void write_nodes(struct span_writer *s, const struct client_trace *c)
     }
 }
 
-static void write_request(struct span_writer *s, const struct exchange *x, uint64_t now_ns)
+/* The methods that OpenTelemetry's conventions know. Callers choose the method, so others must not become span names. */
+static bool is_known_method(const char *method)
 {
-    char name[128], status[8];
-    const struct trace *t = x->trace;
+    static const char *const known[] = {"GET",   "HEAD",    "POST",    "PUT",  "DELETE",
+                                        "PATCH", "OPTIONS", "CONNECT", "TRACE"};
+    for (size_t i = 0; i < ARRAY_COUNT(known); i++) {
+        if (strcmp(method, known[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The request's span by OpenTelemetry's conventions for HTTP servers. url.path is left out: it can name a buyer. */
+static void begin_request(struct span_writer *s, const struct exchange *x, uint64_t now_ns)
+{
+    char name[128], status[12];
     const char *method = llhttp_method_name((llhttp_method_t)x->http.request.method);
-    snprintf(name, sizeof name, "%s %s", method, x->route != NULL ? x->route->pattern : "");
+    bool known = is_known_method(method), failed = x->http.status >= 500;
+    snprintf(name, sizeof name, "%s%s%s", known ? method : "HTTP", x->route != NULL ? " " : "",
+             x->route != NULL ? x->route->pattern : "");
     snprintf(status, sizeof status, "%d", x->http.status);
-    begin_process(s, 0);
     begin_span(s, REQUEST, 0, name, SPAN_SERVER, x->http.started_ns, now_ns);
     json_key(&s->w, STR_LITERAL("attributes"));
     json_array_begin(&s->w);
-    write_attribute(s, "http.request.method", str_from(method));
-    write_attribute(s, "http.response.status_code", str_from(status));
+    write_attribute(s, "http.request.method", str_from(known ? method : "_OTHER"));
+    if (!known) {
+        write_attribute(s, "http.request.method_original", str_from(method));
+    }
+    write_attribute(s, "url.scheme", str_from(x->http.encrypted ? "https" : "http"));
+    if (x->route != NULL) {
+        write_attribute(s, "http.route", str_from(x->route->pattern));
+    }
+    if (x->http.status != 0) { /* 0: the caller left before there was a response */
+        write_typed(s, "http.response.status_code", "intValue", str_from(status));
+    }
+    if (failed) {
+        write_attribute(s, "error.type", str_from(status));
+    }
     write_attribute(s, "holdfast.request_id", (struct str){x->request_id, x->request_id_size});
     json_array_end(&s->w);
+    if (failed) {
+        json_key(&s->w, STR_LITERAL("status"));
+        json_object_begin(&s->w);
+        json_put(&s->w, "code", int, STATUS_ERROR);
+        json_object_end(&s->w);
+    }
+}
+
+static void write_request(struct span_writer *s, const struct exchange *x, uint64_t now_ns)
+{
+    const struct trace *t = x->trace;
+    begin_process(s, 0);
+    begin_request(s, x, now_ns);
     json_object_end(&s->w);
     const struct client_trace *c = &t->command;
     write_span(s, READ, REQUEST, "read", SPAN_INTERNAL, x->http.started_ns, t->submitted_ns);

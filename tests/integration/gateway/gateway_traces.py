@@ -3,6 +3,7 @@
     gateway_traces.py GATEWAY NODE [NAME …]        only the tests with these names
 """
 import json
+import os
 import pathlib
 import signal
 import sys
@@ -43,6 +44,10 @@ def read(path, count):
     return traces
 
 
+def attributes(span):
+    return {a["key"]: a["value"] for a in span["attributes"]}
+
+
 def test_order(stage):
     """A back end asks; the spans join its own trace, lie within each other, and add up."""
     path = pathlib.Path(stage.path("traces.json"))
@@ -57,7 +62,10 @@ def test_order(stage):
     whole = spans["POST /v1/orders"]
     assert {span["traceId"] for _, _, _, span in spans.values()} == {TRACE}
     assert whole[3]["parentSpanId"] == PARENT
-    assert [a["value"]["stringValue"] for a in whole[3]["attributes"]] == ["POST", "201", "mine"]
+    assert attributes(whole[3]) == {
+        "http.request.method": {"stringValue": "POST"}, "url.scheme": {"stringValue": "http"},
+        "http.route": {"stringValue": "/v1/orders"}, "http.response.status_code": {"intValue": "201"},
+        "holdfast.request_id": {"stringValue": "mine"}}, whole
     assert began <= whole[1] < whole[2] <= time.time_ns()
     ids = {span["spanId"]: name for name, (_, _, _, span) in spans.items()}
     assert len(ids) == len(spans)
@@ -90,6 +98,38 @@ def test_share(stage):
     traces = [spans["GET /livez"] for spans in read(path, 1) if "GET /livez" in spans]  # not the question whether it is ready
     assert 50 <= len(traces) <= 160, len(traces)
     assert {span["traceId"] for _, _, _, span in traces} <= ids
+    # Samplers compare the last 56 bits with a threshold. The bounds are nine standard deviations wide.
+    assert len(ids) == 1000 and 350 < sum(int(i[-14:], 16) < 1 << 55 for i in ids) < 650
+
+
+def test_failures(stage):
+    """Only 5xx is an error. A span's name has neither an unknown path nor an unusual method."""
+    path = pathlib.Path(stage.path("failures.json"))
+    stage.restart("--trace-file", str(path), "--trace-one-in", "1")
+    stage.expect(404, "GET", "/no/such/path")
+    stage.call("PURGE", "/no/such/path")
+    stage.expect(503, "GET", "/v1/skus/A?min_index=99999999", who="viewer", headers={"Prefer": "wait=1"})
+    stage.gateway.stop()
+    spans = {name: span for trace in read(path, 3) for name, (_, _, _, span) in trace.items()}
+    assert set(spans) == {"GET /readyz", "GET", "HTTP", "GET /v1/skus/{sku}"}, set(spans)
+    assert "status" not in spans["GET"] and not {"http.route", "error.type"} & set(attributes(spans["GET"]))
+    assert attributes(spans["HTTP"])["http.request.method"] == {"stringValue": "_OTHER"}
+    late = spans["GET /v1/skus/{sku}"]
+    assert late["status"] == {"code": 2} and attributes(late)["error.type"] == {"stringValue": "503"}, late
+
+
+def test_modes(stage):
+    """The group can read new files despite the service's umask. An existing file keeps its mode."""
+    traces, log = pathlib.Path(stage.path("modes.json")), pathlib.Path(stage.path("modes.log"))
+    for mode in (0o640, 0o600):
+        umask = os.umask(0o077)
+        try:
+            stage.restart("--trace-file", str(traces), "--access-log", str(log))
+        finally:
+            os.umask(umask)
+        for path in (traces, log):
+            assert path.stat().st_mode & 0o777 == mode, (path, oct(path.stat().st_mode))
+            path.chmod(0o600)
 
 
 def test_switched(stage):

@@ -73,6 +73,14 @@ class Trace(unittest.TestCase):
 
 
 class Figures(Trace):
+    def test_status_of_either_type(self):
+        """Earlier releases wrote the status code as a string."""
+        old = line(request(1, status="503"))
+        new = old.replace('{"stringValue":"503"}}', '{"intValue":"503"}}').replace('"kind":2,', '"kind":2,"status":{"code":2},')
+        self.assertIn("intValue", new)
+        for content in (old, new):
+            self.assertEqual(self.rows(content + line(request(2, factor=3)), "--status", "503"), self.rows(old))
+
     def test_stages(self):
         self.assert_one_request(line(request(1)))
         self.assert_one_request(line(request(1)) + line(request(2)) + line(request(3)), count=3)
