@@ -252,6 +252,15 @@ static bool is_backlog_tight(const struct engine *e)
            limits.events_max - limits.events_max / 8;
 }
 
+/* Called only when leading begins and before an offer, so the events of a cluster that is refused never reach the
+ * database's numbers. It holds for all servers, because shards move between them. */
+static void set_ceiling(const struct persist_driver *d, const struct engine *e)
+{
+    for (size_t i = 0; i < d->count; i++) {
+        persister_set_ceiling(d->persisters[i], engine_events_next(e) - 1);
+    }
+}
+
 /* Events that another server has, and that have left the engine, are passed over. */
 static void offer(struct persist_driver *d, struct engine *e)
 {
@@ -269,6 +278,7 @@ static void offer(struct persist_driver *d, struct engine *e)
         if (d->views_count == 0 || d->views[0].sequence != from) { /* mostly all want the same */
             d->views_count = engine_read_events(e, from, d->views, PERSIST_OFFER_MAX);
         }
+        set_ceiling(d, e);
         size_t taken = persister_offer(d->persisters[i], d->views, d->views_count);
         persist_loss_count(&feed->loss, d->views, taken, d->servers->items[i].name);
         feed->want = taken < d->views_count ? 0 : from + taken; /* not all: want is called again */
@@ -331,6 +341,7 @@ void persist_driver_step(struct persist_driver *d, struct engine *e, uint64_t no
     }
     bool keeps = engine_format(e) >= 3;
     if (!d->told || d->keeps != keeps) {
+        set_ceiling(d, e);
         d->told = true;
         d->keeps = keeps;
         for (size_t i = 0; i < d->count; i++) {

@@ -142,6 +142,11 @@ void persister_follow(struct persister *p)
     worker_follow(p->worker);
 }
 
+void persister_set_ceiling(struct persister *p, uint64_t sequence)
+{
+    worker_set_ceiling(p->worker, sequence);
+}
+
 void persister_note_loss(struct persister *p)
 {
     worker_note_loss(p->worker);

@@ -80,6 +80,9 @@ int persister_create(const struct persister_config *config,
  * and the caller looks, when writing begins, whether some are to be written again. Else the persister refuses a database
  * that lacks what it has acknowledged since. */
 void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors, bool keeps);
+/* No leader of this cluster has offered a later event than this one to any server. A database that has one is refused when
+ * writing begins: it holds another history under the same cluster id. */
+void persister_set_ceiling(struct persister *p, uint64_t sequence);
 /* It does not any more: pending work is dropped (its transaction may still commit: harmless). */
 void persister_follow(struct persister *p);
 /* The database lacks events that it had acknowledged, so it may have lost sinks, too. The persister records this there

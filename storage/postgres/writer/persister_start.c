@@ -223,8 +223,13 @@ static void answered(struct stream *s, uint64_t now_ms)
     struct lane *lane = first_lane(s);
     const char *refused = lane->sqlstate;
     if (s->step == START_FENCE && strcmp(refused, "HF001") == 0) {
+        char error[sizeof s->error];
+        snprintf(error, sizeof error,
+                 "fenced: a leader of a later term than %" PRIu64
+                 " has written here. " PERSISTER_REFOUNDED,
+                 s->term);
         s->fenced = true;
-        stream_fail_lane(s, lane);
+        stream_fail(s, error);
     } else if (s->step == START_FENCE && strcmp(refused, "55P03") == 0 && /* lock_not_available */
                s->evictions < PERSISTER_EVICTIONS_MAX) {
         send_step(s, START_EVICT, now_ms);

@@ -80,7 +80,8 @@ struct window {
 };
 
 /* How the error begins when the database has events that this cluster does not know. */
-#define PERSISTER_AHEAD "the database is ahead of this cluster"
+#define PERSISTER_AHEAD     "the database is ahead of this cluster"
+#define PERSISTER_REFOUNDED "If the nodes have lost their data, stop them and restore a backup"
 
 struct stream {
     /* for good */

@@ -29,6 +29,8 @@ struct worker {
     char *url;
     struct persister_thread *thread;
 
+    _Atomic uint64_t ceiling; /* persister_set_ceiling, plus 1; 0: there is none */
+
     pthread_mutex_t mutex;
     struct { /* under it */
         /* the loop's orders */
@@ -105,6 +107,11 @@ void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors, bool k
 void worker_follow(struct worker *w)
 {
     give_order(w, false, 0, NULL, false);
+}
+
+void worker_set_ceiling(struct worker *w, uint64_t sequence)
+{
+    w->ceiling = sequence + 1;
 }
 
 void worker_note_loss(struct worker *w)
@@ -275,6 +282,25 @@ static void raise_floors(struct worker *w, uint64_t sequence)
             w->floors[i] = sequence;
         }
     }
+}
+
+/* Fails a stream whose database has events that this cluster cannot have written. */
+static bool check_ceiling(struct worker *w)
+{
+    struct stream *s = &w->stream;
+    uint64_t end = w->ceiling;
+    for (uint32_t i = 0; i < w->config.shards && end != 0; i++) {
+        if (stream_holds(s, i) && s->watermarks[i] >= end) {
+            char error[sizeof s->error];
+            snprintf(error, sizeof error,
+                     PERSISTER_AHEAD ": it has event %" PRIu64
+                                     ", which this cluster never wrote. " PERSISTER_REFOUNDED,
+                     s->watermarks[i]);
+            stream_fail(s, error);
+            return false;
+        }
+    }
+    return true;
 }
 
 static void publish_open(struct worker *w)
@@ -552,7 +578,9 @@ static uint64_t advance(struct worker *w, uint32_t ready, uint64_t now_ms)
     }
     if (state == STREAM_OPEN && opening) {
         w->whole_due_ms = 0;
-        publish_open(w);
+        if (check_ceiling(w)) {
+            publish_open(w);
+        }
     }
     if (stream_take_looked(s)) {
         publish_leaving(w);

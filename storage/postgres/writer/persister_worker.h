@@ -60,6 +60,7 @@ struct worker *worker_create(const struct persister_config *config,
 void worker_destroy(struct worker *w);
 void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors, bool keeps);
 void worker_follow(struct worker *w);
+void worker_set_ceiling(struct worker *w, uint64_t sequence);
 void worker_note_loss(struct worker *w);
 /* Copies events into the queue; returns how many. 0 when stream is not the open one. */
 size_t worker_offer(struct worker *w, uint64_t stream, const struct event_view *events,

@@ -50,6 +50,12 @@ void persister_follow(struct persister *p)
     played[0].term = 0;
 }
 
+void persister_set_ceiling(struct persister *p, uint64_t sequence)
+{
+    (void)p;
+    (void)sequence;
+}
+
 void persister_note_loss(struct persister *p)
 {
     ((struct played *)(void *)p)->losses++;

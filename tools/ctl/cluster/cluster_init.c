@@ -1,7 +1,7 @@
 /* cluster init: begins a cluster, once (docs/internals/adr/0010).
  *
- *     ask any node for the list of members → look at each by itself → say what will be done, confirm
- *     → migrate its databases → tell a node to begin → wait until one leads and all are ready
+ *     ask any node for the list of members → look at each by itself → has PostgreSQL seen this cluster before?
+ *     → say what will be done, confirm → migrate its databases → tell a node to begin → wait until one leads and all are ready
  *
  * The nodes may lack the right to migrate, and begin in the newest data format that the schema allows
  * (server/group/beginning.h). So this command does it, with the rights of who runs it.
@@ -229,6 +229,38 @@ static void print(struct ctl *ctl, const struct survey *s, bool created)
     }
 }
 
+/* Only a cluster that has begun writes its id into a database, so an interrupted init leaves none there. */
+static bool has_written(struct ctl *ctl, const struct ctl_servers *databases, const char *cluster)
+{
+    char writer[CTL_CLUSTER_SIZE] = "";
+    for (size_t i = 0; i < databases->known.count && strcmp(writer, cluster) != 0; i++) {
+        PGconn *c = postgres_connect(ctl, databases->known.items[i].url, CONNECT_READ);
+        if (c != NULL) {
+            servers_read_cluster(c, writer);
+            PQfinish(c);
+        } else {
+            ctl_say("warning: cannot check whether this cluster has existed before");
+        }
+    }
+    return strcmp(writer, cluster) == 0;
+}
+
+/* The nodes were empty, and PostgreSQL knows the cluster. CTL_OK: another terminal has begun it since. */
+static enum ctl_exit refuse_unless_begun(struct ctl *ctl, const char *cluster)
+{
+    struct survey now;
+    enum ctl_exit rv = look(ctl, &now);
+    if (rv != CTL_OK || now.last_index > 1) {
+        return rv;
+    }
+    ctl_say("PostgreSQL holds the history of cluster %s, but the nodes have no data: they have "
+            "lost it, or their volumes are missing. No new cluster is begun",
+            cluster);
+    ctl_hint("start the nodes on their data, or restore a backup: holdfastctl snapshot restore "
+             "(docs/operations/backup-and-restore.md). To start afresh, use an empty database");
+    return CTL_REFUSED;
+}
+
 static enum ctl_exit prepare_and_begin(struct ctl *ctl, const struct survey *s)
 {
     char cluster[CLUSTER_ID_TEXT_SIZE];
@@ -238,8 +270,9 @@ static enum ctl_exit prepare_and_begin(struct ctl *ctl, const struct survey *s)
     if (rv != CTL_OK) {
         return rv;
     }
-    rv = confirm(ctl, s, cluster, databases.known.count > 0);
-    if (rv == CTL_OK) {
+    if (has_written(ctl, &databases, cluster)) {
+        rv = refuse_unless_begun(ctl, cluster);
+    } else if ((rv = confirm(ctl, s, cluster, databases.known.count > 0)) == CTL_OK) {
         migrations_prepare(ctl, &databases, cluster);
         rv = begin(ctl);
     }
