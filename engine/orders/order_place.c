@@ -341,6 +341,7 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     struct sale *s = sale_edit(e, q->sale);
     s->orders_in_memory++;
     s->orders_placed++;
+    e->stats.orders_placed++;
     e->root->orders_pending++;
     event_add_order(e, EVENT_ORDER_PLACED, slot);
     if (o->amount == 0 && format_in_force(e, 2)) {

@@ -1,6 +1,9 @@
 /* The position, format and settings of the state. */
 #include "engine/state/status.h"
 
+#include <sodium.h>
+
+#include "base/bytes.h"
 #include "engine/state/state.h"
 #include "proto/record/order_id.h"
 
@@ -87,4 +90,15 @@ bool engine_may_have_pruned(const struct engine *e, uint64_t order)
 const uint8_t *engine_cluster_id(const struct engine *e)
 {
     return e->root->cluster_id;
+}
+
+/* The seed is random, and secret: it decides places in waiting lines. So only a hash of it leaves the node. */
+uint64_t engine_founding_id(const struct engine *e)
+{
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    if (!engine_initialized(e)) {
+        return 0;
+    }
+    crypto_hash_sha256(hash, e->root->hash_seed, sizeof e->root->hash_seed);
+    return load_u64(hash) | 1;
 }

@@ -37,5 +37,7 @@ bool engine_is_on_hold(const struct engine *e);
 bool engine_has_waiting_entries(const struct engine *e);
 /* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */
 const uint8_t *engine_cluster_id(const struct engine *e);
+/* Distinguishes two foundings under one cluster id. It never changes after COMMAND_INIT, and is 0 only before. */
+uint64_t engine_founding_id(const struct engine *e);
 
 #endif

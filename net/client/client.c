@@ -15,9 +15,9 @@
 
 const char *client_outcome_name(enum client_outcome o)
 {
-    static const char *const names[] = {"ok",          "queue_full", "no_leader",
-                                        "unknown",     "malformed",  "low_space",
-                                        "unsupported", "forbidden",  "closed"};
+    static const char *const names[] = {"ok",        "queue_full", "no_leader", "unknown",
+                                        "malformed", "low_space",  "on_hold",   "unsupported",
+                                        "forbidden", "closed"};
     CHECK((unsigned)o < ARRAY_COUNT(names));
     return names[o];
 }
@@ -42,7 +42,8 @@ struct client_node *client_find_node(struct client *c, uint64_t id)
 
 void client_set_leader(struct client *c, struct client_node *node)
 {
-    CHECK(node->open);
+    CHECK(node->open && !node->unverified);
+    client_founding_found(c);
     if (c->detour && !c->silent) {
         log_info("the leader is reached again node=%llu", (unsigned long long)node->id);
     }
@@ -61,7 +62,7 @@ static uint64_t leader_id(const struct client *c)
 static bool may_follow_hint(const struct client *c, const struct client_node *n)
 {
     uint64_t now_ms = uv_now(c->loop);
-    return n != NULL && n->open &&
+    return n != NULL && n->open && !n->unverified &&
            (now_ms - c->leader_heard_ms < CLIENT_DETOUR_MS || !client_node_suspect(n, now_ms));
 }
 
@@ -146,6 +147,17 @@ static void learn_index(struct client_node *n, uint64_t index)
     n->applied_index = index;
 }
 
+/* Each node counts from its own start, so only differences between two statuses of the leader add up. */
+static void count_orders(struct client *c, struct client_node *n,
+                         const Holdfast__NodeStatusResult *s)
+{
+    if (c->leader == n && n->counts_orders && s->orders_placed >= n->orders_placed) {
+        c->orders_placed_total += s->orders_placed - n->orders_placed;
+    }
+    n->orders_placed = s->orders_placed;
+    n->counts_orders = s->ready; /* one that replays its log applies old orders */
+}
+
 static void learn_status(struct client *c, struct client_node *node,
                          const Holdfast__NodeStatusResult *s)
 {
@@ -161,11 +173,14 @@ static void learn_status(struct client *c, struct client_node *node,
     node->startup_done = s->startup_done;
     node->startup_total = s->startup_total;
     node->heard_ms = uv_now(c->loop);
+    if (!client_founding_check(c, node, s)) {
+        return;
+    }
     c->format = s->format > c->format ? s->format : c->format;
     if (c->leader == node && !c->detour && s->role != ROLE_LEADER && s->term >= c->term) {
         c->leader = NULL; /* it lost the majority, and there may be nobody else who says so */
     }
-    if (s->role == ROLE_LEADER && s->term >= c->term) {
+    if (s->role == ROLE_LEADER && s->term >= c->term && !node->unverified) {
         c->term = s->term;
         c->leader_heard_ms = node->heard_ms;
         client_set_leader(c, node);
@@ -176,6 +191,7 @@ static void learn_status(struct client *c, struct client_node *node,
             client_set_leader(c, leader);
         }
     }
+    count_orders(c, node, s);
     for (size_t i = 0; i < s->n_members; i++) {
         learn_member(c, s->members[i]->node_address);
     }
@@ -198,8 +214,8 @@ bool client_still_leads(const struct client *c, const struct client_node *n, uin
 /* A node that was heard, and heard the leader, when we had not for long. */
 static bool is_way_round(const struct client *c, const struct client_node *n, uint64_t now_ms)
 {
-    return n->open && n->passes_on && n->heard_ms >= c->leader_heard_ms + CLIENT_DETOUR_MS &&
-           !client_node_suspect(n, now_ms);
+    return n->open && !n->unverified && !c->replaced && n->passes_on &&
+           n->heard_ms >= c->leader_heard_ms + CLIENT_DETOUR_MS && !client_node_suspect(n, now_ms);
 }
 
 static void choose_detour(struct client *c, uint64_t now_ms)
@@ -267,7 +283,8 @@ static void poll_response(struct client *c, struct client_node *n, uint64_t id, 
     } else if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_FORBIDDEN &&
                !client_renew_hear(c, n, response->status, response->forbidden,
                                   str_from(response->message)) &&
-               c->leader == NULL) {
+               c->leader == NULL && !c->replaced) {
+        n->unverified = false;   /* it executes nothing for us */
         client_set_leader(c, n); /* our credential was revoked: what waits is to hear it, too */
     }
     arena_reset(&c->arena);
@@ -304,6 +321,8 @@ static void link_open_cb(struct link *l, void *ctx)
     n->open = true;
     n->opened_ms = uv_now(c->loop);
     n->id = link_peer_id(l);
+    n->counts_orders = false;
+    client_founding_link_opened(c, n);
     n->poll_id = 0;
     c->calls_wait = true;
     poll_node(c, n);
@@ -590,6 +609,7 @@ void client_get_info(const struct client *c, struct client_info *info)
                                  .unknown_total = c->unknown_total,
                                  .refused_total = c->refused_total,
                                  .leader_changes_total = c->leader_changes_total,
+                                 .orders_placed_total = c->orders_placed_total,
                                  .nodes_count = c->nodes_count};
     memcpy(info->cluster_id, c->cluster_id, sizeof info->cluster_id);
     if (c->leader != NULL) {

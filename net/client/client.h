@@ -151,8 +151,8 @@ struct client_submit { /* caller's memory, until the callback */
 
 /* Queues one encoded command (command_encode). Its bytes are lent until the callback. deadline_ms:
  * in uv_now(loop) time. Returns CLIENT_OK, and the callback follows, once, at the deadline at the
- * latest; or CLIENT_QUEUE_FULL (req->retry_after_ms is set), CLIENT_MALFORMED (size) or
- * CLIENT_CLOSED: no callback. */
+ * latest; or CLIENT_QUEUE_FULL (req->retry_after_ms is set), CLIENT_MALFORMED (size),
+ * CLIENT_NO_LEADER (client_cluster_is_replaced) or CLIENT_CLOSED: no callback. */
 enum client_outcome client_submit(struct client *c, struct client_submit *req, const void *command,
                                   size_t size, uint64_t deadline_ms, client_submit_cb cb);
 
@@ -246,12 +246,16 @@ struct client_info {
     uint64_t queued, in_flight, calls;        /* now */
     uint64_t submits_total, frames_total, retries_total, unknown_total, refused_total,
         leader_changes_total;
+    uint64_t orders_placed_total; /* through any client, as far as leaders have reported them */
     struct client_node_info nodes[CLIENT_NODES_MAX];
     size_t nodes_count;
 };
 void client_get_info(const struct client *c, struct client_info *info);
 /* Whether requests for the leader would leave at once. */
 bool client_knows_leader(const struct client *c);
+/* Whether the nodes have lost their data and founded another cluster under the same id: client_founding.c. Only calls to
+ * a node by its id are made then. */
+bool client_cluster_is_replaced(const struct client *c);
 /* The cluster's time now, by the node that was heard last; 0: none was within CLIENT_SILENCE_MS. It does not go back:
  * the clocks of two nodes are some milliseconds apart. */
 int64_t client_time_ms(struct client *c);

@@ -58,6 +58,11 @@ static void finish(struct client *c, struct client_call *req, enum client_outcom
     req->cb(req, outcome, response);
 }
 
+static bool asks_reader(uint64_t target)
+{
+    return target == CLIENT_TARGET_ANY || target == CLIENT_TARGET_OLDER;
+}
+
 /* Reads do not go back. */
 static void raise_to_shown(Holdfast__Request *request, uint64_t shown_index)
 {
@@ -76,6 +81,9 @@ enum client_outcome client_call(struct client *c, struct client_call *req,
 {
     if (c->closing) {
         return CLIENT_CLOSED;
+    }
+    if (c->replaced && (target == CLIENT_TARGET_LEADER || asks_reader(target))) {
+        return CLIENT_NO_LEADER;
     }
     if (c->free_count == 0) {
         return CLIENT_QUEUE_FULL;
@@ -123,7 +131,7 @@ void client_call_cancel(struct client *c, struct client_call *req)
 /* It has said since its link is open that it has started, and it is not silent. */
 static bool serves(const struct client_node *n, uint64_t now_ms)
 {
-    return n->open && n->heard_ms >= n->opened_ms && n->startup_phase == 0 &&
+    return n->open && !n->unverified && n->heard_ms >= n->opened_ms && n->startup_phase == 0 &&
            !client_node_suspect(n, now_ms);
 }
 
@@ -182,7 +190,7 @@ static struct client_node *find_any(struct client *c, uint64_t now_ms)
     struct client_node *best = NULL, *open = c->leader;
     for (size_t i = 0; i < c->nodes_count; i++) {
         struct client_node *n = &c->nodes[i];
-        open = open == NULL && n->open ? n : open;
+        open = open == NULL && n->open && !n->unverified ? n : open;
         if (answers(n, now_ms) && (best == NULL || n->applied_index > best->applied_index)) {
             best = n;
         }
@@ -201,11 +209,6 @@ static struct client_node *choose_reader(struct client *c)
         c->reader_ms = now_ms;
     }
     return c->reader != NULL ? c->reader : find_any(c, now_ms);
-}
-
-static bool asks_reader(uint64_t target)
-{
-    return target == CLIENT_TARGET_ANY || target == CLIENT_TARGET_OLDER;
 }
 
 static struct client_node *choose_node(struct client *c, const struct client_call *req)

@@ -28,6 +28,7 @@ static bool is_same(const uint8_t *a, const uint8_t *b)
 static void join(struct client *c, const uint8_t id[static LINK_CLUSTER_ID_SIZE])
 {
     memcpy(c->cluster_id, id, LINK_CLUSTER_ID_SIZE);
+    c->founding_id = 0;
     c->shown_index = 0;
     c->told_ms = 0;
     c->term = 0;
@@ -61,6 +62,7 @@ static void change_over(struct client *c, const struct client_node *first,
     }
     join(c, id);
     client_shared_agree(c, true);
+    client_founding_found(c);
     for (size_t i = 0; i < c->nodes_count; i++) {
         struct client_node *n = &c->nodes[i];
         n->next_connect_ms = n->backoff_ms = 0;

@@ -51,6 +51,7 @@ struct client_node {
     bool open;
     uint32_t credential; /* client.credential_number when the link began */
     bool revoked;        /* it says that the present credential was revoked */
+    bool unverified;     /* it may be of another founding: client_founding.c */
     struct client_renewal renewal;
     uint64_t next_connect_ms, backoff_ms;
     uint64_t failing_ms;               /* since when no attempt succeeded; 0: there was none */
@@ -65,6 +66,8 @@ struct client_node {
     uint32_t leader_calls;                       /* of these, asked of whoever leads */
     uint64_t heard_ms;                           /* of its last status, which says: */
     uint64_t term, applied_index;
+    uint64_t orders_placed; /* valid if counts_orders */
+    bool counts_orders;
     int64_t time_ms;
     uint64_t leader_id;
     uint64_t index_before; /* applied_index at least CLIENT_BEHIND_MS before */
@@ -95,6 +98,8 @@ struct client {
     struct link_identity identity; /* cluster_id: as configured */
     uint8_t
         cluster_id[LINK_CLUSTER_ID_SIZE]; /* whose nodes count; zero: of the first that answers */
+    uint64_t founding_id;                 /* of that cluster; 0: not known */
+    bool replaced;                        /* client_cluster_is_replaced */
     bool fixed_endpoints, silent, direct, closing;
     uint32_t credential_number; /* counts the changes of identity.keys.credential */
     bool renewing;              /* some link may have an earlier credential */
@@ -156,7 +161,7 @@ struct client {
     bool calls_wait;                  /* some may be sent now */
 
     uint64_t submits_total, frames_total, retries_total, unknown_total, refused_total,
-        leader_changes_total;
+        leader_changes_total, orders_placed_total;
 };
 
 /* client.c */
@@ -205,6 +210,14 @@ bool client_cluster_admits(struct client *c, struct client_node *n,
 const char *client_cluster_trouble(struct client_node *n, const char *reason,
                                    char text[static CLIENT_TROUBLE_SIZE]);
 
+/* client_founding.c */
+/* Sets n->unverified by the node's status. False: it is of another founding, and nothing that it says counts. */
+bool client_founding_check(struct client *c, struct client_node *n,
+                           const Holdfast__NodeStatusResult *s);
+void client_founding_link_opened(struct client *c, struct client_node *n);
+/* The known cluster has a leader, or a restored one has taken its place. */
+void client_founding_found(struct client *c);
+
 /* client_submit.c */
 /* How long to wait after BUSY: as the node says, within bounds. */
 uint32_t client_retry_ms(uint64_t wait_ms);
@@ -228,5 +241,9 @@ void client_call_end(struct client *c);
 /* client_shared.c: the client has joined a cluster. That becomes the shared one if it is the first or has taken over.
  * Otherwise the client belongs to the shared one afterwards. */
 void client_shared_agree(struct client *c, bool has_taken_over);
+/* The founding id that the clients have agreed on; `reported` becomes it if there is none. 0: there is none. */
+uint64_t client_shared_agree_founding(struct client *c, uint64_t reported);
+/* Returns whether this client is the first to notice the change, and so is to log it. */
+bool client_shared_note_replaced(struct client *c, bool replaced);
 
 #endif

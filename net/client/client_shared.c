@@ -74,11 +74,27 @@ void client_shared_agree(struct client *c, bool has_taken_over)
     if (shown == 0 || (has_taken_over && !is_of_own_cluster(c, shown))) {
         uint64_t number = (shown & NUMBER_MASK) % (NUMBER_MASK + 1 - CLIENT_SHARED_IDS) + 1;
         memcpy(s->cluster_ids[number % CLIENT_SHARED_IDS], c->cluster_id, CLUSTER_ID_SIZE);
+        atomic_store(&s->founding_ids[number % CLIENT_SHARED_IDS], 0);
         atomic_store(&s->shown, number);
     } else {
         memcpy(c->cluster_id, id_of(s, shown), CLUSTER_ID_SIZE);
     }
     shared_lock_release(&s->lock);
+}
+
+uint64_t client_shared_agree_founding(struct client *c, uint64_t reported)
+{
+    uint64_t shown = load(c), agreed = 0;
+    if (!is_of_own_cluster(c, shown)) {
+        return 0;
+    }
+    _Atomic uint64_t *id = &c->shared->founding_ids[shown % CLIENT_SHARED_IDS];
+    return atomic_compare_exchange_strong(id, &agreed, reported) ? reported : agreed;
+}
+
+bool client_shared_note_replaced(struct client *c, bool replaced)
+{
+    return atomic_exchange(&c->shared->replaced, replaced) != replaced;
 }
 
 void client_share(struct client *c, struct client_shared *s)

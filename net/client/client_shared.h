@@ -18,6 +18,8 @@ struct client_shared {
     _Alignas(64) _Atomic uint64_t shown;
     struct shared_lock lock; /* to change the cluster */
     _Alignas(64) uint8_t cluster_ids[CLIENT_SHARED_IDS][CLUSTER_ID_SIZE]; /* by that number */
+    _Atomic uint64_t founding_ids[CLIENT_SHARED_IDS]; /* likewise; 0: no leader has reported it */
+    atomic_bool replaced;                             /* what the log said last */
 };
 
 /* Right after client_create. */

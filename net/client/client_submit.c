@@ -59,6 +59,9 @@ enum client_outcome client_submit(struct client *c, struct client_submit *req, c
     if (c->closing) {
         return CLIENT_CLOSED;
     }
+    if (c->replaced) {
+        return CLIENT_NO_LEADER;
+    }
     if (size == 0 || size > COMMAND_SIZE_MAX) {
         return CLIENT_MALFORMED;
     }

@@ -275,6 +275,7 @@ NOT_NOW = (
             fields=(RETRY,), result=24, result_name="ARCHIVED", try_again=True),
     Problem("SHUTTING_DOWN", 503, "This gateway is shutting down"),
     Problem("GATEWAY_REVOKED", 503, "This gateway's credential was revoked"),
+    Problem("CLUSTER_REPLACED", 503, "The cluster has lost its data", fields=(RETRY_BY_HAND,)),
 )
 
 OTHERS = (

@@ -94,6 +94,7 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->format_newest = FORMAT_NEWEST;
     if (start_is_loading(n->start)) {
         m->refilling = start_refills(n->start);
+        m->stateless = true;
         put_options_members(n, m, arena);
         return;
     }
@@ -124,7 +125,10 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     (void)clock_peers_offset_ms(&clock->peers, &m->clock_offset_ms);
     m->clock_suspect = clock_peers_suspect(&clock->peers);
     m->clock_apart_ms = clock->wall_difference_ms;
+    m->founding_id = engine_founding_id(g->engine);
+    m->stateless = m->founding_id == 0;
     m->orders = stats.orders;
+    m->orders_placed = stats.orders_placed;
     m->events_pending = stats.events;
     m->shards = engine_shards(g->engine);
     struct disk_guard_info disk;

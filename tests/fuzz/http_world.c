@@ -215,6 +215,12 @@ const char *client_revoked(const struct client *c)
     return NULL;
 }
 
+bool client_cluster_is_replaced(const struct client *c)
+{
+    (void)c;
+    return false;
+}
+
 uint32_t client_format(const struct client *c)
 {
     (void)c;

@@ -101,10 +101,16 @@ static void answer(struct exchange *x)
     struct json_writer w = body_begin(x);
     json_key(&w, STR_LITERAL("problems"));
     json_array_begin(&w);
+    bool replaced = client_cluster_is_replaced(x->gateway->client);
+    if (replaced) {
+        write_problem(&w, "the cluster has lost its data, and an empty one has begun with the same "
+                          "id: stop the nodes and restore a backup");
+    }
     const char *verdict = cluster_judge(v, write_problem, &w);
+    verdict = replaced ? "degraded: the cluster has lost its data, requests are refused" : verdict;
     json_array_end(&w);
     json_put(&w, "status", text, str_from(verdict));
-    json_put(&w, "takes_orders", bool, cluster_takes_orders(v));
+    json_put(&w, "takes_orders", bool, !replaced && cluster_takes_orders(v));
     json_key(&w, STR_LITERAL("warnings"));
     json_array_begin(&w);
     cluster_warn(v, write_problem, &w);
@@ -124,7 +130,8 @@ static void answer(struct exchange *x)
     json_key(&w, STR_LITERAL("postgres"));
     write_postgres(&w, v);
     json_key(&w, STR_LITERAL("orders"));
-    order_history_write(x->gateway->order_history, &w);
+    bool counts_orders = v->leader == NULL || v->leader->founding_id != 0; /* older nodes do not */
+    order_history_write(x->gateway->order_history, counts_orders, &w);
     json_key(&w, STR_LITERAL("backup"));
     write_backup(&w, v);
     response_field(x, "Cache-Control", STR_LITERAL("no-store"));

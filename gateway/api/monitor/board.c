@@ -87,6 +87,7 @@ void board_report(struct gateway *g)
     r->counters.frames = info.frames_total;
     r->counters.retries = info.retries_total;
     r->counters.unknown = info.unknown_total;
+    r->counters.cluster_orders = g->worker == 0 ? info.orders_placed_total : 0;
     r->counters.cpu_ns = board_own_cpu_ns();
     r->gauges.sale_listeners = sale_events_listeners(g->sale_events);
     r->gauges.commands_pending = info.queued + info.in_flight;

@@ -22,6 +22,7 @@ struct counters {
     /* from board_report */
     uint64_t log_lines_lost, traces_lost, hot_sale_answers, hot_sale_renewals;
     uint64_t submits, frames, retries, unknown, cpu_ns;
+    uint64_t cluster_orders; /* placed through any gateway; only the first worker counts them */
 };
 
 struct gauges {

@@ -67,6 +67,7 @@ void health_ready(struct exchange *x)
         connected = connected || info.nodes[i].connected;
     }
     const char *revoked = client_revoked(x->gateway->client);
+    bool replaced = client_cluster_is_replaced(x->gateway->client);
     if (exchange_query(x, "verbose").ptr != NULL) {
         put_check(&x->http.body, connected, "nodes");
         for (size_t i = 0; i < info.nodes_count; i++) {
@@ -76,10 +77,15 @@ void health_ready(struct exchange *x)
             put_check(&x->http.body, false, "credential");
             out_format(&x->http.body, "    credential %s was revoked\n", revoked);
         }
+        if (replaced) {
+            put_check(&x->http.body, false, "cluster");
+            out_format(&x->http.body,
+                       "    the cluster has lost its data: see this gateway's log\n");
+        }
         put_check(&x->http.body, leader, "leader");
         put_check(&x->http.body, serving, "serving");
     }
-    answer(x, connected && revoked == NULL && leader && serving);
+    answer(x, connected && revoked == NULL && !replaced && leader && serving);
 }
 
 void health_time(struct exchange *x)

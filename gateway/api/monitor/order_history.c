@@ -11,6 +11,7 @@
 
 struct totals {
     uint64_t placed, refused, turned_away;
+    uint64_t cluster_placed; /* through any gateway */
 };
 
 struct step {
@@ -67,7 +68,7 @@ void order_history_destroy(struct order_history *h)
 /* Those that were refused by the rules, and those that were asked to come back later. */
 static struct totals count(const struct counters *all, const struct route_stats *route)
 {
-    struct totals t = {.placed = all->orders[RESULT_OK]};
+    struct totals t = {.placed = all->orders[RESULT_OK], .cluster_placed = all->cluster_orders};
     for (int r = 0; r <= RESULT_MAX; r++) {
         bool no_room = r == RESULT_BACKLOG_FULL || r == RESULT_CAPACITY; /* answered 503: below */
         t.refused += r != RESULT_OK && !no_room ? all->orders[r] : 0;
@@ -103,7 +104,8 @@ void order_steps_add(struct board *b)
     }
     s->ring[s->count % RING_STEPS] = (struct step){
         .orders = {since(now.placed, s->last.placed), since(now.refused, s->last.refused),
-                   since(now.turned_away, s->last.turned_away)},
+                   since(now.turned_away, s->last.turned_away),
+                   since(now.cluster_placed, s->last.cluster_placed)},
         .p50_us = histogram_quantile(&step_ns, 0.5) / 1000,
         .p99_us = histogram_quantile(&step_ns, 0.99) / 1000,
         .leader_id = sum.leader_id,
@@ -149,7 +151,7 @@ static void write_list(const struct order_steps *s, uint64_t steps, struct json_
     json_array_end(w);
 }
 
-void order_history_write(const struct order_history *h, struct json_writer *w)
+void order_history_write(const struct order_history *h, bool of_cluster, struct json_writer *w)
 {
     const struct order_steps *s = h->gateway->board->order_steps;
     uint64_t steps = s->count;
@@ -160,6 +162,10 @@ void order_history_write(const struct order_history *h, struct json_writer *w)
         json_put(w, "until", time, until_ms);
     }
     write_list(s, steps, w, STR_LITERAL("placed"), offsetof(struct step, orders.placed));
+    if (of_cluster) {
+        write_list(s, steps, w, STR_LITERAL("cluster_placed"),
+                   offsetof(struct step, orders.cluster_placed));
+    }
     write_list(s, steps, w, STR_LITERAL("refused"), offsetof(struct step, orders.refused));
     write_list(s, steps, w, STR_LITERAL("turned_away"), offsetof(struct step, orders.turned_away));
     write_list(s, steps, w, STR_LITERAL("p50_us"), offsetof(struct step, p50_us));

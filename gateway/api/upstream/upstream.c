@@ -89,6 +89,11 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
     if (outcome == CLIENT_FORBIDDEN && client_revoked(g->client) != NULL) {
         r = (struct upstream_refusal){PROBLEM_GATEWAY_REVOKED,
                                       "Nothing happened. Try another gateway.", 1000};
+    } else if (outcome == CLIENT_NO_LEADER && client_cluster_is_replaced(g->client)) {
+        r = (struct upstream_refusal){PROBLEM_CLUSTER_REPLACED,
+                                      "Nothing happened. An administrator must restore the "
+                                      "cluster's data. Try again later with the same key.",
+                                      5000};
     } else if (outcome == CLIENT_UNSUPPORTED) {
         r.detail = unsupported_detail(command, command_size, &r.problem);
     } else if (retry_after_ms > 0 &&

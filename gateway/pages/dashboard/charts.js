@@ -1,15 +1,16 @@
-/* What became of orders at this gateway in the last ten minutes: three charts with one time axis, and through all of them what
- * happened. The figures beside them are of now, or of the moment under the pointer; arrow keys do the same. */
-import { $, clock, few, make, minute, now, show } from "./parts.js"
+/* What became of orders in the last ten minutes, in the cluster and at this gateway: three charts with one time axis, and through
+ * all of them what happened. The figures beside them are of now, or of the moment under the pointer; arrow keys do the same. */
+import { $, clock, few, make, minute, now, put, show } from "./parts.js"
 
 const STEPS = 120, WORDS_PX = 110 /* of a mark */, SVG = "http://www.w3.org/2000/svg"
 const perSecond = name => o => o[name].map(n => n * 1000 / o.step_ms)
 const milliseconds = name => o => o[name].map(us => us ? us / 1000 : null) /* 0: there was no order */
 
-const CHARTS = [
-    { title: "Orders placed, per s", lines: [["placed", "area edge own", perSecond("placed")]] },
-    { title: "Refused, per s", lines: [["turned away", "area stop", perSecond("turned_away")], ["by the rules", "area soft", perSecond("refused")]] },
-    { title: "Time to answer, ms", logarithmic: true, lines: [["p99", "line ink", milliseconds("p99_us")], ["p50", "line own", milliseconds("p50_us")]] },
+const PLACED = { title: "Orders placed, per s", lines: [["all gateways", "area edge own", perSecond("cluster_placed")]] }
+const PLACED_HERE = { title: "Orders placed here, per s", lines: [["this gateway", "area edge own", perSecond("placed")]] } /* with older nodes */
+const ANSWERS = [
+    { title: "Refused here, per s", lines: [["turned away", "area stop", perSecond("turned_away")], ["by the rules", "area soft", perSecond("refused")]] },
+    { title: "Time to answer here, ms", logarithmic: true, lines: [["p99", "line ink", milliseconds("p99_us")], ["p50", "line own", milliseconds("p50_us")]] },
 ]
 
 let at = null /* the step that is looked at; null: the last one */
@@ -100,7 +101,12 @@ function axis() {
 
 function draw() {
     if (!orders) return
-    show($(".plots"), [...CHARTS.map(chart), axis()])
+    /* Empty charts would suggest that nobody is refused, while the buyers use other gateways. */
+    const idle = !["placed", "refused", "turned_away", "p99_us"].some(name => orders[name].some(n => n))
+    const charts = [orders.cluster_placed ? PLACED : PLACED_HERE, ...idle ? [] : ANSWERS]
+    show($(".plots"), [...charts.map(chart), axis()])
+    put($(".scope"), idle ? `This gateway received no orders in these ten minutes. ${orders.cluster_placed ? "Refusals" : "Orders, refusals"} and response times at other gateways are not shown: see their metrics.`
+        : "“Here” means this gateway alone.")
     const figures = [...document.querySelectorAll(".chart li")].map(line => [...line.children].map(e => e.textContent).join(" ")).join(", ")
     show($(".moment"), at === null ? [] : [`At ${clock(timeOf(at))}`, make("span", { className: "heard", textContent: `: ${figures}` })])
 }

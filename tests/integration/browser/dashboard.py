@@ -333,6 +333,19 @@ def test_who_led(driver):
         assert text_of(driver, ".moment") == "" and text_of(driver, ".chart") == now
 
 
+def test_gateway_without_buyers(driver):
+    """It shows the orders of the cluster, and no empty charts of its own. Older nodes do not report their orders."""
+    idle = {**HEALTHY["orders"], **{name: [0] * STEPS for name in ("placed", "refused", "turned_away", "p50_us", "p99_us")}}
+    with dashboard(driver, sale("now", "open", 1), cluster={"orders": {**idle, "cluster_placed": [2500] * STEPS}}) as gateway:
+        eventually(driver, lambda: text_of(driver, ".calm") == "500 orders a second.", "the cluster's rate is missing")
+        assert text_of(driver, ".chart li").split() == ["all", "gateways", "500"], text_of(driver, ".chart li")
+        assert len(driver.find_elements(By.CLASS_NAME, "chart")) == 1
+        assert "This gateway received no orders" in text_of(driver, ".scope")
+        gateway.cluster = {"orders": idle}
+        eventually(driver, lambda: "Orders, refusals and" in text_of(driver, ".scope"), "the page does not say what it lacks")
+        assert "this gateway" in text_of(driver, ".chart li")
+
+
 def test_every_change_of_leader(driver):
     """Two changes within 20 s are two lines, also when twelve sales have opened since."""
     orders = {**HEALTHY["orders"], "leader_id": [1] * 56 + [2] * 4 + [3] * 60}

@@ -71,6 +71,10 @@ foreach name, tests : {
     depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
 endforeach
 
+# All data is lost, and an empty cluster begins under the same id. One test: tests/integration/cluster/refounded.py build NAME
+test('refounded', find_program('/usr/bin/python3'), args: [files('refounded.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # Members come and go. One of them: tests/integration/cluster/membership.py BUILD --only rolling [--long]
 foreach name : ['grow', 'replace', 'move', 'mistakes', 'rolling', 'guards', 'drain']
   test('membership-' + name, find_program('/usr/bin/python3'),

@@ -12,6 +12,9 @@ test('preconditions', find_program('python3'), args: [files('preconditions.py'),
 test('reads', find_program('python3'), args: [files('reads.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+test('cluster-orders', find_program('python3'), args: [files('cluster_orders.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 test('refusals', find_program('python3'), args: [files('refusals.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
