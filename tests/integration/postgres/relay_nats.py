@@ -41,10 +41,11 @@ def test_events_are_stored_once(outbox):
         relay = outbox.relay("--timeout", "1s")
         eventually("more are there", lambda: server.count() > 1500)
         server.process.stop(signal.SIGKILL)
+        outbox.emit(100)  # the others may all be stored by now, and a relay without events does not notice the outage
         relay.wait_for("sink=bus is unavailable, events wait")
         server.start()
         outbox.wait_until_noted("bus")
-        check(server.messages(), 3000)
+        check(server.messages(), 3100)
 
 
 def test_a_server_that_hangs(outbox):
