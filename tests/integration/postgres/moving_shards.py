@@ -325,9 +325,9 @@ class MovingShards(unittest.TestCase):
             self.wait_connected(main=True, b=True)
             self.servers["b"].run("crash")
             self.wait_connected(main=True, b=False)
-            before, count = self.rows("main", "SELECT max(sequence) FROM holdfast.watermark"), len(load.placed)
+            before, count = int(self.rows("main", "SELECT max(sequence) FROM holdfast.watermark")[0]), len(load.placed)
             self.cluster.wait("the other server goes on", lambda: self.rows(
-                "main", "SELECT max(sequence) FROM holdfast.watermark") > before, PATIENCE_S)
+                "main", f"SELECT 1 FROM holdfast.watermark WHERE sequence > {before}"), PATIENCE_S)
             self.cluster.wait("orders go on", lambda: len(load.placed) > count, PATIENCE_S)
             placed = set(load.placed.values())
             self.assertEqual(placed - set(self.pages("&sale_id=launch")), set())  # it is complete: all are in memory
