@@ -32,24 +32,19 @@ LOADED = r"install: loaded"
 RESUMED = r"install: goes on where it stopped"
 
 
-class Late:
-    """What a process says from now on."""
-
-    def __init__(self, node):
-        self.lines, self.at = node.process.lines, len(node.process.lines)
-
-    def said(self, pattern):
-        return any(re.search(pattern, line) for line in self.lines[self.at:])
+def has_said(node, pattern):
+    """Since its last start, which gave it a new process and new lines."""
+    return any(re.search(pattern, line) for line in list(node.process.lines))
 
 
-def wait_said(cluster, node, late, patterns, what):
+def wait_said(cluster, node, patterns, what):
     """Until the node said one of them, or it has caught up without; the pattern."""
     begun = time.monotonic()
 
     def said():
         assert node.running(), f"{node.id} ended"
-        found = next((p for p in patterns if late.said(p)), None)
-        if not found and time.monotonic() > begun + 2 and BEGUN not in patterns and not late.said(BEGUN):
+        found = next((p for p in patterns if has_said(node, p)), None)
+        if not found and time.monotonic() > begun + 2 and BEGUN not in patterns and not has_said(node, BEGUN):
             status = node.status()
             found = "ready" if status and status["ready"] else None
         return found
@@ -109,25 +104,24 @@ def behind(cluster, load, rounds):
         _, (node, _) = followers(cluster)
         leave_behind(cluster, load, node)
         node.start()
-        wait_said(cluster, node, Late(node), [BEGUN], "begins to install")
+        wait_said(cluster, node, [BEGUN], "begins to install")
         assert node.stop() == 0, "SIGTERM while it installs"
         node.start()
         room_for_one_state(cluster, node)
-        late = Late(node)
-        wait_said(cluster, node, late, [BEGUN], "begins to install")
+        wait_said(cluster, node, [BEGUN], "begins to install")
         status = cluster.wait("status shows it", lambda: (s := node.status()) and s["installing"] and s)
         assert not status["ready"], status
-        wait_said(cluster, node, late, [LOADED], "has installed")
+        wait_said(cluster, node, [LOADED], "has installed")
         caught_up(cluster, load)
 
 
 def never_absent(cluster, node, patterns):
     """Until one of the patterns is said: a local read of what every other node has is never "not found"."""
     get_sku, status, not_found = 20, 2, 4  # fields of Request and Response, holdfast.Status
-    late, asked, end = Late(node), 0, time.monotonic() + PATIENCE_S
+    asked, end = 0, time.monotonic() + PATIENCE_S
     key = cluster.link_keys.credential("viewer/test")
     port = int(node.address.rpartition(":")[2])
-    while not any(late.said(p) for p in patterns):
+    while not any(has_said(node, p) for p in patterns):
         assert node.running() and time.monotonic() < end, f"{node.id} never said any of {patterns}"
         status_row = node.status() if asked % 16 == 15 else None
         if status_row and status_row["ready"]:
@@ -152,10 +146,9 @@ def emptied(cluster, load, rounds):
         empty(node)
         load.wait_for(20)
         node.start()
-        late = Late(node)
         never_absent(cluster, node, [LOADED])
-        wait_said(cluster, node, late, [LOADED], "has installed")
-        wait_said(cluster, node, late, [r"the log is whole"], "is a member again")
+        wait_said(cluster, node, [LOADED], "has installed")
+        wait_said(cluster, node, [r"the log is whole"], "is a member again")
         caught_up(cluster, load)
         after = {n.id: n.status()["elections"] for n in cluster.nodes if n is not node}
         assert all(after[k] == elections[k] for k in after), f"elections: {elections} then {after}"
@@ -169,11 +162,10 @@ def kill_follower(cluster, load, rounds):
         resumed = False
         for pattern in (BEGUN, CHUNK, CHUNK, VERIFYING, SWITCHED):
             node.start()
-            late = Late(node)
             # What comes first: a step may be missed, an install may be over already.
-            found = wait_said(cluster, node, late, [pattern, LOADED], pattern)
-            resumed = resumed or late.said(RESUMED)
-            done = found == "ready" or late.said(LOADED)
+            found = wait_said(cluster, node, [pattern, LOADED], pattern)
+            resumed = resumed or has_said(node, RESUMED)
+            done = found == "ready" or has_said(node, LOADED)
             node.kill()
             if done:
                 break
@@ -192,8 +184,7 @@ def kill_leader(cluster, load, rounds):
             empty(node)
             load.wait_for(50)
         node.start()
-        late = Late(node)
-        wait_said(cluster, node, late, [CHUNK, LOADED], "pulls")
+        wait_said(cluster, node, [CHUNK, LOADED], "pulls")
         leader.kill()
         if number % 2 == 0:
             load.wait_for(5)  # two that can elect, one of them in the middle of an install
