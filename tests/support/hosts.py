@@ -130,6 +130,7 @@ class Host:
         groups = control_group(pathlib.Path(os.environ[ENTERED]))
         assert groups, "there is no cgroup v2"
         self.group = groups / str(len(Host.made))
+        self.names = [self.name]
         self.init = 0  # the pid of its systemd; 0 while it is off
         self._make_root()
         self._make_fresh()
@@ -143,7 +144,7 @@ class Host:
     @staticmethod
     def _tell_all() -> None:
         """A name belongs to the newest host that has it."""
-        addresses = {host.name: host.address for host in Host.made}
+        addresses = {name: host.address for host in Host.made for name in host.names}
         for host in Host.made:
             host.write("/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{a} {name}\n" for name, a in addresses.items()))
 
@@ -261,6 +262,11 @@ class Host:
         disk.mkdir()
         there.mkdir(parents=True, exist_ok=True)
         mount("--bind", disk, there)
+
+    def add_name(self, name: str) -> None:
+        """One more that resolves to this host."""
+        self.names.append(name)
+        self._tell_all()
 
     def move(self, address: str) -> None:
         """To another address; nobody answers at the old one."""

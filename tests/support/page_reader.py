@@ -3,6 +3,8 @@
 Each block of the page is used in order, where and how the line above it says to a reader:
 
     On host 1:   On each host:   On the database host, in `psql`:     with commands (sh) or statements (sql)
+    On hosts 2 and 3:                                                 with commands
+    … exits with status 1. On host 1:                                 with a command that must end so
     On host 1, `/etc/holdfast/node.ini`:                              with a file's content (ini)
     The last command shows:                                           with what it must have printed (text)
 
@@ -15,13 +17,15 @@ import pathlib
 import re
 import shutil
 import time
+import typing
 
 import hosts
 from built_package import ROOT, Failure
 
 MANUAL_SETUP = ROOT / "docs/operations/manual-setup.md"
-ADDRESSES = ("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.9")  # three nodes and the database
-NAMES = ("one", "two", "three", "db")
+NODES, DATABASE = ("10.0.0.1", "10.0.0.2", "10.0.0.3"), "10.0.0.9"
+NAMES = ("one", "two", "three")
+DOMAIN = "shop.example"  # resolves to host 1
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 
@@ -32,6 +36,14 @@ def blocks(page: str) -> "list[tuple[int, str, str, str]]":
         above = page[:match.start()].rstrip("\n")
         found.append((page.count("\n", 0, match.start()) + 1, above.rsplit("\n", 1)[-1], match[1], match[2]))
     return found
+
+
+def without_section(page: str, heading: str) -> str:
+    """The other lines keep their numbers."""
+    section = re.search(rf"^## {heading}\n.*?(?=^## |\Z)", page, re.MULTILINE | re.DOTALL)
+    if not section:
+        raise Failure(f"the page has no section {heading!r}")
+    return page.replace(section[0], "\n" * section[0].count("\n"))
 
 
 def compare(shown: str, printed: str) -> None:
@@ -46,14 +58,19 @@ def compare(shown: str, printed: str) -> None:
 class Reader:
     """Who follows the page."""
 
-    def __init__(self, folder: pathlib.Path, package: pathlib.Path, addresses: "tuple[str, ...]" = ADDRESSES) -> None:
-        *self.nodes, self.database = [hosts.Host(folder / address, address, name)
-                                      for address, name in zip(addresses, NAMES)]
+    def __init__(self, folder: pathlib.Path, package: pathlib.Path, nodes: "tuple[str, ...]" = NODES,
+                 database: str = DATABASE) -> None:
+        """Boots a host at each address. The nodes have the package in /root; the database, if any, a running PostgreSQL."""
+        self.folder, self.package = folder, package
+        self.nodes = [hosts.Host(folder / address, address, name) for address, name in zip(nodes, NAMES)]
+        self.database = hosts.Host(folder / database, database, "db") if database else None
+        self.nodes[0].add_name(DOMAIN)
         self.printed = ""
         self.audit = ""  # what the last block that ends with an audit printed
         for host in self.nodes:
             shutil.copy(package, host.root / "root")
-        self.start_postgres()
+        if self.database:
+            self.start_postgres()
 
     def start_postgres(self) -> None:
         binaries = sorted(glob.glob("/usr/lib/postgresql/*/bin"))[-1]
@@ -64,29 +81,45 @@ class Reader:
             {binaries}/pg_ctl -D /srv/pg/data -w -l /srv/pg/log -o '-c listen_addresses=* -c fsync=off' start >/dev/null
             """, "postgres")
 
-    def do(self, where: "list[hosts.Host]", script: str, user: str = "root") -> None:
+    def do(self, where: "list[hosts.Host]", script: str, user: str = "root", status: int = 0) -> None:
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for host, done in zip(where, pool.map(lambda h: h.run(script, user=user), where)):
                 self.printed = done.stdout
-                if done.returncode != 0:
+                if done.returncode != status:
                     raise Failure(f"exit status {done.returncode} on {host.address} of\n{script}\n{done.stdout}")
+
+    def output(self, script: str) -> str:
+        """What the script prints on host 1."""
+        self.do(self.nodes[:1], script)
+        return self.printed
+
+    def wait_for(self, command: str, where: "list[hosts.Host] | None" = None) -> None:
+        """Until it succeeds, by default on host 1."""
+        self.do(where or self.nodes[:1], f"until {command}; do test $SECONDS -lt {hosts.PATIENCE_S}; sleep 0.2; done")
 
     def where(self, above: str) -> "list[hosts.Host]":
         if re.search(r"\bOn each host\b.*:$", above):
             return self.nodes
         if re.search(r"\bon the database host\b.*:$", above, re.IGNORECASE):
             return [self.database]
-        named = re.search(r"\bon host (\d)\b.*:$", above, re.IGNORECASE)
+        named = re.search(r".*\bon hosts? (\d(?: and \d)?)\b.*:$", above, re.IGNORECASE)
         if not named:
             raise Failure(f"a reader is not told where to do this: {above!r}")
-        return [self.nodes[int(named[1]) - 1]]
+        return [self.nodes[int(number) - 1] for number in named[1].split(" and ")]
+
+    def count_commands(self, page: pathlib.Path, heading: str) -> int:
+        """The shell commands of a section, once for each host that runs them."""
+        text = page.read_text(encoding="utf-8")
+        return sum(len(self.where(above)) * len(re.split(r"\n|;|&&|\|", content.replace("\\\n", "").strip()))
+                   for _, above, language, content in set(blocks(text)) - set(blocks(without_section(text, heading)))
+                   if language == "sh")
 
     def follow(self, above: str, language: str, content: str) -> None:
         file = re.search(r".*`(/[^`]+)`.*:$", above)  # the last path in the line
         if language == "text" and "shows:" in above:
             compare(content, self.last_output(content))
         elif language == "sh":
-            self.do(self.where(above), content)
+            self.do(self.where(above), content, status=1 if "exits with status 1. On " in above else 0)
             if content.endswith("holdfastctl audit\n"):
                 self.audit = self.printed
         elif language == "sql":
@@ -100,14 +133,23 @@ class Reader:
         else:
             raise Failure(f"a reader does not know what to do with this ({language or 'no language'}): {above!r}")
 
-    def follow_page(self, page: pathlib.Path) -> None:
-        for number, above, language, content in blocks(page.read_text(encoding="utf-8")):
+    def follow_page(self, page: pathlib.Path, skipped: "tuple[str, ...]" = (),
+                    after_each: typing.Callable[[], None] = lambda: None) -> None:
+        """skipped: what does not apply to this reader: `## Heading`, or the first words of the line above a block."""
+        self.audit = ""
+        text = page.read_text(encoding="utf-8")
+        for heading in [words.removeprefix("## ") for words in skipped if words.startswith("## ")]:
+            text = without_section(text, heading)
+        for number, above, language, content in blocks(text):
+            if above.startswith(skipped):
+                continue
             begun = time.monotonic()
             try:
                 self.follow(above, language, content)
             except Failure as e:
                 raise Failure(f"{page}:{number}: {e}") from None
             print(f"{page.name}:{number}: {above[-60:]} {time.monotonic() - begun:.1f} s", flush=True)
+            after_each()
         if "audit: all green" not in self.audit:
             raise Failure(f"{page} does not lead to a green audit:\n{self.audit}")
 

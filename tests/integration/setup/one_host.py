@@ -1,0 +1,34 @@
+#!/usr/bin/env python3
+"""One host with its own PostgreSQL, by the two commands of docs/operations/deploy.md: one_host.py BUILD|PACKAGE.deb
+
+The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then the host is destroyed, and the
+backup is restored as all-hosts-lost.md says. Exit status 77: this machine cannot run the test.
+"""
+import sys
+
+import harness  # noqa: F401
+from built_package import ROOT, run_with_package
+from installation import disaster, upkeep
+from installation.shop import Shop, expect
+from page_reader import NODES, Reader
+
+PAGE = ROOT / "docs/operations/deploy.md"
+
+
+def test(folder, package):
+    reader = Reader(folder, package, NODES[:1], database="")
+    commands = reader.count_commands(PAGE, "One host")
+    expect(commands == 2, f"the page needs {commands} commands")
+    reader.follow_page(PAGE, skipped=("## Three hosts",))
+    shop = Shop.after_setup(reader)
+    upkeep.withstand(reader, shop)
+    restored = disaster.lose_all_hosts(reader, shop, skipped=(
+        disaster.HAS_ADDRESSES, disaster.HAS_DATABASE_HOST, disaster.HAS_SEVERAL_HOSTS))
+    upkeep.check_secrets(restored)
+    upkeep.check_repeated(restored)
+    upkeep.reboot(restored, orderly=True)
+    upkeep.check_running(restored, shop, "restored")
+
+
+if __name__ == "__main__":
+    sys.exit(run_with_package(test))

@@ -1,0 +1,33 @@
+#!/usr/bin/env python3
+"""Three hosts, by at most eight commands of docs/operations/deploy.md: three_hosts.py BUILD|PACKAGE.deb
+
+The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then all hosts are destroyed, and the
+backup is restored as all-hosts-lost.md says. Exit status 77: this machine cannot run the test.
+"""
+import sys
+
+import harness  # noqa: F401
+from built_package import ROOT, run_with_package
+from installation import disaster, upkeep
+from installation.shop import Shop, expect
+from page_reader import Reader
+
+PAGE = ROOT / "docs/operations/deploy.md"
+
+
+def test(folder, package):
+    reader = Reader(folder, package)
+    commands = reader.count_commands(PAGE, "Three hosts")
+    expect(0 < commands <= 8, f"the page needs {commands} commands")
+    reader.follow_page(PAGE, skipped=("## One host",))
+    shop = Shop.after_setup(reader)
+    upkeep.withstand(reader, shop)
+    restored = disaster.lose_all_hosts(reader, shop, skipped=(disaster.HAS_ADDRESSES,))
+    upkeep.check_secrets(restored)
+    upkeep.check_repeated(restored)
+    upkeep.reboot(restored, orderly=True)
+    upkeep.check_running(restored, shop, "restored")
+
+
+if __name__ == "__main__":
+    sys.exit(run_with_package(test))

@@ -1,0 +1,110 @@
+"""Destroys an installation with its database, and carries out docs/operations/all-hosts-lost.md on new hosts.
+
+The new hosts have other addresses, and get only what the page lists under "What you need".
+"""
+import json
+import shutil
+
+from built_package import ROOT
+from installation.shop import SALE, expect, query
+from page_reader import Reader
+
+PAGE = ROOT / "docs/operations/all-hosts-lost.md"
+NEW_NODES, NEW_DATABASE = ("10.0.0.11", "10.0.0.12", "10.0.0.13"), "10.0.0.19"
+BACKUP = "var/lib/holdfast-backup"
+# The conditions of the page's steps.
+HAS_ADDRESSES, MADE_BY_SETUP = "If the configuration has IP addresses", "If `setup` made"
+HAS_DATABASE_HOST, HAS_SEVERAL_HOSTS = "If PostgreSQL had a host of its own", "If there are several hosts"
+
+
+def ctl(reader, words):
+    return json.loads(reader.output(f"holdfastctl {words} -o json 2>/dev/null"))
+
+
+def take_next_dump(reader):
+    """Makes the backup's files two hours old, so that the hourly snapshot and dump are due."""
+    reader.output(f"""
+        systemctl stop holdfast-backup
+        find /{BACKUP} -type f -exec touch -d '2 hours ago' {{}} +
+        systemctl start holdfast-backup""")
+    reader.wait_for(f"find /{BACKUP} -name '*.dump' -mmin -60 | grep .")
+
+
+def read_state(reader):
+    """The orders and the stock in the cluster, and the orders in PostgreSQL, which the audit waits for."""
+    return reader.output(f"""
+        holdfastctl audit > /dev/null
+        holdfastctl order list --sale {SALE} --all -o json
+        holdfastctl sku list -o plain""") + query(reader, "SELECT id, status FROM holdfast.orders ORDER BY id")
+
+
+def wait_for_backup(reader, directory):
+    """Until it has everything that the cluster has acknowledged."""
+    committed = max(node["commit_index"] for node in ctl(reader, "endpoint status"))
+    reader.wait_for(f"holdfastctl backup restore {directory} /tmp/probe --no-postgres --index {committed}")
+
+
+def keep_copies(reader, safe):
+    """Copies the backup while its service runs."""
+    wait_for_backup(reader, f"/{BACKUP}")
+    shutil.copytree(reader.nodes[0].root / BACKUP, safe / "backup", ignore=shutil.ignore_patterns("*.part"))
+    shutil.copy(reader.nodes[0].root / "root/passphrase", safe)
+    for n, host in enumerate(reader.nodes, 1):
+        shutil.copy(host.root / f"root/host-{n}.config", safe)
+
+
+def bring_copies(reader, safe):
+    shutil.copytree(safe / "backup", reader.nodes[0].root / BACKUP)
+    for n, host in enumerate(reader.nodes, 1):
+        shutil.copy(safe / "passphrase", host.root / "root")
+        shutil.copy(safe / f"host-{n}.config", host.root / "root")
+
+
+def export_configuration(reader):
+    for n, host in enumerate(reader.nodes, 1):
+        host.write("/root/passphrase", "a passphrase of the test\n", 0o600)
+        reader.do([host], f"holdfastctl config export host-{n}.config --passphrase-file passphrase")
+
+
+def check_new_backup(reader):
+    """The directory holds both clusters, and a second restore would choose the new one."""
+    cluster = reader.output("cat cluster-id").strip()
+    reader.wait_for(f"ls /{BACKUP}/{cluster}/*.dump")
+    reader.wait_for("holdfastctl status | grep -E '^BACKUP +ok'")
+    restored = ctl(reader, f"backup restore /{BACKUP} /tmp/probe --no-postgres")
+    expect(restored["cluster_id"] == cluster, f"the newest backup is not that of {cluster}: {restored}")
+    reader.output(f"systemctl stop holdfast-backup; holdfastctl backup verify /{BACKUP}; systemctl start holdfast-backup")
+
+
+def lose_all_hosts(old, shop, skipped):
+    """skipped: the conditions that do not hold for this installation. Returns the reader of the new hosts."""
+    export_configuration(old)
+    in_dump = shop.sell(old, "early")
+    take_next_dump(old)
+    in_log = shop.sell(old, "late")
+    before = read_state(old)
+    expect(all(order in before for order in shop.orders.values()), f"orders are missing:\n{before}")
+    keep_copies(old, old.folder / "safe")
+    shop.order(old.nodes[0], "after-the-copy")
+    lost = shop.orders.pop("after-the-copy")
+    for host in filter(None, (*old.nodes, old.database)):
+        host.destroy()
+
+    new = Reader(old.folder, old.package, NEW_NODES[:len(old.nodes)], NEW_DATABASE if old.database else "")
+    bring_copies(new, old.folder / "safe")
+    new.follow_page(PAGE, skipped)
+    expect("accepts orders again" in new.audit, f"the hold ended before the page's last step:\n{new.audit}")
+    after = read_state(new)
+    expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
+    shop.wait_until_ready(new.nodes)
+    for user, order in (in_dump | in_log).items():
+        expect(shop.order(new.nodes[-1], user) == order, f"a retry by {user} placed a second order")
+    expect(lost not in shop.sell(new, "new").values(), "the id of a lost order was used again")
+    new.output(f"holdfastctl order pay {in_log['late-0']}")
+    shop.wait_for_event("order.paid", in_log["late-0"])
+    shop.wait_for_event("order.paid", in_log["late-1"], times=2)
+    expect(all(len(set(ids)) == 1 for ids in shop.events.values()), f"an event came with two IDs: {shop.events}")
+    check_new_backup(new)
+    new.wait_for("holdfastctl status")
+    shop.check_orders(new)
+    return new
