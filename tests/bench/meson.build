@@ -22,5 +22,8 @@ foreach part : ['page', 'path', 'peers', 'orders', 'everything', 'crowd', 'datab
   test('bench-' + part, find_program('python3'), args: [files('short_runs.py'), meson.project_build_root(), part],
     depends: benchmarked, suite: 'bench', timeout: 300)
 endforeach
+# A whole shop in a memory control group of 2 GB. It needs root.
+test('bench-small-host', find_program('python3'), args: [files('small_host.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'bench', timeout: 600)
 # The chart and the tables of the whole path show the committed results.
 test('bench-figures', find_program('python3'), args: [files('path_report.py'), '--check'], suite: 'tidy')

@@ -19,6 +19,7 @@ PAGE = TOP / "docs/reference/benchmarks.md"
 MEASURE, CROWD = "tests/bench/measure.py --build BUILD --short ", "tests/bench/crowd.py --build BUILD --short "
 PATH = "tests/bench/whole_path.py --build BUILD --short "
 OF_OTHER_TESTS = {"tests/bench/path_report.py results.json": "bench-figures",
+                  "tests/bench/small_host.py build": "bench-small-host",
                   "tests/integration/cluster/membership.py build --long --only rolling": "membership-rolling",
                   "tests/integration/cluster/resets.py build": "resets",
                   "holdfast-bench rush --state .demo/demo.json --people 1000000 --units 10000 --within 10s --kill-leader": "rush",

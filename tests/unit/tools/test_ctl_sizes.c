@@ -91,11 +91,11 @@ static void test_2_gb_hold_10000_units_for_100000_buyers(void **state)
     struct sizes s = chosen(1900 * MIB, 10 * GIB, 1);
     struct command_limits l = node_of(&s).limits;
     assert_true(l.users_max >= 100000 && l.eligibilities_max >= 100000);
-    assert_true(l.idempotency_max >= 2 * 100000);
+    assert_true(l.idempotency_max >= 4 * 100000);
     assert_true(l.orders_max >= 2 * 10000);
     assert_true(l.events_max >= 3 * 10000);
     assert_string_equal(
-        s.summary, "room for 50,000 orders and 200,000 users in memory, and 4,096 connections");
+        s.summary, "room for 50,000 orders and 150,000 users in memory, and 4,096 connections");
 }
 
 static uint64_t number_before(const char *text, const char *words)

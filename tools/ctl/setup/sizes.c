@@ -44,19 +44,20 @@ struct size {
     struct gateway_size gateway;
 };
 
-/* events-max cannot be raised later, so it gets a larger share than the other limits. */
+/* events-max cannot be raised later, so it gets a large share. In a sale, each buyer can leave several refusals under
+ * idempotency keys. */
 /* clang-format off */
 #define LIMITS(skus, sales, users, orders, idempotency, leases, events) \
     {.skus_max = (skus), .sales_max = (sales), .users_max = (users), .eligibilities_max = (users), \
      .orders_max = (orders), .idempotency_max = (idempotency), .leases_max = (leases), .events_max = (events)}
 static const struct size ladder[] = {
     /*            SKUs  sales    users   orders  idempot.  leases   events   log and disk                      gateway */
-    { 1, LIMITS(  5000,   200,   20000,   10000,    40000,   1000,   25000),  8,   8,  5000,  512,  32,  256, {1,   1024,   512,  16}},
-    { 2, LIMITS( 20000,  1000,  200000,   50000,   300000,  10000,  100000), 16,  16, 10000,  512,  32,  512, {1,   4096,  2048,  32}},
-    { 4, LIMITS( 50000,  2000,  400000,  200000,   800000,  20000,  300000), 32,  32, 20000, 1024,  64, 1024, {2,  12288,  4096,  64}},
-    { 8, LIMITS(100000,  5000, 1000000,  500000,  2000000,  50000,  600000), 64,  64, 50000, 2048, 128, 1024, {4,  16384, 16384, 128}},
-    {16, LIMITS(100000, 10000, 2000000, 1000000,  4000000, 100000, 1500000), 64, 128, 50000, 4096, 256, 1024, {8,  32768, 16384, 256}},
-    {32, LIMITS(100000, 10000, 4000000, 2500000,  8000000, 100000, 3000000), 64, 256, 50000, 8192, 512, 1024, {16, 65536, 32768, 512}},
+    { 1, LIMITS(  5000,   200,   15000,   10000,    60000,   1000,   25000),  8,   8,  5000,  512,  32,  256, {1,   1024,   512,  16}},
+    { 2, LIMITS( 20000,  1000,  150000,   50000,   500000,  10000,  100000), 16,  16, 10000,  512,  32,  512, {1,   4096,  2048,  32}},
+    { 4, LIMITS( 50000,  2000,  300000,  200000,  1200000,  20000,  300000), 32,  32, 20000, 1024,  64, 1024, {2,  12288,  4096,  64}},
+    { 8, LIMITS(100000,  5000,  750000,  500000,  3000000,  50000,  600000), 64,  64, 50000, 2048, 128, 1024, {4,  16384, 16384, 128}},
+    {16, LIMITS(100000, 10000, 1500000, 1000000,  6000000, 100000, 1500000), 64, 128, 50000, 4096, 256, 1024, {8,  32768, 16384, 256}},
+    {32, LIMITS(100000, 10000, 3000000, 2500000, 12000000, 100000, 3000000), 64, 256, 50000, 8192, 512, 1024, {16, 65536, 32768, 512}},
 };
 /* clang-format on */
 
