@@ -7,3 +7,10 @@ foreach name, programs : {
   test('https-' + name, needs, args: [programs, '--', '/usr/bin/python3', files(name + '.py'), meson.project_build_root()],
     suite: 'https', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
+
+if not sanitized
+  test('https-setup-certbot', needs,
+    args: [['certbot', 'pebble'], '--', '/usr/bin/python3', files('setup_certbot.py'), meson.project_build_root()],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
+    suite: 'https', timeout: 1200)
+endif

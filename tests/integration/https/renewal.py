@@ -14,13 +14,11 @@ import sys
 import harness
 import hosts
 import programs
-from certificates import Authority
 from cluster import Cluster, Load
+from pebble import start_pebble
 from processes import wait_until
 
 PAGE = harness.ROOT / "docs/operations/https.md"
-PEBBLE = {"pebble": {"listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000", "httpPort": 80,
-                     "tlsPort": 443, "certificate": "/root/pebble.pem", "privateKey": "/root/pebble.key"}}
 
 
 def run(host, script):
@@ -33,20 +31,6 @@ def join_network(host):
     """The nodes and the buyers use the host's loopback device."""
     with open(f"/proc/{host.keeper.pid}/ns/net", "rb") as namespace:
         assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
-
-
-def start_pebble(host):
-    """It takes the place of Let's Encrypt. The root of the certificates that it issues is written to /root/root.pem."""
-    authority = Authority(host.root / "root/authority")
-    authority.issue(str(host.root / "root/pebble.pem"), str(host.root / "root/pebble.key"))
-    host.write("/root/pebble.json", json.dumps(PEBBLE))
-    host.write("/etc/hosts", "127.0.0.1 localhost shop.example\n")
-    run(host, """
-        cp authority/authority.pem /etc/ssl/certs/ca-certificates.crt
-        rm -rf /etc/letsencrypt/{accounts,archive,live,renewal,renewal-hooks}
-        echo 'server = https://localhost:14000/dir' > /etc/letsencrypt/cli.ini
-        PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0 pebble -config pebble.json > pebble.log 2>&1 &
-        curl -sSf --retry 60 --retry-delay 1 --retry-connrefused -o root.pem https://localhost:15000/roots/0""")
 
 
 def install_gateway(host, build, cluster, listen):

@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""`holdfastctl setup` with wrong answers, and killed in each of its steps: mishaps.py BUILD|PACKAGE.deb
+
+Exit status 77: this machine cannot run the test.
+"""
+import json
+import random
+import re
+import shutil
+import subprocess
+import sys
+import time
+
+import harness  # noqa: F401
+import hosts
+from built_package import run_with_package
+
+SEED = 38
+SETUP = "holdfastctl setup --yes"
+# Everything that setup can change, apart from PostgreSQL.
+SURVEY = """find /etc/holdfast /etc/systemd/system /var/lib/holdfast* /mnt -xdev -printf '%p %s %u %m\\n' 2>/dev/null || true
+            systemctl list-units --no-legend 'holdfast*'"""
+PSQL = "runuser -u postgres -- psql -XAt"
+# The metapackage alone, from a repository on the host: the server's programs are those of the machine below.
+REPOSITORY = """
+    mkdir -p /srv/repository package/DEBIAN
+    printf 'Package: postgresql\\nVersion: 1\\nArchitecture: all\\nDescription: metapackage\\n' > package/DEBIAN/control
+    dpkg-deb --build package /srv/repository
+    (cd /srv/repository && dpkg-scanpackages . > Packages)
+    echo 'deb [trusted=yes] file:/srv/repository ./' > /etc/apt/sources.list"""
+
+
+class Administrator:
+    def __init__(self, folder, package, number):
+        self.host = hosts.Host(folder / f"host{number}", f"10.0.0.{number}")
+        shutil.copy(package, self.host.root / "root")
+        self.run("apt install ./holdfast_*.deb; rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*")
+
+    def run(self, script):
+        done = self.host.run(f"cd /root\n{script}")
+        assert done.returncode == 0, f"{script}\n{done.stdout}"
+        return done.stdout
+
+    def is_refused(self, flags, *messages):
+        before = self.run(SURVEY)
+        done = self.host.run(f"{SETUP} {flags}")
+        assert done.returncode in (1, 2) and "\ntry: " in done.stdout, done.stdout
+        assert all(re.search(message, done.stdout) for message in messages), done.stdout
+        assert self.run(SURVEY) == before, done.stdout
+        print(f"refused: {messages[0]}", flush=True)
+
+    def hold_port(self, port):
+        self.run(f"""systemd-run --unit=other-{port} python3 -m http.server --directory /srv {port}
+                     curl -sSf --retry 60 --retry-delay 1 --retry-connrefused -o /dev/null http://127.0.0.1:{port}/""")
+
+    def check_selling(self, port):
+        self.run(f"""
+            holdfastctl sku put a; holdfastctl sku adjust a +1
+            holdfastctl sale put s --currency EUR --offer a=100 --opens now --closes +1h
+            curl -sS --fail-with-body --cacert /etc/holdfast/self-signed.crt https://{self.host.name}:{port}/v1/orders \\
+                -H "Authorization: Bearer $(cat /etc/holdfast/shop.key)" -H 'Idempotency-Key: k' \\
+                -H 'Content-Type: application/json' -d '{{"sale_id":"s","user_id":"u","lines":[{{"sku":"a","quantity":1}}]}}'
+            holdfastctl audit --wait 120s""")
+        assert json.loads(self.run("holdfastctl cluster format -o json 2>/dev/null"))["format"] >= 4
+
+
+def give_wrong_answers(admin):
+    admin.is_refused("--postgres postgresql://shop@localhost:1/shop", "cannot connect to PostgreSQL", "pg_hba.conf")
+    admin.is_refused("--hosts nowhere", "does not resolve", "/etc/hosts")
+    admin.is_refused("--hosts 10.0.0.77", "is not this host")
+    admin.run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other.example -keyout other.key -out other.crt")
+    admin.is_refused("--certificate other.crt", "no complete private key", "--certificate CHAIN,KEY")
+    admin.is_refused("--certificate other.crt,other.key", "is for other.example", "--domain")
+    admin.is_refused("--backup-dir /root/backup", "cannot reach /root/backup")
+    admin.is_refused("--backup-dir /var/log", "holds other files", "--backup-dir /var/log/holdfast")
+
+    for path, message in (("/var/lib/holdfast", "too small"), ("/mnt/backup", "too full"), ("/etc/holdfast", "too full")):
+        admin.run(f"mkdir -p {path}; mount -t tmpfs -o size=512k tmpfs {path}")
+        admin.is_refused("--backup-dir /mnt/backup", message)
+        admin.run(f"umount {path}")
+
+    # Another web server and another application. All three problems are named at once.
+    for port in 80, 443, 8081:
+        admin.hold_port(port)
+    admin.is_refused("", r"port 443, for HTTPS, is in use by python3 \(process", "port 80, ", "--domain NAME:8443",
+                     "--listen-admin")
+    return f"--domain {admin.host.name}:8443 --listen-admin 127.0.0.1:8181 --backup-dir /mnt/backup/holdfast"
+
+
+def share_postgres(admin, flags):
+    """PostgreSQL cannot be installed at first. Then it has other people's databases, which stay as they are."""
+    admin.run("dpkg --remove --force-depends postgresql")
+    admin.is_refused(flags, "the package postgresql could not be installed")
+    admin.run(f"""{REPOSITORY}
+        pg_createcluster --start "$(ls /usr/lib/postgresql | tail -1)" main
+        cd /; {PSQL} -c 'CREATE DATABASE holdfast' -c 'CREATE DATABASE blog' -c 'CREATE ROLE root LOGIN' \\
+            -c 'CREATE DATABASE mine OWNER root'""")
+    admin.is_refused(flags, "which this setup did not create", "DROP DATABASE")
+    admin.is_refused(f"{flags} --postgres 'user=root dbname=mine'", "root can connect to PostgreSQL, but the user holdfast")
+    admin.run(f"cd /; {PSQL} -c 'ALTER DATABASE holdfast RENAME TO earlier'; systemctl stop 'postgresql@*'")
+
+    settings = "sha256sum /etc/postgresql/*/main/*.conf"
+    before = admin.run(settings)
+    printed = admin.run(f"{SETUP} {flags}")
+    assert "install Debian's package postgresql" in printed, printed
+    assert admin.run(settings) == before
+    assert admin.run(f"cd /; {PSQL} -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'").split() == [
+        "blog", "earlier", "holdfast", "mine", "postgres"]
+    admin.check_selling(8443)
+    admin.run("holdfastctl backup verify /mnt/backup/holdfast; curl -sSf -o /dev/null http://127.0.0.1:8181/dashboard")
+
+
+def read_files(admin):
+    return {path.name: path.read_bytes() for path in (admin.host.root / "etc/holdfast").glob("[!.]*") if path.name != "setup.json"}
+
+
+def kill_in_step(admin, action, delay_s):
+    """Returns False if an earlier run had already got past that step."""
+    with subprocess.Popen(admin.host.command(f"echo $$; exec {SETUP}"), env=hosts.ENVIRONMENT, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as setup:
+        # The killer waits on the host, because it takes longer to start than some steps take.
+        with subprocess.Popen(admin.host.command("echo ready; read -r pid; kill -KILL $pid"), env=hosts.ENVIRONMENT,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as killer:
+            printed = pid = setup.stdout.readline()
+            for line in setup.stdout:
+                printed += line
+                if re.match(r"\[\d+/\d+\] ", line) and action in line:
+                    time.sleep(delay_s)
+                    killer.communicate(pid)
+                    return True
+    assert setup.returncode == 0, printed
+    return False
+
+
+def kill_in_every_step(admin):
+    actions = [step["action"] for step in json.loads(admin.run("holdfastctl setup --dry-run -o json 2>/dev/null"))]
+    assert len(actions) == 8, actions
+    chance, files = random.Random(SEED), {}
+    for action in actions:
+        killed = kill_in_step(admin, action.split(",")[0], chance.uniform(0, 0.005))
+        print(f"{'killed in' if killed else 'already done'}: {action}", flush=True)
+        if action.startswith("create node"):
+            admin.host.reboot(orderly=False)
+        now = read_files(admin)
+        assert files.items() <= now.items(), f"a file changed after: {action}"
+        files = now
+    admin.run(SETUP)
+    assert read_files(admin) == files and not list((admin.host.root / "etc/holdfast").glob(".*"))
+    admin.check_selling(443)
+    assert admin.host.journal("--unit=holdfastd").count("a new cluster begins with") == 1
+
+
+def test(folder, package):
+    admin = Administrator(folder, package, 1)
+    share_postgres(admin, give_wrong_answers(admin))
+    admin.host.power_off()
+    kill_in_every_step(Administrator(folder, package, 2))
+
+
+if __name__ == "__main__":
+    sys.exit(run_with_package(test))
