@@ -18,6 +18,7 @@ fuzz_targets = [
   ['copy', [storage_dep, libjansson], '2500', '1024', ['events.c']],
   ['frame', [proto], '400000', '4096', []],
   ['handshake', [net, libsodium], '400000', '512', []],
+  ['host_files', [ctl_dep], '20000', '512', []],
   ['http', [gateway_dep, server_dep, engine_test_dep], '8000', '4096', http_world],
   ['ids', [net], '1000000', '96', []],
   ['json', [gateway_dep, server_dep, engine_test_dep], '3000', '2048', http_world],

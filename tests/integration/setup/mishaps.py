@@ -111,7 +111,8 @@ def share_postgres(admin, flags):
 
 
 def read_files(admin):
-    return {path.name: path.read_bytes() for path in (admin.host.root / "etc/holdfast").glob("[!.]*") if path.name != "setup.json"}
+    paths = (admin.host.root / "etc/holdfast").glob("[!.]*")
+    return {path.name: path.read_bytes() for path in paths if path.name != "setup.json"}
 
 
 def kill_in_step(admin, action, delay_s):
