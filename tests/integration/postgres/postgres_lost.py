@@ -49,6 +49,7 @@ def test_standby_lacks_the_newest_orders():
                 eventually("it is cut off", lambda: first.sql("SELECT count(*) FROM pg_stat_replication") == "0")
                 lost = [place(cluster, f"lost-{i}") for i in range(30)]
                 pay(cluster, lost[0])
+                cluster.wait("the only event that comes by itself", lambda: "stock.available" in outbox(first, both))
                 wait_persisted(cluster)
                 before = outbox(first, both)
                 events = len(before.splitlines()) - len(outbox(second, alone).splitlines())
@@ -60,7 +61,7 @@ def test_standby_lacks_the_newest_orders():
                 wait_persisted(cluster)
                 assert second.sql("SELECT count(*) FROM holdfast.orders", alone) == "32"
                 assert outbox(second, alone).startswith(before), "another event than before"
-                assert persister(cluster)["events_rewritten"] == events
+                assert (counted := persister(cluster)["events_rewritten"]) == events, (counted, events)
                 assert f"{events} events that PostgreSQL had lost" in cluster.ctl("persist", "status").stderr
                 said = cluster.ctl("status").stderr
                 assert f"had lost {events} events" in said, said
