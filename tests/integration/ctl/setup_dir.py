@@ -191,6 +191,8 @@ class Bundles(Case):
                         text.replace("10.0.0.1:8443", "a\\nlisten = :1")):
             done = self.refuses("holdfastctl: ", "--dir", "d", "-", "--yes", stdin=damaged)
             self.assertNotIn(root_key[:12], done.stderr)
+        self.refuses("is damaged", "--dir", "d", "-", "--yes", stdin=json.dumps({**self.bundle(2), "cluster_id": "1"}))
+        self.refuses("too small", "--dir", "d", "-", "--yes", stdin=json.dumps({**self.bundle(2), "memory_bytes": 1}))
         self.refuses("without --domain", "--dir", "d", "host-2.bundle", "--domain", "other.example", "--yes")
 
         self.finish("--dir", "d", "-", "--yes", stdin=text)

@@ -67,7 +67,7 @@ static uint64_t gateway_memory(const char *lines)
 static struct sizes chosen(uint64_t memory, uint64_t disk, unsigned cpus)
 {
     struct sizes s;
-    assert_true(sizes_choose(&(struct machine){memory, disk, cpus, true}, &s));
+    assert_true(sizes_choose(&(struct machine){memory, disk, cpus}, &s));
     return s;
 }
 
@@ -112,16 +112,16 @@ static void test_a_refusal_names_what_is_enough(void **state)
 {
     (void)state;
     struct sizes s;
-    assert_false(sizes_choose(&(struct machine){512 * MIB, 100 * MIB, 1, false}, &s));
+    assert_false(sizes_choose(&(struct machine){512 * MIB, 100 * MIB, 1}, &s));
     assert_non_null(strstr(s.summary, "there are 512 MiB"));
     assert_non_null(strstr(s.summary, "there are 100 MiB"));
     assert_string_equal(s.node, "");
     uint64_t memory = number_before(s.summary, " MiB of memory") * MIB;
     uint64_t disk = number_before(s.summary, " MiB of free disk") * MIB;
     (void)chosen(memory, disk, 1);
-    assert_false(sizes_choose(&(struct machine){memory - MIB, disk, 1, false}, &s));
+    assert_false(sizes_choose(&(struct machine){memory - MIB, disk, 1}, &s));
     assert_null(strstr(s.summary, "disk"));
-    assert_false(sizes_choose(&(struct machine){memory, disk - MIB, 1, false}, &s));
+    assert_false(sizes_choose(&(struct machine){memory, disk - MIB, 1}, &s));
     assert_null(strstr(s.summary, "memory"));
 }
 
@@ -169,7 +169,7 @@ static void test_random_machines(void **state)
     struct prng prng = prng_init(38);
     unsigned accepted = 0;
     for (int round = 0; round < 3000; round++) {
-        struct machine m = {.has_local_postgres = true};
+        struct machine m = {0};
         m.memory_bytes = random_size(&prng);
         m.disk_bytes = random_size(&prng);
         m.cpus = 1 + (unsigned)prng_below(&prng, 200);
@@ -182,7 +182,14 @@ static void test_random_machines(void **state)
         accepted++;
         expect_fits(&m, &s);
 
-        struct machine twin = {m.memory_bytes, m.disk_bytes, 1, false};
+        struct machine least = sizes_needed(&m);
+        least.cpus = m.cpus;
+        assert_true(least.memory_bytes <= m.memory_bytes && least.disk_bytes <= m.disk_bytes);
+        assert_true(sizes_choose(&least, &other));
+        assert_string_equal(other.node, s.node);
+        assert_string_equal(other.gateway, s.gateway);
+
+        struct machine twin = {m.memory_bytes, m.disk_bytes, 1};
         assert_true(sizes_choose(&twin, &other));
         expect_fits(&twin, &other);
         assert_string_equal(s.node, other.node);
@@ -217,7 +224,7 @@ static void write_row(unsigned gb, char *row, size_t size)
     struct sizes s = chosen(gb * GIB, PLENTY, 64), less;
     struct command_limits l = node_of(&s).limits;
     unsigned disk_gib = 1;
-    while (!sizes_choose(&(struct machine){gb * GIB, disk_gib * GIB, 64, true}, &less) ||
+    while (!sizes_choose(&(struct machine){gb * GIB, disk_gib * GIB, 64}, &less) ||
            strcmp(less.node, s.node) != 0) {
         disk_gib++;
     }

@@ -1,6 +1,7 @@
 /* What can be wrong with a host, found before anything is changed. Every problem is reported, not just the first. */
 #include <dirent.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -298,30 +299,31 @@ static bool check_cluster_answers(const struct setup *s)
 
 /* ---- the machine ---- */
 
-static bool check_size(const struct machine *m, struct sizes *sizes)
+static bool check_size(const struct machine *m)
 {
-    if (!sizes_choose(m, sizes)) {
-        ctl_say("this host is too small: %s", sizes->summary);
+    struct sizes sizes;
+    if (!sizes_choose(m, &sizes)) {
+        ctl_say("this host is too small: %s", sizes.summary);
         ctl_hint("more memory or free disk space: see docs/operations/sizing.md");
         return false;
     }
     return true;
 }
 
-/* All nodes have the limits of the machine that wrote the bundles, whose memory another host must nearly reach. */
+/* All nodes have the limits of the machine that wrote the bundles. */
 static bool check_machine(const struct setup *s)
 {
-    struct machine own = s->machine;
-    struct sizes sizes;
-    machine_measure(s->data_dir, &own);
-    if (!check_size(&own, &sizes)) {
+    if (!check_size(&s->machine)) {
         return false;
     }
-    if (own.memory_bytes < s->machine.memory_bytes / 10 * 9) {
-        ctl_say(
-            "the cluster's limits were chosen for %llu MiB of memory, but this host has %llu MiB",
-            (unsigned long long)(s->machine.memory_bytes / MIB),
-            (unsigned long long)(own.memory_bytes / MIB));
+    struct machine own, needed = sizes_needed(&s->machine);
+    machine_measure(s->data_dir, &own);
+    if (s->hosts_count > 1 &&
+        (own.memory_bytes < needed.memory_bytes || own.disk_bytes < needed.disk_bytes)) {
+        ctl_say("the cluster's limits need %" PRIu64 " MiB of memory and %" PRIu64
+                " MiB of free disk space, but this host has %" PRIu64 " and %" PRIu64 " MiB",
+                needed.memory_bytes / MIB + 1, needed.disk_bytes / MIB + 1, own.memory_bytes / MIB,
+                own.disk_bytes / MIB);
         ctl_hint("a larger host; for a new cluster, write the bundles on the smallest host");
         return false;
     }
@@ -413,8 +415,7 @@ bool preflight_host(struct setup *s)
 
 bool preflight_bundles(struct setup *s)
 {
-    struct sizes sizes;
-    bool good = check_size(&s->machine, &sizes);
+    bool good = check_size(&s->machine);
     good = check_writable(".", CONFIG_FREE_MIN) && good;
     good = check_certificate(s) && good;
     return check_database(s) && good;

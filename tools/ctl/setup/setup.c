@@ -36,7 +36,6 @@ static void begin_cluster(struct setup *s)
     id[8] = (uint8_t)((id[8] & 0x3f) | 0x80);
     cluster_id_format(id, s->cluster_id);
     s->node_id = 1;
-    s->machine.has_local_postgres = s->database == DATABASE_LOCAL;
 }
 
 /* Finds the answers. *writes_bundles: they name hosts that this host cannot set up itself. */

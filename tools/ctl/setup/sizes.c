@@ -219,3 +219,10 @@ bool sizes_choose(const struct machine *m, struct sizes *s)
              grouped(gateway.connections, connections), disk);
     return true;
 }
+
+struct machine sizes_needed(const struct machine *m)
+{
+    return (struct machine){
+        .memory_bytes = memory_needed(largest_within(m->memory_bytes, UINT64_MAX)),
+        .disk_bytes = disk_needed(largest_within(m->memory_bytes, m->disk_bytes))};
+}

@@ -13,10 +13,9 @@ struct machine {
     uint64_t memory_bytes; /* of the host, or of its control group if that is less */
     uint64_t disk_bytes;   /* free, on the file system of the data directory */
     unsigned cpus;
-    bool has_local_postgres;
 };
 
-/* Sets all but has_local_postgres. data_dir need not exist yet. */
+/* data_dir need not exist yet. */
 void machine_measure(const char *data_dir, struct machine *m);
 
 struct sizes {
@@ -27,5 +26,8 @@ struct sizes {
 
 /* False: the machine is too small, and the summary says what is needed. */
 bool sizes_choose(const struct machine *m, struct sizes *s);
+
+/* The memory and disk of the smallest machine that gets the same sizes as `m`, which must be large enough for some. */
+struct machine sizes_needed(const struct machine *m);
 
 #endif

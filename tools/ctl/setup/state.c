@@ -15,12 +15,11 @@ static const char *const progress_names[] = {[PROGRESS_ANSWERED] = "answered",
 
 json_t *state_pack(const struct setup *s)
 {
-    return json_pack(
-        "{s:i, s:o, s:I, s:I, s:s, s:I, s:I, s:b, s:b}", "holdfast_setup", RECORD_VERSION,
-        "answers", json_deep_copy(s->answers), "node_id", (json_int_t)s->node_id, "hosts_known",
-        (json_int_t)s->hosts_known, "cluster_id", s->cluster_id, "memory_bytes",
-        (json_int_t)s->machine.memory_bytes, "disk_bytes", (json_int_t)s->machine.disk_bytes,
-        "local_postgres", (int)s->machine.has_local_postgres, "systemd", (int)s->uses_systemd);
+    return json_pack("{s:i, s:o, s:I, s:I, s:s, s:I, s:I, s:b}", "holdfast_setup", RECORD_VERSION,
+                     "answers", json_deep_copy(s->answers), "node_id", (json_int_t)s->node_id,
+                     "hosts_known", (json_int_t)s->hosts_known, "cluster_id", s->cluster_id,
+                     "memory_bytes", (json_int_t)s->machine.memory_bytes, "disk_bytes",
+                     (json_int_t)s->machine.disk_bytes, "systemd", (int)s->uses_systemd);
 }
 
 bool state_unpack(struct setup *s, const json_t *record, const char *origin)
@@ -43,11 +42,9 @@ bool state_unpack(struct setup *s, const json_t *record, const char *origin)
     s->hosts_known = (size_t)json_integer_value(json_object_get(record, "hosts_known"));
     s->machine.memory_bytes = (uint64_t)json_integer_value(json_object_get(record, "memory_bytes"));
     s->machine.disk_bytes = (uint64_t)json_integer_value(json_object_get(record, "disk_bytes"));
-    s->machine.has_local_postgres = json_is_true(json_object_get(record, "local_postgres"));
-    struct sizes sizes;
     if (version != RECORD_VERSION || cluster_id == NULL || cluster_id_parse(cluster_id, id) != 0 ||
         !answers_load(s, json_object_get(record, "answers")) || s->node_id <= s->hosts_known ||
-        s->node_id > s->hosts_count || !sizes_choose(&s->machine, &sizes)) {
+        s->node_id > s->hosts_count) {
         ctl_say("%s is damaged, or setup did not write it", origin);
         return false;
     }
