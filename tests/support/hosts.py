@@ -143,10 +143,11 @@ class Host:
 
     @staticmethod
     def _tell_all() -> None:
-        """A name belongs to the newest host that has it."""
+        """A name belongs to the newest host that has it. As on Debian, a host's own name is a loopback address there."""
         addresses = {name: host.address for host in Host.made for name in host.names}
         for host in Host.made:
-            host.write("/etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{a} {name}\n" for name, a in addresses.items()))
+            known = addresses | {"localhost": "127.0.0.1", host.name: "127.0.1.1"}
+            host.write("/etc/hosts", "".join(f"{address} {name}\n" for name, address in known.items()))
 
     def _make_root(self) -> None:
         self.root.mkdir(parents=True)
@@ -200,6 +201,7 @@ class Host:
             with client:
                 request, streams, _, _ = socket.recv_fds(client, 65536, 3)
                 address, _, script = request.decode().partition(" ")
+                address = self.address if address.startswith("127.") else address
                 status = 255
                 for host in [host for host in Host.made if host.address == address and host.init]:
                     status = subprocess.run(host.command(script, options=()), env=ENVIRONMENT, stdin=streams[0],

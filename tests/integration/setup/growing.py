@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Carries out docs/operations/growing.md while buyers order: growing.py BUILD|PACKAGE.deb
 
-No order is lost or doubled. Afterwards the shop sells without its first host. The backup is in a directory of the
-administrator's choice, which the other tests leave at the default. Exit status 77: this machine cannot run the test.
+No order is lost or doubled. Afterwards the shop sells without its first host, and survives the loss of all hosts. The
+backup is not in its default directory, unlike in the other tests. Exit status 77: this machine cannot run the test.
 """
 import sys
 
@@ -49,8 +49,8 @@ def test(folder, package):
         shop.wait_for_event("order.placed", order)
     upkeep.check_secrets(reader)
     upkeep.check_repeated(reader)
-    disaster.wait_for_backup(reader, BACKUP)
-    reader.output(f"""
+    restored = disaster.lose_all_hosts(reader, shop, (disaster.HAS_ADDRESSES, disaster.HAS_DATABASE_HOST), BACKUP)
+    restored.output(f"""
         apt-get purge -y holdfast
         test -z "$(pgrep holdfast)$(find /etc/systemd /etc/holdfast* -name 'holdfast*' 2>/dev/null)"
         ls {BACKUP}/*/log-*""")

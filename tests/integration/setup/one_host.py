@@ -23,7 +23,7 @@ def test(folder, package):
     shop = Shop.after_setup(reader)
     upkeep.withstand(reader, shop)
     restored = disaster.lose_all_hosts(reader, shop, skipped=(
-        disaster.HAS_ADDRESSES, disaster.HAS_DATABASE_HOST, disaster.HAS_SEVERAL_HOSTS))
+        disaster.HAS_ADDRESSES, disaster.HAS_GROWN, disaster.HAS_DATABASE_HOST, disaster.HAS_SEVERAL_HOSTS))
     upkeep.check_secrets(restored)
     upkeep.check_repeated(restored)
     upkeep.reboot(restored, orderly=True)

@@ -22,7 +22,7 @@ def test(folder, package):
     reader.follow_page(PAGE, skipped=("## One host",))
     shop = Shop.after_setup(reader)
     upkeep.withstand(reader, shop)
-    restored = disaster.lose_all_hosts(reader, shop, skipped=(disaster.HAS_ADDRESSES,))
+    restored = disaster.lose_all_hosts(reader, shop, skipped=(disaster.HAS_ADDRESSES, disaster.HAS_GROWN))
     upkeep.check_secrets(restored)
     upkeep.check_repeated(restored)
     upkeep.reboot(restored, orderly=True)

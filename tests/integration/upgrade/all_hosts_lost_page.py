@@ -31,7 +31,7 @@ def test(folder, package):
     add_relay(reader)
     shop = Shop(reader.output("cat shop.key").strip())
     shop.open(reader)
-    disaster.lose_all_hosts(reader, shop, skipped=(disaster.MADE_BY_SETUP,))
+    disaster.lose_all_hosts(reader, shop, skipped=(disaster.MADE_BY_SETUP, disaster.HAS_GROWN))
 
 
 if __name__ == "__main__":

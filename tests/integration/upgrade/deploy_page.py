@@ -32,6 +32,7 @@ class ManualReader(Reader):
             timeout 60 sh -c 'until journalctl -u holdfast-admin | grep reloaded; do sleep 0.1; done'
             curl -sSf http://127.0.0.1:8084/dashboard""")
         self.check_backup(one)
+        self.share_port(self.nodes[1:2])
         self.revoke_third_host()
         self.write_access_log(one)
         self.do(one, "apt-get purge -y holdfast; ls /var/lib/holdfast/log; ls /var/lib/holdfast-backup/*/log-*; "
@@ -51,6 +52,14 @@ class ManualReader(Reader):
             holdfastctl status | grep -E '^BACKUP +ok'
             systemctl stop holdfast-backup
             holdfastctl backup verify /var/lib/holdfast-backup""")
+
+    def share_port(self, where: "list[hosts.Host]") -> None:
+        """Two instances of the template of workers.md take the place of the gateway, and give it back."""
+        self.do(where, "systemctl start holdfast-gateway@8081 holdfast-gateway@8082")
+        self.wait_for("curl -sf http://127.0.0.1:8081/readyz && curl -sf http://127.0.0.1:8082/readyz", where)
+        self.wait_for('test "$(systemctl is-active holdfast-gateway)" = inactive', where)
+        self.do(where, "systemctl stop 'holdfast-gateway@*'; systemctl start holdfast-gateway")
+        self.wait_for("curl -sf http://127.0.0.1:8080/readyz", where)
 
     def revoke_third_host(self) -> None:
         """Its gateway and its holdfastctl are refused; those of the other hosts work."""

@@ -11,9 +11,9 @@ from page_reader import Reader
 
 PAGE = ROOT / "docs/operations/all-hosts-lost.md"
 NEW_NODES, NEW_DATABASE = ("10.0.0.11", "10.0.0.12", "10.0.0.13"), "10.0.0.19"
-BACKUP = "var/lib/holdfast-backup"
+BACKUP = "/var/lib/holdfast-backup"
 # The conditions of the page's steps.
-HAS_ADDRESSES, MADE_BY_SETUP = "If the configuration has IP addresses", "If `setup` made"
+HAS_ADDRESSES, MADE_BY_SETUP, HAS_GROWN = "If the configuration has IP addresses", "If `setup` made", "If you had [grown"
 HAS_DATABASE_HOST, HAS_SEVERAL_HOSTS = "If PostgreSQL had a host of its own", "If there are several hosts"
 
 
@@ -21,13 +21,13 @@ def ctl(reader, words):
     return json.loads(reader.output(f"holdfastctl {words} -o json 2>/dev/null"))
 
 
-def take_next_dump(reader):
+def take_next_dump(reader, backup):
     """Makes the backup's files two hours old, so that the hourly snapshot and dump are due."""
     reader.output(f"""
         systemctl stop holdfast-backup
-        find /{BACKUP} -type f -exec touch -d '2 hours ago' {{}} +
+        find {backup} -type f -exec touch -d '2 hours ago' {{}} +
         systemctl start holdfast-backup""")
-    reader.wait_for(f"find /{BACKUP} -name '*.dump' -mmin -60 | grep .")
+    reader.wait_for(f"find {backup} -name '*.dump' -mmin -60 | grep .")
 
 
 def read_state(reader):
@@ -38,23 +38,23 @@ def read_state(reader):
         holdfastctl sku list -o plain""") + query(reader, "SELECT id, status FROM holdfast.orders ORDER BY id")
 
 
-def wait_for_backup(reader, directory):
+def wait_for_backup(reader, backup):
     """Until it has everything that the cluster has acknowledged."""
     committed = max(node["commit_index"] for node in ctl(reader, "endpoint status"))
-    reader.wait_for(f"holdfastctl backup restore {directory} /tmp/probe --no-postgres --index {committed}")
+    reader.wait_for(f"holdfastctl backup restore {backup} /tmp/probe --no-postgres --index {committed}")
 
 
-def keep_copies(reader, safe):
+def keep_copies(reader, backup, safe):
     """Copies the backup while its service runs."""
-    wait_for_backup(reader, f"/{BACKUP}")
-    shutil.copytree(reader.nodes[0].root / BACKUP, safe / "backup", ignore=shutil.ignore_patterns("*.part"))
+    wait_for_backup(reader, backup)
+    shutil.copytree(reader.nodes[0].root / backup.lstrip("/"), safe / "backup", ignore=shutil.ignore_patterns("*.part"))
     shutil.copy(reader.nodes[0].root / "root/passphrase", safe)
     for n, host in enumerate(reader.nodes, 1):
         shutil.copy(host.root / f"root/host-{n}.config", safe)
 
 
-def bring_copies(reader, safe):
-    shutil.copytree(safe / "backup", reader.nodes[0].root / BACKUP)
+def bring_copies(reader, backup, safe):
+    shutil.copytree(safe / "backup", reader.nodes[0].root / backup.lstrip("/"))
     for n, host in enumerate(reader.nodes, 1):
         shutil.copy(safe / "passphrase", host.root / "root")
         shutil.copy(safe / f"host-{n}.config", host.root / "root")
@@ -66,33 +66,35 @@ def export_configuration(reader):
         reader.do([host], f"holdfastctl config export host-{n}.config --passphrase-file passphrase")
 
 
-def check_new_backup(reader):
+def check_new_backup(reader, backup):
     """The directory holds both clusters, and a second restore would choose the new one."""
     cluster = reader.output("cat cluster-id").strip()
-    reader.wait_for(f"ls /{BACKUP}/{cluster}/*.dump")
+    reader.wait_for(f"ls {backup}/{cluster}/*.dump")
     reader.wait_for("holdfastctl status | grep -E '^BACKUP +ok'")
-    restored = ctl(reader, f"backup restore /{BACKUP} /tmp/probe --no-postgres")
+    restored = ctl(reader, f"backup restore {backup} /tmp/probe --no-postgres")
     expect(restored["cluster_id"] == cluster, f"the newest backup is not that of {cluster}: {restored}")
-    reader.output(f"systemctl stop holdfast-backup; holdfastctl backup verify /{BACKUP}; systemctl start holdfast-backup")
+    reader.output(f"systemctl stop holdfast-backup; holdfastctl backup verify {backup}; systemctl start holdfast-backup")
 
 
-def lose_all_hosts(old, shop, skipped):
+def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     """skipped: the conditions that do not hold for this installation. Returns the reader of the new hosts."""
     export_configuration(old)
     in_dump = shop.sell(old, "early")
-    take_next_dump(old)
+    take_next_dump(old, backup)
     in_log = shop.sell(old, "late")
     before = read_state(old)
     expect(all(order in before for order in shop.orders.values()), f"orders are missing:\n{before}")
-    keep_copies(old, old.folder / "safe")
+    keep_copies(old, backup, old.folder / "safe")
     shop.order(old.nodes[0], "after-the-copy")
     lost = shop.orders.pop("after-the-copy")
     for host in filter(None, (*old.nodes, old.database)):
         host.destroy()
 
     new = Reader(old.folder, old.package, NEW_NODES[:len(old.nodes)], NEW_DATABASE if old.database else "")
-    bring_copies(new, old.folder / "safe")
-    new.follow_page(PAGE, skipped)
+    bring_copies(new, backup, old.folder / "safe")
+    page = old.folder / PAGE.name
+    page.write_text(PAGE.read_text(encoding="utf-8").replace(BACKUP, backup), encoding="utf-8")  # as the page says
+    new.follow_page(page, skipped)
     expect("accepts orders again" in new.audit, f"the hold ended before the page's last step:\n{new.audit}")
     after = read_state(new)
     expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
@@ -104,7 +106,7 @@ def lose_all_hosts(old, shop, skipped):
     shop.wait_for_event("order.paid", in_log["late-0"])
     shop.wait_for_event("order.paid", in_log["late-1"], times=2)
     expect(all(len(set(ids)) == 1 for ids in shop.events.values()), f"an event came with two IDs: {shop.events}")
-    check_new_backup(new)
+    check_new_backup(new, backup)
     new.wait_for("holdfastctl status")
     shop.check_orders(new)
     return new
