@@ -1,0 +1,87 @@
+# A complete shop on one host: holdfast and PostgreSQL. In this folder, run:
+#   docker compose up --detach --wait
+# docs/operations/containers.md has the next steps.
+
+name: holdfast
+
+x-holdfast: &holdfast
+  image: localhost/holdfast
+  pull_policy: never
+  # The node's address is stored in its log, so it must be a name that never changes.
+  hostname: holdfast
+  # setup derives the cluster's limits from this value, once. Raise it before the first start.
+  mem_limit: 2g
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  tmpfs: [/tmp]
+  volumes:
+    - config:/etc/holdfast
+    - data:/var/lib/holdfast
+    - backup:/var/lib/holdfast-backup
+    - socket:/var/run/postgresql
+
+services:
+  # It has no network, and therefore no password. Only containers with the volume `socket` can connect.
+  postgres:
+    image: docker.io/library/postgres:17
+    network_mode: none
+    shm_size: 256m
+    environment:
+      POSTGRES_USER: holdfast
+      POSTGRES_HOST_AUTH_METHOD: trust
+    volumes:
+      - postgres:/var/lib/postgresql/data
+      - socket:/var/run/postgresql
+    healthcheck:
+      # The temporary server of the first start does not listen on TCP.
+      test: [CMD, pg_isready, --host, 127.0.0.1, --username, holdfast]
+      interval: 2s
+      retries: 60
+    stop_grace_period: 60s
+    restart: unless-stopped
+
+  # Writes the configuration and the secrets. Later runs change nothing, and fail if the data volume was emptied.
+  setup:
+    <<: *holdfast
+    build:
+      context: ../..
+      dockerfile: packaging/container/Containerfile
+    command:
+      - holdfastctl
+      - setup
+      - --dir=/etc/holdfast
+      - --hosts=holdfast
+      - --domain=localhost:8443
+      - --certificate=self-signed
+      - --postgres=postgresql://holdfast@/holdfast?host=/var/run/postgresql
+      - --listen-admin=0.0.0.0:8081
+      - --yes
+    depends_on:
+      postgres: {condition: service_healthy}
+
+  holdfast:
+    <<: *holdfast
+    command: [holdfastctl, serve]
+    depends_on:
+      setup: {condition: service_completed_successfully}
+    ports:
+      - "8443:8443"
+      # The dashboard and the administration API use plain HTTP.
+      - "127.0.0.1:8081:8081"
+    ulimits:
+      nofile: 65536
+    healthcheck:
+      test: [CMD, curl, --fail, --silent, --show-error, "http://127.0.0.1:8082/readyz"]
+      interval: 5s
+      start_period: 120s
+    # More than the sum of the stop timeouts in docs/operations/serve.md. A stop usually takes seconds.
+    stop_grace_period: 200s
+    restart: unless-stopped
+
+volumes:
+  config:
+  data:
+  backup:
+  postgres:
+  socket:
