@@ -80,6 +80,8 @@ STAGES = {
     "https": Stage(GCC, (Run(("https",)),), setup="https"),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,)),
     "package": Stage(GCC, (Run(("package",)),)),
+    "containers": Stage(GCC, (Run(("containers",)),), setup="containers",
+                        prepare=(("tests/support/container/images.py", GCC.folder),)),
     "bench": Stage(GCC, (Run(("bench",)),)),
     "valgrind": Stage(GCC, (Run(("valgrind",)),)),
     "threads": Stage(TSAN, (Run(("threads",), options=("--setup", "tsan")),)),

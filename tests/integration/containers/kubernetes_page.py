@@ -1,0 +1,211 @@
+#!/usr/bin/python3
+"""Runs packaging/kubernetes by the commands of docs/operations/kubernetes.md: kubernetes_page.py BUILD
+
+It needs root, the images of tests/support/container/images.py, and etcd, kube-apiserver, kube-controller-manager and
+kubectl in PATH. The control plane is real; tests/support/container/kubelet.py runs the pods.
+"""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import harness
+from container import control_plane, runtime
+from container.kubelet import Kubelet
+from container.reader import Reader
+from container.runtime import Container, Sandbox, Spec, wait_for
+from container.shop import Shop
+from skips import skip_all
+
+NODES = ("holdfast-0", "holdfast-1", "holdfast-2")
+API_SECRETS = {"api-keys", "user.secret", "payment.secret"}
+SECRETS = {  # by component, as the page promises
+    "node": {"root.key", "admin.credential", "postgres.password"},
+    "gateway": {"gateway.credential", "tls.crt", "tls.key", *API_SECRETS},
+    "admin": {"admin-gateway.credential", *API_SECRETS},
+    "relay": {"postgres.password"},
+    "backup": {"backup.credential", "postgres.password"},
+}
+
+
+class Installation:
+    def __init__(self, machine: runtime.Machine) -> None:
+        self.machine, self.folder = machine, machine.folder / "manifests"
+        shutil.copytree(harness.ROOT / "packaging/kubernetes", self.folder)
+        image = machine.image("postgres")
+        database = Container(machine, image, Sandbox(machine, "db"), Spec(
+            [*image.config["Entrypoint"], *image.config["Cmd"]],
+            {"POSTGRES_USER": "holdfast", "POSTGRES_PASSWORD": "correct-horse-battery"}))
+        self.api = control_plane.ControlPlane(machine.folder / "control-plane")
+        self.kubelet = Kubelet(machine, self.api, "holdfast", {"db.example": database.sandbox.address})
+        self.reader = Reader(harness.ROOT / "docs/operations/kubernetes.md", machine.folder / "home",
+                             {"docker": self.docker, "kubectl": self.kubectl})
+        wait_for("PostgreSQL", lambda: database.run("pg_isready", "-h", "127.0.0.1", "-U", "holdfast").returncode == 0)
+        printed = self.reader.follow("Install", self.folder)
+        assert "Warning" not in printed, printed
+        self.wait_until_nodes_wait()
+        self.reader.follow("Create the cluster", self.folder)
+        self.reader.follow("Sell something", self.folder)
+        self.wait_until_ready()
+        self.shop = Shop(lambda: self.kubelet.containers["holdfast-0"], self.gateway, "shop.example",
+                         *((self.folder / "secrets" / name).read_text(encoding="utf-8") for name in ("tls.crt", "shop.key")))
+
+    def docker(self, arguments: list[str], _: str, streams: list[int]) -> int:
+        assert arguments[:3] == ["run", "--rm", "holdfast"], arguments
+        sandbox = Sandbox(self.machine, "keys")
+        return Container(self.machine, self.machine.image("holdfast"), sandbox, Spec(arguments[3:]), streams).process.wait()
+
+    def kubectl(self, arguments: list[str], folder: str, streams: list[int]) -> int:
+        """The real program, except for `exec`, which needs a kubelet."""
+        command = ["kubectl", f"--kubeconfig={self.api.config}", f"--cache-dir={self.machine.folder}/cache", *arguments]
+        if arguments[0] == "exec":
+            split = arguments.index("--")
+            name = arguments[split - 1]
+            if name.startswith("deployment/"):
+                name = self.pods(name.removeprefix("deployment/holdfast-"))[0]
+            command = self.kubelet.containers[name].inside(arguments[split + 1:])
+        return subprocess.run(command, cwd=folder, stdin=streams[0] if "-i" in arguments else subprocess.DEVNULL,
+                              stdout=streams[1], stderr=streams[2], check=False).returncode
+
+    def do(self, script: str) -> str:
+        return self.reader.do(script, self.folder)
+
+    def wait(self, what: str, probe) -> None:
+        wait_for(what, lambda: self.kubelet.failures or probe(), 600)
+        assert not self.kubelet.failures, self.kubelet.failures
+
+    def pods(self, component: str) -> list[str]:
+        found = self.api.get(f"{self.kubelet.path}/pods?labelSelector=app.kubernetes.io/component%3D{component}")["items"]
+        return [pod["metadata"]["name"] for pod in found if "deletionTimestamp" not in pod["metadata"]]
+
+    def gateway(self) -> tuple[str, int]:
+        return wait_for("a ready gateway", lambda: [(endpoint["addresses"][0], ports[0]["port"]) for service, endpoint, ports
+                                                    in self.kubelet.endpoints() if service == "holdfast-gateway"])[0]
+
+    def is_ready(self) -> bool:
+        workloads = [item for kind in ("statefulsets", "deployments")
+                     for item in self.api.get(f"/apis/apps/v1/namespaces/holdfast/{kind}")["items"]]
+        return (all(item["status"].get("observedGeneration") == item["metadata"]["generation"] for item in workloads) and
+                all(item["status"].get(count) == item["spec"]["replicas"]
+                    for item in workloads for count in ("replicas", "updatedReplicas", "readyReplicas")) and
+                len(self.kubelet.containers) == sum(item["spec"]["replicas"] for item in workloads))
+
+    def wait_until_ready(self) -> None:
+        self.wait("all pods are ready", self.is_ready)
+
+    def wait_until_nodes_wait(self) -> None:
+        """A node logs this only when no member has data or was told to begin."""
+        self.wait("the nodes wait for cluster init", lambda: all(
+            (container := self.kubelet.containers.get(name)) and "none has data" in container.log() for name in NODES))
+
+    def replace(self, *pods: str, claims: bool = False) -> None:
+        old = [self.kubelet.containers[name] for name in pods]
+        if claims:
+            self.do("kubectl delete --wait=false pvc " + " ".join(f"data-{name}" for name in pods))
+        self.do("kubectl delete pod " + " ".join(pods))
+        self.wait("new pods", lambda: all(self.kubelet.containers.get(name) not in (None, *old)
+                                          for name in pods if name in NODES))
+
+    def check_sale(self) -> None:
+        self.shop.sell()
+        self.shop.check()
+        key = (self.folder / "secrets/admin.key").read_text(encoding="utf-8").strip()
+        self.kubelet.containers[self.pods("admin")[0]].output(
+            "curl", "--fail", "-H", f"Authorization: Bearer {key}", "http://127.0.0.1:8081/v1/cluster")
+
+    def check_logs(self) -> None:
+        """Every line is JSON, and no program warns of a variable, a file's mode or its memory."""
+        for name, container in self.kubelet.containers.items():
+            for line in container.log().splitlines():
+                if json.loads(line)["level"] != "info":
+                    assert not any(word in line for word in ("HOLDFAST_", "memory", "chmod")), (name, line)
+
+    def check_secrets(self) -> None:
+        secrets = {file.name: file.read_text(encoding="utf-8").strip() for file in (self.folder / "secrets").iterdir()}
+        for component, expected in SECRETS.items():
+            visible = self.kubelet.containers[self.pods(component)[0]].output("sh", "-c", "env; cat /etc/holdfast/*; true")
+            assert {name for name, content in secrets.items() if content in visible} == expected, component
+
+    def check_repetition(self) -> None:
+        before = dict(self.kubelet.containers)
+        assert self.reader.run("kubectl create -k secrets", self.folder).returncode != 0
+        self.do("kubectl apply -k .")
+        self.wait_until_ready()
+        assert self.kubelet.containers == before
+
+    def check_server_side_apply(self) -> None:
+        """The API server warns of a workload whose pods would violate the level."""
+        printed = self.do("""kubectl create namespace other
+            kubectl label namespace other pod-security.kubernetes.io/warn=restricted
+            kubectl apply --server-side --dry-run=server --namespace other -k .""")
+        assert "Warning" not in printed, printed
+
+    def check_disruption_budget(self) -> None:
+        def evict(name: str) -> int:
+            body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
+            return self.api.call("POST", f"{self.kubelet.path}/pods/{name}/eviction", body)[0]
+        old = self.kubelet.containers["holdfast-1"]
+        self.kubelet.may_start.clear()
+        self.wait("an eviction", lambda: evict("holdfast-1") == 201)
+        assert evict("holdfast-2") == 429
+        self.shop.sell()
+        self.kubelet.may_start.set()
+        self.wait("a new pod", lambda: self.kubelet.containers.get("holdfast-1") not in (None, old))
+        self.wait_until_ready()
+
+    def check_rolling_update(self) -> None:
+        old = [self.kubelet.containers[name] for name in NODES]
+        self.shop.ctl("sku", "adjust", "phone-x", "+5000")
+        self.do("sed -i 's/^leases-max = .*/leases-max = 60000/' config/node.ini; kubectl apply -k .")
+
+        def order_until_ready() -> bool:
+            self.shop.place()
+            return self.is_ready()
+        self.wait("the rolling update", order_until_ready)
+        assert not any(container.is_running() for container in old)
+        self.shop.sell()
+
+    def check_new_addresses(self) -> None:
+        self.replace(*self.kubelet.containers)
+        self.wait_until_ready()
+        self.shop.sell()
+
+    def check_one_lost_volume(self) -> None:
+        self.replace("holdfast-0", claims=True)
+        self.wait_until_ready()
+        assert "refill" in self.kubelet.containers["holdfast-0"].log()
+        self.shop.sell()
+        self.shop.check()
+
+    def check_all_volumes_lost(self) -> None:
+        self.shop.wait_for_backup()
+        self.replace(*NODES, claims=True)
+        self.do("kubectl apply -k .")
+        self.wait_until_nodes_wait()
+        self.wait("no gateway is ready", lambda: all(service != "holdfast-gateway" for service, _, _ in self.kubelet.endpoints()))
+        printed = self.reader.follow("Restore", self.folder)
+        self.wait_until_ready()
+        self.shop.resume(printed)
+        self.shop.sell()
+        self.shop.check()
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    for program in control_plane.PROGRAMS:
+        if not shutil.which(program):
+            skip_all(f"{program} is not installed")
+    os.umask(0o022)
+    with runtime.machine(pathlib.Path(sys.argv[1]).resolve()) as machine:
+        installation = Installation(machine)
+        for name in [name for name in vars(Installation) if name.startswith("check_")]:
+            getattr(installation, name)()
+            assert not installation.kubelet.failures, installation.kubelet.failures
+            print(f"ok {name}", flush=True)
+
+
+if __name__ == "__main__":
+    main()

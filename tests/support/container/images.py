@@ -1,0 +1,83 @@
+#!/usr/bin/python3
+"""Builds the images for the stage `containers`, and unpacks each into BUILD/containers/NAME. It needs root.
+
+    images.py BUILD
+
+No registry is used. The base is a Debian root from mmdebstrap, reduced as the official slim image is. On it, `holdfast` is
+built from the unmodified packaging/container/Containerfile, and `postgres` from the folder postgres/. Layers and the
+compiler's cache are kept; remove BUILD/containers to start afresh.
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+from own_mounts import unshare_mounts  # noqa: E402
+
+ENTERED = "CONTAINER_IMAGES_NAMESPACE"
+TOP = HERE.parents[2]
+CONTAINERFILE = TOP / "packaging/container/Containerfile"
+SLIM = ("path-exclude=/usr/share/doc/*", "path-include=/usr/share/doc/*/copyright", "path-exclude=/usr/share/info/*",
+        "path-exclude=/usr/share/locale/*", "path-exclude=/usr/share/man/*", "force-unsafe-io")
+NO_SERVICES = """printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin "$1/usr/sbin/policy-rc.d" """
+
+
+def buildah(folder: pathlib.Path, *words: object, quiet: bool = True) -> str:
+    """With a store of its own. Inside a container no overlay can be mounted, which leaves the much slower driver vfs."""
+    driver = "vfs" if subprocess.check_output(["stat", "-f", "-c", "%T", folder], text=True) == "overlayfs\n" else "overlay"
+    command = ["buildah", "--root", folder / "store", "--runroot", folder / "run", "--storage-driver", driver, *words]
+    done = subprocess.run([str(word) for word in command], env={**os.environ, "TMPDIR": str(folder / "tmp")}, text=True,
+                          stdout=subprocess.PIPE if quiet else None, check=True)
+    return done.stdout.strip() if quiet else ""
+
+
+def make_base(folder: pathlib.Path) -> str:
+    """The name of a local image of the Debian release that the Containerfile names."""
+    release = re.findall(r"^ARG BASE=.*/debian:(\w+)-slim$", CONTAINERFILE.read_text(encoding="utf-8"), re.MULTILINE)[0]
+    name = f"localhost/debian:{release}"
+    if name not in buildah(folder, "images", "--format", "{{.Name}}:{{.Tag}}").split():
+        archive = folder / "base.tar"
+        subprocess.run(["mmdebstrap", "--variant=minbase", *(f"--dpkgopt={option}" for option in SLIM),
+                        f"--customize-hook={NO_SERVICES}", release, archive], check=True)
+        container = buildah(folder, "from", "scratch")
+        buildah(folder, "add", container, archive, "/")
+        buildah(folder, "config", "--env", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", container)
+        buildah(folder, "commit", "--rm", container, name)
+        archive.unlink()
+    return name
+
+
+def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, context: pathlib.Path) -> None:
+    """Writes the tree of the image to FOLDER/NAME/root, and its configuration to config.json beside it."""
+    shutil.rmtree(folder / name, ignore_errors=True)
+    buildah(folder, "bud", "--isolation", "chroot", "--layers", "--pull-never", "--build-arg", f"BASE={base}",
+            "--file", file, "--tag", name, context, quiet=False)
+    container = buildah(folder, "from", "--pull-never", name)
+    (folder / name).mkdir()
+    subprocess.run(["cp", "-a", buildah(folder, "mount", container), folder / name / "root"], check=True)
+    buildah(folder, "rm", container)
+    config = json.loads(buildah(folder, "inspect", "--type", "image", name))["OCIv1"]["config"]
+    (folder / name / "config.json").write_text(json.dumps(config), encoding="utf-8")
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    if os.geteuid() != 0:
+        return  # The tests report that they are skipped.
+    if ENTERED not in os.environ:  # Buildah's mounts end with this namespace.
+        os.execvpe("unshare", ["unshare", *unshare_mounts(), sys.executable, *sys.argv], {**os.environ, ENTERED: "1"})
+    folder = pathlib.Path(sys.argv[1]).resolve() / "containers"
+    (folder / "tmp").mkdir(parents=True, exist_ok=True)
+    base = make_base(folder)
+    build(folder, "holdfast", base, CONTAINERFILE, TOP)
+    build(folder, "postgres", base, HERE / "postgres/Containerfile", HERE / "postgres")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,95 @@
+"""What a shop does with an installation in containers: it orders over HTTPS, receives webhooks, and checks the cluster."""
+import http.client
+import http.server
+import itertools
+import json
+import re
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Callable
+
+from container.runtime import ADDRESS, Container, wait_for
+
+
+class Shop:
+    """`node` returns a container in which holdfastctl works, and `gateway` an address for HTTPS. The sale `launch` exists."""
+
+    def __init__(self, node: Callable[[], Container], gateway: Callable[[], tuple[str, int]], domain: str, certificate: str,
+                 key: str) -> None:
+        self.node, self.gateway, self.domain, self.key = node, gateway, domain, key.strip()
+        self.tls = ssl.create_default_context(cadata=certificate)
+        self.buyers = itertools.count(1)
+        self.paid: list[str] = []
+        self.events = events = []
+
+        class Receiver(http.server.BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                events.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
+                self.send_response(204)
+                self.end_headers()
+
+            def log_message(self, *_: object) -> None:
+                pass
+
+        receiver = http.server.ThreadingHTTPServer((ADDRESS, 0), Receiver)
+        threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        self.ctl("webhook", "add", "shop", f"http://{ADDRESS}:{receiver.server_port}/", "--type", "order.paid")
+
+    def ctl(self, *words: str) -> str:
+        return self.node().output("holdfastctl", *words)
+
+    def request(self, method: str, path: str, body: object = None, key: str = "") -> tuple[int, dict]:
+        connection = http.client.HTTPConnection(self.domain)
+        connection.sock = self.tls.wrap_socket(socket.create_connection(self.gateway(), 60), server_hostname=self.domain)
+        headers = {"Authorization": f"Bearer {self.key}", "Content-Type": "application/json", "Idempotency-Key": f'"{key}"'}
+        try:
+            connection.request(method, path, body and json.dumps(body), headers if body else dict([*headers.items()][:1]))
+            response = connection.getresponse()
+            return response.status, json.load(response)
+        finally:
+            connection.close()
+
+    def order(self, buyer: str) -> tuple[int, dict]:
+        body = {"sale_id": "launch", "user_id": buyer, "lines": [{"sku": "phone-x", "quantity": 1}]}
+        return self.request("POST", "/v1/orders", body, buyer)
+
+    def place(self) -> str:
+        """Retries as a client should, and returns the order's id."""
+        buyer = f"buyer-{next(self.buyers)}"
+        status, placed = wait_for("an answer to an order", lambda: (answer := self.order(buyer))[0] not in (503, 504) and answer)
+        assert status in (200, 201), (status, placed)
+        return placed["order_id"]
+
+    def sell(self) -> None:
+        """One more order is placed and paid, and its event arrives. All earlier orders are still paid."""
+        order = self.place()
+        self.ctl("order", "pay", order)
+        self.paid.append(order)
+        wait_for("the webhook", lambda: any(order in event for event in self.events))
+        for earlier in self.paid:
+            assert json.loads(self.ctl("order", "get", earlier, "-o", "json"))["status"] == "paid"
+
+    def resume(self, printed: str) -> None:
+        """After `persist adopt`. The hold stays if the database was behind the backup."""
+        if re.findall(r"^SELLING +(yes|no)$", printed, re.MULTILINE)[0] == "no":
+            self.ctl("cluster", "resume", "--yes")
+
+    def status(self) -> dict:
+        return json.loads(self.node().run("holdfastctl", "status", "-o", "json").stdout or "{}")
+
+    def wait_for_backup(self) -> None:
+        """Until it has everything that was committed before this call."""
+        begun = time.monotonic()
+
+        def is_current() -> bool:
+            elapsed_ms, status = (time.monotonic() - begun) * 1000, self.status()
+            return status.get("backup_state") == "ok" and status["backup_age_ms"] < elapsed_ms
+        wait_for("a complete and current backup", is_current)
+
+    def check(self) -> None:
+        """The cluster is healthy, its backup is complete, and the audit is green."""
+        wait_for("a healthy cluster", lambda: self.node().run("holdfastctl", "status").returncode == 0)
+        self.wait_for_backup()
+        self.ctl("audit")
