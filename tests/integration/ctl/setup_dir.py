@@ -7,6 +7,7 @@ Usage: setup_dir.py BUILD [TEST...]
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -62,7 +63,7 @@ class Case(unittest.TestCase):
         shutil.rmtree(self.dir / "data")
         for name in missing:
             (self.dir / name).unlink()
-        (self.dir / ".holdfast-halfwritten").write_text("secret")
+        (self.dir / ".holdfast-0123456789ab").write_text("secret")
 
 
 class OneHost(Case):
@@ -89,8 +90,16 @@ class OneHost(Case):
         before = self.tree()
         self.assertIn("set up already", self.finish(*ONE).stderr)
         self.assertEqual(self.tree(), before)
+        missing = self.setup(*ONE, HOLDFAST_CONTEXT="/no/ctl.ini")
+        self.assertEqual((missing.returncode, missing.stdout), (2, ""))
         self.refuses("gateway.ini", *ONE, "--domain", "other.example")
         self.refuses("cannot reach a node at 127.0.0.1", "--dir", "d", "--hosts", "localhost,b,c")
+
+        configuration = self.dir / "backup.conf"
+        configuration.write_text(configuration.read_text().replace("/d/backup\n", "/moved\n"))
+        summary = json.loads(self.finish(*ONE, "--backup-dir", "d/backup", "-o", "json").stdout)
+        self.assertEqual(summary["backup_dir"], str(self.folder / "moved"))
+        self.assertTrue((self.folder / "moved").is_dir())
 
         # Without its data, the host never gets the permission to found a cluster again.
         shutil.rmtree(self.dir / "data")
@@ -101,8 +110,11 @@ class OneHost(Case):
             self.assertEqual(list((self.dir / "data").iterdir()), [])
 
     def test_an_interrupted_run_keeps_its_secrets(self):
+        self.dir.mkdir()
+        (self.dir / ".holdfast-notes").write_text("mine")
         self.finish(*ONE)
         whole = self.tree()
+        self.assertEqual(whole["d/.holdfast-notes"], b"mine")
         self.interrupt("api-keys", "self-signed.crt", "gateway.credential", "backup.credential", "node.ini", "backup.conf")
         self.refuses("nothing has started yet", *ONE, "--domain", "other.example")
         self.finish("--dir", "d", "--yes")
@@ -127,7 +139,7 @@ class OneHost(Case):
                 ("is not a domain name", ("--domain", "shop.example:0")),
                 ("port 7101 is needed for the node", ("--domain", "shop.example:7101")),
                 ("only letters, digits", ("--backup-dir", "/mnt/a b")),
-                ("apart from", ("--backup-dir", "d/data/backup")),
+                ("apart from", ("--backup-dir", "./d//./data")),
                 ("is not a directory", ("--backup-dir", f"{CTL}/backup")),
                 ("certbot only on a single host with systemd", ("--certificate", "certbot")),
                 ("No such file", ("--certificate", "cerbot")),
@@ -142,6 +154,8 @@ class OneHost(Case):
                 self.assertNotIn("hunter2", done.stderr)
         self.refuses("--postgres is needed", "--dir", "d", "--yes", "--hosts", "localhost")
 
+        (self.folder / "disk/6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001").mkdir(parents=True)
+        self.refuses("all-hosts-lost.md", *ONE, "--backup-dir", "disk")
         (self.dir / "data").mkdir(parents=True)
         (self.dir / "data/identity").write_text("of an earlier node")
         self.refuses("may hold the orders of an earlier installation", *ONE)
@@ -203,6 +217,20 @@ class Bundles(Case):
         self.refuses("already node 2", "--dir", "d", "host-1.bundle", "--yes")
         self.interrupt("user.secret")
         self.refuses("needs its bundle", "--dir", "d", "--yes")
+
+
+class Growing(Case):
+    def test_bundles_have_the_secrets_and_edits_are_named(self):
+        self.finish("--dir", "d", "--hosts", "10.0.0.1", "--postgres", "none", "--yes")
+        with open(self.dir / "gateway.ini", "a", encoding="utf-8") as file:
+            file.write("user-token-issuer = shop\n")
+        Authority(self.folder / "authority").issue(str(self.folder / "a.crt"), str(self.folder / "a.key"))
+        self.refuses("first replace the certificate", *THREE, "--certificate", "a.crt,a.key")
+        done = self.setup(*THREE)
+        self.assertEqual(re.findall("your changes to .*/(.*)", done.stderr), ["gateway.ini: user-token-issuer"])
+        self.assertEqual(sorted(p.name for p in self.folder.glob("*.bundle")), ["host-2.bundle", "host-3.bundle"])
+        for name, content in json.loads((self.folder / "host-3.bundle").read_text())["files"].items():
+            self.assertEqual(content, (self.dir / name).read_text() if name != "pgpass" else "", name)
 
 
 class Database(Case):

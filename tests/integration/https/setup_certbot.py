@@ -9,7 +9,7 @@ import sys
 import harness  # noqa: F401
 import hosts
 from built_package import run_with_package
-from pebble import configure_certbot, start_pebble
+from installation.pebble import configure_certbot, start_pebble
 
 READY = "curl -sSfL --retry 30 --retry-delay 1 --retry-all-errors --cacert {} http://shop.example/readyz"
 
@@ -29,8 +29,11 @@ def test(folder, package):
     assert "Let's Encrypt's terms" in printed and "try: make shop.example resolve to this host" in printed, printed
     run(READY.format("/etc/holdfast/self-signed.crt"))
 
+    run("holdfastctl setup --certificate self-signed --yes")
+    assert "set up already" in run("holdfastctl setup --yes")
+
     start_pebble(host)
-    printed = run("holdfastctl setup --yes")
+    printed = run("holdfastctl setup --certificate certbot --yes")
     assert "[1/1] get a certificate" in printed and "self-signed" not in printed, printed
     run(READY.format("root.pem"))
     assert "set up already" in run("holdfastctl setup --yes")
@@ -40,6 +43,12 @@ def test(folder, package):
     assert run("cat /etc/holdfast/tls.pem") != first
     assert run("stat -c '%a %U %G' /etc/holdfast/tls.pem") == "640 root holdfast-gateway\n"
     run(READY.format("root.pem"))
+
+    # After a restore, certbot's files are missing and are made again. The administrator's own certificate stays.
+    run("certbot delete --non-interactive --cert-name holdfast")
+    assert "get a certificate" in run("holdfastctl setup --dry-run")
+    run("sed -i 1d /etc/holdfast/tls.pem")
+    assert "set up already" in run("holdfastctl setup --yes")
 
 
 if __name__ == "__main__":

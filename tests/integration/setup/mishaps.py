@@ -14,6 +14,7 @@ import time
 import harness  # noqa: F401
 import hosts
 from built_package import run_with_package
+from processes import wait_until
 
 SEED = 38
 SETUP = "holdfastctl setup --yes"
@@ -110,6 +111,25 @@ def share_postgres(admin, flags):
     admin.run("holdfastctl backup verify /mnt/backup/holdfast; curl -sSf -o /dev/null http://127.0.0.1:8181/dashboard")
 
 
+def move_backup(admin):
+    admin.is_refused("--backup-dir /mnt/other", "change DIRECTORY")
+    admin.run(f"""sed -i 's|^DIRECTORY=.*|DIRECTORY=/mnt/other|' /etc/holdfast/backup.conf
+                  {SETUP}
+                  systemctl restart holdfast-backup""")
+    assert wait_until(lambda: admin.host.run("holdfastctl backup verify /mnt/other").returncode == 0, every_s=0.5)
+
+
+def serve_as_root(admin):
+    """`serve` runs each service as its user then, so the files must belong to those."""
+    admin.run("""
+        holdfastctl setup --dir /etc/holdfast --postgres none --yes
+        systemd-run --unit=serve holdfastctl serve
+        curl -sSf --retry 120 --retry-delay 1 --retry-all-errors http://127.0.0.1:8082/readyz
+        holdfastctl cluster database none --yes""")
+    admin.check_selling(8443)
+    assert admin.run("ps -o user:20= -C holdfastd").split() == ["holdfast"]
+
+
 def read_files(admin):
     paths = (admin.host.root / "etc/holdfast").glob("[!.]*")
     return {path.name: path.read_bytes() for path in paths if path.name != "setup.json"}
@@ -154,8 +174,11 @@ def kill_in_every_step(admin):
 def test(folder, package):
     admin = Administrator(folder, package, 1)
     share_postgres(admin, give_wrong_answers(admin))
-    admin.host.power_off()
-    kill_in_every_step(Administrator(folder, package, 2))
+    move_backup(admin)
+    for number, scenario in enumerate((kill_in_every_step, serve_as_root), 2):
+        admin.host.power_off()
+        admin = Administrator(folder, package, number)
+        scenario(admin)
 
 
 if __name__ == "__main__":

@@ -118,7 +118,7 @@ static int write_all(int fd, const struct text *content)
 int config_write_file(int directory, const char *name, const struct text *content,
                       struct config_attributes attributes)
 {
-    char letters[13], temporary[32];
+    char letters[CONFIG_TEMPORARY_LETTERS + 1], temporary[32];
     ctl_random_letters(letters, sizeof letters - 1);
     (void)snprintf(temporary, sizeof temporary, CONFIG_TEMPORARY_PREFIX "%s", letters);
     int fd = openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

@@ -7,9 +7,10 @@
 #include "tools/ctl/backup/config_archive.h"
 #include "tools/ctl/core/ctl.h"
 
-#define CONFIG_COLUMNS          "path, mode, owner, group, size, result"
-#define CONFIG_PASSPHRASE_SIZE  1024
-#define CONFIG_TEMPORARY_PREFIX ".holdfast-" /* of a file that is being written */
+#define CONFIG_COLUMNS           "path, mode, owner, group, size, result"
+#define CONFIG_PASSPHRASE_SIZE   1024
+#define CONFIG_TEMPORARY_PREFIX  ".holdfast-" /* of a file that is being written */
+#define CONFIG_TEMPORARY_LETTERS 12           /* random ones, after the prefix */
 
 /* ---- config_collect.c ---- */
 

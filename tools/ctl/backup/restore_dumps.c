@@ -128,6 +128,7 @@ static enum ctl_exit run_pg_restore(const char *const *arguments, PGconn *connec
     char error[BACKUP_ERROR_SIZE];
     if (pg_program_run(arguments, connection, error) < 0) {
         ctl_say("%s", error);
+        ctl_hint("read its messages above; it needs a server that is at least as new as itself");
         return CTL_FAILURE;
     }
     return CTL_OK;

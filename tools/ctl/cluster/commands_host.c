@@ -80,7 +80,8 @@ static const struct ctl_command rows[] = {
      .role = CTL_LOCAL, .run = context_list},
     {"context use", "set the current context",
      "Sets the current context for your user account, in all shells. To select a context for\n"
-     "one shell, set HOLDFAST_CONTEXT. To select it for one command, pass --context.\n"
+     "one shell, set HOLDFAST_CONTEXT to its name, or to the absolute path of a ctl.ini. To select\n"
+     "it for one command, pass --context.\n"
      "\n"
      "The order of precedence, highest first, is: flags, --context, environment variables such\n"
      "as HOLDFAST_ENDPOINTS, HOLDFAST_CONTEXT, and the current context.",

@@ -91,11 +91,20 @@ int context_write(const char *path, const struct text *text, bool replace)
     return rv;
 }
 
+/* A context can be given by the path of its file, such as the ctl.ini of `setup --dir`. */
+static bool is_path(const char *context)
+{
+    return context != NULL && context[0] == '/';
+}
+
 enum ctl_exit context_find(char name[static ID_SIZE_MAX + 1])
 {
     const char *given = getenv("HOLDFAST_CONTEXT"), *from = "HOLDFAST_CONTEXT";
     char path[PATH_MAX], line[ID_SIZE_MAX + 2];
     name[0] = '\0';
+    if (is_path(given)) {
+        return CTL_OK;
+    }
     if (given == NULL || given[0] == '\0') {
         /* Who runs this as a service's user, with the home of another one, has no contexts. */
         if (!context_path(path, "/" CURRENT_CONTEXT) || access(path, R_OK) != 0) {
@@ -139,7 +148,12 @@ bool context_read(const char *path)
 static enum ctl_exit enter(struct ctl *ctl, const char *name, bool by_flag)
 {
     char path[PATH_MAX];
-    if (!context_file(path, name) || access(path, F_OK) != 0) {
+    if (is_path(name)) {
+        if (!str_copy(path, sizeof path, str_from(name)) || access(name, R_OK) != 0) {
+            ctl_say("cannot read the context %s: %s", name, strerror(errno));
+            return CTL_USAGE;
+        }
+    } else if (!context_file(path, name) || access(path, F_OK) != 0) {
         ctl_say("there is no context '%s': nothing was done", name);
         ctl_hint("holdfastctl context list, or holdfastctl context add %s --endpoints "
                  "HOST:PORT,... --cluster-key-file FILE",
@@ -167,6 +181,10 @@ enum ctl_exit context_enter(struct ctl *ctl)
     }
     if (flag->explicit) {
         return enter(ctl, flag->text, true);
+    }
+    const char *variable = getenv("HOLDFAST_CONTEXT");
+    if (is_path(variable)) {
+        return enter(ctl, variable, false);
     }
     enum ctl_exit rv = context_find(name);
     if (rv != CTL_OK || name[0] != '\0') {

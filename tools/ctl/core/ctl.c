@@ -247,7 +247,7 @@ json_t *ctl_read_json(const char *path, struct text *wrong)
 
 void ctl_random_letters(char *out, size_t count)
 {
-    static const char letters[] = "0123456789abcdefghjkmnpqrstvwxyz";
+    static const char letters[] = CTL_RANDOM_LETTERS;
     randombytes_buf(out, count);
     for (size_t i = 0; i < count; i++) {
         out[i] = letters[out[i] & 31];

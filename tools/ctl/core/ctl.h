@@ -222,6 +222,7 @@ bool ctl_read_file(const char *path, size_t size_max, struct text *data, struct 
 /* Reads a file that holds one JSON object, the caller's. NULL with a sentence in *wrong. */
 json_t *ctl_read_json(const char *path, struct text *wrong);
 /* Random digits and letters, 5 bits each, without those that look alike; and a NUL. */
+#define CTL_RANDOM_LETTERS "0123456789abcdefghjkmnpqrstvwxyz"
 void ctl_random_letters(char *out, size_t count);
 
 /* ---- helpers for records ---- */

@@ -102,7 +102,9 @@ static const char *set_value(struct ctl_arguments *a, struct ctl_value *v, const
     }
     case CTL_CALLER:
     case CTL_CONTEXT:
-        if (!str_is_identifier(str_from(text), ID_SIZE_MAX)) {
+        if (!str_is_identifier(str_from(text), ID_SIZE_MAX) &&
+            !(v->parameter->environment != NULL &&
+              text[0] == '/')) { /* --context takes a file too */
             return "must be 1 to 64 of the characters A-Z a-z 0-9 . _ : @ | + ~ -";
         }
         break;

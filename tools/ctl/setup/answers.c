@@ -28,7 +28,7 @@ static bool is_plain_path(const char *path)
     return true;
 }
 
-/* The absolute form of a path, without trailing slashes. */
+/* The absolute form of a path, without empty components and without ".". */
 static bool make_absolute(const char *text, char path[static SETUP_PATH_SIZE])
 {
     char current[SETUP_PATH_SIZE] = "";
@@ -36,17 +36,21 @@ static bool make_absolute(const char *text, char path[static SETUP_PATH_SIZE])
         ctl_say("cannot use the relative path %s: %s", text, strerror(errno));
         return false;
     }
-    text += strncmp(text, "./", 2) == 0 ? 2 : 0;
-    bool needs_slash = text[0] != '/' && strcmp(current, "/") != 0;
-    int size = snprintf(path, SETUP_PATH_SIZE, "%s%s%s", current, needs_slash ? "/" : "", text);
-    if (text[0] == '\0' || size >= SETUP_PATH_SIZE || !str_is_utf8(str_from(path))) {
+    struct text whole = TEXT_INIT, normal = TEXT_INIT;
+    text_appendf(&whole, "%s/%s", current, text);
+    for (char *rest = whole.data, *part; (part = strsep(&rest, "/")) != NULL;) {
+        if (part[0] != '\0' && strcmp(part, ".") != 0) {
+            text_appendf(&normal, "/%s", part);
+        }
+    }
+    struct str result = str_from(normal.len > 0 ? text_cstring(&normal) : "/");
+    bool good = text[0] != '\0' && str_is_utf8(result) && str_copy(path, SETUP_PATH_SIZE, result);
+    if (!good) {
         ctl_say("'%s' is not a path of 1 to %d bytes in UTF-8", text, SETUP_PATH_SIZE - 1);
-        return false;
     }
-    while (size > 1 && path[size - 1] == '/') {
-        path[--size] = '\0';
-    }
-    return true;
+    text_close(&whole);
+    text_close(&normal);
+    return good;
 }
 
 static bool parse_directory(const char *text, char path[static SETUP_PATH_SIZE])
@@ -393,7 +397,8 @@ static bool may_change(struct setup *s, const char *name, const char *before)
         return false;
     }
     if (strcmp(name, "certificate") == 0) {
-        return certificate_is_self_signed(s);
+        s->has_new_certificate = certificate_is_self_signed(s);
+        return s->has_new_certificate;
     }
     size_t size = strlen(before);
     const char *now = answers_get(s, name);
@@ -411,6 +416,9 @@ static void refuse_change(const struct setup *s, const struct answer *a, const c
                  a->name, s->dir, s->data_dir);
     } else if (strcmp(a->name, "hosts") == 0) {
         ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME", before);
+    } else if (strcmp(a->name, "backup-dir") == 0) {
+        ctl_hint("change DIRECTORY in %s, run setup without --backup-dir, and restart the backup",
+                 files_path(s, a->file).text);
     } else {
         ctl_hint("the same command without --%s; to change it, edit %s", a->name,
                  files_path(s, a->file).text);
@@ -420,6 +428,7 @@ static void refuse_change(const struct setup *s, const struct answer *a, const c
 enum ctl_exit answers_reconcile(struct setup *s)
 {
     size_t hosts_before = s->hosts_count;
+    const struct setup recorded = *s;
     bool good = true;
     /* The hosts come last, because the other answers were valid for the hosts that they were given with. */
     for (size_t i = ARRAY_COUNT(answers); good && i-- > 0;) {
@@ -436,6 +445,12 @@ enum ctl_exit answers_reconcile(struct setup *s)
             good = false;
         }
         json_decref(kept);
+    }
+    /* A flag that repeats the record must not hide what the files say now. */
+    memcpy(s->backup_dir, recorded.backup_dir, sizeof s->backup_dir);
+    memcpy(s->listen_admin, recorded.listen_admin, sizeof s->listen_admin);
+    if (good && s->hosts_count > hosts_before && s->has_new_certificate) {
+        return ctl_usage(s->ctl, "first replace the certificate, and then add the hosts");
     }
     if (s->hosts_count > hosts_before) {
         s->hosts_known = hosts_before;

@@ -87,6 +87,21 @@ bool bundle_read(struct setup *s, const char *path)
 
 /* ---- writing ---- */
 
+/* The new hosts get the configuration of a new installation, because a changed option may name files that they lack. */
+static void warn_of_edits(const struct setup *s)
+{
+    for (enum service_kind kind = 0; kind < SERVICE_BACKUP; kind++) {
+        struct text names = TEXT_INIT;
+        files_append_edits(s, services[kind].file, &names);
+        if (names.len > 0) {
+            ctl_say("warning: the new hosts do not get your changes to %s:%s",
+                    files_path(s, services[kind].file).text, text_cstring(&names));
+            ctl_hint("make the same changes there, before the nodes vote and buyers arrive");
+        }
+        text_close(&names);
+    }
+}
+
 /* The new hosts use what this host uses now, but they reach a local PostgreSQL by this host's name, and have no certbot. */
 static bool prepare_growing(struct setup *s)
 {
@@ -97,6 +112,10 @@ static bool prepare_growing(struct setup *s)
                     files_path(s, shared_secrets[i]).text);
             return false;
         }
+    }
+    struct sizes sizes;
+    if (sizes_choose(&s->machine, &sizes)) {
+        warn_of_edits(s);
     }
     bool is_self_signed = certificate_is_self_signed(s);
     if (!answers_set(s, "certificate",
@@ -158,6 +177,7 @@ static bool write_missing(struct setup *s)
 {
     json_t *shared = files_pack_shared(s);
     bool good = shared != NULL;
+    files_remove_temporary(".");
     for (size_t id = s->hosts_known + 1; good && id <= s->hosts_count; id++) {
         good = access(bundle_name(id).text, F_OK) == 0 || write_bundle(s, id, shared);
     }

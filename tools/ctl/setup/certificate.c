@@ -17,6 +17,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "tools/ctl/setup/setup.h"
 
 #define DAY_S            86400L
@@ -26,11 +27,15 @@
 #define CERTBOT_LINEAGE "/etc/letsencrypt/live/" CERTBOT_NAME
 #define CERTBOT_RENEWAL "/etc/letsencrypt/renewal/" CERTBOT_NAME ".conf"
 
+#define CERTBOT_MARK                                                                               \
+    "# Installed by certbot" /* the first line of a file that certbot may replace */
+
 static const char hook[] =
     "#!/bin/sh -e\n"
     "# certbot's deploy hook: gives the gateway each new certificate in one step.\n"
     "umask 077\n"
-    "cat \"$RENEWED_LINEAGE/privkey.pem\" \"$RENEWED_LINEAGE/fullchain.pem\" > "
+    "echo '" CERTBOT_MARK "' |\n"
+    "    cat - \"$RENEWED_LINEAGE/privkey.pem\" \"$RENEWED_LINEAGE/fullchain.pem\" > "
     "/etc/holdfast/tls.new\n"
     "chgrp holdfast-gateway /etc/holdfast/tls.new\n"
     "chmod 640 /etc/holdfast/tls.new\n"
@@ -180,18 +185,25 @@ bool certificate_is_self_signed(const struct setup *s)
     return same;
 }
 
+static bool is_from_certbot(const struct setup *s)
+{
+    char line[sizeof CERTBOT_MARK + 2];
+    return file_read_line(files_path(s, SETUP_CERTIFICATE).text, line, sizeof line) == 0 &&
+           strcmp(line, CERTBOT_MARK) == 0;
+}
+
 bool certificate_is_pending(struct setup *s)
 {
     switch (s->certificate) {
     case CERTIFICATE_CERTBOT: /* after a restore, certbot's own files are missing */
-        return certificate_is_self_signed(s) || s->progress < PROGRESS_CONFIGURED ||
-               access(CERTBOT_RENEWAL, F_OK) != 0;
+        return s->progress < PROGRESS_CONFIGURED || certificate_is_self_signed(s) ||
+               (is_from_certbot(s) && access(CERTBOT_RENEWAL, F_OK) != 0);
     case CERTIFICATE_FILE:
         return certificate_is_self_signed(s);
     case CERTIFICATE_SELF_SIGNED:
         break;
     }
-    return false;
+    return s->has_new_certificate;
 }
 
 static bool run_certbot(struct setup *s)
@@ -218,6 +230,9 @@ static bool run_certbot(struct setup *s)
 
 bool certificate_install(struct setup *s)
 {
+    if (s->certificate == CERTIFICATE_SELF_SIGNED) {
+        return state_write(s, s->progress);
+    }
     struct text pem = TEXT_INIT;
     bool good = state_write(s, s->progress) &&
                 (s->certificate == CERTIFICATE_CERTBOT

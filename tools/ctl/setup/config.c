@@ -139,6 +139,8 @@ void config_backup(const struct setup *s, struct text *t)
     if (s->database != DATABASE_NONE) {
         text_appendf(t, " --postgres-url ");
         config_append_url(s, "backup.pgpass", t);
+    } else {
+        text_appendf(t, " --no-postgres");
     }
     text_appendf(t, "\n");
 }

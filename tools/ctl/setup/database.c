@@ -213,8 +213,9 @@ static bool check_owner(struct setup *s, PGconn *c)
         return false;
     }
     (void)postgres_value(c, "SELECT cluster_id FROM holdfast.cluster", NULL, owner, sizeof owner);
-    s->has_history = strcmp(owner, s->cluster_id) == 0;
-    if (owner[0] != '\0' && !s->has_history) {
+    bool is_ours = strcmp(owner, s->cluster_id) == 0;
+    s->has_history = s->has_history || is_ours;
+    if (owner[0] != '\0' && !is_ours) {
         ctl_say("the database %s holds the orders of another holdfast cluster, %s", PQdb(c), owner);
         ctl_hint("an empty database; to restore that cluster, see "
                  "docs/operations/backup-and-restore.md");
@@ -239,19 +240,25 @@ static bool check_server(PGconn *c)
     return true;
 }
 
-static void warn_of_old_pg_dump(PGconn *c)
+static void warn_of_other_pg_dump(PGconn *c)
 {
+    static const char before[] = "(PostgreSQL) ";
     struct text output = TEXT_INIT;
-    long needed = PQserverVersion(c) / 10000;
     const char *version = host_run(HOST_WORDS("pg_dump", "--version"), &output) == 0
-                              ? strstr(text_cstring(&output), "(PostgreSQL) ")
+                              ? strstr(text_cstring(&output), before)
                               : NULL;
-    if (version == NULL || strtol(version + strlen("(PostgreSQL) "), NULL, 10) < needed) {
-        ctl_say("warning: the backup cannot save PostgreSQL %ld without pg_dump %ld or newer",
-                needed, needed);
+    long server = PQserverVersion(c) / 10000;
+    long client = version != NULL ? strtol(version + strlen(before), NULL, 10) : 0;
+    if (client < server) {
+        ctl_say("warning: the backup cannot save PostgreSQL %ld without pg_dump %ld", server,
+                server);
         ctl_hint("install postgresql-client-%ld; or back up PostgreSQL yourself, and put "
                  "--no-postgres into backup.conf",
-                 needed);
+                 server);
+    } else if (client > server) {
+        ctl_say("warning: the server has PostgreSQL %ld, but this host has pg_dump %ld. To restore "
+                "the backup, you will need a server of version %ld or newer",
+                server, client, client);
     }
     text_close(&output);
 }
@@ -282,7 +289,7 @@ bool database_check(struct setup *s)
     }
     bool good = keep_password(s, c) && check_server(c) && check_owner(s, c);
     if (good && config_runs(s, SERVICE_BACKUP)) {
-        warn_of_old_pg_dump(c);
+        warn_of_other_pg_dump(c);
     }
     PQfinish(c);
     return good && check_as_node(s);

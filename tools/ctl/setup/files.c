@@ -14,6 +14,7 @@
 #include "base/config/options.h"
 #include "proto/credential.h"
 #include "tools/ctl/backup/config_host.h"
+#include "tools/ctl/serve/environment_file.h"
 #include "tools/ctl/setup/setup.h"
 
 #define FILE_SIZE_MAX    (1 << 20)
@@ -261,19 +262,73 @@ json_t *files_pack_shared(struct setup *s)
     return shared;
 }
 
+/* Returns the options of an .ini text by name, and closes the text. */
+static json_t *parse_options(struct text *content)
+{
+    json_t *options = json_object();
+    char *rest = content->data;
+    for (char *line, *name, *value; (line = strsep(&rest, "\r\n")) != NULL;) {
+        if (options_split_line(line, &name, &value)) {
+            json_object_set_new(options, name, ctl_json_text(value));
+        }
+    }
+    text_close(content);
+    return options;
+}
+
+static json_t *read_options(const struct setup *s, const char *file)
+{
+    struct text content = TEXT_INIT;
+    if (files_exist(s, file) && !read_file(s, file, &content)) {
+        text_close(&content);
+    }
+    return parse_options(&content);
+}
+
 bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
                        size_t size)
 {
+    json_t *options = read_options(s, file);
+    const char *text = json_string_value(json_object_get(options, option));
+    bool found = text != NULL && strlen(text) < size && str_copy(value, size, str_from(text));
+    json_decref(options);
+    return found;
+}
+
+bool files_read_backup_variable(const struct setup *s, const char *name, char *value, size_t size)
+{
+    const char *file = services[SERVICE_BACKUP].file;
     struct text content = TEXT_INIT;
-    bool found = false;
-    char *rest = files_exist(s, file) && read_file(s, file, &content) ? content.data : NULL;
-    for (char *line, *name, *text; (line = strsep(&rest, "\r\n")) != NULL;) {
-        if (options_split_line(line, &name, &text) && strcmp(name, option) == 0) {
-            found = str_copy(value, size, str_from(text));
-        }
+    struct words variables = {0};
+    if (files_exist(s, file) && read_file(s, file, &content)) {
+        (void)environment_file_parse(text_cstring(&content), &variables);
     }
+    const char *text = words_get(&variables, name);
+    bool found = text != NULL && strlen(text) < size && str_copy(value, size, str_from(text));
+    words_close(&variables);
     text_close(&content);
     return found;
+}
+
+void files_append_edits(const struct setup *s, const char *file, struct text *names)
+{
+    /* These differ between hosts, or a bundle takes them from the file. */
+    static const char ignored[] =
+        " cluster-id data-dir drain-delay member nodes postgres-url workers ";
+    struct text generated = TEXT_INIT;
+    find_file(file)->config(s, &generated);
+    json_t *expected = parse_options(&generated), *actual = read_options(s, file), *value;
+    const char *name;
+    json_object_foreach(actual, name, value)
+    {
+        char word[80];
+        snprintf(word, sizeof word, " %.64s ", name);
+        if (strstr(ignored, word) == NULL && !json_equal(value, json_object_get(expected, name))) {
+            text_appendf(names, " %s", name);
+        }
+    }
+    json_decref(expected);
+    json_decref(actual);
 }
 
 /* ---- writing ---- */
@@ -331,11 +386,14 @@ bool files_write_missing(struct setup *s)
     return true;
 }
 
-void files_remove_temporary(const struct setup *s)
+void files_remove_temporary(const char *directory)
 {
-    DIR *d = opendir(s->dir);
+    const size_t prefix = strlen(CONFIG_TEMPORARY_PREFIX);
+    DIR *d = opendir(directory);
     for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
-        if (strncmp(e->d_name, CONFIG_TEMPORARY_PREFIX, strlen(CONFIG_TEMPORARY_PREFIX)) == 0) {
+        if (strlen(e->d_name) == prefix + CONFIG_TEMPORARY_LETTERS &&
+            strncmp(e->d_name, CONFIG_TEMPORARY_PREFIX, prefix) == 0 &&
+            strspn(e->d_name + prefix, CTL_RANDOM_LETTERS) == CONFIG_TEMPORARY_LETTERS) {
             (void)unlinkat(dirfd(d), e->d_name, 0);
         }
     }

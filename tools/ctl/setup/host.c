@@ -34,9 +34,8 @@ static _Noreturn void execute(const char *const *words, int output)
     (void)setsid();
     /* The packages' scripts create files that their services must read. */
     (void)umask(022);
-    /* A context of the user may name another cluster. */
     if (dup2(nothing, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 &&
-        dup2(output, STDERR_FILENO) >= 0 && setenv("XDG_CONFIG_HOME", "/nonexistent", 1) == 0) {
+        dup2(output, STDERR_FILENO) >= 0) {
         execvp(words[0], arguments);
     }
     fprintf(stderr, "cannot run %s: %s\n", words[0], strerror(errno));
@@ -86,22 +85,11 @@ int host_run_ctl(const struct setup *s, const char *const *words, struct text *o
     const char *all[WORDS_MAX] = {program};
     size_t count = 1;
     while (*words != NULL) {
-        CHECK(count < WORDS_MAX - 5);
+        CHECK(count < WORDS_MAX - 1);
         all[count++] = *words++;
     }
-    /* In the usual directory it reads ctl.ini, which the administrator may have changed. */
-    struct text endpoints = TEXT_INIT;
-    const struct setup_path credential = files_path(s, "admin.credential");
-    if (strcmp(s->dir, SERVICES_CONFIG_DIR) != 0) {
-        config_append_endpoints(s, &endpoints);
-        all[count++] = "--endpoints";
-        all[count++] = text_cstring(&endpoints);
-        all[count++] = "--cluster-key-file";
-        all[count++] = credential.text;
-    }
-    int status = host_run(all, output);
-    text_close(&endpoints);
-    return status;
+    CHECK(setenv("HOLDFAST_CONTEXT", files_path(s, "ctl.ini").text, 1) == 0);
+    return host_run(all, output);
 }
 
 bool host_must_ctl(const struct setup *s, const char *const *words)
@@ -161,7 +149,8 @@ bool host_install_package(const char *name)
 
 const struct passwd *host_user(const struct setup *s, const char *name)
 {
-    return s->uses_systemd && name != NULL ? getpwnam(name) : NULL;
+    bool has_users = geteuid() == 0 && strcmp(s->dir, SERVICES_CONFIG_DIR) == 0;
+    return has_users && name != NULL ? getpwnam(name) : NULL;
 }
 
 /* ---- connections ---- */

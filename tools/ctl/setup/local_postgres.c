@@ -18,10 +18,13 @@ struct server {
     bool is_online;
 };
 
-/* Finds the newest server named main. */
-static bool find_server(struct server *found)
+/* Finds the server named main. After an upgrade of Debian there are two: then it is the one that node.ini names, or else
+ * the newest one that runs. */
+static bool find_server(const struct setup *setup, struct server *found)
 {
     struct text list = TEXT_INIT;
+    char url[SETUP_URL_SIZE] = "";
+    (void)files_read_option(setup, "node.ini", "postgres-url", url, sizeof url);
     *found = (struct server){.is_online = false};
     char *rest =
         host_run(HOST_WORDS("pg_lsclusters", "--no-header"), &list) == 0 ? list.data : NULL;
@@ -31,7 +34,11 @@ static bool find_server(struct server *found)
         if (sscanf(line, "%15s %15s %7s %31s", s.version, name, s.port, status) == 4 &&
             strcmp(name, "main") == 0) {
             s.is_online = strncmp(status, "online", 6) == 0;
-            *found = s.is_online || !found->is_online ? s : *found;
+            char address[32];
+            snprintf(address, sizeof address, "@localhost:%s/", s.port);
+            bool is_named = strstr(url, address) != NULL;
+            *found = is_named || s.is_online || !found->is_online ? s : *found;
+            rest = is_named ? NULL : rest;
         }
     }
     text_close(&list);
@@ -41,7 +48,7 @@ static bool find_server(struct server *found)
 bool local_postgres_is_running(struct setup *s)
 {
     struct server server;
-    bool runs = find_server(&server) && server.is_online;
+    bool runs = find_server(s, &server) && server.is_online;
     if (runs) {
         snprintf(s->url, sizeof s->url, "postgresql://holdfast@localhost:%s/holdfast", server.port);
     }
@@ -67,7 +74,7 @@ bool local_postgres_start(struct setup *s)
     if (!host_install_package("postgresql")) {
         return false;
     }
-    if (!find_server(&server) && !(create_server() && find_server(&server))) {
+    if (!find_server(s, &server) && !(create_server() && find_server(s, &server))) {
         ctl_say("PostgreSQL's server 'main' could not be created");
         return false;
     }
@@ -174,7 +181,7 @@ static bool ask_server(const struct setup *s, bool creates, struct state *state)
 {
     struct request r = {.setup = s, .creates = creates};
     *state = (struct state){.has_role = false};
-    const struct passwd *user = find_server(&r.server) ? host_user(s, "postgres") : NULL;
+    const struct passwd *user = find_server(s, &r.server) ? host_user(s, "postgres") : NULL;
     if (user == NULL || !checkup_run_as(user, serve_request, &r, state, sizeof *state)) {
         snprintf(state->error, sizeof state->error, "cannot act as the user postgres");
     }

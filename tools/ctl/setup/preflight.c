@@ -34,18 +34,31 @@ static struct setup_path find_existing(const char *path)
     return p;
 }
 
-static bool is_empty(const char *path)
+struct listing {
+    size_t entries; /* or 1 if the directory cannot be read */
+    /* A backup has a subdirectory for each cluster. */
+    bool has_own_backup;
+    char other_backup[CLUSTER_ID_TEXT_SIZE];
+};
+
+static struct listing list_directory(const struct setup *s, const char *path)
 {
     DIR *d = opendir(path);
-    bool empty = d != NULL || errno == ENOENT;
-    for (const struct dirent *e; d != NULL && empty && (e = readdir(d)) != NULL;) {
-        empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
-                strcmp(e->d_name, DATA_DIR_LOST_FOUND) == 0;
+    struct listing l = {.entries = d != NULL || errno == ENOENT ? 0 : 1};
+    for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+        uint8_t id[CLUSTER_ID_SIZE];
+        l.entries += strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+                     strcmp(e->d_name, DATA_DIR_LOST_FOUND) != 0;
+        if (strcmp(e->d_name, s->cluster_id) == 0) {
+            l.has_own_backup = true;
+        } else if (cluster_id_parse(e->d_name, id) == 0) {
+            cluster_id_format(id, l.other_backup);
+        }
     }
     if (d != NULL) {
         closedir(d);
     }
-    return empty;
+    return l;
 }
 
 static bool is_below(const char *path, const char *directory)
@@ -84,7 +97,7 @@ static bool check_data_dir(const struct setup *s)
     if (!check_writable(s->data_dir, 0)) {
         return false;
     }
-    if (s->progress == PROGRESS_NONE && !is_empty(s->data_dir)) {
+    if (s->progress == PROGRESS_NONE && list_directory(s, s->data_dir).entries > 0) {
         ctl_say("%s is not empty, and may hold the orders of an earlier installation", s->data_dir);
         ctl_hint("restore that installation's configuration with 'holdfastctl config import', or "
                  "move the directory away");
@@ -138,7 +151,31 @@ static struct setup_path identify_disk(const char *path)
     return disk;
 }
 
-static bool check_backup_dir(const struct setup *s)
+/* setup gives the directory to the backup's user, so it must not be one that others use. */
+static bool check_backup_content(struct setup *s)
+{
+    const char *dir = s->backup_dir;
+    const struct listing l = list_directory(s, dir);
+    if (s->progress < PROGRESS_CONFIGURED && l.other_backup[0] != '\0') {
+        ctl_say("%s holds the backup of the cluster %s, and setup would begin an empty one", dir,
+                l.other_backup);
+        ctl_hint("to recover that shop, see docs/operations/all-hosts-lost.md; to begin a new "
+                 "one, choose another --backup-dir");
+        return false;
+    }
+    s->has_history = s->has_history || l.has_own_backup;
+    const struct passwd *user = host_user(s, services[SERVICE_BACKUP].user);
+    struct stat status;
+    if (user != NULL && l.entries > 0 && !l.has_own_backup && l.other_backup[0] == '\0' &&
+        (stat(dir, &status) != 0 || status.st_uid != user->pw_uid)) {
+        ctl_say("%s holds other files, and the backup needs a directory of its own", dir);
+        ctl_hint("--backup-dir %s/holdfast", dir);
+        return false;
+    }
+    return true;
+}
+
+static bool check_backup_dir(struct setup *s)
 {
     const char *dir = s->backup_dir;
     if (is_below(dir, s->data_dir) || is_below(s->data_dir, dir) || is_below(s->dir, dir) ||
@@ -147,15 +184,7 @@ static bool check_backup_dir(const struct setup *s)
         ctl_hint("--backup-dir with another directory");
         return false;
     }
-    if (!check_writable(dir, BACKUP_FREE_MIN)) {
-        return false;
-    }
-    const struct passwd *user = host_user(s, services[SERVICE_BACKUP].user);
-    struct stat status;
-    if (user != NULL && !is_empty(dir) &&
-        (stat(dir, &status) != 0 || status.st_uid != user->pw_uid)) {
-        ctl_say("%s holds other files, and the backup needs a directory of its own", dir);
-        ctl_hint("--backup-dir %s/holdfast", dir);
+    if (!check_writable(dir, BACKUP_FREE_MIN) || !check_backup_content(s)) {
         return false;
     }
     if (s->uses_systemd && !is_reachable(s)) {
@@ -388,13 +417,38 @@ static bool check_database(struct setup *s)
     return s->database == DATABASE_NONE || database_check(s);
 }
 
+/* `check` examines the files as they are now. */
+static bool check_configured_host(struct setup *s)
+{
+    bool replaces = certificate_is_pending(s);
+    if (!replaces && s->certificate == CERTIFICATE_FILE && ctl_given(s->ctl, "certificate")) {
+        ctl_say("warning: setup keeps the certificate that is installed");
+        ctl_hint("to renew it, write the new key and chain to %s",
+                 files_path(s, SETUP_CERTIFICATE).text);
+    }
+    return (!config_runs(s, SERVICE_BACKUP) || check_backup_content(s)) &&
+           (!replaces || check_replacement(s));
+}
+
+static void warn_of_open_administration(const struct setup *s)
+{
+    if (s->uses_systemd && strncmp(s->listen_admin, "127.", 4) != 0 &&
+        strncmp(s->listen_admin, "[::1]", 5) != 0 &&
+        strncmp(s->listen_admin, "localhost", 9) != 0) {
+        ctl_say("warning: other hosts can reach the administration listener at %s, and it serves "
+                "plain HTTP",
+                s->listen_admin);
+        ctl_hint("a loopback address and an SSH tunnel, or tls-cert-file in admin.ini");
+    }
+}
+
 bool preflight_host(struct setup *s)
 {
     if (s->uses_systemd && !check_system(s)) {
         return false;
     }
-    if (s->progress >= PROGRESS_CONFIGURED) { /* `check` examines the files as they are now */
-        return !certificate_is_pending(s) || check_replacement(s);
+    if (s->progress >= PROGRESS_CONFIGURED) {
+        return check_configured_host(s);
     }
     const char *existing = s->progress == PROGRESS_NONE ? files_find_existing(s) : NULL;
     if (existing != NULL) {
@@ -408,6 +462,7 @@ bool preflight_host(struct setup *s)
     good = (!config_runs(s, SERVICE_BACKUP) || check_backup_dir(s)) && good;
     good = (!s->uses_systemd || check_hosts(s)) && good;
     good = check_ports(s) && good;
+    warn_of_open_administration(s);
     good = check_certificate(s) && good;
     good = (s->hosts_known == 0 || check_cluster_answers(s)) && good;
     return check_database(s) && good;

@@ -132,7 +132,7 @@ static size_t print_plan(const struct setup *s, const json_t *plan)
 
 static bool run_plan(struct setup *s, const json_t *plan, size_t count)
 {
-    files_remove_temporary(s);
+    files_remove_temporary(s->dir);
     for (size_t i = 0, number = 0; i < setup_steps_count; i++) {
         const char *description = json_string_value(json_array_get(plan, i));
         if (description == NULL) {
@@ -195,16 +195,8 @@ static void explain_serving(const struct setup *s)
 {
     fprintf(stderr, "\nTo start the services: holdfastctl serve %s\n", s->dir);
     if (strcmp(s->dir, SERVICES_CONFIG_DIR) != 0) {
-        struct text t = TEXT_INIT;
-        config_append_endpoints(s, &t);
-        text_appendf(&t, " HOLDFAST_CLUSTER_KEY_FILE=%s", files_path(s, "admin.credential").text);
-        if (s->database != DATABASE_NONE) {
-            text_appendf(&t, " HOLDFAST_POSTGRES_URL='");
-            config_append_url(s, "pgpass", &t);
-            text_appendf(&t, "'");
-        }
-        fprintf(stderr, "For other commands: export HOLDFAST_ENDPOINTS=%s\n", text_cstring(&t));
-        text_close(&t);
+        fprintf(stderr, "For other commands: export HOLDFAST_CONTEXT=%s\n",
+                files_path(s, "ctl.ini").text);
     }
     if (s->hosts_known > 0) {
         fprintf(stderr, "Then add this node to the cluster: see docs/operations/membership.md\n");
@@ -216,10 +208,11 @@ static void explain_serving(const struct setup *s)
 static void explain_cluster(const struct setup *s, enum setup_progress before)
 {
     if (s->progress < PROGRESS_RUNNING) {
-        fprintf(stderr,
-                "\nThe cluster begins when all hosts are set up and reach each other at the ports "
-                "%d and %d.\n",
-                SETUP_PORT_RAFT, SETUP_PORT_NODE);
+        fprintf(
+            stderr,
+            "\nThe cluster begins when all hosts are set up and reach each other at the ports "
+            "%d and %d.\nIf this was the last host, open those ports, and run setup here again.\n",
+            SETUP_PORT_RAFT, SETUP_PORT_NODE);
     } else if (s->hosts_known > 0 && before < PROGRESS_RUNNING) {
         fprintf(stderr, "\nThis node does not vote yet. When all new hosts are set up, run:\n");
         for (size_t id = s->hosts_known + 1; id <= s->hosts_count; id++) {

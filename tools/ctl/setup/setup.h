@@ -78,7 +78,9 @@ struct setup {
 
     json_t *files; /* contents by name: from a bundle, or generated and not written yet */
     char password[SETUP_PASSWORD_SIZE];
-    bool has_history; /* the database has belonged to this cluster before: never found it again */
+    bool has_new_certificate; /* this run has changed that answer */
+    bool
+        has_history; /* the database or the backup has belonged to this cluster before: never found it again */
 };
 
 /* ---- answers.c ---- */
@@ -126,11 +128,16 @@ bool files_write_missing(struct setup *s);
 bool files_replace(struct setup *s, const char *name, const char *content);
 /* Writes any file atomically, for the current user. */
 bool files_write(const char *path, const char *content, mode_t mode);
-/* Removes what an interrupted write has left in DIR. */
-void files_remove_temporary(const struct setup *s);
+/* Removes what an interrupted write has left in a directory. */
+void files_remove_temporary(const char *directory);
 /* Reads an option from one of the .ini files in DIR. False: the file does not set it. */
 bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
                        size_t size);
+
+/* Reads a variable from backup.conf. False: the file does not set it. */
+bool files_read_backup_variable(const struct setup *s, const char *name, char *value, size_t size);
+/* Appends the options that an .ini file in DIR sets differently than setup would, as " name" each. */
+void files_append_edits(const struct setup *s, const char *file, struct text *names);
 
 /* ---- config.c: the configuration files ---- */
 
@@ -217,7 +224,8 @@ bool host_must_ctl(const struct setup *s, const char *const *words);
 bool host_make_directory(const char *path, mode_t mode);
 bool host_has_package(const char *name);
 bool host_install_package(const char *name);
-/* The account that a service runs as; NULL for a NULL name, and without systemd. Valid until the next call. */
+/* The account that a service runs as, under systemd or under `serve`. NULL: it runs as the current user, or the name is
+ * NULL. Valid until the next call. */
 const struct passwd *host_user(const struct setup *s, const char *name);
 /* Whether something accepts connections at HOST:PORT. With an HTTP path, it must also answer that with status 200. */
 bool host_answers(const char *address, const char *path);

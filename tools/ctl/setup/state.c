@@ -52,7 +52,7 @@ bool state_unpack(struct setup *s, const json_t *record, const char *origin)
     return true;
 }
 
-/* A restore changes the cluster's ID, and an administrator can move the data. */
+/* A restore changes the cluster's ID, and an administrator can move the data, the backup and the dashboard. */
 static void follow_configuration(struct setup *s)
 {
     char value[SETUP_PATH_SIZE];
@@ -64,6 +64,11 @@ static void follow_configuration(struct setup *s)
     if (files_read_option(s, "node.ini", "data-dir", value, sizeof value)) {
         memcpy(s->data_dir, value, sizeof value);
     }
+    if (files_read_backup_variable(s, "DIRECTORY", value, sizeof value) && value[0] == '/') {
+        memcpy(s->backup_dir, value, sizeof value);
+    }
+    (void)files_read_option(s, "admin.ini", "listen-admin", s->listen_admin,
+                            sizeof s->listen_admin);
 }
 
 bool state_read(struct setup *s)

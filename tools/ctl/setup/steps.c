@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "server/start/data_dir.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/setup/setup.h"
@@ -92,6 +93,25 @@ static bool needs_drop_in(const struct setup *s)
            strcmp(s->backup_dir, SERVICES_BACKUP_DIR) != 0;
 }
 
+static void append_drop_in(const struct setup *s, struct text *t)
+{
+    text_appendf(t,
+                 "# holdfastctl setup keeps this file in line with DIRECTORY in backup.conf.\n"
+                 "[Unit]\nRequiresMountsFor=%s\n\n[Service]\nReadWritePaths=-%s\n",
+                 s->backup_dir, s->backup_dir);
+}
+
+static bool lacks_drop_in(const struct setup *s)
+{
+    char actual[4 * SETUP_PATH_SIZE];
+    struct text expected = TEXT_INIT;
+    append_drop_in(s, &expected);
+    bool lacks = needs_drop_in(s) && (file_read(DROP_IN, actual, sizeof actual) < 0 ||
+                                      strcmp(actual, text_cstring(&expected)) != 0);
+    text_close(&expected);
+    return lacks;
+}
+
 static size_t list_directories(const struct setup *s, struct directory list[static 4])
 {
     size_t count = 0;
@@ -123,7 +143,7 @@ static void describe_directories(struct setup *s, struct text *t)
             text_appendf(t, "%s%s", t->len == 0 ? "prepare " : ", ", list[i].path);
         }
     }
-    if (needs_drop_in(s) && access(DROP_IN, F_OK) != 0) {
+    if (lacks_drop_in(s)) {
         text_appendf(t, "%s" DROP_IN, t->len == 0 ? "prepare " : ", ");
     }
 }
@@ -145,11 +165,9 @@ static bool prepare_directory(const struct setup *s, const struct directory *d)
 static bool write_drop_in(const struct setup *s)
 {
     struct text t = TEXT_INIT;
-    text_appendf(&t,
-                 "# Written by holdfastctl setup, for DIRECTORY in backup.conf.\n"
-                 "[Unit]\nRequiresMountsFor=%s\n\n[Service]\nReadWritePaths=%s\n",
-                 s->backup_dir, s->backup_dir);
-    bool good = files_write(DROP_IN, text_cstring(&t), 0644);
+    append_drop_in(s, &t);
+    bool good = files_write(DROP_IN, text_cstring(&t), 0644) &&
+                host_must(HOST_WORDS("systemctl", "daemon-reload"));
     text_close(&t);
     return good;
 }
@@ -162,7 +180,7 @@ static bool prepare_directories(struct setup *s)
             return false;
         }
     }
-    return !needs_drop_in(s) || access(DROP_IN, F_OK) == 0 || write_drop_in(s);
+    return !lacks_drop_in(s) || write_drop_in(s);
 }
 
 /* ---- the schema and the data directory ---- */
@@ -257,11 +275,21 @@ static bool start_services(struct setup *s)
     return good;
 }
 
-static bool wait_for(enum service_kind kind, const char *address, const char *path)
+static bool cluster_has_leader(const struct setup *s)
+{
+    struct text output = TEXT_INIT;
+    int status = host_run_ctl(s, HOST_WORDS("cluster", "database", "--timeout", "2s"), &output);
+    text_close(&output);
+    return status == 0;
+}
+
+/* Waits until a service answers at the address, or with a NULL address until the cluster has a leader. */
+static bool wait_for(const struct setup *s, enum service_kind kind, const char *address,
+                     const char *path)
 {
     const char *unit = services[kind].unit;
     uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
-    while (!host_answers(address, path)) {
+    while (!(address != NULL ? host_answers(address, path) : cluster_has_leader(s))) {
         if (clock_monotonic_ms() >= deadline_ms || is_unit("is-failed", unit)) {
             ctl_say("%s does not become ready. Its log ends with:", unit);
             (void)host_run(
@@ -272,6 +300,17 @@ static bool wait_for(enum service_kind kind, const char *address, const char *pa
         clock_sleep_ms(POLL_MS);
     }
     return true;
+}
+
+/* A listener that the administrator has moved is left to `check`. */
+static bool wait_for_gateway(const struct setup *s, enum service_kind kind, const char *path)
+{
+    bool is_public = kind == SERVICE_GATEWAY;
+    const char *address = is_public ? SETUP_GATEWAY_MONITORING : SETUP_ADMIN_API;
+    char configured[ADDRESS_HOST_SIZE + 8];
+    return !files_read_option(s, services[kind].file, is_public ? "listen-admin" : "listen",
+                              configured, sizeof configured) ||
+           strcmp(configured, address) != 0 || wait_for(s, kind, address, path);
 }
 
 static struct setup_path host_address(const struct setup *s, size_t node_id, int port)
@@ -321,26 +360,31 @@ static void wait_until_healthy(const struct setup *s)
 
 static void describe_cluster(struct setup *s, struct text *t)
 {
-    if (can_start(s) && s->progress < PROGRESS_RUNNING) {
-        text_appendf(t, "%s",
-                     s->hosts_known > 0 ? "add this node to the cluster as a standby"
-                                        : "wait until the cluster takes orders");
+    if (!can_start(s) || s->progress == PROGRESS_RUNNING) {
+        return;
+    }
+    if (s->hosts_known > 0) {
+        text_appendf(t, "add this node to the cluster as a standby");
+    } else {
+        text_appendf(
+            t, "wait until the cluster takes orders%s",
+            s->database == DATABASE_NONE ? ", and tell it that it will never have a database" : "");
     }
 }
 
 static bool await_cluster(struct setup *s)
 {
     bool joins = s->hosts_known > 0;
-    if (!wait_for(SERVICE_NODE, host_address(s, s->node_id, SETUP_PORT_NODE).text, NULL) ||
-        !wait_for(SERVICE_GATEWAY, SETUP_GATEWAY_MONITORING, "/livez")) {
+    if (!wait_for(s, SERVICE_NODE, host_address(s, s->node_id, SETUP_PORT_NODE).text, NULL) ||
+        !wait_for_gateway(s, SERVICE_GATEWAY, "/livez")) {
         return false;
     }
-    if (!joins && !others_are_up(s)) {
+    if (!joins && !others_are_up(s) && !cluster_has_leader(s)) {
         return true;
     }
-    if ((joins && !join_cluster(s)) || !wait_for(SERVICE_NODE, SETUP_NODE_MONITORING, "/readyz") ||
-        !wait_for(SERVICE_GATEWAY, SETUP_GATEWAY_MONITORING, "/readyz") ||
-        !wait_for(SERVICE_ADMIN, SETUP_ADMIN_API, "/readyz")) {
+    if ((joins && !join_cluster(s)) || !wait_for(s, SERVICE_NODE, NULL, NULL) ||
+        !wait_for_gateway(s, SERVICE_GATEWAY, "/readyz") ||
+        !wait_for_gateway(s, SERVICE_ADMIN, "/readyz")) {
         return false;
     }
     if (!joins && s->database == DATABASE_NONE &&
@@ -358,7 +402,9 @@ static void describe_certificate(struct setup *s, struct text *t)
     if (steps_data_is_lost(s) || !certificate_is_pending(s)) {
         return;
     }
-    if (s->certificate == CERTIFICATE_FILE) {
+    if (s->certificate == CERTIFICATE_SELF_SIGNED) {
+        text_appendf(t, "keep the self-signed certificate");
+    } else if (s->certificate == CERTIFICATE_FILE) {
         text_appendf(t, "replace the self-signed certificate by %s", s->chain_file);
     } else {
         text_appendf(t, "%sget a certificate for %s, and accept Let's Encrypt's terms of service",
