@@ -19,8 +19,8 @@
 #include "proto/command/batch.h"
 #include "proto/command/reply.h"
 #include "proto/format.h"
-#include "tests/fuzz/script_commands.h"
-#include "tests/fuzz/script_texts.h"
+#include "tests/fuzz/script/script_commands.h"
+#include "tests/fuzz/script/script_texts.h"
 #include "tests/unit/engine/block_store.h"
 
 #define BATCHES_MAX 128

@@ -15,7 +15,7 @@ import harness
 import hosts
 import programs
 from cluster import Cluster, Load
-from pebble import start_pebble
+from installation.pebble import start_pebble
 from processes import wait_until
 
 PAGE = harness.ROOT / "docs/operations/https.md"

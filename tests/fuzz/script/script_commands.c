@@ -1,4 +1,4 @@
-#include "tests/fuzz/script_commands.h"
+#include "tests/fuzz/script/script_commands.h"
 
 #include <stdio.h>
 
@@ -6,7 +6,7 @@
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/format.h"
-#include "tests/fuzz/script_texts.h"
+#include "tests/fuzz/script/script_texts.h"
 
 /* ---- what the engine has ---- */
 

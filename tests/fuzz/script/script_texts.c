@@ -1,4 +1,4 @@
-#include "tests/fuzz/script_texts.h"
+#include "tests/fuzz/script/script_texts.h"
 
 #include "base/check.h"
 #include "proto/credential.h"
