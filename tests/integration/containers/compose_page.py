@@ -74,6 +74,13 @@ class Installation:
             pass
         self.shop.ctl("check")
 
+    def check_copy(self) -> None:
+        self.shop.wait_for_backup()
+        self.reader.follow("Copy the backup", FOLDER)
+        self.reader.do("""tar -tf ~/config.tar ./root.key
+            docker compose exec -T holdfast sh -ec 'mkdir /tmp/copy; tar -C /tmp/copy -x; holdfastctl backup verify /tmp/copy' \\
+                < ~/backup.tar""", FOLDER)
+
     def check_repetition(self) -> None:
         before, running = self.configuration(), self.holdfast()
         self.reader.follow("Start", FOLDER)

@@ -155,6 +155,12 @@ class Installation:
         self.wait("a new pod", lambda: self.kubelet.containers.get("holdfast-1") not in (None, old))
         self.wait_until_ready()
 
+    def check_copy(self) -> None:
+        self.shop.wait_for_backup()
+        self.reader.follow("Copy the backup", self.folder)
+        self.do("""kubectl exec -i deployment/holdfast-backup -- \\
+            sh -ec 'mkdir /tmp/copy; tar -C /tmp/copy -x; holdfastctl backup verify /tmp/copy' < ~/backup.tar""")
+
     def check_rolling_update(self) -> None:
         old = [self.kubelet.containers[name] for name in NODES]
         self.shop.ctl("sku", "adjust", "phone-x", "+5000")

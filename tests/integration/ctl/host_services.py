@@ -115,6 +115,8 @@ def test_hints_name_what_runs_the_gateways():
 if __name__ == "__main__":
     if os.geteuid() != 0:
         skip_all("namespaces need root")
+    if "unchanged" in unshare_mounts():
+        skip_all("in a chroot, a mount over /etc could reach beyond this test")
     if os.environ.get("HOLDFAST_TEST_NAMESPACES") == __file__:
         prepare(pathlib.Path(os.environ[FOLDER]))
         harness.run_tests(globals())

@@ -109,6 +109,7 @@ def test_reload_restart_and_json():
                 host.wait_ready(service)
                 host.get(service, "/v1/sales/none")
             serve.wait_for("saving into")
+            assert wait_until(lambda: host.get(RELAY, "/livez"), PATIENCE_S)  # until then it ignores the signal
             serve.process.send_signal(signal.SIGHUP)
             for service in (NODE, GATEWAY, ADMIN, RELAY):
                 serve.wait_for(rf'^{{"service":"{service}".*"reloaded')

@@ -31,7 +31,7 @@ THREE = ("--dir", "d", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", "n
 
 class Case(unittest.TestCase):
     def setUp(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-setup-"))
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-setup-", dir="/var/tmp"))  # `check` refuses a tmpfs
         self.addCleanup(shutil.rmtree, self.folder)
         self.dir = self.folder / "d"
 
@@ -209,7 +209,8 @@ class Bundles(Case):
         self.refuses("too small", "--dir", "d", "-", "--yes", stdin=json.dumps({**self.bundle(2), "memory_bytes": 1}))
         self.refuses("without --domain", "--dir", "d", "host-2.bundle", "--domain", "other.example", "--yes")
 
-        self.finish("--dir", "d", "-", "--yes", stdin=text)
+        # The free disk space changes while other tests run.
+        self.finish("--dir", "d", "-", "--yes", stdin=json.dumps({**self.bundle(2), "disk_bytes": 3 << 30}))
         self.assertEqual((self.dir / "root.key").read_text(), root_key)
         self.assertIn("\nid = 2\n", (self.dir / "node.ini").read_text())
         self.assertIn("state waiting", (self.dir / "data/identity").read_text())

@@ -47,8 +47,10 @@ def test(folder, package):
     # After a restore, certbot's files are missing and are made again. The administrator's own certificate stays.
     run("certbot delete --non-interactive --cert-name holdfast")
     assert "get a certificate" in run("holdfastctl setup --dry-run")
-    run("sed -i 1d /etc/holdfast/tls.pem")
-    assert "set up already" in run("holdfastctl setup --yes")
+    run("holdfastctl setup --yes; sed -i 1d /etc/holdfast/tls.pem")
+    own = run("cat /etc/holdfast/tls.pem")
+    run("certbot renew --force-renewal --no-random-sleep-on-renew; certbot delete --non-interactive --cert-name holdfast")
+    assert "set up already" in run("holdfastctl setup --yes") and run("cat /etc/holdfast/tls.pem") == own
 
 
 if __name__ == "__main__":

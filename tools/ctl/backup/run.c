@@ -234,16 +234,20 @@ static void explain_waiting(struct service *s)
 }
 
 /* Saves what was committed before the signal. That takes several steps if the backup has fallen behind. */
-static void save_rest_of_log(struct service *s)
+static void save_rest_of_log(struct service *s, uv_timer_t *timer)
 {
     uint64_t begun_ms = clock_monotonic_ms();
     unsigned failures = 0;
     while (failures < LAST_SAVE_FAILURES_MAX && clock_monotonic_ms() - begun_ms < LAST_SAVE_MS) {
         struct client_info cluster;
         client_get_info(client_sync_client(s->ctl->session), &cluster);
-        failures += !run_log_step(&s->log, &cluster);
+        bool has_failed = !run_log_step(&s->log, &cluster);
         if (s->log.complete_ms >= begun_ms || s->log.snapshots_only) {
             return;
+        }
+        if (has_failed) { /* a connection can come back only while the loop runs */
+            failures++;
+            pause_until(timer, clock_monotonic_ms() + RUN_SYNC_MS);
         }
     }
     log_warn("stopping without the end of the log; it is saved after the next start");
@@ -268,7 +272,7 @@ static enum ctl_exit serve(struct service *s)
         }
     }
     if (stopping && s->has_folder) {
-        save_rest_of_log(s);
+        save_rest_of_log(s, &timer);
     } else if (!stopping) {
         log_error("the credential %s was revoked", client_revoked(client));
     }

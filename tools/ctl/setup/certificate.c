@@ -33,6 +33,8 @@
 static const char hook[] =
     "#!/bin/sh -e\n"
     "# certbot's deploy hook: gives the gateway each new certificate in one step.\n"
+    "# It leaves a certificate alone that you have installed yourself.\n"
+    "[ \"$1\" = first ] || grep -qx '" CERTBOT_MARK "' /etc/holdfast/tls.pem || exit 0\n"
     "umask 077\n"
     "echo '" CERTBOT_MARK "' |\n"
     "    cat - \"$RENEWED_LINEAGE/privkey.pem\" \"$RENEWED_LINEAGE/fullchain.pem\" > "
@@ -224,8 +226,8 @@ static bool run_certbot(struct setup *s)
         ctl_hint("make %s resolve to this host, and open port 80 to the internet", s->domain);
         return false;
     }
-    /* certbot skips the hook if an interrupted run already got the certificate. */
-    return host_must(HOST_WORDS("env", "RENEWED_LINEAGE=" CERTBOT_LINEAGE, hook_path.text));
+    return host_must(
+        HOST_WORDS("env", "RENEWED_LINEAGE=" CERTBOT_LINEAGE, hook_path.text, "first"));
 }
 
 bool certificate_install(struct setup *s)
