@@ -22,7 +22,8 @@ from demo_cluster import ENVIRONMENT, demo
 
 BUILD = pathlib.Path()  # Set by harness.run_tests.
 README, TUTORIAL = harness.ROOT / "README.md", harness.ROOT / "docs/start.md"
-INSTALLATION = {"./tools/demo", "./tools/test", "./tools/package", "sudo apt install ./holdfast_*.deb"}
+INSTALLATION = {"./tools/demo", "./tools/test", "./tools/package", "sudo apt install ./holdfast_*.deb",
+                "sudo holdfastctl setup"}
 WORDS_MAX = 2000
 OMITTED = "…"
 END_OF_STEP = "@end-of-step@"
