@@ -1,6 +1,10 @@
 #include "gateway/api/secrets.h"
 
+#include <limits.h>
 #include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "base/config/secret_file.h"
 #include "base/log.h"
@@ -43,6 +47,16 @@ static bool is_of_gateway(const struct secrets *s, const struct secret_files *fi
               "admin/NAME for administration",
               files->cluster_key, name);
     return false;
+}
+
+/* An administration gateway that is configured beside the API key file shares that file, and serves the staff. */
+static bool has_admin_gateway(const char *api_keys_file)
+{
+    char path[PATH_MAX];
+    const char *slash = strrchr(api_keys_file, '/');
+    snprintf(path, sizeof path, "%.*sadmin.ini",
+             slash != NULL ? (int)(slash + 1 - api_keys_file) : 0, api_keys_file);
+    return access(path, F_OK) == 0;
 }
 
 /* The nodes judge a change by the gateway's credential, whatever the role of the caller's API key. */
@@ -101,7 +115,9 @@ int secrets_read(struct secrets *s, const struct secret_files *files)
     secret_file_warn(files->api_keys, TRUST_FILE);
     secret_file_warn(files->user_public_key, TRUST_FILE);
     secret_file_warn(files->user_jwks, TRUST_FILE);
-    warn_if_staff_is_refused(s);
+    if (files->api_keys != NULL && !has_admin_gateway(files->api_keys)) {
+        warn_if_staff_is_refused(s);
+    }
     s->tokens.issuer = files->issuer;
     s->tokens.audience = files->audience;
     s->tokens.leeway_s = (int64_t)(files->leeway_ms / 1000);

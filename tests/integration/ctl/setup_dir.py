@@ -18,6 +18,7 @@ import harness  # noqa: F401
 import own_network
 from certificates import DAY_S, Authority
 from private_pg import PrivatePostgres
+from processes import wait_until
 from skips import require_postgres, skip_all
 from terminal import Terminal
 
@@ -42,6 +43,7 @@ class Case(unittest.TestCase):
     def finish(self, *words, **more):
         done = self.setup(*words, **more)
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stderr, r"ok +configuration +holdfast-gateway accepts .*/admin.ini")
         self.assertNotRegex(done.stderr, r"(?m)^(wrong|warning) +(configuration|certificate|key|postgresql)")
         return done
 
@@ -83,6 +85,11 @@ class OneHost(Case):
         self.assertTrue((self.dir / "gateway.credential").read_text().startswith("gateway/"))
         self.assertIn("state told", (self.dir / "data/identity").read_text())
 
+        # The printed variable leads other commands to this installation.
+        subprocess.run([CTL, "key", "add", "anna", "support"], capture_output=True, check=True,
+                       env={**ENVIRONMENT, "HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")})
+        self.assertIn("\nanna support ", (self.dir / "api-keys").read_text())
+
         # What the administrator has changed or taken away stays so.
         (self.dir / "shop.key").unlink()
         with open(self.dir / "gateway.ini", "a", encoding="utf-8") as file:
@@ -123,8 +130,10 @@ class OneHost(Case):
     def test_five_questions(self):
         terminal = Terminal([CTL, "setup", "--dir", self.dir], ENVIRONMENT)
         for prompt, answer in (("hosts [", "a,b"), ("needs 1, 3, 5 or 7 hosts", "localhost"),
-                               ("domain [127.0.0.1]: ", " shop.example:9443 "), ("certificate [self-signed]: ", ""),
-                               ("postgres: ", "none"), ("backup-dir [", ""), ("Type setup to go on: ", "setup")):
+                               ("domain [127.0.0.1]: ", " shop.example:9443 "), ("certificate [self-signed]: ", "selfsigned"),
+                               ("No such file", ""), ("postgres: ", "postgresql://a:b@localhost:1/c"),
+                               ("cannot connect", "none"), ("backup-dir [", f"{CTL}/backup"), ("is not a directory", ""),
+                               ("Type setup to go on: ", "setup")):
             seen = terminal.wait_for(prompt)
             self.assertEqual(self.tree(), {})
             terminal.type(answer + "\n")
@@ -187,8 +196,6 @@ class Bundles(Case):
         return json.loads((self.folder / f"host-{number}.bundle").read_text())
 
     def test_bundles(self):
-        for number in 1, 2, 3:
-            subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
         self.assertEqual((self.setup(*THREE, "--dry-run").returncode, self.tree()), (0, {}))
         self.assertEqual(self.setup(*THREE).returncode, 0)
         self.assertEqual({p.name: p.stat().st_mode & 0o777 for p in self.folder.iterdir()},
@@ -233,6 +240,20 @@ class Growing(Case):
         for name, content in json.loads((self.folder / "host-3.bundle").read_text())["files"].items():
             self.assertEqual(content, (self.dir / name).read_text() if name != "pgpass" else "", name)
 
+    def test_the_cluster_knows_another_address(self):
+        self.finish("--dir", "d", "--hosts", "10.0.0.1", "--postgres", "none", "--yes")
+        environment = {**ENVIRONMENT, "HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")}
+        words = ["--config", self.dir / "node.ini", "--member", "1=127.0.0.1:7001/127.0.0.1:7101", "--listen-node", ":7101"]
+        with subprocess.Popen([CTL.parents[2] / "server/holdfastd", *words], env=ENVIRONMENT, stderr=subprocess.DEVNULL) as node:
+            try:
+                self.assertTrue(wait_until(lambda: subprocess.run([CTL, "endpoint", "health"], env=environment,
+                                                                  capture_output=True, check=False).returncode == 0))
+                done = self.setup(*THREE)
+            finally:
+                node.terminate()
+        self.assertIn("try: holdfastctl member move 1 10.0.0.1:7001 10.0.0.1:7101", done.stderr)
+        self.assertEqual((done.returncode, list(self.folder.glob("*.bundle"))), (1, []))
+
 
 class Database(Case):
     def test_a_database_of_the_administrator(self):
@@ -270,4 +291,6 @@ class Database(Case):
 
 if __name__ == "__main__":
     require_postgres()
+    for number in 1, 2, 3:
+        subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
     unittest.main()

@@ -184,16 +184,6 @@ static void report_certificate(struct checkup *c, const char *loaded, const char
     }
 }
 
-/* Whether staff have a gateway of their own, configured beside this file. */
-static bool has_admin_gateway(const char *file)
-{
-    char path[PATH_MAX];
-    const char *slash = strrchr(file, '/');
-    snprintf(path, sizeof path, "%.*s%s", slash != NULL ? (int)(slash + 1 - file) : 0, file,
-             services[SERVICE_ADMIN].file);
-    return access(path, F_OK) == 0;
-}
-
 /* False: the program does not take the file, and that was not told because of `quiet`. */
 static bool look_at(struct checkup *c, const struct service *p, const char *file, bool quiet)
 {
@@ -216,10 +206,6 @@ static bool look_at(struct checkup *c, const struct service *p, const char *file
     char loaded[MESSAGE_SIZE], expiring[MESSAGE_SIZE];
     take_message(a.error, "loaded the TLS certificate ", loaded);
     take_message(a.error, "the TLS certificate expire", expiring);
-    if (p == &services[SERVICE_GATEWAY] && has_admin_gateway(file)) {
-        char expected[MESSAGE_SIZE];
-        take_message(a.error, "the API key file has keys for staff", expected);
-    }
     if (a.status != 0 && quiet) {
         free(kept);
         return false;
@@ -356,8 +342,8 @@ void checkup_programs(struct checkup *c)
         look_at_named(c, named->items[i]);
     }
     for (enum service_kind i = 0; i < SERVICES && named->items_count == 0; i++) {
-        static char files[SERVICES][64]; /* c->programs borrows them */
-        snprintf(files[i], sizeof files[i], SERVICE_FILES "%s", services[i].file);
+        static char files[SERVICES][PATH_MAX + 32]; /* c->programs borrows them */
+        snprintf(files[i], sizeof files[i], "%s/%s", host_config_directory(), services[i].file);
         if (i != SERVICE_BACKUP && access(files[i], F_OK) == 0) {
             any = look_at(c, &services[i], files[i], false);
         }
@@ -367,6 +353,6 @@ void checkup_programs(struct checkup *c)
             c, VERDICT_WARNING, SUBJECT,
             "--config FILE for each configuration file; docs/operations/manual-setup.md has "
             "examples",
-            "there is none in " SERVICE_FILES ", so disk and ports were not examined");
+            "there is none in %s, so disk and ports were not examined", host_config_directory());
     }
 }

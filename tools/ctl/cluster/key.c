@@ -87,8 +87,8 @@ static int open_keys(const char *path)
     if (fd < 0 && errno == EEXIST) {
         return open(path, O_WRONLY | O_CLOEXEC);
     }
-    const struct group *gateway = getgrnam(GATEWAY_GROUP);
-    if (fd >= 0 && gateway != NULL && geteuid() == 0 &&
+    const struct group *gateway = fd >= 0 ? getgrnam(GATEWAY_GROUP) : NULL; /* it changes errno */
+    if (gateway != NULL && geteuid() == 0 &&
         (fchown(fd, (uid_t)-1, gateway->gr_gid) != 0 || fchmod(fd, 0640) != 0)) {
         ctl_say("the gateway cannot read %s: %s", path, strerror(errno));
         ctl_hint("chgrp " GATEWAY_GROUP " %s", shell_word(path));
@@ -360,7 +360,7 @@ enum ctl_exit keys_remove(struct ctl *ctl)
         rv = CTL_REFUSED;
     } else if (removed == NULL) {
         ctl_say("%s has no key %s", path, id);
-        ctl_hint("holdfastctl key list");
+        ctl_hint("holdfastctl key list; this command takes a key's ID, not its name");
         rv = CTL_REFUSED;
     } else if ((rv = write_keys(path, &after, size)) == CTL_OK) {
         ctl_print(ctl, "id, name, role", removed);

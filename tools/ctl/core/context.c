@@ -153,6 +153,7 @@ static enum ctl_exit enter(struct ctl *ctl, const char *name, bool by_flag)
             ctl_say("cannot read the context %s: %s", name, strerror(errno));
             return CTL_USAGE;
         }
+        host_config_set_directory(path);
     } else if (!context_file(path, name) || access(path, F_OK) != 0) {
         ctl_say("there is no context '%s': nothing was done", name);
         ctl_hint("holdfastctl context list, or holdfastctl context add %s --endpoints "

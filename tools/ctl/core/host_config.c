@@ -12,11 +12,14 @@
 #include "base/config/options.h"
 #include "base/file.h"
 #include "base/str.h"
+#include "tools/ctl/core/services.h"
 
 #define URL_SIZE 4096 /* as the nodes take it */
 
 static struct host_config given;
 static char path_read[PATH_MAX] = HOST_CONFIG_PATH;
+static char directory[PATH_MAX] = SERVICES_CONFIG_DIR;
+static char api_keys_file[PATH_MAX + 16]; /* empty: the default of the option */
 static bool outranks_environment;
 
 static const struct option table[] = {
@@ -77,6 +80,18 @@ int host_config_read(const char *path)
 const struct host_config *host_config_given(void)
 {
     return &given;
+}
+
+const char *host_config_directory(void)
+{
+    return directory;
+}
+
+void host_config_set_directory(const char *ctl_file)
+{
+    snprintf(directory, sizeof directory, "%.*s", (int)(strrchr(ctl_file, '/') - ctl_file),
+             ctl_file);
+    snprintf(api_keys_file, sizeof api_keys_file, "%s/api-keys", directory);
 }
 
 const char *host_config_path(void)
@@ -141,5 +156,6 @@ const char *host_config_value(const char *name)
             return value != NULL ? value : ours[i].value;
         }
     }
-    return getenv(name);
+    const char *value = getenv(name);
+    return value == NULL && strcmp(name, "HOLDFAST_API_KEYS_FILE") == 0 ? api_keys_file : value;
 }

@@ -27,6 +27,9 @@ struct host_config {
 int host_config_read(const char *path);
 const struct host_config *host_config_given(void);
 const char *host_config_path(void); /* of the last file that was read */
+/* Where the installation's other files are: /etc/holdfast, or beside the file of a context that was given by its path. */
+const char *host_config_directory(void);
+void host_config_set_directory(const char *ctl_file);
 
 /* Reads the URL from postgres-url-file, if the file names one. False after saying why it cannot. */
 bool host_config_read_url(void);

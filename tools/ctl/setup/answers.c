@@ -361,7 +361,7 @@ static bool ask(struct setup *s, const struct answer *a, const char *initial)
             text[--size] = '\0';
         }
         const char *chosen = text[0] != '\0' ? text : initial;
-        good = chosen[0] != '\0' && answers_set(s, a->name, chosen);
+        good = chosen[0] != '\0' && answers_set(s, a->name, chosen) && preflight_answer(s, a->name);
     }
     free(line);
     return good;
@@ -371,6 +371,9 @@ enum ctl_exit answers_collect(struct setup *s)
 {
     bool asks = isatty(STDIN_FILENO) && isatty(STDERR_FILENO) && !ctl_given(s->ctl, "yes") &&
                 !ctl_given(s->ctl, "confirm");
+    if (asks && !preflight_unconfigured(s)) {
+        return CTL_FAILURE;
+    }
     bool good = true;
     for (const struct answer *a = answers; good && a < answers + ARRAY_COUNT(answers); a++) {
         struct text initial = TEXT_INIT;

@@ -102,6 +102,26 @@ static void warn_of_edits(const struct setup *s)
     }
 }
 
+/* A restore can have given this node another address than node.ini has. A cluster that is down cannot be asked. */
+static bool check_own_address(const struct setup *s)
+{
+    struct text members = TEXT_INIT;
+    const char *host = s->hosts[s->node_id - 1];
+    char address[2 * ADDRESS_HOST_SIZE];
+    snprintf(address, sizeof address, "\t%s:%d\t", host, SETUP_PORT_NODE);
+    bool good = host_run_ctl(s, HOST_WORDS("member", "list", "-o", "plain", "--timeout", "2s"),
+                             &members) != 0 ||
+                strstr(text_cstring(&members), address) != NULL;
+    if (!good) {
+        ctl_say("the cluster does not know this node as %s:%d, so the new hosts could not reach it",
+                host, SETUP_PORT_NODE);
+        ctl_hint("holdfastctl member move %zu %s:%d %s:%d", s->node_id, host, SETUP_PORT_RAFT, host,
+                 SETUP_PORT_NODE);
+    }
+    text_close(&members);
+    return good;
+}
+
 /* The new hosts use what this host uses now, but they reach a local PostgreSQL by this host's name, and have no certbot. */
 static bool prepare_growing(struct setup *s)
 {
@@ -213,7 +233,8 @@ static void explain_next(const struct setup *s)
 
 enum ctl_exit bundles_write(struct setup *s)
 {
-    bool good = s->hosts_known == 0 || prepare_growing(s), is_first = true;
+    bool good = s->hosts_known == 0 || (check_own_address(s) && prepare_growing(s)),
+         is_first = true;
     for (size_t id = s->hosts_known + 1; good && id <= s->hosts_count; id++) {
         if (access(bundle_name(id).text, F_OK) == 0) {
             good = adopt_earlier(s, bundle_name(id).text, is_first);

@@ -103,8 +103,9 @@ static const char *take_options(struct setup *s, PQconninfoOption *options, cons
     char *passfile = remove_option(options, "passfile");
     struct text url = TEXT_INIT;
     build_url(options, host, &url);
-    bool fits = str_copy(s->url, sizeof s->url, str_from(text_cstring(&url))) &&
-                (password == NULL || str_copy(s->password, sizeof s->password, str_from(password)));
+    bool fits =
+        str_copy(s->url, sizeof s->url, str_from(text_cstring(&url))) &&
+        str_copy(s->password, sizeof s->password, str_from(password != NULL ? password : ""));
     CHECK(passfile == NULL || setenv("PGPASSFILE", passfile, 1) == 0);
     text_close(&url);
     free(password);
@@ -275,7 +276,7 @@ static bool keep_password(struct setup *s, const PGconn *c)
     return true;
 }
 
-bool database_check(struct setup *s)
+bool database_check(struct setup *s, bool warns)
 {
     char error[CONNECT_ERROR_SIZE];
     PGconn *c = open_database(s, error);
@@ -288,7 +289,7 @@ bool database_check(struct setup *s)
         return false;
     }
     bool good = keep_password(s, c) && check_server(c) && check_owner(s, c);
-    if (good && config_runs(s, SERVICE_BACKUP)) {
+    if (good && warns && config_runs(s, SERVICE_BACKUP)) {
         warn_of_other_pg_dump(c);
     }
     PQfinish(c);

@@ -21,6 +21,8 @@
 #define BACKUP_FREE_MIN   (256 * MIB)
 #define POSTGRES_FREE_MIN (512 * MIB)
 
+#define OTHER_HTTPS_PORT "choose another port with --domain NAME:8443"
+
 /* ---- directories ---- */
 
 /* The path itself, or its nearest parent that exists. */
@@ -193,13 +195,18 @@ static bool check_backup_dir(struct setup *s)
                  "enter, such as --backup-dir /mnt/backup/holdfast");
         return false;
     }
+    return true;
+}
+
+static void warn_of_shared_disk(const struct setup *s)
+{
+    const char *dir = s->backup_dir;
     if (strcmp(identify_disk(dir).text, identify_disk(s->data_dir).text) == 0) {
         ctl_say("warning: the backup in %s shares its disk with the data. One failure can destroy "
                 "both, and the backup can fill that disk",
                 dir);
         ctl_hint("--backup-dir on another disk, and a copy of the backup off this host");
     }
-    return true;
 }
 
 /* ---- addresses ---- */
@@ -270,6 +277,13 @@ static bool check_port(const char *address, const char *purpose, const char *alt
     return false;
 }
 
+static bool check_https_port(const struct setup *s)
+{
+    char address[8];
+    snprintf(address, sizeof address, ":%u", s->port);
+    return check_port(address, "HTTPS", OTHER_HTTPS_PORT);
+}
+
 static bool check_ports(const struct setup *s)
 {
     static const char by_hand[] = "choose other ports as docs/operations/manual-setup.md describes";
@@ -280,7 +294,7 @@ static bool check_ports(const struct setup *s)
     const struct {
         const char *address, *purpose, *alternative;
     } ports[] = {
-        {https, "HTTPS", "choose another port with --domain NAME:8443"},
+        {https, "HTTPS", OTHER_HTTPS_PORT},
         {config_redirects(s) ? ":80" : NULL, "redirects and certbot",
          "do without it: --domain NAME:8443, and a certificate that is not from certbot"},
         {s->listen_admin, "administration",
@@ -359,8 +373,13 @@ static bool check_machine(const struct setup *s)
     return true;
 }
 
-static bool check_system(const struct setup *s)
+bool preflight_system(const struct setup *s)
 {
+    if (geteuid() != 0) {
+        ctl_say("setup must run as root");
+        ctl_hint("sudo holdfastctl setup; to try holdfast as this user, pass --dir DIR");
+        return false;
+    }
     if (access("/run/systemd/system", F_OK) != 0) {
         ctl_say("systemd does not run here");
         ctl_hint("--dir DIR, and then: holdfastctl serve DIR");
@@ -414,7 +433,7 @@ static bool check_database(struct setup *s)
     if (passfile != NULL) {
         database_read_passfile(s, passfile);
     }
-    return s->database == DATABASE_NONE || database_check(s);
+    return s->database == DATABASE_NONE || database_check(s, true);
 }
 
 /* `check` examines the files as they are now. */
@@ -442,19 +461,23 @@ static void warn_of_open_administration(const struct setup *s)
     }
 }
 
-bool preflight_host(struct setup *s)
+bool preflight_unconfigured(const struct setup *s)
 {
-    if (s->uses_systemd && !check_system(s)) {
-        return false;
-    }
-    if (s->progress >= PROGRESS_CONFIGURED) {
-        return check_configured_host(s);
-    }
     const char *existing = s->progress == PROGRESS_NONE ? files_find_existing(s) : NULL;
     if (existing != NULL) {
         ctl_say("%s exists, but setup did not write it. This host seems to be configured by hand",
                 files_path(s, existing).text);
         ctl_hint("holdfastctl check; to begin again, move the files in %s away", s->dir);
+    }
+    return existing == NULL;
+}
+
+bool preflight_host(struct setup *s)
+{
+    if (s->progress >= PROGRESS_CONFIGURED) {
+        return check_configured_host(s);
+    }
+    if (!preflight_unconfigured(s)) {
         return false;
     }
     bool good = check_writable(s->dir, CONFIG_FREE_MIN);
@@ -462,10 +485,34 @@ bool preflight_host(struct setup *s)
     good = (!config_runs(s, SERVICE_BACKUP) || check_backup_dir(s)) && good;
     good = (!s->uses_systemd || check_hosts(s)) && good;
     good = check_ports(s) && good;
-    warn_of_open_administration(s);
     good = check_certificate(s) && good;
     good = (s->hosts_known == 0 || check_cluster_answers(s)) && good;
-    return check_database(s) && good;
+    good = check_database(s) && good;
+    if (good && config_runs(s, SERVICE_BACKUP)) {
+        warn_of_shared_disk(s);
+    }
+    warn_of_open_administration(s);
+    return good;
+}
+
+bool preflight_answer(struct setup *s, const char *name)
+{
+    bool is_this_host = s->hosts_count == 1;
+    bool good = true;
+    if (strcmp(name, "hosts") == 0) {
+        good = !is_this_host || !s->uses_systemd || check_hosts(s);
+    } else if (strcmp(name, "domain") == 0) {
+        good = !is_this_host || !s->uses_systemd || check_https_port(s);
+    } else if (strcmp(name, "certificate") == 0) {
+        struct text pem = TEXT_INIT;
+        good = certificate_provide(s, &pem);
+        text_close(&pem);
+    } else if (strcmp(name, "postgres") == 0) {
+        good = s->database != DATABASE_URL || database_check(s, false);
+    } else if (strcmp(name, "backup-dir") == 0) {
+        good = !is_this_host || check_backup_dir(s);
+    }
+    return good;
 }
 
 bool preflight_bundles(struct setup *s)

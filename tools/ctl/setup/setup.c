@@ -47,8 +47,8 @@ static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
         return CTL_FAILURE;
     }
     if (s->progress == PROGRESS_NONE && bundle == NULL) {
-        enum ctl_exit rv = answers_collect(s);
         begin_cluster(s);
+        enum ctl_exit rv = answers_collect(s);
         *writes_bundles = s->hosts_count > 1;
         return rv;
     }
@@ -151,18 +151,8 @@ static bool run_plan(struct setup *s, const json_t *plan, size_t count)
 
 static bool run_check(const struct setup *s)
 {
-    struct setup_path paths[SERVICES];
-    const char *words[2 + 2 * SERVICES] = {"check"};
-    size_t count = 1;
-    for (enum service_kind kind = 0; kind < SERVICE_BACKUP; kind++) {
-        if (files_exist(s, services[kind].file)) {
-            paths[kind] = files_path(s, services[kind].file);
-            words[count++] = "--config";
-            words[count++] = paths[kind].text;
-        }
-    }
     fprintf(stderr, "\nholdfastctl check\n");
-    return host_run_ctl(s, s->uses_systemd ? HOST_WORDS("check") : words, NULL) == 0;
+    return host_run_ctl(s, HOST_WORDS("check"), NULL) == 0;
 }
 
 static json_t *path_or_null(const struct setup *s, const char *name)
@@ -300,9 +290,7 @@ enum ctl_exit setup_run(struct ctl *ctl)
     struct setup s = {.ctl = ctl, .answers = json_object(), .files = json_object()};
     bool writes_bundles = false;
     enum ctl_exit rv = answers_choose_directories(&s);
-    if (rv == CTL_OK && s.uses_systemd && geteuid() != 0) {
-        ctl_say("setup must run as root");
-        ctl_hint("sudo holdfastctl setup; to try holdfast as this user, pass --dir DIR");
+    if (rv == CTL_OK && s.uses_systemd && !preflight_system(&s)) {
         rv = CTL_FAILURE;
     }
     clear_environment();

@@ -174,7 +174,7 @@ bool database_parse_url(struct setup *s, const char *text, const char *host);
 /* Appends a value of a URL's query. */
 void database_append_encoded(struct text *t, const char *value);
 /* Connects to s->url and checks that the cluster can use the database. Sets password and has_history. */
-bool database_check(struct setup *s);
+bool database_check(struct setup *s, bool warns);
 /* The line of a password file, and back. */
 void database_append_passfile(const char *password, struct text *t);
 void database_read_passfile(struct setup *s, const char *content);
@@ -190,8 +190,14 @@ bool local_postgres_create_database(struct setup *s);
 
 /* ---- preflight.c ---- */
 
+/* Checks that this is root, on a host with systemd and the package. */
+bool preflight_system(const struct setup *s);
+/* Refuses a host that was configured by hand. */
+bool preflight_unconfigured(const struct setup *s);
 /* Checks this host before anything is changed, and prints warnings. */
 bool preflight_host(struct setup *s);
+/* Checks one answer against this host, so that a question can be asked again at once. */
+bool preflight_answer(struct setup *s, const char *name);
 /* Checks what is needed to write bundles. */
 bool preflight_bundles(struct setup *s);
 
