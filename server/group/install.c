@@ -1,7 +1,7 @@
 /* A checkpoint from a peer: both ends' hooks of the replica.
  *
- * Leader: a ticket pins the newest checkpoint, or renews the one that the peer has begun;
- * chunk_source.c serves its chunks.
+ * Leader: a ticket pins the newest checkpoint, or renews the one that the peer has begun unless
+ * this node's address has changed since; chunk_source.c serves its chunks.
  *
  * Follower: one installer at a time.
  *
@@ -66,6 +66,7 @@ struct installer {
     struct group *group;
     struct replica_ticket ticket;
     uint64_t from_id;
+    char address[REPLICA_ENDPOINT_SIZE]; /* of that node */
     enum step step;
     bool cancelled, ok;
     bool interrupted; /* the source does not answer: nothing speaks against another try */
@@ -104,13 +105,23 @@ struct installs {
 
 /* ---- leader ---- */
 
+/* The peer pulls from the address that this node has in the checkpoint's configuration. */
+static bool has_own_address(const struct group *g, const struct replica_position *position)
+{
+    struct replica_member now, then;
+    return !replica_get_member(g->replica, g->config.id, &now) ||
+           (replica_position_member(position, g->config.id, &then) &&
+            strcmp(then.address, now.address) == 0);
+}
+
 int install_make_ticket(struct group *g, struct replica_ticket *ticket)
 {
     struct checkpoint_meta meta;
     uint64_t now_ms = uv_now(g->loop);
     _Static_assert(CHECKPOINT_TICKET_SIZE <= REPLICA_TICKET_SIZE_MAX, "a ticket fits");
-    if (ticket->size > 0 && checkpoint_renew(g->store, ticket->data, ticket->size, now_ms,
-                                             NODE_INSTALL_TIMEOUT_MS) == 0) {
+    if (ticket->size > 0 && has_own_address(g, &ticket->position) &&
+        checkpoint_renew(g->store, ticket->data, ticket->size, now_ms, NODE_INSTALL_TIMEOUT_MS) ==
+            0) {
         return 0; /* what the peer has begun */
     }
     if (FAILPOINT_ERROR("install/before-ticket", "a peer is to be offered the newest checkpoint") <
@@ -120,6 +131,11 @@ int install_make_ticket(struct group *g, struct replica_ticket *ticket)
     }
     ticket->size = CHECKPOINT_TICKET_SIZE;
     CHECK(position_decode(&ticket->position, meta.position, meta.position_size) == 0);
+    if (!has_own_address(g, &ticket->position)) {
+        /* For the next offer. This one is made all the same: the peer may reach this node, and
+         * if it does not, its rejection makes the core ask again. */
+        checkpoint_driver_ask(&g->checkpoints, ticket->position.index + 1);
+    }
     return 0;
 }
 
@@ -328,8 +344,11 @@ static void call_cb(struct client_call *req, enum client_outcome outcome,
     if (i->cancelled || outcome != CLIENT_OK || response->status != HOLDFAST__STATUS__STATUS_OK ||
         response->body_case != HOLDFAST__RESPONSE__BODY_SNAPSHOT_CHUNK) {
         static struct log_repeat repeat;
-        log_repeated(&repeat, LOG_LEVEL_WARN, "install: pulling failed outcome=%s message=\"%s\"",
-                     client_outcome_name(outcome), outcome == CLIENT_OK ? response->message : "");
+        log_repeated(&repeat, LOG_LEVEL_WARN,
+                     "install: pulling failed outcome=%s message=\"%s\" node=%" PRIu64
+                     " address=%s",
+                     client_outcome_name(outcome), outcome == CLIENT_OK ? response->message : "",
+                     i->from_id, i->address);
         i->interrupted = outcome == CLIENT_NO_LEADER || outcome == CLIENT_UNKNOWN;
         end(i, false);
         return;
@@ -380,15 +399,14 @@ static bool ticket_address(const struct installer *i, char address[static REPLIC
 static bool connect_peer(struct installer *i)
 {
     struct group *g = i->group;
-    char address[REPLICA_ENDPOINT_SIZE];
-    if (!ticket_address(i, address)) {
+    if (!ticket_address(i, i->address)) {
         static struct log_repeat repeat;
         log_repeated(&repeat, LOG_LEVEL_ERROR,
                      "install: no --member with the node address of node %llu; add it and restart",
                      (unsigned long long)i->from_id);
         return false;
     }
-    const char *endpoint = address;
+    const char *endpoint = i->address;
     struct client_config config = {.loop = g->loop,
                                    .silent = true, /* raft names peers that are away */
                                    .endpoints = &endpoint,

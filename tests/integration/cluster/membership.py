@@ -4,7 +4,7 @@ one after the other, and what would cost the quorum is refused. No order that wa
 request fails that the gateway may retry.
 
 Usage: membership.py BUILD [--long] [--only NAME]
-NAME: grow, replace, move, mistakes, rolling, guards, drain. --long: more orders between the steps, more rounds.
+NAME: grow, replace, move, moved-source, mistakes, rolling, guards, drain. --long: more orders between the steps, more rounds.
 """
 import argparse
 import json
@@ -12,6 +12,7 @@ import re
 import signal
 import sys
 import time
+import uuid
 
 import harness  # noqa: F401
 from cluster import Cluster, Load
@@ -158,6 +159,26 @@ def test_move():
         report("nodes move", load)
         no_client_error(load)
         load.check()
+
+
+def test_moved_source():
+    """A node that was offered a checkpoint with the leader's old address catches up from a newer one."""
+    with Cluster(BUILD, nodes=1, gateway=False, node_options=("--checkpoint-interval", "1h")) as c:
+        leader = c.node(1)
+        c.ctl("snapshot", "save", c.path("saved.snapshot"))
+        assert leader.stop() == 0
+        c.id, leader.dir = str(uuid.uuid4()), c.path("restored")  # it has no log before its checkpoint
+        c.ctl("snapshot", "restore", c.path("saved.snapshot"), "--data-dir", leader.dir, "--id", 1, "--cluster-id", c.id,
+              "--member", leader.member())
+        old, leader.address = leader.address, f"127.0.0.1:{free_port()}"
+        leader.start()
+        c.wait_ready()
+        expect(c, OK, "member", "move", 1, leader.raft, leader.address, "--yes")
+        node = join(c, voter=False)
+        node.process.wait_for(rf"install: pulling failed .*address={old}\b")
+        node.process.wait_for("install: loaded")
+        c.wait_ready()
+        assert len(set(c.digests().values())) == 1, c.digests()
 
 
 def test_mistakes():
@@ -307,8 +328,8 @@ def test_drain():
                 assert last.stop() == 0
 
 
-TESTS = {"grow": test_grow, "replace": test_replace, "move": test_move, "mistakes": test_mistakes, "rolling": test_rolling,
-         "guards": test_guards, "drain": test_drain}
+TESTS = {"grow": test_grow, "replace": test_replace, "move": test_move, "moved-source": test_moved_source,
+         "mistakes": test_mistakes, "rolling": test_rolling, "guards": test_guards, "drain": test_drain}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(usage=__doc__)

@@ -76,7 +76,7 @@ test('refounded', find_program('/usr/bin/python3'), args: [files('refounded.py')
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # Members come and go. One of them: tests/integration/cluster/membership.py BUILD --only rolling [--long]
-foreach name : ['grow', 'replace', 'move', 'mistakes', 'rolling', 'guards', 'drain']
+foreach name : ['grow', 'replace', 'move', 'moved-source', 'mistakes', 'rolling', 'guards', 'drain']
   test('membership-' + name, find_program('/usr/bin/python3'),
     args: [files('membership.py'), meson.project_build_root(), '--only', name],
     depends: [holdfastd, holdfastctl, holdfast_gateway], suite: name in ['grow', 'replace'] ? 'main' : 'cluster', timeout: 300)
