@@ -190,6 +190,27 @@ class Service(unittest.TestCase):
             wait_state(c, "ok")
             self.assertTrue(all(map(os.path.exists, sizes)))
 
+    def test_first_dump_waits_for_a_new_cluster(self):
+        with PrivatePostgres() as database:
+            if database.url is None:
+                self.skipTest("PostgreSQL is not installed")
+            url = ("--postgres-url", database.url)
+            path = {"PATH": f"{os.path.dirname(program('pg_dump'))}:{os.environ['PATH']}"}
+            c = Cluster(BUILD, nodes=1, gateway=False, node_options=(*url, "--shards", "1"))
+            c.ctl("migrate", "up", *url)
+            database.sql("ALTER FUNCTION holdfast.create_shards RENAME TO withheld")  # the leader keeps trying
+            with c:
+                backup = c.start_backup(c.path("impatient"), *url, "--snapshot-every", "1s", environment=path)
+                backup.wait_for("hold 0 of the cluster's 1 shards")
+                backup.wait_for("the dump of PostgreSQL failed")
+                wait_state(c, "incomplete")
+                backup.stop()
+                backup = c.start_backup(c.path("backup"), *url, environment=path)
+                backup.wait_for("the first dump waits")
+                database.sql("ALTER FUNCTION holdfast.withheld RENAME TO create_shards")
+                backup.wait_for(r"saved and verified \S+dump")
+                self.assertEqual([line for line in backup.lines if re.search(" error |shards", line)], [])
+
     def test_database_and_pruning(self):
         with PrivatePostgres() as database:
             if database.url is None:

@@ -11,6 +11,9 @@
 #include "tools/ctl/backup/run_prune.h"
 #include "tools/ctl/cluster/snapshot_download.h"
 
+#define FIRST_DUMP_WAIT_MS 120000 /* creating the shards can take a minute */
+#define FIRST_DUMP_POLL_MS 250
+
 enum run_result run_snapshot(const struct run_jobs *jobs)
 {
     const struct backup_folder *folder = jobs->log->folder;
@@ -120,10 +123,46 @@ static bool dump_server(const struct run_jobs *jobs, const char *server, PGconn 
     return true;
 }
 
+/* Whether the leader says that it is not connected to PostgreSQL and nothing was ever written. */
+static bool awaits_first_connection(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    bool awaits = false;
+    if (ctl_ask_quietly(ctl, ASK(PERSIST_STATUS, NULL, CLIENT_TARGET_LEADER), &response, &wrong) ==
+        CTL_OK) {
+        const Holdfast__PersistStatusResult *status = response->persist_status;
+        awaits = status->configured && !status->connected;
+        for (size_t i = 0; i < status->n_shards; i++) {
+            awaits = awaits && status->shards[i]->sequence == 0;
+        }
+    }
+    ctl_free(response);
+    return awaits;
+}
+
+/* A new cluster creates its shards when it first connects. Until then, the database looks incomplete.
+ * Only the first attempt waits, so a database that stays away is reported like any other failure. */
+static void wait_for_new_cluster(const struct run_jobs *jobs)
+{
+    uint64_t interval_ms = jobs->options->snapshot_every_ms;
+    uint64_t until_ms = clock_monotonic_ms() +
+                        (interval_ms < FIRST_DUMP_WAIT_MS ? interval_ms : FIRST_DUMP_WAIT_MS);
+    if (jobs->log->folder->files[BACKUP_DUMP].count > 0 || jobs->retries[JOB_DUMP].failures > 0 ||
+        !awaits_first_connection(jobs->log->ctl)) {
+        return;
+    }
+    log_info("the first dump waits until the cluster has connected to PostgreSQL");
+    do {
+        clock_sleep_ms(FIRST_DUMP_POLL_MS);
+    } while (clock_monotonic_ms() < until_ms && awaits_first_connection(jobs->log->ctl));
+}
+
 enum run_result run_dump(const struct run_jobs *jobs)
 {
     struct ctl_servers *servers = &jobs->options->servers;
     run_prune_unfinished(jobs->log->folder);
+    wait_for_new_cluster(jobs);
     bool ok =
         servers_connect(jobs->log->ctl, CONNECT_READ, SERVERS_HOLD_SHARDS, servers) == CTL_OK &&
         is_own_database(jobs->log->folder, servers->connections[0]);
