@@ -17,7 +17,8 @@ if prefix == '/usr'
     install_dir: prefix / 'lib/systemd/system')
   install_data('sysusers.conf', rename: 'holdfast.conf', install_dir: prefix / 'lib/sysusers.d')
   install_emptydir('/etc/holdfast')
-  install_emptydir('/var/log/holdfast') # so that --check-config finds it; the first start gives it to the gateway
+  # So that --check-config finds them. The first start gives each to its gateway.
+  install_emptydir('/var/log/holdfast', '/var/log/holdfast-admin')
   install_data('needrestart.conf', rename: 'holdfast.conf', install_dir: '/etc/needrestart/conf.d')
   install_data('logrotate.conf', rename: 'holdfast', install_dir: '/etc/logrotate.d')
 endif

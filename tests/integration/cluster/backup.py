@@ -451,7 +451,7 @@ def check_page_command(cluster, postgres_url):
     node = cluster.node(1)
     for theirs, ours in (("holdfastd ", f"{cluster.holdfastd} --check-config "), ("new-1", node.dir),
                          ("/etc/holdfast/root.key", cluster.link_keys.node_file),
-                         ("1=127.0.0.1:7001/127.0.0.1:7101", node.member())):
+                         ("1=one:7001/one:7101", node.member())):
         assert theirs in command, (theirs, command)
         command = command.replace(theirs, ours)
     subprocess.run(["sh", "-euc", command], env={"ID": cluster.id, "HOLDFAST_POSTGRES_URL": postgres_url}, check=True, timeout=60,

@@ -299,7 +299,8 @@ def test_as_root_and_pid_1():
             if resource.getrlimit(resource.RLIMIT_NOFILE)[1] >= 65536:
                 assert re.search(r"open files +65536 +65536", pathlib.Path(f"/proc/{pids[NODE]}/limits").read_text())
             for path, service, mode in (("lib/holdfast", NODE, 0o700), ("lib/holdfast/lost+found", NODE, 0o755),
-                                        ("lib/holdfast-backup", BACKUP, 0o700), ("log/holdfast", GATEWAY, 0o750)):
+                                        ("lib/holdfast-backup", BACKUP, 0o700), ("log/holdfast", GATEWAY, 0o750),
+                                        ("log/holdfast-admin", ADMIN, 0o750)):
                 stat = (root / "var" / path).stat()
                 assert (stat.st_uid, stat.st_mode & 0o777) == (IDS[service], mode), path
             workers = children(pids[GATEWAY])

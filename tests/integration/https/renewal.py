@@ -67,7 +67,7 @@ def check_installed(host, stage, load):
 
 
 def follow_page(host, build):
-    section = PAGE.read_text().split("\n## ")[1]
+    section = PAGE.read_text().split("\n## Get a certificate with certbot\n")[1].split("\n## ")[0]
     prepare, listen, start, obtain, renew = re.findall(r"(?ms)^```\w+\n(.*?)^```$", section)
     start_pebble(host)
     with Cluster(build, nodes=1, gateway=False) as cluster:

@@ -2,7 +2,7 @@
 """One host with its own PostgreSQL, by the two commands of docs/operations/deploy.md: one_host.py BUILD|PACKAGE.deb
 
 The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then the host is destroyed, and the
-backup is restored as all-hosts-lost.md says. Exit status 77: this machine cannot run the test.
+backup is restored as all-hosts-lost.md says. At last the package is removed. Exit status 77: this machine cannot run the test.
 """
 import sys
 
@@ -28,6 +28,7 @@ def test(folder, package):
     upkeep.check_repeated(restored)
     upkeep.reboot(restored, orderly=True)
     upkeep.check_running(restored, shop, "restored")
+    upkeep.check_package(restored, shop)
 
 
 if __name__ == "__main__":

@@ -37,7 +37,7 @@ class ManualReader(Reader):
         self.write_access_log(one)
         self.do(one, "apt-get purge -y holdfast; ls /var/lib/holdfast/log; ls /var/lib/holdfast-backup/*/log-*; "
                      "test -z \"$(pgrep holdfast)$(find /etc/systemd -name 'holdfast*')\"; "
-                     "test ! -e /etc/holdfast; test ! -e /var/log/holdfast")
+                     "test -s /etc/holdfast/root.key; test ! -e /var/log/holdfast")
         self.do(self.nodes[1:2], """
             systemctl stop holdfast-gateway holdfastd
             holdfastctl demo up

@@ -34,6 +34,8 @@ const struct unit_rules unit_rules[SERVICES] = {
                        .stop_timeout_s = 45,
                        .reloads = true,
                        .open_files = 65536,
+                       .directory = "/var/log/holdfast-admin",
+                       .directory_mode = 0750,
                        .stop_stage = 0},
     [SERVICE_BACKUP] = {.final_statuses = {2, 4},
                         .stop_timeout_s = 90,
