@@ -35,6 +35,7 @@ class Shop:
 
         receiver = http.server.ThreadingHTTPServer((ADDRESS, 0), Receiver)
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        wait_for("the shards are created", lambda: self.node().run("holdfastctl", "status").returncode == 0)
         self.ctl("webhook", "add", "shop", f"http://{ADDRESS}:{receiver.server_port}/", "--type", "order.paid")
 
     def ctl(self, *words: str) -> str:

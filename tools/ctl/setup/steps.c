@@ -347,7 +347,7 @@ static bool join_cluster(const struct setup *s)
 static void wait_until_healthy(const struct setup *s)
 {
     struct text output = TEXT_INIT;
-    for (uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS / 4;
+    for (uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS / 2;
          clock_monotonic_ms() < deadline_ms; clock_sleep_ms(POLL_MS)) {
         text_clear(&output);
         if (host_run_ctl(s, HOST_WORDS("status", "-o", "json"), &output) == 0 &&
