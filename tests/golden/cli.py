@@ -22,6 +22,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 from collections.abc import Callable, Iterable, Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -33,6 +34,7 @@ from private_pg import PrivatePostgres  # noqa: E402
 from processes import PATIENCE_S, Process, free_port, wait_until  # noqa: E402
 
 FORMATS = ("json", "plain")
+STOCK_BETTER_S = 10  # engine/sales/stock_report.c
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{3})?Z"
 FIXED_TIME = r"(?:2020|21\d\d)-01-01T00:00:00(?:\.000)?Z"  # those that the script names
 ORDER_ID = r"\b0[0-9A-Z]{12}\b"
@@ -142,6 +144,10 @@ class Run:
     def deliver(self) -> None:
         """Runs a relay until one sink has received its event and the other has refused it."""
         relay = self.spawn("holdfast-relay", "--postgres-url", self.url, "--listen", "127.0.0.1:0", "--retries", "1h")
+        # The last `stock.available` must not come later, when no relay runs. It is made by the first batch after its delay.
+        time.sleep(STOCK_BETTER_S)
+        index = json.loads(self.ctl("endpoint", "status", "-o", "json").stdout)[0]["applied_index"]
+        self.wait("endpoint status", lambda nodes: nodes[0]["applied_index"] > index + 1)
         newest = json.loads(self.ctl("persist", "status", "-o", "json").stdout)["events_total"]
         self.wait("outbox list", lambda sinks: [(s["retry"], s["delivered_to"]) for s in sinks] == [(1, newest), (0, newest)])
         relay.stop()

@@ -32,5 +32,5 @@ endforeach
 # What holdfastctl of that commit printed for programs.
 test('golden-cli-feda2b08', find_program('python3'),
   args: [files('cli.py'), meson.project_build_root(), meson.current_source_dir() / 'cli-feda2b08'],
-  suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
+  suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
 test('golden-columns', find_program('python3'), args: files('columns.py'), suite: 'tidy')
