@@ -261,6 +261,9 @@ class MovingShards(unittest.TestCase):
 
     def sinks(self):
         """What each server has rows of is changed on all of them, or on none."""
+        delayed = "SELECT sequence FROM holdfast.outbox WHERE type = 'stock.available'"  # it would change the counts below
+        self.cluster.wait("the event that comes by itself", lambda: any(self.rows(name, delayed) for name in self.urls),
+                          PATIENCE_S)
         main = self.databases[:2]
         add = ("webhook", "add", "points", "http://127.0.0.1:9/")
         alone = self.cluster.ctl(*add, *main, check=False)
