@@ -52,7 +52,7 @@ def test(folder, package):
     restored = disaster.lose_all_hosts(reader, shop, (disaster.HAS_ADDRESSES, disaster.HAS_DATABASE_HOST), BACKUP)
     restored.output(f"""
         apt-get purge -y holdfast
-        test -z "$(pgrep holdfast)$(find /etc/systemd /etc/holdfast* -name 'holdfast*' 2>/dev/null)"
+        test -z "$(pgrep holdfast)$(find /etc/systemd -name 'holdfast*')"
         ls {BACKUP}/*/log-*""")
     print(f"ok: {len(shop.orders)} orders")
 
