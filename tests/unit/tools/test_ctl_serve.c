@@ -173,7 +173,7 @@ static void test_any_output_becomes_json(void **state)
     static const char odd[] = "a\0b\xff\n{}\n{\"service\":1}\n{\"cut\n";
     static struct stream_source node = {.service = &services[SERVICE_NODE]},
                                 relay = {.service = &services[SERVICE_RELAY]};
-    int to_node[2], to_relay[2], standard_error = dup(STDERR_FILENO);
+    int to_node[2] = {-1, -1}, to_relay[2] = {-1, -1}, standard_error = dup(STDERR_FILENO);
     char block[1000];
     FILE *log = tmpfile();
     assert_true(pipe(to_node) == 0 && pipe(to_relay) == 0 && dup2(fileno(log), STDERR_FILENO) >= 0);

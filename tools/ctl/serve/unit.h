@@ -14,12 +14,12 @@
 struct unit_rules {
     int final_statuses[4]; /* RestartPreventExitStatus, and then 0, which is always final */
     unsigned stop_timeout_s;
-    bool reloads;           /* on SIGHUP */
-    bool binds_low_ports;   /* CAP_NET_BIND_SERVICE */
-    unsigned open_files;    /* 0: inherited */
+    bool reloads;         /* on SIGHUP */
+    bool binds_low_ports; /* CAP_NET_BIND_SERVICE */
+    unsigned open_files;  /* 0: inherited */
+    mode_t directory_mode;
     const char *oom_adjust; /* NULL: inherited */
     const char *directory;  /* StateDirectory or LogsDirectory; or NULL */
-    mode_t directory_mode;
 
     /* These have no counterpart in systemd. */
     unsigned stop_stage; /* it is stopped after all services of lower stages have ended */

@@ -115,7 +115,7 @@ static void generate(const struct setup *s, struct text *pem)
 
 static bool check_files(const struct setup *s, const char *chain, const char *key, const char *cure)
 {
-    struct certificate_info info;
+    struct certificate_info info = {0};
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     CHECK(context != NULL);
     bool good = certificate_load(context, chain, key, clock_wall_ms(), &info);
@@ -226,8 +226,8 @@ static bool run_certbot(struct setup *s)
         ctl_hint("make %s resolve to this host, and open port 80 to the internet", s->domain);
         return false;
     }
-    return host_must(
-        HOST_WORDS("env", "RENEWED_LINEAGE=" CERTBOT_LINEAGE, hook_path.text, "first"));
+    static const char lineage[] = "RENEWED_LINEAGE=" CERTBOT_LINEAGE;
+    return host_must(HOST_WORDS("env", lineage, hook_path.text, "first"));
 }
 
 bool certificate_install(struct setup *s)
