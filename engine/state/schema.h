@@ -75,6 +75,7 @@
     KEPT(47, PAGE_PART,     page_part,     1, (r->sales_max + 1) * PAGE_PARTS, 4) \
     SIDE(48, SALE_REHEARSAL,   sale_rehearsal,   64, SALE, 4) \
     SIDE(49, ANSWER_REHEARSAL, answer_rehearsal, 64, ANSWER, 4) \
+    SIDE(50, SALE_SETTINGS, sale_settings, 8, SALE, 5) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

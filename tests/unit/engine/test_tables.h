@@ -17,9 +17,9 @@ struct entry { /* comes and goes by itself */
 
 /* clang-format off */
 #define TEST_TABLES(KEPT, SLAB, SIDE) \
-    SIDE(50, ORDER_NOTE, order_note, 64, ORDER, 2) \
-    SIDE(52, EVENT_NOTE, event_note, 32, EVENT, 2) \
-    SLAB(53, ENTRY,      entry,      16, r->orders_max + 1, next, 2)
+    SIDE(58, ORDER_NOTE, order_note, 64, ORDER, 2) \
+    SIDE(60, EVENT_NOTE, event_note, 32, EVENT, 2) \
+    SLAB(61, ENTRY,      entry,      16, r->orders_max + 1, next, 2)
 /* clang-format on */
 
 #endif
