@@ -421,9 +421,11 @@ class HoldfastSale extends HTMLElement {
         this.ask()
     }
 
+    /* Here `available` is what can be ordered: the stock, which may be negative, and what the offer may oversell. */
     get offers() {
         const own = this.getAttribute("sku")
-        return (this.run.data.sale?.offers ?? []).filter(o => !own || o.sku === own)
+        return (this.run.data.sale?.offers ?? []).filter(o => !own || o.sku === own).map(o => o.available === undefined ? o
+            : { ...o, available: o.sold_out ? 0 : Math.max(0, o.available + (o.oversell_allowance ?? 0)) })
     }
 
     /* Also if the shop hides what is left. */

@@ -108,6 +108,7 @@ const VIEWS = {
     wait_list: ["order", noStock, "waiting"], /* the same, and there is a line */
     given_out: ["order", noStock, "waiting"], /* the same, to those who were drawn */
     gone: ["order", stock, "waiting"], /* and all are paid for */
+    empty: ["order", , "waiting"], /* and none was sold: there is no stock */
     expired: ["pay", , "since order"],
     late: ["pay", , "order"], /* and the money has come */
     refunded: [, , "order"],
@@ -134,7 +135,7 @@ function lookOf(state, { sale, order, entry, offer, eligibility, can_enter, lead
         pending: other ? "again" : !leads && "held", turn: other ? "again" : leads ? drawn && "won" : "held",
         expired: order?.status === "refund_due" && "late",
         closed: entry && "over",
-        sold_out: offer?.reserved === 0 && !offer.available ? "gone" : can_enter ? "wait_list" : drawn && "given_out",
+        sold_out: offer?.reserved === 0 && !offer.available ? offer.sold ? "gone" : "empty" : can_enter ? "wait_list" : drawn && "given_out",
         line: drawn ? entry?.outlook === "likely" ? "drawn" : "not_drawn" : allocation !== "line" && "listed",
         drawing: entry?.state !== "waiting" && "outside",
         signin: order ? "owing" : !leads && "stranger",
