@@ -12,8 +12,8 @@
 #include "engine/sales/stock_change.h"
 #include "engine/sales/turns.h"
 
-/* How it gives out its units. A draw that is another one begins anew. */
-static void define_line(struct sale_terms *t, const struct command_sale *d)
+/* A draw with another time or source begins anew. This must precede define_options, which sets the time. */
+static void define_draw(struct sale_terms *t, const struct command_sale *d)
 {
     struct sale_line *l = &t->line;
     struct str source = {l->source, l->source_size};
@@ -22,10 +22,21 @@ static void define_line(struct sale_terms *t, const struct command_sale *d)
         memset(l->source, 0, sizeof l->source);
         memcpy(l->source, d->draw_source.ptr, d->draw_source.len);
         l->source_size = (uint8_t)d->draw_source.len;
-        l->draws_ms = d->draws_ms;
     }
-    l->payment_timeout_ms = d->line_payment_timeout_ms;
-    t->sale.allocation = d->allocation;
+}
+
+static void define_options(struct sale_terms *t, const struct command_sale *d)
+{
+#define EARLY(kind, member, record, field, ...) t->record.field = d->member;
+#define LATER(kind, member, ...)                t->settings.member = (uint64_t)d->member;
+    SALE_EARLY_OPTIONS(EARLY)
+    SALE_LATER_OPTIONS(LATER)
+#undef EARLY
+#undef LATER
+    /* What holds anyway is not named: so what was read can be written back without a change. */
+    if (d->granted_by == granted_by_of(GRANTED_BY_UNNAMED, d->open_to_all_ms)) {
+        t->more.granted_by = GRANTED_BY_UNNAMED;
+    }
 }
 
 /* Claims that differ get the version that the sale will have: what was checked before does not count. */
@@ -71,19 +82,6 @@ static void define(struct sale_terms *t, const struct command_sale *d,
                    const uint32_t skus[static SALE_OFFERS_MAX])
 {
     struct sale *s = &t->sale;
-    s->opens_ms = d->opens_ms;
-    s->closes_ms = d->closes_ms;
-    s->eligibility_opens_ms = d->eligibility_opens_ms;
-    s->eligibility_closes_ms = d->eligibility_closes_ms;
-    s->payment_timeout_ms = d->payment_timeout_ms;
-    s->denial_ms = d->denial_ms;
-    s->eligibility_limit = d->eligibility_limit;
-    s->orders_per_user_max = d->orders_per_user_max;
-    s->units_per_user_max = d->units_per_user_max;
-    s->eligibility_ratio_permille = d->eligibility_ratio_permille;
-    s->strikes_max = d->strikes_max;
-    s->late_payment = d->late_payment;
-    s->eligibility_required = d->eligibility_required ? 1 : 0;
     s->closed = 0; /* else it would have been refused */
     s->offers_count = d->offers_count;
     memset(s->currency, 0, sizeof s->currency);
@@ -94,14 +92,8 @@ static void define(struct sale_terms *t, const struct command_sale *d,
     memset(s->title, 0, sizeof s->title);
     memcpy(s->title, d->title.ptr, d->title.len);
     memcpy(s->offer_skus, skus, sizeof s->offer_skus);
-    t->more.draft = d->draft ? 1 : 0;
-    t->more.figures_hidden = d->figures_hidden ? 1 : 0;
-    t->more.rehearsal = d->rehearsal ? 1 : 0;
-    t->more.open_to_all_ms = d->open_to_all_ms;
-    /* What holds anyway is not named: so what was read can be written back without a change. */
-    bool anyway = d->granted_by == granted_by_of(GRANTED_BY_UNNAMED, d->open_to_all_ms);
-    t->more.granted_by = anyway ? GRANTED_BY_UNNAMED : d->granted_by;
-    define_line(t, d);
+    define_draw(t, d);
+    define_options(t, d);
     define_claims(t, &d->claims);
     memset(t->offers, 0, sizeof t->offers);
     for (uint32_t i = 0; i < d->offers_count; i++) {
@@ -124,6 +116,9 @@ static void write_terms(struct engine *e, uint32_t slot, const struct sale_terms
     }
     if (memcmp(&old->claims, &next->claims, sizeof next->claims) != 0) { /* likewise */
         *sale_claims_edit(e, slot) = next->claims;
+    }
+    if (memcmp(&old->settings, &next->settings, sizeof next->settings) != 0) { /* since format 5 */
+        *sale_settings_edit(e, slot) = next->settings;
     }
     for (uint32_t i = 0; i < SALE_OFFERS_MAX; i++) {
         const struct offer *o = &next->offers[i];

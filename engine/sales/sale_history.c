@@ -19,6 +19,7 @@ void sale_terms_read(const struct engine *e, uint32_t slot, struct sale_terms *o
     out->more = *sale_more_at(e, slot);
     out->line = *sale_line_at(e, slot);
     out->claims = *sale_claims_at(e, slot);
+    out->settings = *sale_settings_at(e, slot);
     memcpy(out->offers, offer_at(e, slot * SALE_OFFERS_MAX), sizeof out->offers);
 }
 
@@ -27,31 +28,20 @@ static int64_t currency_number(const char currency[static CURRENCY_SIZE])
     return (int64_t)currency[0] << 16 | (int64_t)currency[1] << 8 | currency[2];
 }
 
+_Static_assert(TERM_LATER + SALE_LATER_COUNT <= SALE_TERMS_MAX,
+               "further options need a side table of struct sale_change");
+
 static void list_terms(const struct sale_terms *t, int64_t out[static SALE_TERMS_MAX])
 {
     const struct sale *s = &t->sale;
     out[TERM_CURRENCY] = currency_number(s->currency);
-    out[TERM_ELIGIBILITY_OPENS] = s->eligibility_opens_ms;
-    out[TERM_ELIGIBILITY_CLOSES] = s->eligibility_closes_ms;
-    out[TERM_OPENS] = s->opens_ms;
-    out[TERM_CLOSES] = s->closes_ms;
-    out[TERM_PAYMENT_TIMEOUT] = (int64_t)s->payment_timeout_ms;
-    out[TERM_LATE_PAYMENT] = s->late_payment;
-    out[TERM_ELIGIBILITY_REQUIRED] = s->eligibility_required;
-    out[TERM_ORDERS_PER_USER] = s->orders_per_user_max;
-    out[TERM_UNITS_PER_USER] = s->units_per_user_max;
-    out[TERM_ELIGIBILITY_LIMIT] = (int64_t)s->eligibility_limit;
-    out[TERM_ELIGIBILITY_RATIO] = s->eligibility_ratio_permille;
-    out[TERM_STRIKES] = s->strikes_max;
-    out[TERM_DENIAL] = (int64_t)s->denial_ms;
-    out[TERM_DRAFT] = t->more.draft;
-    out[TERM_FIGURES_HIDDEN] = t->more.figures_hidden;
-    out[TERM_OPEN_TO_ALL] = t->more.open_to_all_ms;
-    out[TERM_REHEARSAL] = t->more.rehearsal;
-    out[TERM_GRANTED_BY] = t->more.granted_by;
-    out[TERM_ALLOCATION] = s->allocation;
-    out[TERM_LINE_PAYMENT_TIMEOUT] = (int64_t)t->line.payment_timeout_ms;
-    out[TERM_DRAWS] = t->line.draws_ms;
+#define EARLY(kind, member, record, field, term, ...) out[term] = (int64_t)t->record.field;
+#define LATER(kind, member, ...)                                                                   \
+    out[TERM_LATER + SALE_LATER_##member] = (int64_t)t->settings.member;
+    SALE_EARLY_OPTIONS(EARLY)
+    SALE_LATER_OPTIONS(LATER)
+#undef EARLY
+#undef LATER
     out[TERM_DRAWN] = t->line.value_size > 0 ? 1 : 0;
     out[TERM_PAUSED] = s->paused;
     out[TERM_CLOSED] = s->closed;

@@ -10,6 +10,7 @@ struct sale_terms {
     struct sale_more more;
     struct sale_line line;
     struct sale_claims claims;
+    struct sale_settings settings;
     struct offer offers[SALE_OFFERS_MAX];
 };
 

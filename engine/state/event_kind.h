@@ -41,8 +41,8 @@ static inline bool event_is_about_payment(enum event_kind k)
            k == EVENT_PAYMENT_PARTIALLY_RETURNED;
 }
 
-/* What is kept of a sale's definition in its history; those from TERM_UNIT_PRICE on are an offer's.
- * Storage values: only ever add. */
+/* What is kept of a sale's definition in its history; those from TERM_UNIT_PRICE on are an offer's. A change is
+ * about either the sale or one offer, so the two sets of numbers can overlap. Storage values: only ever add. */
 enum sale_term {
     TERM_CURRENCY = 0, /* three bytes */
     TERM_ELIGIBILITY_OPENS = 1,
@@ -69,6 +69,7 @@ enum sale_term {
     TERM_DRAWS = 22,
     TERM_DRAWN = 23,
     TERM_GRANTED_BY = 24,
+    TERM_LATER = 25, /* the first of SALE_LATER_OPTIONS */
     TERM_UNIT_PRICE = 28,
     TERM_UNITS_PER_ORDER = 29,
     TERM_OVERSELL = 30,

@@ -200,13 +200,13 @@ struct sale_claims {
 };
 _Static_assert(sizeof(struct sale_claims) == 448, "no padding");
 
-/* The options of a sale since format 5, in the slot of its record. A new one takes reserved bytes. */
+/* The options of a sale since format 5, in the slot of its record: one member for each row of SALE_LATER_OPTIONS. */
+#define SALE_SETTING(kind, member, ...) uint64_t member;
 struct sale_settings {
-    uint64_t pending_payment_timeout_ms; /* how long a payment under way may hold an order */
-    uint64_t line_hold_ms; /* how long returned units are kept for the first entry of the line */
-    bool buyer_exchange;   /* buyers may exchange a paid order for another SKU at the same price */
-    uint8_t reserved[111];
+    SALE_LATER_OPTIONS(SALE_SETTING)
+    uint64_t reserved[16 - SALE_LATER_COUNT];
 };
+#undef SALE_SETTING
 _Static_assert(sizeof(struct sale_settings) == 128, "no padding");
 
 struct offer {

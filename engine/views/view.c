@@ -58,15 +58,26 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
 static void view_allocation(const struct engine *e, uint32_t slot, struct sale_view *out)
 {
     const struct sale_line *l = sale_line_at(e, slot);
-    out->allocation = (enum allocation)sale_at(e, slot)->allocation;
-    out->line_payment_timeout_ms = l->payment_timeout_ms;
     out->waiting = out->phase == SALE_CLOSED ? 0 : l->waiting;
-    out->draws_ms = l->draws_ms;
     out->draw_source = (struct str){l->source, l->source_size};
     out->draw_value = (struct str){l->value, l->value_size};
     out->draw_stage = (enum draw_stage)l->stage;
     out->draw_entries = l->stage >= DRAW_SEALED ? l->entries : 0;
     out->draw_seal = l->stage >= DRAW_SEALED ? l->seal : NULL;
+}
+
+static void view_options(const struct engine *e, uint32_t slot, struct sale_view *out)
+{
+    const struct sale *sale = sale_at(e, slot);
+    const struct sale_more *more = sale_more_at(e, slot);
+    const struct sale_line *line = sale_line_at(e, slot);
+    const struct sale_settings *settings = sale_settings_at(e, slot);
+#define EARLY(kind, member, record, field, ...) out->member = (SALE_TYPE_##kind)(record)->field;
+#define LATER(kind, member, ...)                out->member = (SALE_TYPE_##kind)settings->member;
+    SALE_EARLY_OPTIONS(EARLY)
+    SALE_LATER_OPTIONS(LATER)
+#undef EARLY
+#undef LATER
 }
 
 static void view_sale(const struct engine *e, uint32_t slot, struct sale_view *out)
@@ -78,31 +89,14 @@ static void view_sale(const struct engine *e, uint32_t slot, struct sale_view *o
     out->version = s->version;
     out->phase = sale_phase_at(s, e->root->time_ms);
     memcpy(out->currency, s->currency, sizeof out->currency);
-    out->eligibility_opens_ms = s->eligibility_opens_ms;
-    out->eligibility_closes_ms = s->eligibility_closes_ms;
-    out->opens_ms = s->opens_ms;
-    out->closes_ms = s->closes_ms;
-    out->payment_timeout_ms = s->payment_timeout_ms;
-    out->eligibility_limit = s->eligibility_limit;
-    out->denial_ms = s->denial_ms;
-    out->late_payment = (enum late_payment_policy)s->late_payment;
-    out->eligibility_required = s->eligibility_required != 0;
-    out->orders_per_user_max = s->orders_per_user_max;
-    out->units_per_user_max = s->units_per_user_max;
-    out->eligibility_ratio_permille = s->eligibility_ratio_permille;
+    view_options(e, slot, out);
     out->rights_exhausted = !eligibility_rights_left(e, slot);
-    out->strikes_max = s->strikes_max;
     out->eligibilities_granted = s->eligibilities_granted;
     out->orders_placed = s->orders_placed;
     out->orders_paid = s->orders_paid;
     out->orders_expired = s->orders_expired;
     out->orders_cancelled = s->orders_cancelled;
     const struct sale_more *more = sale_more_at(e, slot);
-    out->draft = more->draft != 0;
-    out->rehearsal = more->rehearsal != 0;
-    out->figures_hidden = more->figures_hidden != 0;
-    out->open_to_all_ms = more->open_to_all_ms;
-    out->granted_by = (enum granted_by)more->granted_by;
     out->granted_by_now = sale_granted_by(e, slot);
     out->changed_ms = more->changed_ms;
     out->changed_by = (struct str){more->by, more->by_size};

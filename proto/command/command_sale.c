@@ -3,7 +3,8 @@
  *
  *     format 1   nothing
  *     format 2   u8 bits, not 0, and the fields of these bits, lowest first
- *     format 3   u8 0, u32 bits, and the fields likewise; only when one of format 3 is used */
+ *     format 3   u8 0, u32 bits, and the fields likewise; only when a bit beyond the first 8 is used
+ *     format 5   one more bit, and a u64 that is not 0, for each of SALE_LATER_OPTIONS that is used */
 #include "proto/command/codec.h"
 #include "proto/command/command_internal.h"
 #include "proto/format.h"
@@ -19,14 +20,27 @@ enum {
     SALE_BIT_CLAIMS = 128, /* claims follow, behind that */
     /* since format 3 */
     SALE_BIT_GRANTED_BY = 256, /* a byte follows, behind them */
-    SALE_BITS_END = 512        /* a new bit takes its place */
+    /* since format 5 */
+    SALE_BIT_LATER = 512, /* the first of SALE_LATER_OPTIONS */
+    SALE_BITS_END = SALE_BIT_LATER << SALE_LATER_COUNT
 };
+#define LATER_BIT(member) ((uint32_t)SALE_BIT_LATER << SALE_LATER_##member)
 
 /* The format that each bit came with, lowest bit first. */
-static const uint8_t bit_formats[] = {2, 2, 2, 2, 2, 2, 2, 2, 3};
+#define LATER_FORMAT(kind, member, flag, heading, format, ...) format,
+static const uint8_t bit_formats[] = {2, 2, 2, 2, 2, 2, 2, 2, 3, SALE_LATER_OPTIONS(LATER_FORMAT)};
 _Static_assert(1u << sizeof bit_formats == SALE_BITS_END, "each bit has a format");
 
 #define SALE_BITS_OF_FORMAT_2 UINT8_MAX
+
+static uint32_t later_bits(const struct command_sale *s)
+{
+    uint32_t bits = 0;
+#define ADD_BIT(kind, member, ...) bits |= s->member != 0 ? LATER_BIT(member) : 0u;
+    SALE_LATER_OPTIONS(ADD_BIT)
+#undef ADD_BIT
+    return bits;
+}
 
 /* Those that the sale uses. */
 static uint32_t sale_bits(const struct command_sale *s)
@@ -37,7 +51,7 @@ static uint32_t sale_bits(const struct command_sale *s)
            (s->by.len > 0 ? SALE_BIT_BY : 0u) |
            (s->open_to_all_ms != 0 ? SALE_BIT_OPEN_TO_ALL : 0u) | (has_line ? SALE_BIT_LINE : 0u) |
            (s->claims.count > 0 ? SALE_BIT_CLAIMS : 0u) |
-           (s->granted_by != GRANTED_BY_UNNAMED ? SALE_BIT_GRANTED_BY : 0u);
+           (s->granted_by != GRANTED_BY_UNNAMED ? SALE_BIT_GRANTED_BY : 0u) | later_bits(s);
 }
 
 uint32_t command_sale_format(const struct command_sale *s)
@@ -80,6 +94,9 @@ static void take_bits(struct command_sale *s, uint32_t bits)
     s->allocation = ALLOCATION_FIRST_COME;
     s->granted_by = GRANTED_BY_UNNAMED;
     s->claims.count = 0;
+#define CLEAR(kind, member, ...) s->member = 0;
+    SALE_LATER_OPTIONS(CLEAR)
+#undef CLEAR
 }
 
 static void code_claims(struct codec *c, struct command_claims *claims)
@@ -107,6 +124,20 @@ static void code_allocation(struct codec *c, struct command_sale *s)
         code_rule(c, s->draws_ms < s->closes_ms);
         code_prose(c, &s->draw_source, DRAW_TEXT_SIZE_MAX);
     }
+}
+
+static void code_later_options(struct codec *c, struct command_sale *s, uint32_t bits)
+{
+#define CODE(kind, member, flag, heading, format, min, max, about)                                 \
+    if ((bits & LATER_BIT(member)) != 0) {                                                         \
+        uint64_t value = (uint64_t)s->member;                                                      \
+        code_u64(c, &value, min, max);                                                             \
+        if (c->reading) {                                                                          \
+            s->member = (SALE_TYPE_##kind)value;                                                   \
+        }                                                                                          \
+    }
+    SALE_LATER_OPTIONS(CODE)
+#undef CODE
 }
 
 static void code_offers(struct codec *c, struct command_sale *s)
@@ -171,6 +202,7 @@ uint32_t command_code_sale(struct codec *c, struct command_sale *s)
     if ((bits & SALE_BIT_GRANTED_BY) != 0) {
         code_u8(c, &s->granted_by, 0, GRANTED_BY_MAX);
     }
+    code_later_options(c, s, bits);
     code_rule(c, (s->allocation == ALLOCATION_DRAW) == (s->draws_ms != 0) &&
                      (s->allocation == ALLOCATION_DRAW) == (s->draw_source.len > 0));
     code_only_if(c, (bits & (SALE_BITS_END - 1u)) == sale_bits(s));

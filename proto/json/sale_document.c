@@ -7,6 +7,8 @@
  * ignored when they come back. */
 #include "proto/json/sale_document.h"
 
+#include <stdio.h>
+
 #include "proto/record/currency.h"
 #include "proto/record/sale_definition.h"
 #include "proto/record/sale_options.h"
@@ -114,6 +116,17 @@ static void read_currency(struct json_fields *f, const char *present, char out[s
     }
 }
 
+static void read_number(struct json_fields *f, const struct sale_option *o, int64_t *out)
+{
+    if (json_read_int(f, o->name, false, o->min, o->max, out) && *out != 0 &&
+        *out < o->nonzero_min) {
+        char detail[120];
+        snprintf(detail, sizeof detail, "This number must be 0, or between %lld and %lld.",
+                 (long long)o->nonzero_min, (long long)o->max);
+        json_fault_set(f->fault, "", o->name, detail);
+    }
+}
+
 /* currency: see sale_document_read. */
 static void read_option(struct json_fields *f, const struct sale_option *o, const char *currency,
                         struct command_sale *s)
@@ -132,7 +145,7 @@ static void read_option(struct json_fields *f, const struct sale_option *o, cons
         json_read_time(f, o->name, o->needed, &number);
         break;
     case SALE_OPTION_NUMBER:
-        json_read_int(f, o->name, false, o->min, o->max, &number);
+        read_number(f, o, &number);
         break;
     case SALE_OPTION_YES:
         json_read_bool(f, o->name, false, &yes);

@@ -16,6 +16,8 @@ static uint64_t get_number(const void *at, uint8_t type)
         return *(const bool *)at;
     case RECORD_INT:
         return *(const int *)at != 0;
+    case RECORD_U8:
+        return *(const uint8_t *)at;
     case RECORD_U32:
         return *(const uint32_t *)at;
     case RECORD_U64:

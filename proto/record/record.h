@@ -16,6 +16,7 @@
 enum field_type {
     RECORD_BOOL,
     RECORD_INT, /* yes or no, in a message */
+    RECORD_U8,  /* in a view */
     RECORD_U32, /* also an enum */
     RECORD_U64,
     RECORD_I64,
@@ -27,6 +28,7 @@ enum field_type {
     _Generic(((Struct *)0)->member,                                                                \
         bool: RECORD_BOOL,                                                                         \
         int: RECORD_INT,                                                                           \
+        uint8_t: RECORD_U8,                                                                        \
         uint32_t: RECORD_U32,                                                                      \
         uint64_t: RECORD_U64,                                                                      \
         int64_t: RECORD_I64,                                                                       \

@@ -59,6 +59,12 @@ static const char *late_payment_name(unsigned policy)
 #define SALE(json, member, how) RECORD_FIELD(struct sale_view, Holdfast__Sale, json, member, how)
 #define SALE_LIST(json, items, count, list, element)                                               \
     RECORD_FIELD_LIST(struct sale_view, Holdfast__Sale, json, items, count, list, element)
+#define SALE_LATER(kind, member, ...) {SALE(#member, member, SALE_SHOW_##kind | SHOW_FILLED)},
+#define SALE_SHOW_FLAG                SHOW_PLAIN
+#define SALE_SHOW_U32                 SHOW_PLAIN
+#define SALE_SHOW_U64                 SHOW_PLAIN
+#define SALE_SHOW_DURATION            SHOW_PLAIN
+#define SALE_SHOW_TIME                SHOW_TIME
 static const struct record_field sale[] = {
     {SALE("id", id, SHOW_PLAIN)},
     {SALE("title", title, SHOW_PLAIN)},
@@ -100,6 +106,7 @@ static const struct record_field sale[] = {
     /* as sale_shown leaves them */
     {SALE("changed_by", changed_by, SHOW_FILLED | SHOW_INTERNAL)},
     {SALE("eligibility_granted_by", granted_by, SHOW_NAME | SHOW_FILLED), .name = granted_by_name},
+    SALE_LATER_OPTIONS(SALE_LATER)
     /* for the gateway alone */
     {SALE(NULL, granted_by_now, SHOW_PLAIN)},
     {SALE(NULL, claims_version, SHOW_PLAIN)},

@@ -2,23 +2,16 @@
 #include "proto/command/command.h"
 #include "proto/node.pb-c.h"
 
-#include "proto/record/sale_options.h"
-
 void sale_definition_read(const Holdfast__Sale *s, struct command_sale *out)
 {
-    *out = (struct command_sale){.id = str_from(s->id), .expected_version = s->version};
-    for (size_t i = 0; i < sale_options_count; i++) {
-        const struct sale_option *o = &sale_options[i];
-        const void *from = (const char *)s + o->message_at;
-        if (o->type == SALE_OPTION_TEXT) {
-            *(struct str *)sale_option_member(o, out) = str_from(*(char *const *)from);
-        } else if (o->type == SALE_OPTION_CURRENCY) {
-            str_copy(sale_option_member(o, out), o->size, str_from(*(char *const *)from));
-        } else {
-            sale_option_set(
-                o, out, o->message_size == 4 ? *(const uint32_t *)from : *(const int64_t *)from);
-        }
-    }
+    *out = (struct command_sale){.id = str_from(s->id),
+                                 .title = str_from(s->title),
+                                 .expected_version = s->version,
+                                 .draw_source = str_from(s->draw_source)};
+    str_copy(out->currency, sizeof out->currency, str_from(s->currency));
+#define READ(kind, member, ...) out->member = (SALE_TYPE_##kind)s->member;
+    SALE_OPTIONS(READ)
+#undef READ
     out->granted_by = (uint8_t)sale_shown(s).granted_by;
     for (size_t i = 0; i < s->n_claims && i < SALE_CLAIMS_MAX; i++) {
         out->claims.items[out->claims.count++] =

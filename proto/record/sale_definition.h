@@ -4,6 +4,7 @@
 
 #include "base/str.h"
 #include "proto/limits.h"
+#include "proto/record/sale_option_table.h"
 #include "proto/record/words.h"
 
 typedef struct Holdfast__Sale Holdfast__Sale;
@@ -31,32 +32,12 @@ struct command_sale {
     struct str id, title;
     uint64_t expected_version; /* COMMAND_VERSION_ANY, 0: must not exist, else must match */
     char currency[CURRENCY_SIZE + 1];
-    int64_t eligibility_opens_ms, eligibility_closes_ms; /* both 0: no window of its own */
-    int64_t opens_ms, closes_ms;
-    uint64_t payment_timeout_ms; /* 1..DURATION_MS_MAX */
-    uint8_t late_payment;        /* enum late_payment_policy */
-    bool eligibility_required;
-    uint32_t orders_per_user_max;        /* live or paid; ≥ 1 */
-    uint32_t units_per_user_max;         /* over all live or paid orders; 0: no limit */
-    uint64_t eligibility_limit;          /* rights given out at most; 0: no absolute limit */
-    uint32_t eligibility_ratio_permille; /* of the units on offer; 0: no ratio limit */
-    uint32_t strikes_max;                /* unpaid expiries before a denial; 0: never */
-    uint64_t denial_ms;                  /* how long such a denial lasts; 0: for good */
-    /* since format 2 */
-    bool draft;          /* nobody can order, and the public does not see it */
-    bool rehearsal;      /* can be cleared, and its events say so */
-    bool figures_hidden; /* the public sees whether units are left, not how many */
-    int64_t
-        open_to_all_ms; /* from then on nobody needs an eligibility; 0: it is needed to the end */
-    uint8_t allocation; /* enum allocation */
-    uint64_t line_payment_timeout_ms; /* of orders from the line; 0: payment_timeout_ms */
-    int64_t draws_ms;                 /* of a draw: nobody enters any more; else 0 */
-    struct str draw_source;           /* of a draw: which public value will rank it; else empty */
-    bool reopen;                      /* of a closed sale; nothing that is kept */
-    struct str by;                    /* who changes it; empty: the name in the scope */
-    struct command_claims claims;     /* each name once */
-    uint8_t granted_by;               /* enum granted_by; since format 3 */
-    uint8_t offers_count;             /* 1..SALE_OFFERS_MAX */
+    SALE_OPTION_MEMBERS
+    struct str draw_source;       /* of a draw: which public value will rank it; else empty */
+    bool reopen;                  /* of a closed sale; nothing that is kept */
+    struct str by;                /* who changes it; empty: the name in the scope */
+    struct command_claims claims; /* each name once */
+    uint8_t offers_count;         /* 1..SALE_OFFERS_MAX */
     struct command_offer offers[SALE_OFFERS_MAX];
 };
 #define COMMAND_VERSION_ANY UINT64_MAX

@@ -33,23 +33,13 @@ struct sale_view {
     enum sale_phase phase; /* at engine_time_ms */
     bool sold_out;         /* no offer has a unit left */
     char currency[4];
-    int64_t eligibility_opens_ms, eligibility_closes_ms, opens_ms, closes_ms;
-    uint64_t payment_timeout_ms, eligibility_limit, denial_ms;
-    enum late_payment_policy late_payment;
-    bool eligibility_required;
-    uint32_t orders_per_user_max, units_per_user_max, eligibility_ratio_permille, strikes_max;
+    SALE_OPTION_MEMBERS
     uint64_t eligibilities_granted, orders_placed, orders_paid, orders_expired, orders_cancelled;
-    bool rights_exhausted; /* nobody else can become eligible now */
-    bool draft, figures_hidden, rehearsal;
-    int64_t open_to_all_ms; /* 0: who must be eligible must be so to the end */
-    enum granted_by granted_by,
-        granted_by_now;    /* as it is named, and what holds: sale_granted_by */
-    int64_t changed_ms;    /* 0: not known */
-    struct str changed_by; /* scope of the command */
-    enum allocation allocation;
-    uint64_t line_payment_timeout_ms; /* 0: payment_timeout_ms */
-    uint64_t waiting;                 /* people in the line */
-    int64_t draws_ms;                 /* of a draw: when entries close; else 0 */
+    bool rights_exhausted;          /* nobody else can become eligible now */
+    enum granted_by granted_by_now; /* what holds, whether or not granted_by names it */
+    int64_t changed_ms;             /* 0: not known */
+    struct str changed_by;          /* scope of the command */
+    uint64_t waiting;               /* people in the line */
     struct str draw_source, draw_value;
     enum draw_stage draw_stage;
     uint64_t draw_entries;        /* of the sealed list */

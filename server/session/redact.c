@@ -87,6 +87,7 @@ static Holdfast__Sales *redact_sales(const Holdfast__Sales *from, struct arena *
         to->items[i] = new_message(arena, &holdfast__sale__descriptor);
         to->items[i]->payment_timeout_ms = from->items[i]->payment_timeout_ms;
         to->items[i]->line_payment_timeout_ms = from->items[i]->line_payment_timeout_ms;
+        to->items[i]->pending_payment_timeout_ms = from->items[i]->pending_payment_timeout_ms;
     }
     return to;
 }

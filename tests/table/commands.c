@@ -110,6 +110,9 @@ static void read_sale(struct scenario *s, struct command *c)
         .draws_ms = word_option_number(s, "draws", 0),
         .draw_source = text_option(s, "source"),
     };
+#define READ(kind, member, flag, ...) d->member = (SALE_TYPE_##kind)word_option_number(s, flag, 0);
+    SALE_LATER_OPTIONS(READ)
+#undef READ
     const char *gives = word_option(s, "gives");
     while (gives != NULL && d->allocation <= ALLOCATION_MAX &&
            strcmp(gives, allocation_name((enum allocation)d->allocation)) != 0) {

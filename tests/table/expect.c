@@ -166,6 +166,12 @@ static bool sale_field(const struct scenario *s, char *const *of, const char *na
     if (strcmp(name, "grants") == 0) {
         return str_copy(out, VALUE_SIZE, str_from(granted_by_name(v.granted_by)));
     }
+#define FIELD(kind, member, flag, ...) {flag, (int64_t)v.member},
+    const struct field later[] = {SALE_LATER_OPTIONS(FIELD)};
+#undef FIELD
+    if (pick(later, ARRAY_COUNT(later), name, out)) {
+        return true;
+    }
     const struct field fields[] = {
         {"version", (int64_t)v.version},
         {"draft", v.draft},

@@ -1,4 +1,10 @@
+write_sale_options = executable('write_sale_options', 'write_sale_options.c', '../../../proto/record/sale_options.c',
+  include_directories: root_inc, native: true)
+sale_option_rows = custom_target('sale_options', output: 'sale_options.jsonl', command: [write_sale_options], capture: true)
+
 api_files = custom_target('api', output: ['route_handlers.h', 'routes.c', 'openapi.json', 'openapi.c'],
-  depend_files: files('kinds.py', 'parameters.py', 'routes.py', 'schemas.py', '../../../proto/problem/refusals.py'),
+  depends: sale_option_rows,
+  depend_files: files('kinds.py', 'parameters.py', 'routes.py', 'sale_options.py', 'schemas.py', '../../../proto/problem/refusals.py'),
   command: [import('python').find_installation('python3'), files('write_api.py'), meson.project_version(), '@OUTDIR@'],
-  env: {'PYTHONPATH': meson.project_source_root() / 'proto/problem', 'PYTHONDONTWRITEBYTECODE': '1'})
+  env: {'PYTHONPATH': meson.project_source_root() / 'proto/problem', 'PYTHONDONTWRITEBYTECODE': '1',
+        'SALE_OPTIONS': sale_option_rows.full_path()})

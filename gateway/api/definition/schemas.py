@@ -4,6 +4,7 @@ A field is "name": kind, and "name!" if it is always there. A kind is the name o
 field() adds a description and limits, in the keywords of JSON Schema.
 """
 from kinds import FLAG, INT, TEXT, TIME, Fields, Schema, body, field, list_of, one_of, patch, record, schema_of, shown
+from sale_options import EARLY_OPTIONS, LATER_OPTIONS
 
 STOCK_MAX = 10**12
 PRICE_MAX = 10**11
@@ -64,31 +65,9 @@ TOKEN_CLAIM_ABOUT = "a claim that a user's token must have to take part in the s
 SALE_SETTINGS: Fields = {
     "title": field(TEXT, maxLength=120, default=""),
     "currency!": "Currency",
-    "eligibility_opens_at": TIME,
-    "eligibility_closes_at": TIME,
-    "opens_at!": TIME,
-    "closes_at!": TIME,
-    "payment_timeout_ms": field(DURATION_MS, default=900000),
-    "late_payment": field(one_of("refund", "accept_if_available"), default="accept_if_available"),
-    "eligibility_required": field(FLAG, "always true if there is an open_to_all_at", default=False),
-    "open_to_all_at": field(TIME, "the time from which everyone can order, with or without eligibility"),
-    "eligibility_granted_by": field(one_of("users", "shop"), "users: users can also request their own eligibility; shop: only "
-                                    "API keys and holdfastctl grant it. Default: shop if there is an open_to_all_at, otherwise "
-                                    "users"),
-    "rehearsal": field(FLAG, "the sale is a test run and can be cleared", default=False),
-    "orders_per_user_max": field(INT, minimum=1, maximum=UINT32_MAX, default=1),
-    "units_per_user_max": field(INT, minimum=0, maximum=UINT32_MAX, default=0),
-    "eligibility_limit": field(UNITS, default=0),
-    "eligibility_ratio_permille": field(INT, minimum=0, maximum=UINT32_MAX, default=0),
-    "strikes_max": field(INT, minimum=0, maximum=UINT32_MAX, default=0),
-    "denial_ms": field(INT, minimum=0, maximum=YEAR_MS, default=0),
-    "draft": field(FLAG, "nobody can order, and only callers with an API key see the sale", default=False),
-    "figures_hidden": field(FLAG, "callers without an API key see whether units are left, not how many", default=False),
-    "allocation": field(one_of("first_come", "line", "draw"), "how units are allocated", default="first_come"),
-    "line_payment_timeout_ms": field(INT, "the time to pay an order from the waiting line; 0: payment_timeout_ms", minimum=0,
-                                     maximum=YEAR_MS, default=0),
-    "draws_at": field(TIME, "for a draw: when entries close"),
+    **EARLY_OPTIONS,
     "draw_source": field(TEXT, "for a draw: which public value will rank the entries", maxLength=128),
+    **LATER_OPTIONS,
 }
 CLAIMS_ABOUT = "claims that user tokens must have; API keys are exempt"
 SALE_PUT: Fields = {
@@ -101,7 +80,7 @@ SALE: Fields = {
     "version!": INT,
     "phase!": one_of("scheduled", "eligibility", "waiting", "open", "paused", "closed"),
     "sold_out!": FLAG,
-    **shown(SALE_SETTINGS, but=("rehearsal", "draft", "figures_hidden")),
+    **shown(SALE_SETTINGS, but=("rehearsal", "draft", "figures_hidden", *LATER_OPTIONS)),
     "currency_decimals": DECIMALS,
     "token_claims": field(list_of("TokenClaim"), CLAIMS_ABOUT),
     "eligibilities_granted": INT,

@@ -5,61 +5,56 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "proto/record/sale_options.h"
 #include "storage/postgres/writer/persister_json.h"
 
-enum term_type {
-    TYPE_NONE,
-    TYPE_NUMBER,
-    TYPE_TIME,
-    TYPE_FLAG,
-    TYPE_CURRENCY,
-    TYPE_LATE_PAYMENT,
-    TYPE_ALLOCATION,
-    TYPE_GRANTED_BY
-};
+enum term_type { TYPE_NONE, TYPE_NUMBER, TYPE_TIME, TYPE_FLAG, TYPE_CURRENCY, TYPE_WORD };
+#define TYPE_U32      TYPE_NUMBER
+#define TYPE_U64      TYPE_NUMBER
+#define TYPE_DURATION TYPE_NUMBER
 
-static const struct term {
+struct term {
     const char *name;
     enum term_type type;
-} terms[SALE_TERMS_MAX] = {
+};
+
+/* clang-format off */
+#define EARLY(kind, member, record, field, term, json, ...) [term] = {json, TYPE_##kind},
+#define LATER(kind, member, ...) [TERM_LATER + SALE_LATER_##member] = {#member, TYPE_##kind},
+static const struct term own_terms[SALE_TERMS_MAX] = {
     [TERM_CURRENCY] = {"currency", TYPE_CURRENCY},
-    [TERM_ELIGIBILITY_OPENS] = {"eligibility_opens_at", TYPE_TIME},
-    [TERM_ELIGIBILITY_CLOSES] = {"eligibility_closes_at", TYPE_TIME},
-    [TERM_OPENS] = {"opens_at", TYPE_TIME},
-    [TERM_CLOSES] = {"closes_at", TYPE_TIME},
-    [TERM_PAYMENT_TIMEOUT] = {"payment_timeout_ms", TYPE_NUMBER},
-    [TERM_LATE_PAYMENT] = {"late_payment", TYPE_LATE_PAYMENT},
-    [TERM_ELIGIBILITY_REQUIRED] = {"eligibility_required", TYPE_FLAG},
-    [TERM_ORDERS_PER_USER] = {"orders_per_user_max", TYPE_NUMBER},
-    [TERM_UNITS_PER_USER] = {"units_per_user_max", TYPE_NUMBER},
-    [TERM_ELIGIBILITY_LIMIT] = {"eligibility_limit", TYPE_NUMBER},
-    [TERM_ELIGIBILITY_RATIO] = {"eligibility_ratio_permille", TYPE_NUMBER},
-    [TERM_STRIKES] = {"strikes_max", TYPE_NUMBER},
-    [TERM_DENIAL] = {"denial_ms", TYPE_NUMBER},
-    [TERM_DRAFT] = {"draft", TYPE_FLAG},
-    [TERM_FIGURES_HIDDEN] = {"figures_hidden", TYPE_FLAG},
-    [TERM_OPEN_TO_ALL] = {"open_to_all_at", TYPE_TIME},
-    [TERM_REHEARSAL] = {"rehearsal", TYPE_FLAG},
-    [TERM_ALLOCATION] = {"allocation", TYPE_ALLOCATION},
-    [TERM_LINE_PAYMENT_TIMEOUT] = {"line_payment_timeout_ms", TYPE_NUMBER},
-    [TERM_DRAWS] = {"draws_at", TYPE_TIME},
     [TERM_DRAWN] = {"drawn", TYPE_FLAG},
-    [TERM_GRANTED_BY] = {"eligibility_granted_by", TYPE_GRANTED_BY},
     [TERM_PAUSED] = {"paused", TYPE_FLAG},
     [TERM_CLOSED] = {"closed", TYPE_FLAG},
+    SALE_EARLY_OPTIONS(EARLY)
+    SALE_LATER_OPTIONS(LATER)
+};
+/* clang-format on */
+
+static const struct term offer_terms[SALE_TERMS_MAX] = {
     [TERM_UNIT_PRICE] = {"unit_price", TYPE_NUMBER},
     [TERM_UNITS_PER_ORDER] = {"units_per_order_max", TYPE_NUMBER},
     [TERM_OVERSELL] = {"oversell_allowance", TYPE_NUMBER},
 };
 
-static void put_value(struct text *t, bool there, enum term_type type, int64_t value)
+static void put_word(struct text *t, const char *option, int64_t value)
+{
+    const char *word = sale_option_word(sale_option_find(option), value);
+    if (word != NULL) {
+        text_appendf(t, "\"%s\"", word);
+    } else {
+        text_appendf(t, "null");
+    }
+}
+
+static void put_value(struct text *t, bool there, const struct term *term, int64_t value)
 {
     if (!there) {
         text_appendf(t, "null");
         return;
     }
     char time[CLOCK_RFC3339_SIZE];
-    switch (type) {
+    switch (term->type) {
     case TYPE_NONE:
         break;
     case TYPE_NUMBER:
@@ -75,25 +70,18 @@ static void put_value(struct text *t, bool there, enum term_type type, int64_t v
     case TYPE_CURRENCY:
         text_appendf(t, "\"%c%c%c\"", (char)(value >> 16), (char)(value >> 8), (char)value);
         return;
-    case TYPE_LATE_PAYMENT:
-        text_appendf(t, value == LATE_PAYMENT_REFUND ? "\"refund\"" : "\"accept_if_available\"");
-        return;
-    case TYPE_ALLOCATION:
-        text_appendf(t, "\"%s\"", allocation_name((enum allocation)value));
-        return;
-    case TYPE_GRANTED_BY:
-        text_appendf(t, value != GRANTED_BY_UNNAMED ? "\"%s\"" : "null",
-                     granted_by_name((enum granted_by)value));
+    case TYPE_WORD:
+        put_word(t, term->name, value);
         return;
     }
     CHECK_UNREACHABLE();
 }
 
 /* There is nothing to tell of what a new sale does not use. */
-static bool is_told(const struct sale_change_view *v, int i)
+static bool is_told(const struct sale_change_view *v, const struct term *terms, int i)
 {
     bool offer = v->sku.len > 0;
-    return terms[i].type != TYPE_NONE && offer == (i >= TERM_UNIT_PRICE) &&
+    return terms[i].type != TYPE_NONE &&
            (v->before[i] != v->after[i] || (offer && v->existed != v->exists));
 }
 
@@ -141,14 +129,15 @@ void sale_change_write_fields(struct text *t, const struct sale_change_view *v)
         text_appendf(t, "}");
         comma = ",";
     }
+    const struct term *terms = v->sku.len > 0 ? offer_terms : own_terms;
     for (int i = 0; i < SALE_TERMS_MAX; i++) {
-        if (!is_told(v, i)) {
+        if (!is_told(v, terms, i)) {
             continue;
         }
         text_appendf(t, "%s\"%s\":{\"old\":", comma, terms[i].name);
-        put_value(t, v->existed, terms[i].type, v->before[i]);
+        put_value(t, v->existed, &terms[i], v->before[i]);
         text_appendf(t, ",\"new\":");
-        put_value(t, v->exists, terms[i].type, v->after[i]);
+        put_value(t, v->exists, &terms[i], v->after[i]);
         text_appendf(t, "}");
         comma = ",";
     }

@@ -140,6 +140,12 @@ static void make_later_sale_options(struct script *s, struct command_sale *d)
     d->open_to_all_ms = uses(s, 2, 8) ? pick_time(s, 0, 2000) : 0;
     d->by = pick_by(s);
     d->granted_by = uses(s, 3, 4) ? (uint8_t)(1 + fuzz_below(in, GRANTED_BY_MAX)) : 0;
+#define CHOOSE(kind, member, flag, heading, since, min, max, about)                                \
+    if (engine_format(s->engine) >= (since) && script_one_in(in, 4)) {                             \
+        d->member = (SALE_TYPE_##kind)script_number(in, min, min, max);                            \
+    }
+    SALE_LATER_OPTIONS(CHOOSE)
+#undef CHOOSE
     if (uses(s, 2, 2)) {
         d->allocation = (uint8_t)(1 + fuzz_below(in, ALLOCATION_MAX));
         d->line_payment_timeout_ms = (uint64_t)script_number(in, 0, 1000, DURATION_MS_MAX);

@@ -380,6 +380,42 @@ def draw():
     assert late["state"] == "sold_out" and "can_enter" not in late, late
 
 
+LATER = {"pending_payment_timeout_ms": 60 * 86400000, "line_hold_ms": 86400000, "buyer_exchange": True}
+LATER_FLAGS = ("--pending-payment-timeout=60d", "--line-hold=24h", "--buyer-exchange")
+
+
+def before_format_5():
+    for flag, (name, value) in zip(LATER_FLAGS, LATER.items()):
+        assert "format" in ctl("sale", "put", "early", flag, status=4)
+        assert change("early", 501, **{name: value})["code"] == "UNSUPPORTED"
+    change("early", pending_payment_timeout_ms=0, line_hold_ms=None, buyer_exchange=False)
+
+
+def later_options():
+    def public():
+        return {name: value for name, value in http("GET", "/v1/sales/later")[1].items() if name in LATER}
+
+    ctl("sale", "put", "later", "--offer", "thing=1", "--currency", "EUR", "--opens", "now", "--closes", "+1h", *LATER_FLAGS)
+    change("later", title="Other changes keep them")
+    ctl("sale", "put", "later", "--strikes", "2")
+    assert public() == LATER and LATER.items() <= ctl("sale", "get", "later").items()
+    for name, value in (("pending_payment_timeout_ms", 999), ("pending_payment_timeout_ms", 60 * 86400000 + 1),
+                        ("line_hold_ms", 86400001), ("line_hold_ms", -1), ("buyer_exchange", 1)):
+        assert change("later", 400, **{name: value})["field"] == "/" + name
+    assert "0, or between 1000 and" in ctl("sale", "put", "later", "--pending-payment-timeout=999ms", status=2)
+    assert public() == LATER
+    change("later", pending_payment_timeout_ms=1000, line_hold_ms=None)
+    ctl("sale", "put", "later", "--reset", "buyer-exchange")
+    assert public() == {"pending_payment_timeout_ms": 1000}
+    wait_for("the history in PostgreSQL", lambda: rows(
+        "SELECT max(version) FROM holdfast.sale_changes WHERE sale_id = 'later'") == ["5"])
+    reset, changed, *_, first = (item["fields"] for item in ctl("sale", "changes", "later"))
+    assert {name: first[name] for name in LATER} == {name: {"old": None, "new": value} for name, value in LATER.items()}, first
+    assert changed == {"pending_payment_timeout_ms": {"old": 60 * 86400000, "new": 1000},
+                       "line_hold_ms": {"old": 86400000, "new": 0}}, changed
+    assert reset == {"buyer_exchange": {"old": True, "new": False}}, reset
+
+
 def main():
     with demo("--bin", first_format.folder(BUILD)):
         ctl("sku", "put", "thing", "--title", "A thing")
@@ -391,9 +427,12 @@ def main():
         history()
         rights_end()
         ctl("cluster", "format", "raise", "--to", "4", "--yes")
+        before_format_5()
         rehearsal()
         line()
         draw()
+        ctl("cluster", "format", "raise", "--to", "5", "--yes")
+        later_options()
         verdicts = ctl("audit")
         assert all(v["ok"] for v in verdicts) if isinstance(verdicts, list) else verdicts, verdicts
         print("ok")

@@ -15,7 +15,11 @@ enum granted_by model_named(const struct command_sale *d)
 /* Without the offers. */
 static bool same_terms(const struct command_sale *a, const struct command_sale *b)
 {
-    return str_equal(a->title, b->title) && strcmp(a->currency, b->currency) == 0 &&
+    bool same = true;
+#define COMPARE(kind, member, ...) same = same && a->member == b->member;
+    SALE_LATER_OPTIONS(COMPARE)
+#undef COMPARE
+    return same && str_equal(a->title, b->title) && strcmp(a->currency, b->currency) == 0 &&
            a->eligibility_opens_ms == b->eligibility_opens_ms &&
            a->eligibility_closes_ms == b->eligibility_closes_ms && a->opens_ms == b->opens_ms &&
            a->closes_ms == b->closes_ms && a->payment_timeout_ms == b->payment_timeout_ms &&

@@ -168,6 +168,9 @@ static void compare_sale(struct run *r, int i)
     EXPECT(r, v.draft == d->draft && v.figures_hidden == d->figures_hidden, "sale");
     EXPECT(r, v.rehearsal == d->rehearsal && v.open_to_all_ms == d->open_to_all_ms, "sale");
     EXPECT(r, v.granted_by == model_named(d), "sale");
+#define COMPARE(kind, member, ...) EXPECT(r, v.member == d->member, #member);
+    SALE_LATER_OPTIONS(COMPARE)
+#undef COMPARE
     EXPECT(r, command_claims_equal(&v.claims, &d->claims), "claims");
     EXPECT(r, v.claims_version == m->sales[i].claims_version, "claims");
     EXPECT(r, v.changed_ms == m->sales[i].changed, "sale");

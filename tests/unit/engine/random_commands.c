@@ -120,6 +120,12 @@ static void make_sale(struct random_commands *r, struct command_sale *d)
     if (r->model->format >= 3) {
         d->granted_by = (uint8_t)below(r, GRANTED_BY_MAX + 1);
     }
+#define CHOOSE(kind, member, flag, heading, since, min, max, about)                                \
+    if (r->model->format >= (since) && one_in(r, 3)) {                                             \
+        d->member = (SALE_TYPE_##kind)((min) + (uint64_t)below(r, 400) % ((max) - (min) + 1));     \
+    }
+    SALE_LATER_OPTIONS(CHOOSE)
+#undef CHOOSE
     uint32_t first = below(r, 4), count = 1 + below(r, 4);
     for (uint32_t i = 0; i < count; i++) {
         d->offers[d->offers_count++] = (struct command_offer){

@@ -244,6 +244,40 @@ static void test_sale_bits(void **state)
     assert_int_equal(command_encode(&c, data, sizeof data), 0);
 }
 
+/* Each option since format 5 has a bit and a u64, in the order of the table, and only if it is set. */
+static void test_sale_later_options(void **state)
+{
+    (void)state;
+    static const uint8_t tail[] = {0,    0,    0x0e, 0,    0,          /* the mask */
+                                   0x00, 0x90, 0xfd, 0x34, 1, 0, 0, 0, /* 60 days */
+                                   7,    0,    0,    0,    0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0};
+    uint8_t data[COMMAND_SIZE_MAX];
+    static struct command c, d;
+    c = command_sample(COMMAND_SALE_PUT);
+    size_t plain = command_encode(&c, data, sizeof data);
+    c.sale_put.pending_payment_timeout_ms = 5184000000;
+    c.sale_put.line_hold_ms = 7;
+    c.sale_put.buyer_exchange = true;
+    size_t size = command_encode(&c, data, sizeof data);
+    assert_int_equal(size, plain + sizeof tail);
+    assert_memory_equal(data + plain, tail, sizeof tail);
+    assert_true(decodes_to_itself(data, size));
+    assert_int_equal(command_decode(&d, data, size), 0);
+    assert_int_equal(command_decode(&d, data, plain), 0); /* nothing stays of the one before */
+    assert_int_equal(command_format(&d), 1);
+    for (uint8_t flag = 0; flag <= 2; flag += 2) {
+        data[size - 8] = flag;
+        assert_int_equal(command_decode(&d, data, size), -1);
+    }
+#define CHECK_ROW(kind, member, flag, heading, format, min, max, about)                            \
+    c = command_sample(COMMAND_SALE_PUT);                                                          \
+    c.sale_put.member = min;                                                                       \
+    assert_int_equal(command_encode(&c, data, sizeof data), plain + 5 + 8);                        \
+    assert_int_equal(command_format(&c), format);
+    SALE_LATER_OPTIONS(CHECK_ROW)
+#undef CHECK_ROW
+}
+
 /* It stands before the rest, with or without what else does, and changes nothing in the body. */
 static void test_author(void **state)
 {
@@ -430,6 +464,9 @@ static void test_out_of_range(void **state)
     REFUSED(COMMAND_ORDER_REPLACE, (c.order_replace.price = (struct command_price){false, 1}));
     REFUSED(COMMAND_SALE_PUT, c.sale_put.allocation = ALLOCATION_MAX + 1);
     REFUSED(COMMAND_SALE_PUT, c.sale_put.line_payment_timeout_ms = DURATION_MS_MAX + 1);
+    REFUSED(COMMAND_SALE_PUT, c.sale_put.pending_payment_timeout_ms = 999);
+    REFUSED(COMMAND_SALE_PUT, c.sale_put.pending_payment_timeout_ms = 5184000001);
+    REFUSED(COMMAND_SALE_PUT, c.sale_put.line_hold_ms = 86400001);
     REFUSED(COMMAND_SALE_PUT, c.sale_put.draws_ms = 5); /* of no draw */
     REFUSED(COMMAND_SALE_PUT, c.sale_put.draw_source = STR_LITERAL("drand"));
     REFUSED(COMMAND_SALE_PUT,
@@ -622,6 +659,7 @@ int main(void)
         cmocka_unit_test(test_line_survives),
         cmocka_unit_test(test_claims_survive),
         cmocka_unit_test(test_sale_bits),
+        cmocka_unit_test(test_sale_later_options),
         cmocka_unit_test(test_author),
         cmocka_unit_test(test_newer_fields),
         cmocka_unit_test(test_mutations),

@@ -34,8 +34,11 @@ static enum ctl_exit read_longest_payment(struct ctl *ctl, int64_t *longest_ms)
     while (ctl_next_page(ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Sale *s = pages.items[i];
-            longest = s->payment_timeout_ms > longest ? s->payment_timeout_ms : longest;
-            longest = s->line_payment_timeout_ms > longest ? s->line_payment_timeout_ms : longest;
+            uint64_t timeout_ms = s->payment_timeout_ms > s->line_payment_timeout_ms
+                                      ? s->payment_timeout_ms
+                                      : s->line_payment_timeout_ms;
+            timeout_ms += s->pending_payment_timeout_ms;
+            longest = timeout_ms > longest ? timeout_ms : longest;
         }
     }
     *longest_ms = (int64_t)longest + MORE_TIME_MS;

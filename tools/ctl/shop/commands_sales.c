@@ -1,6 +1,24 @@
 /* Rows of the command table for sales, and the right to order in them.
  * See table.h. In the order in which help and docs list them. */
+#include "proto/record/sale_option_table.h"
 #include "tools/ctl/core/commands.h"
+
+/* The flag, the choice of --reset and the column of each of SALE_LATER_OPTIONS. */
+/* clang-format off */
+#define LATER_OPTION(kind, member, flag, heading, format, low, high, about) {flag, OPTION_##kind(about, high)},
+#define OPTION_FLAG(about, high)     CTL_FLAG, NULL, about
+#define OPTION_U32(about, high)      CTL_U64, "N", about, .max = (high)
+#define OPTION_U64(about, high)      CTL_U64, "N", about, .max = (high)
+#define OPTION_DURATION(about, high) CTL_DURATION, "TIME", about, .max = (high)
+#define OPTION_TIME(about, high)     CTL_TIME, "TIME", about
+#define LATER_RESET(kind, member, flag, ...) "|" flag
+#define LATER_COLUMN(kind, member, flag, heading, ...) ", " #member COLUMN_##kind "=" heading
+#define COLUMN_FLAG
+#define COLUMN_U32
+#define COLUMN_U64
+#define COLUMN_DURATION ":time"
+#define COLUMN_TIME
+/* clang-format on */
 
 static const char list_columns[] =
     "id=SALE, title, phase, sold_out, opens_at=OPENS, closes_at=CLOSES, orders_placed=PLACED, "
@@ -17,7 +35,7 @@ static const char one_columns[] =
     "orders_cancelled, version, open_to_all_at=OPEN TO ALL, draft, rehearsal, figures_hidden, "
     "allocation, line_payment_timeout_ms:time=LINE PAYMENT TIMEOUT, waiting=WAITING IN LINE, "
     "draws_at=DRAWS, draw_source, token_claims, changed_at=CHANGED, changed_by, "
-    "eligibility_granted_by";
+    "eligibility_granted_by" SALE_LATER_OPTIONS(LATER_COLUMN);
 
 static const char page_columns[] =
     "shop, description, picture_url, picture_text, logo_url, "
@@ -65,7 +83,7 @@ static const struct ctl_command rows[] = {
         .flags = CTL_REPEATED},
        {"reset", CTL_CHOICE, "FIELD", "reset a field to its default; repeatable",
         .choices = "title|eligibility-window|eligibility-required|open-to-all|draft|rehearsal|"
-                   "figures-hidden|token-claims|eligibility-granted-by",
+                   "figures-hidden|token-claims|eligibility-granted-by" SALE_LATER_OPTIONS(LATER_RESET),
         .flags = CTL_REPEATED},
        {"opens", CTL_TIME, "TIME", "opening time: RFC 3339, now or +10s"},
        {"closes", CTL_TIME, "TIME", "closing time"},
@@ -113,6 +131,7 @@ static const struct ctl_command rows[] = {
        {"token-claim", CTL_TEXT, "NAME[=AGE]",
         "claim required in user tokens, with an optional maximum age, such as captcha_at=10m; "
         "repeatable; replaces the current list", .flags = CTL_REPEATED},
+       SALE_LATER_OPTIONS(LATER_OPTION)
        EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sale_put_run},
     {"sale get", "show a sale",
