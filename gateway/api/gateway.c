@@ -14,6 +14,7 @@
 #include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/rejections.h"
 #include "gateway/api/sales/sale_events.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/cluster_watch.h"
@@ -217,6 +218,7 @@ void gateway_start(struct gateway *g)
     g->auth_cache = auth_cache_create();
     admission_init(&g->admission, g->shared->admission, g->worker);
     g->hot_sales = hot_sales_create(g);
+    g->rejections = rejections_create(g);
     g->claims = claims_create();
     g->sale_events = sale_events_create(g);
     metrics_init(g);
@@ -264,6 +266,7 @@ void gateway_free(struct gateway *g)
     tls_server_close(g->http.tls);
     waits_free(&g->waits);
     hot_sales_destroy(g->hot_sales);
+    rejections_destroy(g->rejections);
     claims_destroy(g->claims);
     sale_events_destroy(g->sale_events);
     cluster_watch_destroy(g->cluster_watch);

@@ -87,6 +87,7 @@ struct gateway {
     struct hot_sales *hot_sales;
     struct claims *claims;
     struct sale_events *sale_events;
+    struct rejections *rejections;
     struct cluster_watch *cluster_watch;
     struct order_history *order_history;
     struct pace pace;              /* of buyers' pages */

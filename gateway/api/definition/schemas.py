@@ -421,6 +421,7 @@ SCHEMAS: dict[str, Schema] = {
         "eligibility": "Eligibility",
         "order": "Order",
         "paid_order_id": field(TEXT, "a paid order of the buyer in this sale other than `order`, if any"),
+        "payment_rejected_at": field(TIME, "when a payment for the unpaid `order` was rejected; absent once it is refunded"),
         "checkout_url": field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is "
                               "configured or nothing is to be paid"),
         "denied": field(FLAG, "true: the buyer is on the denylist; absent otherwise"),

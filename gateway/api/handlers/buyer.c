@@ -12,10 +12,13 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sales/buyer_state.h"
 #include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/rejections.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/reads.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/json/sale_document.h"
+
+#define RECHECK_MS 3000 /* until a buyer asks again whose answer may lack a rejected payment */
 
 /* Where the buyer pays this order, for as long as it can be paid. */
 static void write_checkout_url(struct exchange *x, struct json_writer *w, const Holdfast__Order *o)
@@ -65,6 +68,22 @@ static void write_parts(struct json_writer *w, const Holdfast__Buyer *b, bool pu
     }
 }
 
+static bool is_unpaid(const Holdfast__Order *o)
+{
+    return o != NULL && (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_EXPIRED ||
+                         o->status == ORDER_CANCELLED);
+}
+
+/* The buyer may have paid for the order that this one has replaced. */
+static void write_rejection(struct json_writer *w, const struct rejections *r,
+                            const Holdfast__Order *o)
+{
+    int64_t own_ms = rejections_find_ms(r, o->id), before_ms = rejections_find_ms(r, o->replaces);
+    if (own_ms != 0 || before_ms != 0) {
+        json_put(w, "payment_rejected_at", time, own_ms > before_ms ? own_ms : before_ms);
+    }
+}
+
 /* b->sale is there. copy: of it; or NULL. */
 static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sale_in_copy *copy,
                    int64_t now_ms)
@@ -72,8 +91,11 @@ static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sa
     struct gateway *g = x->gateway;
     bool public = sales_is_public(x);
     struct buyer_status s = buyer_status_at(b, now_ms);
-    uint64_t next_ms =
-        pace_book_ms(&g->pace, uv_now(g->http.loop), buyer_interval_ms(b->sale, s, now_ms));
+    uint64_t interval_ms = buyer_interval_ms(b->sale, s, now_ms);
+    if (is_unpaid(b->order) && !rejections_refresh(g->rejections) && interval_ms > RECHECK_MS) {
+        interval_ms = RECHECK_MS;
+    }
+    uint64_t next_ms = pace_book_ms(&g->pace, uv_now(g->http.loop), interval_ms);
     struct json_writer w = body_begin(x);
     json_put(&w, "sale_id", text, x->params[0]);
     json_put(&w, "state", text, str_from(buyer_state_name(s.state)));
@@ -95,6 +117,9 @@ static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sa
         }
     }
     write_parts(&w, b, public, now_ms);
+    if (is_unpaid(b->order)) {
+        write_rejection(&w, g->rejections, b->order);
+    }
     if (s.state == BUYER_PENDING || s.state == BUYER_TURN) {
         write_checkout_url(x, &w, b->order);
     }
