@@ -67,6 +67,10 @@ static const struct option table[] = {
      "file with the secret that signs the {token} of --checkout-url (HS256); the shop verifies the "
      "token with it",
      0, 0, true},
+    {"sign-in-url", 0, OPTION_TEXT, &given.sign_in_url, NULL, "URL",
+     "URL at which visitors of the hosted sale page sign in, such as "
+     "https://shop.example/sign-in?sale={sale}",
+     0, 0, true},
     {"picture-hosts", 0, OPTION_LIST, &given.picture_hosts, NULL, "ORIGIN",
      "origin from which the sale page may load pictures, such as https://cdn.shop.example; "
      "repeatable",

@@ -210,9 +210,9 @@ static const char *read_settings(struct settings *s)
         return "the certificate";
     }
     s->has_hsts = has_hsts();
-    s->pages = pages_create(given.words_dir, &given.picture_hosts);
+    s->pages = pages_create(given.words_dir, &given.picture_hosts, given.sign_in_url);
     if (s->pages == NULL) {
-        return "words-dir or picture-hosts";
+        return "words-dir, picture-hosts or sign-in-url";
     }
     if (set_admission(NULL) != 0) {
         return "a limit";

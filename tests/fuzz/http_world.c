@@ -339,7 +339,7 @@ void http_world_begin(void)
     memset(g->payment_secrets.secrets[0].bytes, 'p', 32);
     make_user_token();
     arena_init(&arena);
-    g->pages = pages_create(NULL, &(const struct option_list){{"https://shop.example"}, 1});
+    g->pages = pages_create(NULL, &(const struct option_list){{"https://shop.example"}, 1}, NULL);
     gateway_start(g);
     end_handles(g);
     snprintf(g->request_id_prefix, sizeof g->request_id_prefix, "0123456789abcdef");

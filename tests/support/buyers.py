@@ -75,6 +75,9 @@ class Shop:
                 if self.path == "/product":
                     self.product_page()
                     return
+                if self.path.startswith("/sign-in?"):
+                    self.sign_in(urllib.parse.parse_qs(self.path.partition("?")[2])["sale"][0])
+                    return
                 if ".svg" in self.path:
                     self.send_response(200)
                     self.send_header("Content-Type", "image/svg+xml")
@@ -91,6 +94,13 @@ class Shop:
                 shop.paid.append(order)
                 self.send_response(302)
                 self.send_header("Location", f"http://127.0.0.1:{stage.ports['public']}/s/{query['sale']}")
+                self.end_headers()
+
+            def sign_in(self, sale):
+                """Every visitor is Mia."""
+                page = f"http://127.0.0.1:{stage.ports['public']}/s/{urllib.parse.quote(sale, safe='')}"
+                self.send_response(303)
+                self.send_header("Location", f"{page}#token={stage.user_token('mia')}")
                 self.end_headers()
 
             def product_page(self):
@@ -303,15 +313,18 @@ def come_back(buyer, *states):
         time.sleep(0.3)
 
 
-def run(names):
-    """Runs the tests among a module's names, or those that the command line has behind BUILD, on one cluster."""
+def run(names, sign_in=False):
+    """Runs the tests among a module's names, or those that the command line has behind BUILD, on one cluster.
+
+    sign_in: the gateway has a sign-in-url.
+    """
     build, only = sys.argv[1], sys.argv[2:]
     tests = {name: test for name, test in names.items() if name.startswith("test_")}
     assert set(only) <= set(tests), f"no such test: {set(only) - set(tests)}"
     failed = []
     cluster = Cluster(build)
     shop = Shop(cluster.stage)
-    cluster.stage.options = shop.options
+    cluster.stage.options = shop.options + (["--sign-in-url", f"{shop.url}/sign-in?sale={{sale}}"] if sign_in else [])
     with cluster, browsers, browser() as driver:
         cluster.stage.put_sku("A", 1000)
         for name, test in tests.items():

@@ -6,8 +6,14 @@ import { node } from "./node.js"
 
 const KEPT = "holdfast-choice "
 
+/* A buyer takes over what was chosen in this tab before the sign-in. */
 function read({ sale, buyer }) {
     try {
+        const visitor = `${KEPT}${sale} `, before = buyer && sessionStorage.getItem(visitor)
+        if (before) {
+            sessionStorage.removeItem(visitor)
+            sessionStorage.setItem(visitor + buyer, before)
+        }
         return JSON.parse(sessionStorage.getItem(`${KEPT}${sale} ${buyer}`)) ?? {}
     } catch {
         return {}

@@ -16,7 +16,7 @@ const LANGUAGE_NAME = "holdfast-language"
 const TOKEN_MS = 8000 /* so long a shop may take to hand out a token before a visitor is told that one is missing */
 /* In which a buyer is asked first for the proof that the sale wants. The gateway says when it is early enough. */
 const CLAIM_STATES = [...CHOOSING, "soon", "eligibility", "outside"]
-const PAYABLE = ["pending", "turn", "expired"] /* a payment that is under way may arrive late */
+const UNPAID = ["pending_payment", "expired", "cancelled"]
 const SLOW_MS = 1500 /* without an answer: then the page says that it is asking */
 const SEEN_MS = 300 /* in which other tabs see what one has stored */
 const ORDERS = "v1/orders"
@@ -104,6 +104,7 @@ class HoldfastSale extends HTMLElement {
         this.rejected = this.user
         this.user = null
         this.begin()
+        this.run.lapsed = true
         if (data) Object.assign(this.run, { buyer, data, over: { state: this.state, waits: true } })
     }
 
@@ -240,6 +241,7 @@ class HoldfastSale extends HTMLElement {
         run.failed = 0
         run.index = index
         run.data = { checkout_url: null, ...body }
+        if (UNPAID.includes(body.order?.status)) body.order.rejected_at = intent.rejectedAt(body.order.order_id, body.payment_rejected_at)
         if (!run.busy) {
             run.over = null
             const now = clock.now(), wanted = intent.open(now), refused = wanted?.refused
@@ -262,12 +264,20 @@ class HoldfastSale extends HTMLElement {
         if (run.knowsHow === undefined) this.needToken()
         const patience_ms = run.knowsHow ? 0 : run.since + TOKEN_MS - performance.now()
         if (patience_ms <= 0) run.over = null
-        if (!run.over) {
-            const order = run.data?.order /* of the token that has expired */
-            run.data = { state: patience_ms > 0 ? "visitor" : "signin", sale: body, order: /^p/.test(order?.status) && order } /* paid, or to be */
-        }
+        if (!run.over) run.data = { state: patience_ms > 0 ? "visitor" : "signin", sale: body, ...this.keptFor(run, body) }
         this.paint()
         return patience_ms > 0 ? patience_ms : 15000
+    }
+
+    /* What a visitor has, or may have, in this sale: {kept: the look that says so, order, entry}. The last two are from
+     * the time before the token expired. */
+    keptFor({ data, lapsed }, sale) {
+        const { order, entry } = data ?? {}
+        const held = order?.status === "pending_payment" && this.clock.now() < Date.parse(order.pay_by)
+        if (order?.status !== "paid" && /^\w{13}$/.test(this.getAttribute("paying")) && !order?.rejected_at) return { kept: "returned" }
+        if (held || order?.status === "paid") return { kept: "owing", order }
+        if (entry?.state === "waiting" && sale.phase !== "closed") return { kept: "queued", entry }
+        return { kept: lapsed && "lapsed" }
     }
 
     /* ---- writing ---- */
@@ -386,7 +396,11 @@ class HoldfastSale extends HTMLElement {
         if (state === "signin" || state === "claim") this.needToken(true)
         if (state === "expired" || state === "refunded") this.dismiss()
         if (isToPay(state)) {
-            const { order: { order_id }, checkout_url: url } = run.data
+            const { order, checkout_url: url } = run.data, { order_id } = order
+            if (order.rejected_at) { /* the next `paying` is about a new payment */
+                run.intent.retryPayment(order)
+                this.removeAttribute("paying")
+            }
             if (this.emit("checkout", { order_id, url }) && url) location.assign(url)
         }
     }
@@ -444,7 +458,7 @@ class HoldfastSale extends HTMLElement {
         const { run } = this
         if (run.over?.state) return run.over.state
         const state = this.offered(), wanted = run.intent.open(this.clock.now()), { order } = run.data
-        if (PAYABLE.includes(state) && order?.order_id === this.getAttribute("paying") && order.status !== "refund_due") return "paying"
+        if (isToPay(state) && order.order_id === this.getAttribute("paying") && !order.rejected_at) return "paying"
         return run.data.claim_needed && [...CLAIM_STATES, wanted?.refused && wanted.state].includes(state) ? "claim" : state
     }
 }

@@ -62,6 +62,19 @@ export class Intent {
         return people_ahead
     }
 
+    /* When a payment for this order was rejected, unless the buyer has gone to pay again since. It is stored, because the
+     * gateway reports it only until the money has been returned. */
+    rejectedAt(order_id, reported) {
+        const name = `holdfast-rejected ${this.name}`, kept = JSON.parse(store[name] ?? null), same = kept?.order_id === order_id
+        if (!reported || same && reported <= kept.at) return same && !kept.retried ? kept.at : undefined
+        keep(name, { order_id, at: reported })
+        return reported
+    }
+
+    retryPayment({ order_id, rejected_at }) {
+        keep(`holdfast-rejected ${this.name}`, { order_id, at: rejected_at, retried: true })
+    }
+
     /* decide: finds out whether to begin, and begins. One tab at a time does this, where the browser has locks. */
     async alone(decide) {
         let decided

@@ -14,6 +14,7 @@ const NEWS_MS = 30000 /* so often a new place in a line is spoken, the last ones
 export const CHOOSING = ["before", "granted", "waiting", "open", "enter_line", "enter_draw"]
 export const ENTERING = ["enter_line", "enter_draw", "sold_out"] /* the button leads to a place in the line: also for what is sold out */
 const ENDED = ["paid", "closed"] /* the button leads back to the shop */
+const VISITING = ["visitor", "signin"] /* a choice can be made, and is kept for the time after the sign-in */
 const WAITING = ["line", "draw", "drawing"]
 const ORDERED = ["pending", "turn", "paying", "paid", "expired", "refunded", "signin"] /* in all others an order is an earlier one */
 
@@ -22,7 +23,7 @@ export const isToPay = state => state === "pending" || state === "turn"
 /* What is asked before something is given up; nothing is given up in most states. */
 const askOf = ({ words, state }) => words.ask[{ turn: "pending", not_drawn: "line" }[state] ?? state]
 
-const mustChoose = ({ $, choice }) => !choice.lines.length && !$(".choice").hidden
+const mustChoose = ({ $, choice, state }) => !choice.lines.length && !$(".choice").hidden && !VISITING.includes(state)
 
 /* Gives a function that finds nodes. */
 export function build(element) {
@@ -189,6 +190,7 @@ export function paint(element) {
     if (fresh && state === "claim") element.needToken()
     const f = formatter(words, now), d = { ...run.data, ...run.over, quantity: element.quantity, now }, { sale } = d
     const enters = ENTERING.includes(state), chooses = CHOOSING.includes(state) || state === "sold_out" && d.can_enter
+        || VISITING.includes(state) && !d.kept && sale.phase !== "closed"
     const choice = d.choice = element.choice = choose(element, chooses, enters, d, f)
     d.chooses = !$(".choice").hidden
     d.offer = choice.offer ?? (offers.length ? sumOf(offers) : undefined)

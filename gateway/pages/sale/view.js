@@ -16,7 +16,7 @@ const opensAt = ({ sale, eligibility }) => Math.max(ms(sale.opens_at), eligibili
 const DAY_MS = 86400000 /* so long a buyer is told first that their money was sent back */
 
 /* An order as a buyer knows it who has seen its end: money that arrives later is news. */
-export const endOf = order => order && order.order_id + order.status.replace("pending_payment", "expired")
+export const endOf = order => order && order.order_id + order.status.replace("pending_payment", "expired") + (order.rejected_at ?? "")
 
 /* How many units the limits of the sale leave this buyer; none: it sets no limit, or the buyer has had as many orders. */
 const unitsLeft = ({ sale, eligibility }) => sale.units_per_user_max ? sale.units_per_user_max - (eligibility?.units ?? 0) : undefined
@@ -32,6 +32,7 @@ export function stateAt(d, now, dismissed) {
     let { state } = d
     if (!sale) return state
     if (order?.status === "refunded" && !seen && now - ms(order.changed_at) < DAY_MS && ["open", "sold_out", "closed"].includes(state)) return "refunded"
+    if (!seen && now - ms(order?.rejected_at) < DAY_MS && ["open", "sold_out", "closed"].includes(state)) return "expired"
     if ((state === "expired" || state === "paid" && mayBuyMore(d)) && order && seen) state = saleState(d)
     const answered = ms(d.time), drawn = sale.allocation === "draw", drawsAt = drawn ? ms(sale.draws_at) : NaN
     const rightsAt = sale.eligibility_required && !invites(sale) ? ms(sale.eligibility_opens_at) : NaN
@@ -102,6 +103,7 @@ const VIEWS = {
     won: PAY, /* in a draw */
     held: PAY, /* and nothing here leads to the checkout */
     again: ["pay", toPay, , LOUD], /* and another order is paid */
+    retry: PAY, /* and a payment for it was rejected */
     paying: ["pay", , "order"], /* so the shop says, and nobody has reported it yet */
     paid: ["end", , "amount order paid first"],
     sold_out: ["order", noStock, "waiting"],
@@ -111,6 +113,7 @@ const VIEWS = {
     empty: ["order", , "waiting"], /* and none was sold: there is no stock */
     expired: ["pay", , "since order"],
     late: ["pay", , "order"], /* and the money has come */
+    declined: ["pay", , "order"], /* and a payment for it was rejected */
     refunded: [, , "order"],
     denied: [, , "denied"],
     paused: [, , "right", OFF],
@@ -121,24 +124,29 @@ const VIEWS = {
     signin: VISITOR,
     stranger: VISITOR, /* the same, and nothing here leads to the sign-in */
     owing: [, , "by order"], /* the same, and this buyer has an order */
+    returned: [], /* the same, and this buyer comes from the checkout */
+    queued: [], /* the same, and this buyer was in the line or the draw when the token expired */
+    lapsed: [], /* the same, and the token has expired */
     asking: [],
     absent: [],
 }
 
 /* What a state looks like for this buyer. leads: to the checkout, or to the sign-in. */
-function lookOf(state, { sale, order, entry, offer, eligibility, can_enter, leads, lost, choice, paid_order_id: other }) {
-    const allocation = sale?.allocation, drawn = allocation === "draw"
+function lookOf(state, { sale, order, entry, offer, eligibility, can_enter, leads, lost, choice, kept, paid_order_id: other }) {
+    const allocation = sale?.allocation, drawn = allocation === "draw", rejected = order?.rejected_at
     return {
         before: sale && opensAt({ sale, eligibility }) > ms(sale.opens_at) && "members",
         exhausted: sale && invites(sale) && "invited",
         open: choice?.gone ? "wish" : lost && (choice.lines.length ? "lost_part" : can_enter ? "lost_line" : "lost"),
-        pending: other ? "again" : !leads && "held", turn: other ? "again" : leads ? drawn && "won" : "held",
-        expired: order?.status === "refund_due" && "late",
+        pending: rejected ? "retry" : other ? "again" : !leads && "held",
+        turn: rejected ? "retry" : other ? "again" : leads ? drawn && "won" : "held",
+        expired: order?.status === "refund_due" ? "late" : rejected && "declined",
         closed: entry && "over",
         sold_out: offer?.reserved === 0 && !offer.available ? offer.sold ? "gone" : "empty" : can_enter ? "wait_list" : drawn && "given_out",
         line: drawn ? entry?.outlook === "likely" ? "drawn" : "not_drawn" : allocation !== "line" && "listed",
         drawing: entry?.state !== "waiting" && "outside",
-        signin: order ? "owing" : !leads && "stranger",
+        visitor: kept && "asking", /* a token may still arrive */
+        signin: kept || !leads && "stranger",
     }[state] || state
 }
 
@@ -245,7 +253,7 @@ export function viewOf(state, d, words, f) {
         more: state === "paid" && !(sells(d) && d.sale.allocation !== "draw" && mayBuyMore(d)) ? "" : more,
         lead: f.fill(hopeless ? words.outlook.none : look !== "not_drawn" && waits && words.outlook[outlook] || lead, terms)
             + (d.chooses && mood === OFF ? words.early : look === "listed" && d.others ? words.others : ""),
-        main: (state === "sold_out" || look === "expired" && !sells(d)) && !d.can_enter || ["claim", "again", "owing"].includes(look) && !d.leads ? ""
+        main: (state === "sold_out" || look === "expired" && !sells(d)) && !d.can_enter || (d.kept || ["claim", "again", "retry"].includes(look)) && !d.leads ? ""
             : buys ? f.fill(words.buy, { ...terms, what: buys }) : main,
         off: mood <= BUSY, busy: mood === BUSY, loud: mood === LOUD,
         steps: stepsOf(step, d, words),

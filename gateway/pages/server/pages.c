@@ -41,15 +41,42 @@
 struct pages {
     struct words words;
     struct cors picture_hosts;
-    struct text policy; /* of the sale page */
+    struct text policy;      /* of the sale page */
+    const char *sign_in_url; /* NULL: none */
     uint64_t warned_ms;
 };
 
 /* ---- what the options say ---- */
 
-struct pages *pages_create(const char *words_dir, const struct option_list *picture_hosts)
+/* {sale} cannot be part of the host, so that no link to a page decides where its visitors go. */
+static bool validate_sign_in_url(const char *url)
 {
+    const char *problem = url_origin(str_from(url)).len == 0
+                              ? "it must begin with https:// or http:// and a fixed host"
+                              : NULL;
+    for (const char *c = url; problem == NULL && *c != '\0'; c++) {
+        if (strncmp(c, "{sale}", 6) == 0) {
+            c += 5;
+        } else if (*c == '{' || *c == '}') {
+            problem = "the only name in braces is {sale}";
+        } else if (*c <= ' ' || *c > '~') {
+            problem = "it has characters that must be percent-encoded";
+        }
+    }
+    if (problem != NULL) {
+        log_error("sign-in-url '%s': %s", url, problem);
+    }
+    return problem == NULL;
+}
+
+struct pages *pages_create(const char *words_dir, const struct option_list *picture_hosts,
+                           const char *sign_in_url)
+{
+    if (sign_in_url != NULL && !validate_sign_in_url(sign_in_url)) {
+        return NULL;
+    }
     struct pages *p = check_calloc(1, sizeof *p);
+    p->sign_in_url = sign_in_url;
     if (cors_set(&p->picture_hosts, picture_hosts) != 0 || words_open(&p->words, words_dir) != 0) {
         free(p);
         return NULL;
@@ -198,6 +225,7 @@ static void answer_sale(struct exchange *x, const Holdfast__Sale *sale)
                           .fallback = words_find(&g->pages->words, str_from(page.language)),
                           .sale = sale,
                           .page = &page,
+                          .sign_in_url = g->pages->sign_in_url,
                           .now_ms = client_time_ms(g->client)};
     h.fallback = h.fallback != NULL ? h.fallback : h.words->languages;
     h.language = choose_language(x, language_in(x->http.request.target), h.fallback);

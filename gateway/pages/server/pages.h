@@ -7,9 +7,10 @@
 
 struct pages;
 
-/* words_dir: of the shop's sentences, or NULL. picture_hosts: origins; their texts are lent for good. NULL after logging what
- * is wrong with them. */
-struct pages *pages_create(const char *words_dir, const struct option_list *picture_hosts);
+/* words_dir: of the shop's sentences, or NULL. picture_hosts: origins; their texts are lent for good. sign_in_url: with
+ * {sale}, or NULL; also lent for good. NULL after logging what is wrong with them. */
+struct pages *pages_create(const char *words_dir, const struct option_list *picture_hosts,
+                           const char *sign_in_url);
 /* NULL is allowed. */
 void pages_destroy(struct pages *p);
 

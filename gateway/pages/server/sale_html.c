@@ -217,6 +217,9 @@ static void write_attributes(struct out *o, const struct sale_html *h)
     }
     put_between(o, " page=\"", str_of(&json), "\"");
     out_close(&json);
+    if (h->sign_in_url != NULL) {
+        put_between(o, " data-sign-in=\"", str_from(h->sign_in_url), "\"");
+    }
 }
 
 static void write_links(struct out *o, const struct sale_html *h)

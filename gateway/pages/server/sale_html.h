@@ -14,6 +14,7 @@ struct sale_html {
     const struct language *fallback; /* for browsers that ask for none that is there */
     const Holdfast__Sale *sale;      /* NULL: the page's script has to find out */
     const Holdfast__Page *page;      /* without pictures that the page may not load */
+    const char *sign_in_url;         /* with {sale}; NULL: none */
     int64_t now_ms;                  /* the cluster's time; 0: not known */
 };
 

@@ -19,6 +19,7 @@ SIZES = {"offers": [{"sku": size, "title": size, "unit_price": 24900, "available
                     for size, left in (("XS", 4), ("S", 0), ("M", 3), ("L", 27), ("XL", 12))]}
 BOTH_GONE = {"offers": [{"sku": "A", "unit_price": 24900, "available": 0, "reserved": 3, "sold": 5},
                         {"sku": "B", "unit_price": 13900, "available": 0, "reserved": 3, "sold": 5, "title": "Red"}]}
+REJECTED = {"payment_rejected_at": at(-5), "order": {"order_id": "0C4M7A1C00R08"}}  # the page remembers it for this order
 
 
 def opening_day(answer):
@@ -73,6 +74,10 @@ TRUTHS = (
     ("line", {"sale": {"line_payment_timeout_ms": 14400000}}, "You are in line", "you have 4 hours to pay"),
     ("expired", {}, "The time to pay is over", "Then do not order again: your payment may still arrive"),
     ("expired", {"order": {"status": "refund_due"}}, "Your payment came too late", "You get €249.00 back"),
+    ("pending", REJECTED, "Payment not accepted. Pay within", "Pay €249.00"),
+    ("turn", REJECTED, "Payment not accepted. Pay within", "will return that money"),
+    ("expired", REJECTED, "Your payment was not accepted", "will return that money"),
+    ("closed", REJECTED, "Your payment was not accepted", "Back to the sale"),
     ("pending", {"paid_order_id": "0000009Y40003"}, "A second order. Pay within",
      "You have paid order 0000009Y40003 already. If you do not want another one, cancel"),
     ("paid", {"paid_order_id": "0000009Y40003"}, "Paid. It is yours.", "0000009Y40003"),

@@ -2,10 +2,34 @@
 
     sale_return.py BUILD [NAME …]       only the tests with these names
 """
+import subprocess
 import sys
+import time
 
 import harness  # noqa: F401
-from buyers import Buyer, orders_of, run
+from buyers import PATIENCE_S, Buyer, at, check_log, come_back, orders_of, put_sale, run
+
+
+def place(cluster, sale, user, sku="A"):
+    return cluster.stage.expect(201, "POST", "/v1/orders", {"sale_id": sale, "lines": [{"sku": sku, "quantity": 1}]},
+                                who=f"user:{user}", key=f"{sale}-{user}").json
+
+
+def forget_token(cluster, driver):
+    """Makes the tab that of another browser."""
+    driver.get(f"http://127.0.0.1:{cluster.stage.ports['public']}/livez")
+    driver.execute_script("sessionStorage.clear(); localStorage.clear()")
+
+
+def wait_for_headline(cluster, buyer, headline):
+    cluster.wait(f"the page says {headline!r}", lambda: buyer.text("h2") == headline or buyer.ask())
+
+
+def sign_in(buyer, state):
+    time.sleep(0.6)  # a press right after a change of meaning is ignored
+    assert buyer.text(".act .main") == "Sign in", buyer.text(".sale")
+    buyer.press()
+    buyer.wait(state)
 
 
 def test_pre_orders(cluster, driver, shop):
@@ -30,5 +54,114 @@ def test_pre_orders(cluster, driver, shop):
     assert buyer.run("return [...$('.choice').querySelectorAll('small')].map(n => n.textContent)") == ["sold out", "1 left"]
 
 
+def test_rejected_payment(cluster, driver, shop):
+    """The page says so, also after the refund. A second payment is being confirmed until it is rejected too."""
+    stage = cluster.stage
+    put_sale(cluster, "wrong")
+    order, other = (place(cluster, "wrong", user) for user in ("pia", "bob"))
+    for i in range(501):  # more than one page of the list of payments to refund
+        stage.pay(other["order_id"], f"evt-other-{i}", 1, "USD")
+    place(cluster, "wrong", "eva")
+    buyer, query = Buyer(driver, stage), f"?paying={order['order_id']}"
+    buyer.open("wrong", "pia", query=query)
+    buyer.wait("paying")
+    stage.pay(order["order_id"], "evt-wrong-1", order["amount"], "USD")
+    wait_for_headline(cluster, buyer, "Payment not accepted. Pay within")
+
+    def is_reported(user):
+        return "payment_rejected_at" in stage.expect(200, "GET", "/v1/sales/wrong/me", who=f"user:{user}").json
+    assert is_reported("bob") and not is_reported("eva")
+    stage.expect(200, "POST", "/v1/payments/evt-wrong-1/returned", {}, who="backend")
+    cluster.wait("the payment has left the list", lambda: not is_reported("pia"))
+    driver.refresh()
+    assert buyer.wait("paying", "pending") == "pending" and buyer.text("h2") == "Payment not accepted. Pay within"
+    buyer.run("e.addEventListener('holdfast-checkout', event => event.preventDefault())")
+    buyer.press()
+    driver.refresh()
+    buyer.wait("paying")
+    stage.pay(order["order_id"], "evt-wrong-2", order["amount"], "USD")
+    wait_for_headline(cluster, buyer, "Payment not accepted. Pay within")
+    stage.expect(200, "POST", f"/v1/orders/{order['order_id']}/cancel", who="user:pia")
+    wait_for_headline(cluster, buyer, "Your payment was not accepted")
+    time.sleep(0.6)  # a press right after a change of meaning is ignored
+    buyer.press()
+    buyer.wait("open")
+
+
+def test_payment_after_the_deadline(cluster, driver, shop):
+    """The page stops promising a confirmation, and reports a rejection that comes later."""
+    put_sale(cluster, "deadline", payment_timeout_ms=1000)
+    order = place(cluster, "deadline", "pia")
+    buyer = Buyer(driver, cluster.stage)
+    buyer.open("deadline", "pia", query=f"?paying={order['order_id']}")
+    buyer.wait("expired")
+    assert buyer.text("h2") == "The time to pay is over", buyer.text(".sale")
+    cluster.stage.pay(order["order_id"], "evt-deadline", order["amount"], "USD")
+    wait_for_headline(cluster, buyer, "Your payment was not accepted")
+
+
+def test_back_in_another_browser(cluster, driver, shop):
+    """The buyer holds the last unit. The page does not call it sold out, and does not ask for the money again."""
+    cluster.stage.put_sku("last", 1)
+    cluster.stage.put_sale("bank", ["last"])
+    order = place(cluster, "bank", "mia", "last")
+    forget_token(cluster, driver)
+    buyer = Buyer(driver, cluster.stage)
+    buyer.open("bank", query=f"?paying={order['order_id']}")
+    buyer.wait("signin")
+    assert buyer.text("h2") == "Your order is kept with your account", buyer.text(".sale")
+    sign_in(buyer, "paying")
+
+
+def test_token_expires_in_the_line(cluster, driver, shop):
+    stage = cluster.stage
+    stage.put_sku("none", 0)
+    stage.put_sale("queue", ["none"])
+    stage.expect(201, "POST", "/v1/sales/queue/entries", {"sku": "none", "quantity": 1}, who="user:mia")
+    buyer = Buyer(driver, stage)
+    buyer.open("queue", "mia")
+    buyer.wait("line")
+    driver.execute_script("location.hash = 'token=' + arguments[0]", stage.user_token("mia", exp=int(time.time()) - 60))
+    buyer.wait("signin")
+    assert buyer.text("h2") == "Your place is kept", buyer.text(".sale")
+    driver.refresh()
+    buyer.wait("signin")
+    assert buyer.text("h2") == "Your sign-in has expired" and "it is kept" in buyer.text(".lead"), buyer.text(".sale")
+    sign_in(buyer, "line")
+
+
+def test_shared_link(cluster, driver, shop):
+    """A visitor sees the sizes, signs in, and returns to the chosen size. The link cannot name another destination."""
+    stage = cluster.stage
+    for size in ("S", "M"):
+        stage.put_sku(size, 3)
+    stage.put_sale("sizes", ["S", "M"], closes_at=at(3600))
+    buyer = Buyer(driver, stage)
+    for chooses in (False, True):
+        forget_token(cluster, driver)
+        driver.get_log("browser")
+        buyer.open("sizes", query="?return=//elsewhere.invalid")
+        buyer.wait("signin")
+        assert buyer.run("return [...$('.choice').querySelectorAll('input')].map(n => n.value)") == ["S", "M"]
+        if chooses:
+            buyer.choose("M")
+        sign_in(buyer, "open")
+        assert driver.current_url == f"http://127.0.0.1:{stage.ports['public']}/s/sizes?return=//elsewhere.invalid"
+    buyer.press()
+    come_back(buyer, "pending")
+    order, = orders_of(cluster, "sizes", "mia")
+    assert order["lines"][0]["sku"] == "M", order
+    check_log(driver)
+
+
+def test_sign_in_url_is_validated(cluster, _, shop):
+    for url, said in (("shop.example/in", "must begin with https://"), ("https://{sale}.shop.example/", "a fixed host"),
+                      ("https://shop.example/?to={url}", "the only name in braces"),
+                      ("https://shop.example/sign in", "percent-encoded"), ("https://shop.example/in/{sale}", None)):
+        done = subprocess.run([cluster.stage.gateway_path, "--check-config", "--cluster-key-file", cluster.link_keys.gateway(),
+                               "--sign-in-url", url], capture_output=True, text=True, timeout=PATIENCE_S)
+        assert done.returncode == (0 if said is None else 1) and (said or "") in done.stderr, (url, done.stderr)
+
+
 if __name__ == "__main__":
-    sys.exit(run(globals()))
+    sys.exit(run(globals(), sign_in=True))
