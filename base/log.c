@@ -93,8 +93,8 @@ static void json_append_escaped(struct json_line *line, const char *text)
         char escape[16];
         if (code == '"' || code == '\\' || code == '\n') {
             fits = json_append(line, code == '"' ? "\\\"" : code == '\\' ? "\\\\" : "\\n", 2);
-        } else if (size == 0 || code < 0x20 || (code >= 0x7F && code <= 0x9F) || code == 0x2028 ||
-                   code == 0x2029) {
+        } else if (size == 0 || code < 0x20 || (code >= 0x7F && code <= 0x9F) ||
+                   (code >= 0x2028 && code <= 0x202E) || (code >= 0x2066 && code <= 0x2069)) {
             fits =
                 json_append(line, escape, (size_t)snprintf(escape, sizeof escape, "\\u%04x", code));
         } else {

@@ -16,7 +16,7 @@ static void check_row(const struct stock_row *r)
     CHECK(str_is_name(r->sku, ID_SIZE_MAX));
     CHECK(r->title.len <= TITLE_SIZE_MAX && str_is_utf8(r->title));
     CHECK(r->received.value >= 0 && r->received.value <= STOCK_MAX);
-    CHECK(r->counted >= 0 && r->line > 0);
+    CHECK(r->committed >= 0 && r->line > 0);
     CHECK(r->add.value >= -STOCK_MAX && r->add.value <= STOCK_MAX);
 }
 
@@ -63,6 +63,22 @@ static void run_sku(struct str sku, char separator)
     run_again(&(struct stock_file){.rows = rows, .count = 2}, separator);
 }
 
+/* What remains when bad rows are skipped is as sound as a file without them. */
+static void run_skipping(const uint8_t *data, size_t size)
+{
+    struct stock_file f;
+    if (stock_file_read(&f, data, size, &(struct stock_hints){.skip_bad_rows = true}) == 0) {
+        for (size_t i = 0; i < f.count; i++) {
+            if (f.rows[i].state == STOCK_ROW_GOOD) {
+                check_row(&f.rows[i]);
+            } else {
+                CHECK(f.skipped.len > 0);
+            }
+        }
+    }
+    stock_file_close(&f);
+}
+
 void fuzz_one(const uint8_t *data, size_t size)
 {
     if (size == 0) {
@@ -77,6 +93,7 @@ void fuzz_one(const uint8_t *data, size_t size)
         run_again(&f, separator);
     } else {
         CHECK(f.faults_count > 0 && f.faults.len > 0);
+        run_skipping(data + 1, size - 1);
     }
     stock_file_close(&f);
     run_title((struct str){(const char *)data + 1, (uint32_t)size - 1}, separator);

@@ -262,13 +262,16 @@ int sheet_open(struct sheet *s, const void *bytes, size_t size, const char *enco
         return -1;
     }
     find_separator(s, headings);
+    s->cells = check_malloc(SHEET_COLUMNS_MAX * sizeof s->cells[0]);
     return 0;
 }
 
 void sheet_close(struct sheet *s)
 {
     free(s->data);
+    free(s->cells);
     s->data = NULL;
+    s->cells = NULL;
 }
 
 struct str sheet_line(const struct sheet *s, uint32_t line)
@@ -399,7 +402,7 @@ static int read_cell(struct sheet *s, struct sheet_cell *cell, struct text *wron
 /* Returns how many columns have a text, or -1. */
 static int read_row(struct sheet *s, struct sheet_row *row, struct text *wrong)
 {
-    *row = (struct sheet_row){.line = s->line};
+    *row = (struct sheet_row){.line = s->line, .cells = s->cells};
     int texts = 0;
     for (uint32_t column = 0;; column++) {
         struct sheet_cell cell;
@@ -415,7 +418,7 @@ static int read_row(struct sheet *s, struct sheet_row *row, struct text *wrong)
             row->count = column + 1;
         }
         if (column < SHEET_COLUMNS_MAX) {
-            row->cells[column] = cell;
+            s->cells[column] = cell;
         }
         if (s->at >= s->size || s->data[s->at] != s->separator) {
             break;

@@ -13,7 +13,7 @@
 
 #include "base/text.h"
 
-#define SHEET_COLUMNS_MAX 256
+#define SHEET_COLUMNS_MAX 16384 /* as many as a spreadsheet has */
 
 struct sheet_cell {
     struct str text; /* without quotes; blanks around an unquoted text are gone */
@@ -21,14 +21,15 @@ struct sheet_cell {
 };
 
 struct sheet_row {
-    uint32_t line;  /* of the file, where the row begins: from 1 */
-    uint32_t count; /* of cells; further ones are empty */
-    struct sheet_cell cells[SHEET_COLUMNS_MAX];
+    uint32_t line;                  /* of the file, where the row begins: from 1 */
+    uint32_t count;                 /* of cells; further ones are empty */
+    const struct sheet_cell *cells; /* valid until the next sheet_next */
 };
 
 struct sheet {
     char *data; /* UTF-8; quotes are removed in place */
     size_t size, at;
+    struct sheet_cell *cells; /* of the row that was read last */
     uint32_t line;
     char separator;
     /* The file was neither UTF-8 nor UTF-16 and no encoding was given: it was read as Windows-1252.

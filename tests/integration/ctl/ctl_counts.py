@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Exports of a shop and an ERP system, imported day after day while a sale goes on: units are neither lost nor counted
 twice. One test: ctl_case.py tells how."""
+import json
 import os
 import time
 
@@ -42,8 +43,8 @@ class Counts(Case):
             self.order = order["order_id"]
             self.expect(OK, "order", "pay", order["order_id"], "--amount", 100, "--currency", "EUR")
 
-    def open_sale(self, sale, sku):
-        self.expect(OK, "sale", "put", sale, "--currency", "EUR", "--offer", f"{sku}=100", "--opens", "now",
+    def open_sale(self, sale, sku, more=""):
+        self.expect(OK, "sale", "put", sale, "--currency", "EUR", "--offer", f"{sku}=100{more}", "--opens", "now",
                     "--closes", "+1h")
 
     def figures(self, sku):
@@ -124,6 +125,86 @@ class Counts(Case):
         # Later all are shipped. A time that is still to come means that of the file.
         time.sleep(0.1)
         self.assertEqual(self.add(erp(11, 5), "--shipped-until", until), (0, 0))
+
+    def count(self, text, *options):
+        done = CLUSTER.json("sku", "import", "-", *options, stdin=text)
+        return done["units_added"], done["units_taken"]
+
+    def test_a_negative_count_adds_no_units(self):
+        self.assertEqual(self.count("sku,stock\npre,-2\n"), (0, 0))
+        self.open_sale("pre", "pre", ",oversell=3")
+        self.sell("pre", "pre", ["u1", "u2", "u3"])
+        for file in ("sku,stock\npre,-3\n", "sku,stock\npre,-1\n", "sku,on hand,committed\npre,0,3\n",
+                     "sku,location,stock\npre,Ulm,1\npre,Graz,-4\n"):
+            for until in ("+1h", "-1h"):
+                self.assertEqual(self.count(file, "--shipped-until", until, "--lower"), (0, 0), file)
+        self.expect(REFUSED, "order", "place", "pre", "--user", "u4", "--line", "pre")
+        self.assertEqual(self.count("sku,stock\npre,7\n", "--shipped-until", "+1h"), (10, 0))
+        self.assertEqual(self.count("sku,stock\npre,-2\n", "--shipped-until", "+1h", "--lower"), (0, 7))
+        self.assertEqual(self.figures("pre"), (3, 0, 3))
+
+    def test_committed_units_of_our_own_orders_are_subtracted_once(self):
+        def count(stock, committed, *options, until="-1h"):
+            self.count(f"Artikelnummer,Bestand,Reserviert\nown,{stock},{committed}\n",
+                       "--shipped-until", until, "--lower", *options)
+            return self.figures("own")[1]
+
+        self.count("sku,stock\nown,10\n")
+        self.open_sale("own", "own")
+        self.sell("own", "own", ["u1", "u2", "u3"])
+        self.expect(OK, "sku", "import", "-", "--shipped-until", "-1h", stdin="sku,stock,reserved\nown,10,3\n",
+                    says="in 1 row, the committed units may be those of unshipped orders")
+        self.assertEqual(count(10, 3), 7)
+        self.assertEqual(count(10, 5), 5, "two are certainly for other orders")
+        self.assertEqual(count(10, 3), 5, "it is not certain that these two are free again")
+        self.assertEqual(count(20, 3), 14)
+        self.assertEqual(count(20, 3, until="+1h"), 17, "the file has deducted all of our orders")
+        self.assertEqual(count(20, 3, "--column", "unavailable=Reserviert"), 14, "none is ours")
+        # Orders that were paid after the export are not among its committed units.
+        self.assertEqual(count(20, 0), 17)
+        old = write("own.csv", "sku,stock,reserved\nown,20,3\n")
+        os.utime(old, (time.time() - 600,) * 2)
+        self.assertEqual(self.add(old, "--shipped-until", "-1h", "--lower"), (0, 3))
+
+    def test_an_apostrophe_marks_a_text(self):
+        self.expect(OK, "sku", "put", "'tis")
+        file = ("Handle,Title,Variant SKU,Variant Inventory Qty\n"
+                "cap,Cap,'7310,5\nhat,Hat,'0731-S,2\nbook,Book,'tis,1\n")
+        self.assertEqual([self.count(file), self.count(file)], [(8, 0), (0, 0)])
+        self.assertEqual([self.figures(sku)[0] for sku in ("7310", "0731-S", "'tis")], [5, 2, 1])
+
+    def test_bad_rows(self):
+        e, hint = self.expect, "--skip-bad-rows imports the other rows"
+        self.count("sku,stock\nbad-a,5\nbad-b,5\n")
+        self.assertEqual(self.count("sku,stock\nbad-b,7\nother,1\nother,2\nmore,x\n", "--known-only"), (2, 0))
+        self.open_sale("bad", "bad-a")
+        for user in range(4):
+            e(OK, "order", "place", "bad", "--user", user, "--line", "bad-a")
+        file = "sku,stock\nbad-a,2\nbad-b,0\n"
+        e(REFUSED, "sku", "import", "-", "--lower", stdin=file, says=hint)
+        self.assertEqual(self.figures("bad-b"), (7, 7, 0))
+        e(OK, "sku", "import", "-", "--lower", "--skip-bad-rows", stdin=file,
+          says="skipped line 2, 'bad-a': 3 units cannot be taken away, only 1 are available, so orders would lack 2")
+        self.assertEqual((self.figures("bad-a"), self.figures("bad-b")), ((5, 1, 0), (0, 0, 0)))
+        # Every skipped row is named, and none of them makes a SKU.
+        file = "sku,stock\nbad-b,3\nBAD-A,1\n'88,1\n88,2\nTwin,1\ntwin,1\n" + "".join(f"bad-{i},x\n" for i in range(30))
+        e(USAGE, "sku", "import", "-", stdin=file, says=hint)
+        out, err = e(OK, "sku", "import", "-", "--skip-bad-rows", "-o", "json", stdin=file)
+        self.assertEqual(json.loads(out), {"rows": 36, "unchanged": 35, "created": 0, "titles_changed": 0,
+                                           "units_added": 3, "units_taken": 0, "skipped": 35})
+        self.assertEqual(err.count("is not a whole number"), 30)
+        # What concerns the whole file is not skipped.
+        _, err = e(REFUSED, "sku", "import", "-", "--skip-bad-rows", stdin="sku,received,add\nbad-b,3,1\n")
+        self.assertNotIn(hint, err)
+
+    def test_a_title_cannot_turn_the_output_around(self):
+        file = "sku,title,stock\nturned,a\u202eb\u2067c,1\n"
+        shown = "a\\u202eb\\u2067c"
+        self.expect(OK, "sku", "import", "-", "--dry-run", stdin=file, says=shown)
+        self.expect(USAGE, "sku", "import", "-", stdin=file.replace("title,stock", "stock,title"), says=shown)
+        self.count(file)
+        self.expect(OK, "sku", "get", "turned", says=shown)
+        self.assertEqual(CLUSTER.json("sku", "get", "turned")["title"], "a\u202eb\u2067c")
 
     def test_what_is_told(self):
         e = self.expect

@@ -69,14 +69,15 @@ static const char *log_and_read(const char *message)
 
 static void test_text_comes_back(void **state)
 {
-    static const char *const texts[] = {"", "a\",\"level\":\"error", "x level=error \\",
-                                        "é € \xf0\x9f\x9b\x92",
-                                        "\n\r\t\x1b\x7f\xc2\x85\xe2\x80\xa8"};
+    static const char *const texts[] = {
+        "", "a\",\"level\":\"error", "x level=error \\", "é € \xf0\x9f\x9b\x92",
+        "\n\r\t\x1b\x7f\xc2\x85\xe2\x80\xa8\xe2\x80\xae\xe2\x80\xac"};
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         assert_string_equal(log_and_read(texts[i]), texts[i]);
     }
-    assert_non_null(strstr(captured, "\\n\\u000d\\u0009\\u001b\\u007f\\u0085\\u2028"));
+    assert_non_null(
+        strstr(captured, "\\n\\u000d\\u0009\\u001b\\u007f\\u0085\\u2028\\u202e\\u202c"));
 }
 
 #define REPLACED "\xef\xbf\xbd"

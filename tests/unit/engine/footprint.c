@@ -176,12 +176,48 @@ static void test_plain_is_what_paid_orders_take(void **state)
     engine_destroy(w.engine);
 }
 
+/* The commands of `sku import`. docs/operations/sizing.md gives their size in "After a large import". */
+static void test_what_an_imported_sku_takes(void **state)
+{
+    (void)state;
+    const uint32_t count = 20000;
+    struct world w =
+        begin((struct command_limits){count, 1, 1, 1, 1, 4 * count, 1, 4 * count, 0, 0});
+    apply(&w, (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {FORMAT_NEWEST}},
+          RESULT_OK);
+    uint64_t before = resident(&w.engine->memory) + resident(&w.engine->later_memory);
+    uint64_t first_event = w.engine->root->event_next;
+    for (uint32_t i = 0; i < count; i++) {
+        char sku[24], key[24];
+        struct command c = {.kind = COMMAND_SKU_PUT,
+                            .key = named(key, "put-", i),
+                            .sku_put = {.sku = named(sku, "sku-", i)}};
+        apply(&w, c, RESULT_OK);
+        c = (struct command){.kind = COMMAND_STOCK_ADJUST,
+                             .key = named(key, "add-", i),
+                             .stock_adjust = {.sku = str_from(sku), .delta = 5}};
+        apply(&w, c, RESULT_OK);
+    }
+    const struct command none = {
+        .kind = COMMAND_SKU_PUT,
+        .scope = STR_LITERAL("sys"),
+        .sku_put = {.sku = STR_LITERAL("sku-0"), .expected_version = COMMAND_VERSION_ANY}};
+    for (uint32_t i = 0; i < count && w.engine->root->event_next - first_event < 2 * count; i++) {
+        (void)apply_command(w.engine, ++w.index, 12000, &none); /* stock.available is due */
+    }
+    assert_int_equal(w.engine->root->event_next - first_event, 2 * count);
+    uint64_t real = resident(&w.engine->memory) + resident(&w.engine->later_memory) - before;
+    assert_in_range(real / count, 1000, 1200);
+    engine_destroy(w.engine);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_largest_size_of_each_limit),
         cmocka_unit_test(test_largest_is_a_close_upper_bound),
         cmocka_unit_test(test_plain_is_what_paid_orders_take),
+        cmocka_unit_test(test_what_an_imported_sku_takes),
     };
     return cmocka_run_group_tests_name("footprint", tests, NULL, NULL);
 }

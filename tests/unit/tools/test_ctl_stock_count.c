@@ -14,7 +14,7 @@
 #include "tools/ctl/import/stock_file.h"
 #include "tools/sheet/sheet_garbled.h"
 
-/* "sku|title|units" of each row, or the faults; then the notes, without how the columns were read. */
+/* "sku|title|units" of each good row and why others were skipped, or the faults; then the notes, without how the columns were read. */
 static void read_to(struct text *out, const char *data, const struct stock_hints *hints)
 {
     struct stock_file f;
@@ -24,9 +24,13 @@ static void read_to(struct text *out, const char *data, const struct stock_hints
     }
     for (size_t i = 0; f.faults_count == 0 && i < f.count; i++) {
         const struct stock_row *r = &f.rows[i];
+        if (r->state != STOCK_ROW_GOOD) {
+            continue;
+        }
         text_appendf(out, "%.*s|%.*s|%lld\n", (int)r->sku.len, r->sku.ptr, (int)r->title.len,
                      r->title.ptr, (long long)(f.counts ? r->counted : r->received.value));
     }
+    text_appendf(out, "%s", text_cstring(&f.skipped));
     const char *notes = text_cstring(&f.notes), *end = strchr(notes, '\n');
     text_appendf(out, "%s", f.counts && end != NULL ? end + 1 : notes);
     stock_file_close(&f);
@@ -70,7 +74,7 @@ static void shopify(void **state)
                  "bulb,Bulb,Title,Default Title,,,B-1,,Vienna,0,0,0,-3,-3,\n"
                  "bulb,Bulb,Title,Default Title,,,B-1,,Graz,0,0,0,1,1,\n"
                  "gift,Gift card,Title,Default Title,,,,,Vienna,0,0,0,not stocked,not stocked,\n");
-    expect(text_cstring(&file), "L-1|Desk lamp - Red / XL|22\nB-1|Bulb|0\n"
+    expect(text_cstring(&file), "L-1|Desk lamp - Red / XL|22\nB-1|Bulb|-2\n"
                                 "left out 2 rows without units, beginning with line 3\n"
                                 "negative stock is imported as 0 for 1 SKU\n");
     text_close(&file);
@@ -81,6 +85,9 @@ static void shopify(void **state)
            "mug,Mug,,Title,Default Title,MUG,1,\n",
            "CAP-S|Cap, blue - S|4\nCAP-M|Cap, blue - M|6\nMUG|Mug|1\n"
            "left out 1 row without units, beginning with line 5\n");
+    expect("Title,URL handle,Type,SKU,Option1 name,Option1 value,Inventory quantity\n"
+           "Cap,cap,bundle,CAP-S,Size,S,4\n,cap,,CAP-M,,M,6\n",
+           "CAP-S|Cap - S|4\nCAP-M|Cap - M|6\n");
 }
 
 static void woocommerce(void **state)
@@ -94,13 +101,31 @@ static void woocommerce(void **state)
            "left out 1 row with units and without a SKU, beginning with line 5\n");
     /* Units that are kept with the product; the export protects a minus with an apostrophe. */
     expect("Type,SKU,Stock\nvariable,INK,'10\nvariation,INK-R,parent\nsimple,NIB,'-2\n",
-           "INK||10\nNIB||0\nleft out 1 row without units, beginning with line 3\n"
+           "INK||10\nNIB||-2\nleft out 1 row without units, beginning with line 3\n"
            "negative stock is imported as 0 for 1 SKU\n");
+}
+
+static void lager_is_stock_only_in_woocommerce(void **state)
+{
+    (void)state;
+    expect("ID,Typ,Artikelnummer,Name,Vorr\xC3\xA4tig?,Lager,Geringe Lagermenge\n"
+           "7,simple,PEN,Stift,1,12,2\n",
+           "PEN|Stift|12\n");
+    refused("Artikelnummer,Vorr\xC3\xA4tig?,Lager\na,1,5\na,1,6\n",
+            "'a' stands on line 2 already. If");
+    expect("ARTIKELNUMMER,VORR\xC3\x84TIG?,LAGER\na,1,5\n", "a||5\n");
+    refused("Artikelnummer;Lager;Vorr\xC3\xA4tig\na;1;50\n",
+            "no column is known to have the units");
+    refused("Artikelnummer;Lager;Menge\na;1;50\n", "no column is known to have the units");
 }
 
 static void magento(void **state)
 {
     (void)state;
+    expect("sku,product_type,qty\nT,configurable,0.0000\nT-S,simple,0.0000\nSET,grouped,0.0000\n"
+           "KIT,bundle,0.0000\nCARD,virtual,3.0000\n",
+           "T-S||0\nCARD||3\nleft out 3 rows without units, beginning with line 2\n");
+    expect("SKU,Product Type,Stock\nKIT,bundle,4\n", "KIT||4\n");
     expect("sku,store_view_code,product_type,name,price,qty,out_of_stock_qty,is_in_stock\n"
            "T-1,,simple,Tent,99.000000,12.0000,0.0000,1\nT-1,fr,simple,Tente,,,,\n",
            "T-1|Tent|12\nleft out 1 row without units, beginning with line 3\n");
@@ -202,6 +227,101 @@ static void the_same_place_counts_once(void **state)
     refused("sku,stock\na,many\n", "line 2, column B (stock): 'many' is not a whole number");
 }
 
+static void a_deduction_counts_once_and_adds_nothing(void **state)
+{
+    (void)state;
+    expect("sku,stock,committed,unavailable\na,5,-3,-1\n", "a||5\n");
+    static const char *const columns[] = {"unavailable=Reserviert"};
+    expect_with("sku,Bestand,Reserviert\na,9,2\n",
+                &(struct stock_hints){.columns = columns, .columns_count = 1}, "a||7\n");
+}
+
+static void append_columns(struct text *file, int count, const char *cell)
+{
+    for (int i = 0; i < count; i++) {
+        text_appendf(file, "%s,", cell);
+    }
+}
+
+static void unused_columns_are_ignored(void **state)
+{
+    (void)state;
+    struct text file = TEXT_INIT;
+    for (int unused = SHEET_COLUMNS_MAX - 2; unused < SHEET_COLUMNS_MAX; unused++) {
+        text_clear(&file);
+        append_columns(&file, unused, "Meta");
+        text_appendf(&file, "SKU,Stock\n");
+        append_columns(&file, unused, "x");
+        text_appendf(&file, "a,5\n");
+        expect(text_cstring(&file),
+               unused + 2 <= SHEET_COLUMNS_MAX ? "a||5\n" : "line 1 has more than 16384 columns\n");
+    }
+    text_close(&file);
+}
+
+static void messages_are_complete(void **state)
+{
+    (void)state;
+    struct text file = TEXT_INIT;
+    append_columns(&file, 40, "A heading that is longer than any message would like to show");
+    text_appendf(&file, "Code\n");
+    refused(text_cstring(&file),
+            "...) and others: say which is which, such as --column sku=NAME --column stock=NAME\n");
+    text_clear(&file);
+    append_columns(&file, 40, "A heading that is longer than any message would like to show");
+    text_appendf(&file, "SKU\n");
+    refused(text_cstring(&file), "or say that there is none, --column stock=\n");
+    text_close(&file);
+    refused("Handle,Variant SKU,Stock\ncap,,5\ncap,,\n",
+            "column B (sku) is empty in every row with units");
+    refused("sku,name,stock\na,A,\n", "column C (stock) has no quantity");
+    refused("sku,stock\n", "the file has only its headings");
+    expect("sku,stock\na,\"1\n2\"\n", "line 2, column B (stock): '1\\n2' is not a whole number\n");
+}
+
+static bool begins_with_s(void *context, struct str sku)
+{
+    (void)context;
+    return sku.ptr[0] == 's';
+}
+
+static void unwanted_rows_are_not_checked(void **state)
+{
+    (void)state;
+    const struct stock_hints hints = {.is_wanted = begins_with_s};
+    static const char *const headings[] = {"sku,stock,title", "sku,received,title"};
+    static const char *const rows[] = {"other,1\nother,2", "other,many",       "other,0.5",
+                                       "other,1,#REF!",    "other,1,Mug, red", "oth\ter,1"};
+    for (size_t h = 0; h < ARRAY_COUNT(headings); h++) {
+        for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+            char file[128];
+            snprintf(file, sizeof file, "%s\ns,7\n%s\n", headings[h], rows[i]);
+            expect_with(file, &hints, "s||7\n");
+            refused(file, "line ");
+        }
+    }
+    /* They still show the decimal mark, and a destroyed SKU may be a wanted one. */
+    expect_with("sku;stock\ns;1.200\nother;2,00\n", &hints, "s||1200\n");
+    expect_with("sku,stock\ns,7\n#REF!,1\n", &hints,
+                "line 3, column A (sku): '#REF!' is the error of a formula\n");
+}
+
+static void bad_rows_are_skipped_with_their_sku(void **state)
+{
+    (void)state;
+    const struct stock_hints hints = {.skip_bad_rows = true};
+    expect_with("sku,received\na,1\nb,2\na,3\nc,x\n,4\n", &hints,
+                "b||2\nline 6, column A (sku): it is empty\n"
+                "line 5, column B (received): 'x' is not a whole number\n"
+                "line 4, 'a' stands on line 2 already: one line a SKU\n");
+    expect_with("sku,location,stock\na,Ulm,5\na,Wien,x\nb,Ulm,2\nc,Ulm,1\nc,Wien,Ost,1\n", &hints,
+                "b||2\nline 6, column D: it has no name in the first line\n"
+                "line 3, column C (stock): 'x' is not a whole number\n");
+    /* Any SKU may lack the units of this row. */
+    expect_with("location,sku,stock\nUlm,a,5\nWien,Ost,a,1\n", &hints,
+                "line 3, column D: it has no name in the first line\n");
+}
+
 static void garbled_letters_are_told(void **state)
 {
     (void)state;
@@ -278,6 +398,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(shopify),
         cmocka_unit_test(woocommerce),
+        cmocka_unit_test(lager_is_stock_only_in_woocommerce),
         cmocka_unit_test(magento),
         cmocka_unit_test(an_erp_system_in_germany),
         cmocka_unit_test(a_sum_has_many_names),
@@ -285,6 +406,11 @@ int main(void)
         cmocka_unit_test(columns_add_up),
         cmocka_unit_test(rows_that_say_nothing_are_skipped),
         cmocka_unit_test(the_same_place_counts_once),
+        cmocka_unit_test(a_deduction_counts_once_and_adds_nothing),
+        cmocka_unit_test(unused_columns_are_ignored),
+        cmocka_unit_test(messages_are_complete),
+        cmocka_unit_test(unwanted_rows_are_not_checked),
+        cmocka_unit_test(bad_rows_are_skipped_with_their_sku),
         cmocka_unit_test(garbled_letters_are_told),
         cmocka_unit_test(places_add_up),
     };

@@ -70,6 +70,16 @@ const char *output_paint(const struct output *o, const char *escape)
     return o->color && o->format == OUTPUT_TABLE ? escape : "";
 }
 
+/* Returns the code point at c if it is a Unicode line break or sets the direction of the text after it, else 0. */
+static unsigned read_layout_control(const unsigned char *c)
+{
+    if (c[0] != 0xe2 || (c[1] & 0xc0) != 0x80 || (c[2] & 0xc0) != 0x80) {
+        return 0;
+    }
+    unsigned code = 0x2000u | (c[1] & 0x3fu) << 6 | (c[2] & 0x3fu);
+    return (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069) ? code : 0;
+}
+
 void output_append_harmless(struct text *t, const char *s)
 {
     for (const unsigned char *c = (const unsigned char *)s; *c != '\0'; c++) {
@@ -82,6 +92,9 @@ void output_append_harmless(struct text *t, const char *s)
         } else if (*c == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0) {
             text_appendf(t, "\\x%02x", c[1]);
             c++;
+        } else if (read_layout_control(c) != 0) {
+            text_appendf(t, "\\u%04x", read_layout_control(c));
+            c += 2;
         } else {
             text_append(t, c, 1);
         }

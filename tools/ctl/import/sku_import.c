@@ -32,14 +32,35 @@
 
 #define ATTEMPTS_MAX 64 /* times that one adjustment may be repeated within the life of its key */
 
+static void say_lines(const struct text *lines, const char *path, const char *prefix)
+{
+    const char *all = text_cstring(lines);
+    for (const char *at = all, *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+        ctl_say("%s: %s%.*s", path, prefix, (int)(end - at), at);
+    }
+}
+
 static void say_faults(const struct import *m, const char *path)
 {
-    const char *all = text_cstring(&m->file.faults);
-    for (const char *at = all, *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-        ctl_say("%s: %.*s", path, (int)(end - at), at);
-    }
+    say_lines(&m->file.faults, path, "");
     if (m->file.faults_count > STOCK_FILE_FAULTS_MAX) {
         ctl_say("and %" PRIu64 " more", m->file.faults_count - STOCK_FILE_FAULTS_MAX);
+    }
+}
+
+/* Those that were found since the last call. */
+static void say_skipped(struct import *m, const char *path)
+{
+    say_lines(&m->file.skipped, path, "skipped ");
+    text_clear(&m->file.skipped);
+}
+
+static void say_refused(struct import *m, const char *path)
+{
+    say_faults(m, path);
+    ctl_say("nothing was changed");
+    if (m->file.faults_count > 0 && m->file.row_faults_count == m->file.faults_count) {
+        ctl_hint("the same command with --skip-bad-rows imports the other rows");
     }
 }
 
@@ -62,34 +83,50 @@ static void print_plan(struct import *m)
             COUNTED(m->file.count, "row"));
 }
 
-/* What was planned first, less the deliveries that had come in before. */
-static void correct_sum(const struct import *m, json_t *sum)
-{
-    const struct {
-        const char *name;
-        json_int_t change;
-    } corrections[] = {{"unchanged", m->again_rows},
-                       {"units_added", -m->again_added},
-                       {"units_taken", -m->again_taken}};
-    for (size_t i = 0; i < ARRAY_COUNT(corrections); i++) {
-        json_t *number = json_object_get(sum, corrections[i].name);
-        json_integer_set(number, json_integer_value(number) + corrections[i].change);
-    }
-}
+/* What a row was first planned to change. A later plan replaces m->changes and m->known. */
+struct first_plan {
+    const struct stock_row *row;
+    int64_t units;
+    bool creates, put;
+};
 
-static json_t *sum_up(const struct import *m)
+static struct first_plan *keep_first_plan(const struct import *m)
 {
-    json_int_t created = 0, titles = 0, added = 0, taken = 0;
+    struct first_plan *plan = check_calloc(m->count + 1, sizeof plan[0]);
     for (size_t i = 0; i < m->count; i++) {
         const struct change *c = &m->changes[i];
-        created += c->now == NULL ? 1 : 0;
-        titles += c->now != NULL && c->put ? 1 : 0;
-        added += c->after > c->before ? c->after - c->before : 0;
-        taken += c->after < c->before ? c->before - c->after : 0;
+        plan[i] = (struct first_plan){c->row, c->after - c->before, c->now == NULL, c->put};
     }
-    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "rows", (json_int_t)m->file.count,
-                     "unchanged", (json_int_t)(m->file.count - m->count), "created", created,
-                     "titles_changed", titles, "units_added", added, "units_taken", taken);
+    return plan;
+}
+
+#define SUM_COLUMNS "rows, unchanged, created=NEW SKUS, titles_changed, units_added, units_taken"
+
+/* What was planned first, less the deliveries that had come in before and the rows that were skipped later. */
+static void print_sum(const struct import *m, const struct first_plan *plan, size_t count)
+{
+    json_int_t created = 0, titles = 0, added = -m->again_added, taken = -m->again_taken;
+    json_int_t unchanged = (json_int_t)(m->file.count - count) + m->again_rows, skipped = 0;
+    for (const struct first_plan *p = plan; p < plan + count; p++) {
+        created += p->creates ? 1 : 0;
+        titles += !p->creates && p->put ? 1 : 0;
+        if (p->row->state == STOCK_ROW_BAD && !m->deliveries[p->row - m->file.rows].counted) {
+            unchanged += p->put ? 0 : 1;
+        } else {
+            added += p->units > 0 ? p->units : 0;
+            taken += p->units < 0 ? -p->units : 0;
+        }
+    }
+    for (size_t i = 0; i < m->file.count; i++) {
+        skipped += m->file.rows[i].state == STOCK_ROW_BAD ? 1 : 0;
+    }
+    json_t *sum = json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "rows", (json_int_t)m->file.count,
+                            "unchanged", unchanged, "created", created, "titles_changed", titles,
+                            "units_added", added, "units_taken", taken);
+    if (m->file.skips_bad_rows) {
+        json_object_set_new(sum, "skipped", json_integer(skipped));
+    }
+    ctl_print(m->ctl, m->file.skips_bad_rows ? SUM_COLUMNS ", skipped" : SUM_COLUMNS, sum);
 }
 
 /* Two people may have entered the same pallet: one of them must hear of it. */
@@ -132,7 +169,7 @@ static bool may_lower_totals(const struct import *m, const char *path)
         return true;
     }
     if (m->file.counts) {
-        int64_t counted = first->row->counted;
+        int64_t counted = first->row->counted > 0 ? first->row->counted : 0;
         ctl_say("%s: line %u, '%s' has received %" PRId64 " units. The file counts %" PRId64
                 ", and %" PRId64 " were shipped: %" PRId64 " are missing. It is so with %zu %s",
                 path, first->row->line, first->now->id, first->before, counted,
@@ -185,13 +222,24 @@ static void say_held_back(const struct import *m, const char *path)
     }
 }
 
+static void say_overlapping(const struct import *m, const char *path)
+{
+    if (m->overlapping > 0) {
+        ctl_say("%s: in %zu %s, the committed units may be those of unshipped orders of this "
+                "cluster. Up to that number, they neither lowered nor raised the stock",
+                path, COUNTED(m->overlapping, "row"));
+        ctl_hint("if the other system does not know these orders, name its column of committed "
+                 "units with --column unavailable=NAME");
+    }
+}
+
 static enum ctl_exit apply(struct import *m, const char *path)
 {
     enum ctl_exit rv = ctl_find_author(m->ctl);
     if (rv != CTL_OK) {
         return rv;
     }
-    json_t *sum = sum_up(m);
+    struct first_plan *plan = keep_first_plan(m);
     size_t wanted = m->count;
     for (m->attempt = 0; m->count > 0; m->attempt++) {
         import_send(m);
@@ -208,8 +256,8 @@ static enum ctl_exit apply(struct import *m, const char *path)
         }
     }
     m->rv = m->rv == CTL_OK && m->refused ? CTL_REFUSED : m->rv;
+    say_skipped(m, path);
     if (m->rv == CTL_OK) {
-        correct_sum(m, sum);
         if (m->outdated > 0) {
             ctl_say("%s: %zu %s came in with an earlier import of this delivery, and the total "
                     "is another one now: nothing was added again",
@@ -217,12 +265,11 @@ static enum ctl_exit apply(struct import *m, const char *path)
             ctl_hint("for another delivery, export again and enter it there");
         }
         say_on_top(m, path);
-        ctl_print(m->ctl,
-                  "rows, unchanged, created=NEW SKUS, titles_changed, units_added, units_taken",
-                  sum);
+        print_sum(m, plan, wanted);
+        free(plan);
         return CTL_OK;
     }
-    json_decref(sum);
+    free(plan);
     say_faults(m, path);
     /* Else the second look at the file found faults: these rows must be changed first. */
     bool again = m->rv != CTL_REFUSED || m->stop || m->refused;
@@ -237,14 +284,6 @@ static enum ctl_exit apply(struct import *m, const char *path)
 
 /* ---- commands ---- */
 
-static void say_notes(const struct import *m, const char *path)
-{
-    const char *all = text_cstring(&m->file.notes);
-    for (const char *at = all, *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-        ctl_say("%s: %.*s", path, (int)(end - at), at);
-    }
-}
-
 static enum ctl_exit import_data(struct import *m, const char *path)
 {
     if (m->file.guessed_line != 0) {
@@ -255,7 +294,7 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     if (m->file.ignored.len > 0) {
         ctl_say("%s: not read: column %s", path, text_cstring(&m->file.ignored));
     }
-    say_notes(m, path);
+    say_lines(&m->file.notes, path, "");
     m->changes = calloc(m->file.count + 1, sizeof m->changes[0]);
     m->deliveries = calloc(m->file.count + 1, sizeof m->deliveries[0]);
     CHECK(m->changes != NULL && m->deliveries != NULL);
@@ -263,11 +302,11 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     enum ctl_exit rv = import_plan(m);
     if (rv != CTL_OK) {
         if (rv == CTL_REFUSED) {
-            say_faults(m, path);
-            ctl_say("nothing was changed");
+            say_refused(m, path);
         }
         return rv;
     }
+    say_skipped(m, path);
     if (m->unknown > 0) {
         ctl_say("%s: left out %zu %s whose SKU is not known here", path,
                 COUNTED(m->unknown, "row"));
@@ -293,6 +332,7 @@ static enum ctl_exit import_data(struct import *m, const char *path)
         ctl_hint("for another delivery, export again and enter it there");
     }
     say_held_back(m, path);
+    say_overlapping(m, path);
     bool may_lower = may_lower_totals(m, path);
     if (ctl_given(m->ctl, "dry-run")) {
         print_plan(m);
@@ -347,10 +387,33 @@ static enum ctl_exit check_columns(struct ctl *ctl)
     return CTL_OK;
 }
 
+/* For --known-only. A typo for a known SKU is no other product: it is still refused. */
+static bool resembles_known_sku(void *known, struct str sku)
+{
+    return known_skus_find_alike(known, sku) != NULL;
+}
+
+/* Returns whether the file was read without faults. */
+static bool parse_file(struct import *m, const struct text *data)
+{
+    const char *decimal = ctl_text(m->ctl, "decimal");
+    const struct ctl_value *columns = ctl_value(m->ctl, "column");
+    struct stock_hints hints = {.encoding = ctl_text(m->ctl, "encoding"),
+                                .decimal = decimal == NULL                 ? '\0'
+                                           : strcmp(decimal, "comma") == 0 ? ','
+                                                                           : '.',
+                                .columns = columns->items,
+                                .columns_count = columns->items_count,
+                                .skip_bad_rows = ctl_given(m->ctl, "skip-bad-rows"),
+                                .is_wanted =
+                                    ctl_given(m->ctl, "known-only") ? resembles_known_sku : NULL,
+                                .context = &m->known};
+    return stock_file_read(&m->file, data->data, data->len, &hints) == 0;
+}
+
 enum ctl_exit sku_import(struct ctl *ctl)
 {
-    const char *path = ctl_text(ctl, "FILE"), *decimal = ctl_text(ctl, "decimal");
-    const struct ctl_value *columns = ctl_value(ctl, "column");
+    const char *path = ctl_text(ctl, "FILE");
     struct text data = TEXT_INIT, wrong = TEXT_INIT;
     struct import m = {.ctl = ctl};
     enum ctl_exit rv = check_columns(ctl);
@@ -363,24 +426,20 @@ enum ctl_exit sku_import(struct ctl *ctl)
         text_close(&data);
         return CTL_USAGE;
     }
-    struct stock_hints hints = {.encoding = ctl_text(ctl, "encoding"),
-                                .decimal = decimal == NULL                 ? '\0'
-                                           : strcmp(decimal, "comma") == 0 ? ','
-                                                                           : '.',
-                                .columns = columns->items,
-                                .columns_count = columns->items_count};
-    int read = stock_file_read(&m.file, data.data, data.len, &hints);
-    text_close(&data);
-    rv = read == 0 ? read_times(&m, path) : CTL_USAGE;
-    path = strcmp(path, "-") == 0 ? "standard input" : path;
-    if (read != 0) {
-        say_faults(&m, path);
-        ctl_say("nothing was changed");
-    } else if (rv == CTL_OK) {
-        rv = import_data(&m, path);
+    const char *name = strcmp(path, "-") == 0 ? "standard input" : path;
+    if (ctl_given(ctl, "known-only")) {
+        rv = known_skus_read(ctl, CLIENT_TARGET_LEADER, 0, &m.known);
     }
+    if (rv == CTL_OK && !parse_file(&m, &data)) {
+        say_refused(&m, name);
+        rv = CTL_USAGE;
+    }
+    text_close(&data);
+    rv = rv == CTL_OK ? read_times(&m, path) : rv;
+    rv = rv == CTL_OK ? import_data(&m, name) : rv;
     known_skus_clear(&m.known);
     free(m.unshipped);
+    free(m.paid_after_file);
     free(m.held_back);
     free(m.changes);
     free(m.deliveries);

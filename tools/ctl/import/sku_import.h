@@ -7,7 +7,7 @@
 #include "tools/ctl/import/stock_file.h"
 
 struct change {
-    const struct stock_row *row;
+    struct stock_row *row;
     const struct known_sku *now; /* NULL: a new SKU */
     int64_t before, after;       /* units received */
     bool put;                    /* the SKU is new, or its title is another one */
@@ -46,9 +46,11 @@ struct import {
     const struct stock_row *overtaken_row; /* the first */
     int64_t shipped_until_ms;              /* of a count: see sku_import_count.c; 0: not known */
     int64_t *unshipped; /* one a known SKU: units that were paid since then; NULL: not known */
-    size_t unclear;     /* rows that need to know it */
-    bool may_hold_back; /* the cluster was restored */
-    int64_t *held_back; /* see import_held_back */
+    int64_t *paid_after_file; /* those among them that were paid after the file was written */
+    size_t overlapping;       /* rows whose committed units may be unshipped ones of this cluster */
+    size_t unclear;           /* rows that need to know it */
+    bool may_hold_back;       /* the cluster was restored */
+    int64_t *held_back;       /* see import_held_back */
     uint32_t attempt, in_flight;
     bool ledger_away; /* it could not be read: it is not asked again */
     bool replayed, refused, stop;

@@ -12,7 +12,14 @@
  * the orders say what was paid since. Without sold units, as before the first sale, nothing needs to be said.
  *
  * Units that are held back for lost orders count as paid at the time of the restore. They are not part of `received`, so
- * those that are still in the count are subtracted. */
+ * those that are still in the count are subtracted.
+ *
+ * The other system's committed units are not part of the count. They may belong to its own orders, or to this cluster's
+ * unshipped orders, which `sold` has taken off sale already. The file does not say which, so it gives a range of totals,
+ * and the total moves only as far as it must to be in that range.
+ *
+ * A negative count is a backlog of orders, which were sold but cannot have been shipped. It counts as 0 and never raises
+ * the total. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,10 +74,9 @@ static int64_t find_payment(struct ctl *ctl, const Holdfast__Order *order)
 
 #define PAID_VERSION 2 /* of an order that was placed, paid, and not changed since */
 
-/* Whether a paid order became so after the time that the user named. */
-static bool is_unshipped(const struct import *m, const Holdfast__Order *order)
+/* Whether a paid order became so after this time. */
+static bool is_paid_after(const struct import *m, const Holdfast__Order *order, int64_t until_ms)
 {
-    int64_t until_ms = m->shipped_until_ms;
     if (order->created_ms > until_ms || order->changed_ms <= until_ms) {
         return order->created_ms > until_ms;
     }
@@ -79,12 +85,15 @@ static bool is_unshipped(const struct import *m, const Holdfast__Order *order)
 
 static void add_order(struct import *m, const Holdfast__Order *order)
 {
+    bool is_after_file = m->written_ms != 0 && is_paid_after(m, order, m->written_ms);
     for (size_t i = 0; i < order->n_lines; i++) {
         const Holdfast__OrderLine *line = order->lines[i];
         const struct known_sku *sku = known_skus_find(&m->known, str_from(line->sku));
         /* The figures of the SKU may be older than the payment: then they have not sold these units. */
         if (sku != NULL && (order->changed_index <= sku->index || order->version > PAID_VERSION)) {
-            m->unshipped[sku - m->known.skus] += (int64_t)line->quantity - line->refunded;
+            int64_t units = (int64_t)line->quantity - line->refunded;
+            m->unshipped[sku - m->known.skus] += units;
+            m->paid_after_file[sku - m->known.skus] += is_after_file ? units : 0;
         }
     }
 }
@@ -107,7 +116,7 @@ static enum ctl_exit read_orders(struct import *m)
     while (ctl_next_page(m->ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Order *order = pages.items[i];
-            if (order->status == ORDER_PAID && is_unshipped(m, order)) {
+            if (order->status == ORDER_PAID && is_paid_after(m, order, m->shipped_until_ms)) {
                 add_order(m, order);
             }
         }
@@ -123,11 +132,13 @@ enum ctl_exit import_read_unshipped(struct import *m)
         sold = sku != NULL && sku->sold > 0;
     }
     free(m->unshipped);
-    m->unshipped = NULL;
+    free(m->paid_after_file);
+    m->unshipped = m->paid_after_file = NULL;
     if (!sold || m->shipped_until_ms == 0) {
         return CTL_OK;
     }
     m->unshipped = check_calloc(m->known.count, sizeof m->unshipped[0]);
+    m->paid_after_file = check_calloc(m->known.count, sizeof m->paid_after_file[0]);
     if (m->attempt == 0) {
         char until[CLOCK_RFC3339_SIZE];
         clock_format_rfc3339(m->shipped_until_ms, until);
@@ -152,19 +163,44 @@ static void refuse_unclear(struct import *m, const struct change *c, int64_t hel
         c->now->id, c->before + held, c->now->sold + held, c->row->counted);
 }
 
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* The total that a row leads to, if it is known which sold units were shipped. */
+static int64_t find_total(struct import *m, const struct change *c, int64_t held)
+{
+    int64_t shipped = 0, waiting = held; /* paid and not shipped when the file was written */
+    if (c->now != NULL && m->unshipped != NULL) {
+        size_t at = (size_t)(c->now - m->known.skus);
+        int64_t unshipped = smaller(m->unshipped[at], c->now->sold);
+        shipped = c->now->sold - unshipped;
+        waiting += larger(unshipped - m->paid_after_file[at], 0);
+    }
+    int64_t counted = c->row->counted, overlap = smaller(c->row->committed, waiting);
+    int64_t least = larger(counted, 0) + shipped - held;
+    int64_t most = larger(counted + overlap, 0) + shipped - held;
+    m->overlapping += most > least ? 1 : 0;
+    int64_t total = larger(least, smaller(c->before, most));
+    return counted < 0 ? smaller(total, c->before) : total;
+}
+
 void import_plan_count(struct import *m, struct change *c)
 {
-    int64_t counted = c->row->counted, sold = c->now != NULL ? c->now->sold : 0;
-    int64_t held = import_held_back(m, c->now);
-    if (sold == 0 && (held == 0 || m->shipped_until_ms != 0)) {
-        c->after = counted - held;
-    } else if (m->unshipped != NULL) {
-        int64_t unshipped = m->unshipped[c->now - m->known.skus];
-        c->after = counted - held + sold - (unshipped < sold ? unshipped : sold);
-    } else {
-        c->after = c->before;
-        if (counted != c->before + held) { /* else the file was imported before the first sale */
-            refuse_unclear(m, c, held);
-        }
+    int64_t sold = c->now != NULL ? c->now->sold : 0, held = import_held_back(m, c->now);
+    if (m->shipped_until_ms != 0 || (sold == 0 && held == 0)) {
+        c->after = find_total(m, c, held);
+        return;
+    }
+    c->after = c->before;
+    /* If they are equal, the file was imported before the first sale. */
+    if (larger(c->row->counted, 0) != c->before + held) {
+        refuse_unclear(m, c, held);
     }
 }

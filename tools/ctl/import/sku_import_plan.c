@@ -21,7 +21,7 @@
 /* A delivery that the cluster knew when it was sent. */
 static void plan_known_delivery(struct import *m, const struct change *c)
 {
-    const struct stock_row *row = c->row;
+    struct stock_row *row = c->row;
     if (c->before == row->received.value + row->add.value) {
         return; /* a command of a broken run arrived meanwhile */
     }
@@ -31,11 +31,11 @@ static void plan_known_delivery(struct import *m, const struct change *c)
     /* The key's command had another number, another reason, or was of somebody else. */
     if (m->deliveries[row - m->file.rows].key_reused &&
         import_find_record(m, c, since_s, INT64_MAX, &recorded_ms) != RECORDED_YES) {
-        stock_file_fault(&m->file, row->line,
-                         "'%.*s' was in an earlier import of this delivery, and its number or "
-                         "the reason was another one then. If it was the number, export again, and "
-                         "enter what is still to be added",
-                         (int)row->sku.len, row->sku.ptr);
+        stock_row_fault(&m->file, row,
+                        "'%.*s' was in an earlier import of this delivery, and its number or "
+                        "the reason was another one then. If it was the number, export again, and "
+                        "enter what is still to be added",
+                        (int)row->sku.len, row->sku.ptr);
         return;
     }
     m->outdated++;
@@ -45,7 +45,7 @@ static void plan_known_delivery(struct import *m, const struct change *c)
  * it remembers the delivery. So the row is sent, and counts once. */
 static void ask_cluster(struct import *m, struct change *c)
 {
-    const struct stock_row *row = c->row;
+    struct stock_row *row = c->row;
     int64_t others = c->before - row->received.value;
     c->after = c->before + row->add.value;
     c->asks = true;
@@ -58,25 +58,25 @@ static void ask_cluster(struct import *m, struct change *c)
  * came in; 0: not known. */
 static void refuse_unclear(struct import *m, const struct change *c, int64_t recorded_ms)
 {
-    const struct stock_row *row = c->row;
+    struct stock_row *row = c->row;
     char when[CLOCK_RFC3339_SIZE] = "", how[ID_SIZE_MAX + 64];
     clock_format_rfc3339(recorded_ms, when);
     snprintf(how, sizeof how, "holdfastctl sku changes %s shows it", shell_word(c->now->id));
-    stock_file_fault(&m->file, row->line,
-                     "'%s' has received %" PRId64 " units now, and the file says %" PRId64
-                     ", or %" PRId64 " with what it adds. Perhaps this row came in before%s%s: %s. "
-                     "If it did, delete the row. If not, export again, and enter it there",
-                     c->now->id, c->before, row->received.value,
-                     row->received.value + row->add.value, recorded_ms != 0 ? ", at " : "",
-                     recorded_ms != 0 ? when : "",
-                     m->format >= 2 ? how : "compare the total with what was delivered");
+    stock_row_fault(&m->file, row,
+                    "'%s' has received %" PRId64 " units now, and the file says %" PRId64
+                    ", or %" PRId64 " with what it adds. Perhaps this row came in before%s%s: %s. "
+                    "If it did, delete the row. If not, export again, and enter it there",
+                    c->now->id, c->before, row->received.value,
+                    row->received.value + row->add.value, recorded_ms != 0 ? ", at " : "",
+                    recorded_ms != 0 ? when : "",
+                    m->format >= 2 ? how : "compare the total with what was delivered");
 }
 
 /* As above, but the cluster may have forgotten the delivery. The ledger tells whether it can have come in so long
  * ago; if not, the key decides. */
 static void plan_forgotten(struct import *m, struct change *c)
 {
-    const struct stock_row *row = c->row;
+    struct stock_row *row = c->row;
     const struct stock_file *f = &m->file;
     bool reached = c->before == row->received.value + row->add.value;
     int64_t remembered_s = (int64_t)time(NULL) - IMPORT_REMEMBERED_S;
@@ -88,12 +88,11 @@ static void plan_forgotten(struct import *m, struct change *c)
     if (m->delivery == NULL && !row->received.given) {
         m->unanchored++;
         if (f->has_received) { /* else it is said once, for the whole file */
-            stock_file_fault(
-                &m->file, row->line,
-                "'%.*s' has received %" PRId64
-                " units, and the cell of column received is empty: write them there. "
-                "Only with them the delivery counts once, however often it is imported",
-                (int)row->sku.len, row->sku.ptr, c->before);
+            stock_row_fault(&m->file, row,
+                            "'%.*s' has received %" PRId64
+                            " units, and the cell of column received is empty: write them there. "
+                            "Only with them the delivery counts once, however often it is imported",
+                            (int)row->sku.len, row->sku.ptr, c->before);
         }
         return;
     }
@@ -119,7 +118,7 @@ static void plan_forgotten(struct import *m, struct change *c)
 /* A row of a file with the column `add`: from `received` to `received` + `add`. */
 static void plan_addition(struct import *m, struct change *c)
 {
-    const struct stock_row *row = c->row;
+    struct stock_row *row = c->row;
     const struct delivery *d = &m->deliveries[row - m->file.rows];
     int64_t expected = row->received.value;
     c->after = c->before;
@@ -127,10 +126,10 @@ static void plan_addition(struct import *m, struct change *c)
         return; /* a moment ago, by this command */
     }
     if (c->now == NULL && expected != 0) {
-        stock_file_fault(&m->file, row->line,
-                         "'%.*s' is new here: write its units into the column add, and 0 into "
-                         "received. To copy a whole stock, delete the column add",
-                         (int)row->sku.len, row->sku.ptr);
+        stock_row_fault(&m->file, row,
+                        "'%.*s' is new here: write its units into the column add, and 0 into "
+                        "received. To copy a whole stock, delete the column add",
+                        (int)row->sku.len, row->sku.ptr);
     } else if (row->add.value == 0) {
         m->differing += row->received.given && c->before != expected ? 1 : 0;
     } else if (d->counted) {
@@ -154,92 +153,96 @@ static bool is_digits(struct str t)
     return digits == t.len;
 }
 
-static void refuse_alike(struct import *m, const struct stock_row *row, const char *known)
+static void refuse_alike(struct import *m, struct stock_row *row, const char *known)
 {
     bool zeros = is_digits(row->sku) && strlen(known) > row->sku.len && is_digits(str_from(known));
-    stock_file_fault(&m->file, row->line, "'%.*s' is not known, but '%s' is: %s" IF_NEW,
-                     (int)row->sku.len, row->sku.ptr, known,
-                     zeros
-                         ? "a spreadsheet has removed the zeros. Format the column as text before "
-                           "you open the file"
-                         : "write it in the same letters and signs");
+    stock_row_fault(&m->file, row, "'%.*s' is not known, but '%s' is: %s" IF_NEW, (int)row->sku.len,
+                    row->sku.ptr, known,
+                    zeros ? "a spreadsheet has removed the zeros. Format the column as text before "
+                            "you open the file"
+                          : "write it in the same letters and signs");
 }
 
 /* A slip would become a product, and none can be removed. */
-static bool refuse_no_product(struct import *m, const struct stock_row *row)
+static bool refuse_no_product(struct import *m, struct stock_row *row)
 {
     const struct known_sku *alike = known_skus_find_alike(&m->known, row->sku);
     struct text repaired = TEXT_INIT;
-    uint64_t faults = m->file.faults_count;
     int size = (int)row->sku.len;
     if (row->like_note) {
-        stock_file_fault(&m->file, row->line,
-                         "'%.*s' stands alone in its line, like a note below a table: delete the "
-                         "line, or give the new product a title",
-                         size, row->sku.ptr);
+        stock_row_fault(&m->file, row,
+                        "'%.*s' stands alone in its line, like a note below a table: delete the "
+                        "line, or give the new product a title",
+                        size, row->sku.ptr);
     } else if (row->like_total || row->like_subtotal) {
-        stock_file_fault(&m->file, row->line, "'%.*s' looks like a sum: delete the line" IF_NEW,
-                         size, row->sku.ptr);
+        stock_row_fault(&m->file, row, "'%.*s' looks like a sum: delete the line" IF_NEW, size,
+                        row->sku.ptr);
     } else if (alike != NULL) {
         refuse_alike(m, row, alike->id);
     } else if (sheet_garbled(row->sku, &repaired)) {
-        stock_file_fault(&m->file, row->line,
-                         "'%.*s' should probably be '%s': a program has read UTF-8 as "
-                         "Windows-1252" IF_NEW,
-                         size, row->sku.ptr, text_cstring(&repaired));
+        stock_row_fault(&m->file, row,
+                        "'%.*s' should probably be '%s': a program has read UTF-8 as "
+                        "Windows-1252" IF_NEW,
+                        size, row->sku.ptr, text_cstring(&repaired));
     } else if (sku_without_marks(row->sku).len != row->sku.len) {
-        stock_file_fault(&m->file, row->line,
-                         "'%.*s' looks like '%.*s' that a program has changed: write it so" IF_NEW,
-                         size, row->sku.ptr, (int)sku_without_marks(row->sku).len,
-                         sku_without_marks(row->sku).ptr);
+        stock_row_fault(&m->file, row,
+                        "'%.*s' looks like '%.*s' that a program has changed: write it so" IF_NEW,
+                        size, row->sku.ptr, (int)sku_without_marks(row->sku).len,
+                        sku_without_marks(row->sku).ptr);
     } else if (row->like_date) {
-        stock_file_fault(&m->file, row->line,
-                         "'%.*s' looks like a date that a spreadsheet made of a SKU such as 3-4: "
-                         "format the column as text, and enter the SKU again" IF_NEW,
-                         size, row->sku.ptr);
+        stock_row_fault(&m->file, row,
+                        "'%.*s' looks like a date that a spreadsheet made of a SKU such as 3-4: "
+                        "format the column as text, and enter the SKU again" IF_NEW,
+                        size, row->sku.ptr);
     }
     text_close(&repaired);
-    return m->file.faults_count > faults;
-}
-
-/* --known-only. A slip for a known SKU is no other product: it is still refused. */
-static bool leave_out_new(struct import *m, const struct stock_row *row)
-{
-    if (!ctl_given(m->ctl, "known-only") || known_skus_find_alike(&m->known, row->sku) != NULL) {
-        return false;
-    }
-    m->unknown++;
-    return true;
+    return row->state == STOCK_ROW_BAD;
 }
 
 /* A total from before the restore includes the held-back units, and a later one does not. The file does not say which it is. */
 static void refuse_higher_total(struct import *m, const struct change *c)
 {
-    stock_file_fault(&m->file, c->row->line,
-                     "'%s' has received %" PRId64 " units, and %" PRId64
-                     " more are held back for lost orders: a higher total could put them on sale. "
-                     "Export again, and enter new units in the column add",
-                     c->now->id, c->before, import_held_back(m, c->now));
+    stock_row_fault(&m->file, c->row,
+                    "'%s' has received %" PRId64 " units, and %" PRId64
+                    " more are held back for lost orders: a higher total could put them on sale. "
+                    "Export again, and enter new units in the column add",
+                    c->now->id, c->before, import_held_back(m, c->now));
 }
 
-static void plan_row(struct import *m, const struct stock_row *row)
+/* Orders hold some of the units that the row takes away. */
+static void refuse_shortfall(struct import *m, const struct change *c)
+{
+    int64_t units = c->before - c->after;
+    int64_t available = c->now != NULL && c->now->available > 0 ? c->now->available : 0;
+    struct text cure = TEXT_INIT;
+    if (c->now != NULL && c->after >= 0) {
+        text_appendf(&cure,
+                     ", so orders would lack %" PRId64
+                     ". If the units are gone: holdfastctl sku write-off %s %" PRId64,
+                     units - available, shell_word(c->now->id), units);
+    }
+    stock_row_fault(&m->file, c->row,
+                    "'%.*s': %" PRId64 " units cannot be taken away, only %" PRId64
+                    " are available%s",
+                    (int)c->row->sku.len, c->row->sku.ptr, units, available, text_cstring(&cure));
+    text_close(&cure);
+}
+
+static void plan_row(struct import *m, struct stock_row *row)
 {
     const struct known_sku *now = known_skus_find(&m->known, row->sku);
-    if (now == NULL && leave_out_new(m, row)) {
-        return;
-    }
     int64_t before = now != NULL ? now->received : 0;
     struct change c = {.row = row, .now = now, .before = before};
     if (now == NULL && m->format < 2 && !str_is_identifier(row->sku, ID_SIZE_MAX)) {
-        stock_file_fault(
-            &m->file, row->line,
+        stock_row_fault(
+            &m->file, row,
             "'%.*s' has characters that need data format 2 (holdfastctl cluster format)",
             (int)row->sku.len, row->sku.ptr);
         return;
     }
     if (now == NULL && !new_id_is_good(row->sku)) {
-        stock_file_fault(&m->file, row->line, "'%.*s' cannot be a SKU: " NEW_ID_RULE,
-                         (int)row->sku.len, row->sku.ptr);
+        stock_row_fault(&m->file, row, "'%.*s' cannot be a SKU: " NEW_ID_RULE, (int)row->sku.len,
+                        row->sku.ptr);
         return;
     }
     if (now == NULL && refuse_no_product(m, row)) {
@@ -259,37 +262,42 @@ static void plan_row(struct import *m, const struct stock_row *row)
     if (c.asks) {
         /* The cluster judges it: perhaps these units were taken away before. */
     } else if (c.after < before && available + c.after - before < 0) {
-        stock_file_fault(
-            &m->file, row->line,
-            "'%.*s': %" PRId64 " units cannot be taken away, only %" PRId64 " are available",
-            (int)row->sku.len, row->sku.ptr, before - c.after, available > 0 ? available : 0);
+        refuse_shortfall(m, &c);
     } else if (c.after > STOCK_MAX) {
-        stock_file_fault(&m->file, row->line, "'%.*s' would have more than 1000000000000 units",
-                         (int)row->sku.len, row->sku.ptr);
+        stock_row_fault(&m->file, row, "'%.*s' would have more than 1000000000000 units",
+                        (int)row->sku.len, row->sku.ptr);
     }
     /* A count names products as another program does, perhaps each night: buyers read the title that is here. */
     c.put = now == NULL ||
             (!m->file.counts && row->title.len > 0 && !str_equal(row->title, str_from(now->title)));
-    if (c.put || c.after != before) {
+    if (row->state == STOCK_ROW_GOOD && (c.put || c.after != before)) {
         m->changes[m->count++] = c;
     }
 }
 
-/* A row is about the SKU that is meant, where only one can be. */
+/* A row is about the SKU that is meant, where only one can be. A count is written by a program, which marks a SKU as
+ * text with a leading apostrophe: there the apostrophe is no part of a new SKU either. */
 static void recognise_skus(struct import *m)
 {
     for (size_t i = 0; i < m->file.count; i++) {
         struct stock_row *row = &m->file.rows[i];
         struct str meant = sku_without_marks(row->sku);
-        if (meant.len != row->sku.len && known_skus_find(&m->known, row->sku) == NULL &&
-            known_skus_find(&m->known, meant) != NULL) {
+        if (meant.len == row->sku.len || known_skus_find(&m->known, row->sku) != NULL) {
+            continue;
+        }
+        struct str unmarked = {row->sku.ptr + 1, row->sku.len - 1};
+        if (known_skus_find(&m->known, meant) != NULL) {
             row->sku = meant;
+        } else if (m->file.counts && row->sku.ptr[0] == '\'' &&
+                   str_is_name(unmarked, ID_SIZE_MAX)) {
+            row->sku = unmarked;
         }
     }
 }
 
 struct plain_row {
-    const struct stock_row *row;
+    struct stock_row *row;
+    const struct known_sku *known; /* or NULL */
     char plain[SKU_PLAIN_SIZE];
 };
 
@@ -297,34 +305,41 @@ static int compare_plain(const void *a, const void *b)
 {
     const struct plain_row *x = a, *y = b;
     int order = strcmp(x->plain, y->plain);
+    /* Equal SKUs must be neighbours, also with a third row that only looks like them. */
+    order = order != 0 ? order
+                       : ((uintptr_t)x->known > (uintptr_t)y->known) -
+                             ((uintptr_t)x->known < (uintptr_t)y->known);
     return order != 0 ? order : (x->row->line > y->row->line) - (x->row->line < y->row->line);
 }
 
 /* Two rows of one product: each would be right by itself. */
 static void refuse_alike_rows(struct import *m)
 {
-    size_t count = m->file.count;
-    struct plain_row *rows = check_malloc((count + 1) * sizeof rows[0]);
-    for (size_t i = 0; i < count; i++) {
-        rows[i].row = &m->file.rows[i];
-        sku_plain(rows[i].row->sku, rows[i].plain);
+    size_t count = 0;
+    struct plain_row *rows = check_malloc((m->file.count + 1) * sizeof rows[0]);
+    for (size_t i = 0; i < m->file.count; i++) {
+        struct stock_row *row = &m->file.rows[i];
+        if (row->state != STOCK_ROW_UNWANTED && str_is_name(row->sku, ID_SIZE_MAX)) {
+            rows[count].row = row;
+            rows[count].known = known_skus_find(&m->known, row->sku);
+            sku_plain(row->sku, rows[count++].plain);
+        }
     }
     qsort(rows, count, sizeof rows[0], compare_plain);
     for (size_t i = 1; i < count; i++) {
-        const struct stock_row *first = rows[i - 1].row, *row = rows[i].row;
-        if (strcmp(rows[i - 1].plain, rows[i].plain) != 0) {
+        struct stock_row *first = rows[i - 1].row, *row = rows[i].row;
+        if (strcmp(rows[i - 1].plain, rows[i].plain) != 0 ||
+            (first->state == STOCK_ROW_BAD && row->state == STOCK_ROW_BAD)) {
             continue;
         }
         if (str_equal(first->sku, row->sku)) {
-            stock_file_fault(&m->file, row->line,
-                             "'%.*s' stands on line %u already: one line a SKU", (int)row->sku.len,
-                             row->sku.ptr, first->line);
-        } else if (!ctl_given(m->ctl, "known-only") &&
-                   known_skus_find(&m->known, first->sku) == NULL &&
-                   known_skus_find(&m->known, row->sku) == NULL) {
-            stock_file_fault(
-                &m->file, row->line, "'%.*s' looks like '%.*s' on line %u, and both are new" IF_NEW,
+            stock_row_refuse_repeated(&m->file, first, row);
+        } else if (!ctl_given(m->ctl, "known-only") && rows[i - 1].known == NULL &&
+                   rows[i].known == NULL) {
+            stock_row_fault(
+                &m->file, row, "'%.*s' looks like '%.*s' on line %u, and both are new" IF_NEW,
                 (int)row->sku.len, row->sku.ptr, (int)first->sku.len, first->sku.ptr, first->line);
+            first->state = STOCK_ROW_BAD;
         }
     }
     free(rows);
@@ -392,7 +407,7 @@ enum ctl_exit import_plan(struct import *m)
         return rv;
     }
     m->count = m->next = m->done = m->differing = m->unanchored = m->unnamed = m->outdated = 0;
-    m->assumed = m->asked = m->unclear = m->unknown = m->overtaken = 0;
+    m->assumed = m->asked = m->unclear = m->unknown = m->overtaken = m->overlapping = 0;
     if (m->attempt == 0) {
         recognise_skus(m);
         refuse_alike_rows(m);
@@ -403,7 +418,11 @@ enum ctl_exit import_plan(struct import *m)
         return rv;
     }
     for (size_t i = 0; i < m->file.count; i++) {
-        plan_row(m, &m->file.rows[i]);
+        struct stock_row *row = &m->file.rows[i];
+        m->unknown += row->state == STOCK_ROW_UNWANTED ? 1 : 0;
+        if (row->state == STOCK_ROW_GOOD) {
+            plan_row(m, row);
+        }
     }
     rv = refuse_too_many(m);
     if (rv != CTL_OK) {

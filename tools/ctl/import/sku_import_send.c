@@ -120,8 +120,14 @@ static void refuse_row(struct import *m, const struct change *c, const struct re
                       : reply->result == RESULT_BACKLOG_FULL
                           ? "PostgreSQL is too far behind: try again later"
                           : "refused";
+    const char *code = result_code((enum result)reply->result);
+    if (reply->result == RESULT_INSUFFICIENT_STOCK && m->file.skips_bad_rows) {
+        stock_row_fault(&m->file, c->row, "'%.*s': %s (%s)", (int)c->row->sku.len, c->row->sku.ptr,
+                        why, code);
+        return;
+    }
     stock_file_fault(&m->file, c->row->line, "'%.*s': %s (%s)", (int)c->row->sku.len,
-                     c->row->sku.ptr, why, result_code((enum result)reply->result));
+                     c->row->sku.ptr, why, code);
     m->refused = true;
 }
 

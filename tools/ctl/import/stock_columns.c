@@ -26,6 +26,7 @@ static const char *const names[COLUMNS] = {
     [COLUMN_OPTION_1] = "option 1",
     [COLUMN_OPTION_2] = "option 2",
     [COLUMN_OPTION_3] = "option 3",
+    [COLUMN_PRODUCT_TYPE] = "product_type",
 };
 
 /* Names in exports of shops and ERP systems, in small letters and without signs and blanks. Of several that a file has,
@@ -69,6 +70,7 @@ static const struct {
     {COLUMN_STOCK, "lagerbestand", false},
     {COLUMN_STOCK, "istbestand", false},
     {COLUMN_STOCK, "variantinventoryqty", true},
+    {COLUMN_STOCK, "inventoryquantity", true},
     {COLUMN_STOCK, "stockquantity", false},
     {COLUMN_STOCK, "stocklevel", false},
     {COLUMN_STOCK, "currentstock", false},
@@ -99,6 +101,7 @@ static const struct {
     {COLUMN_LOCATION, "standort", false},
     {COLUMN_LOCATION, "filiale", false},
     {COLUMN_PRODUCT, "handle", false},
+    {COLUMN_PRODUCT, "urlhandle", false},
     {COLUMN_OPTION_1, "option1value", false},
     {COLUMN_OPTION_2, "option2value", false},
     {COLUMN_OPTION_3, "option3value", false},
@@ -209,6 +212,17 @@ static void find_name(struct stock_columns *c, enum stock_column column, struct 
     }
 }
 
+/* A column that gives one quantity is neither another quantity nor a location. */
+static bool is_quantity(const struct stock_columns *c, uint32_t column)
+{
+    for (enum stock_column i = COLUMN_STOCK; i <= COLUMN_UNAVAILABLE; i++) {
+        if (c->at[i] == column) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void find_known(struct stock_columns *c, enum stock_column column,
                        const struct sheet_row *row, struct stock_file *f)
 {
@@ -221,7 +235,7 @@ static void find_known(struct stock_columns *c, enum stock_column column,
         for (uint32_t i = 1; known[k].column == column && i <= row->count && c->at[column] == 0;
              i++) {
             simplify(heading_of(row, i), simple);
-            if (strcmp(simple, known[k].heading) != 0) {
+            if (strcmp(simple, known[k].heading) != 0 || is_quantity(c, i)) {
                 continue;
             }
             if (column == COLUMN_SKU || column == COLUMN_STOCK) {
@@ -231,6 +245,29 @@ static void find_known(struct stock_columns *c, enum stock_column column,
             }
         }
     }
+}
+
+static bool is_question(struct str heading)
+{
+    return heading.len > 0 && heading.ptr[heading.len - 1] == '?';
+}
+
+/* Elsewhere "Lager" is a warehouse, often given by its number. In a German export of WooCommerce it is the stock. Such
+ * a file is recognised by the heading of its flag "In stock?". */
+static void find_german_woocommerce_stock(struct stock_columns *c, const struct sheet_row *row)
+{
+    struct str given;
+    if (c->at[COLUMN_STOCK] != 0 || find_given(c, COLUMN_STOCK, &given) != NULL) {
+        return;
+    }
+    uint32_t flag = 0, stock = 0;
+    for (uint32_t i = 1; i <= row->count; i++) {
+        char simple[HEADING_SIZE];
+        simplify(heading_of(row, i), simple);
+        flag = strcmp(simple, "vorr\xC3\xA4tig") == 0 && is_question(heading_of(row, i)) ? i : flag;
+        stock = strcmp(simple, "lager") == 0 ? i : stock;
+    }
+    c->at[COLUMN_STOCK] = flag != 0 ? stock : 0;
 }
 
 /* By whatever way the column was found. */
@@ -268,8 +305,9 @@ static void list_one(const struct sheet_row *row, uint32_t column, struct text *
     char letters[SHEET_LETTERS_SIZE];
     struct str heading = heading_of(row, column);
     text_appendf(out, "%s (", sheet_column_letters(column, letters));
-    text_append_str(out, sheet_shorten(heading, 40));
-    text_appendf(out, ")");
+    struct str shown = sheet_shorten(heading, 40);
+    stock_file_append_line(out, shown);
+    text_appendf(out, "%s)", shown.len < heading.len ? "..." : "");
 }
 
 void stock_columns_list(const struct stock_columns *c, const struct sheet_row *row,
@@ -420,6 +458,11 @@ static void find_columns_of_count(struct stock_columns *c, const struct sheet_ro
     for (enum stock_column i = COLUMN_LOCATION; i < COLUMNS; i++) {
         find_known(c, i, row, f);
     }
+    struct str given;
+    if (c->at[COLUMN_PRODUCT_TYPE] == 0 && find_given(c, COLUMN_PRODUCT_TYPE, &given) == NULL) {
+        /* Only in this spelling: a "Product type" of other systems is free text. */
+        find_name(c, COLUMN_PRODUCT_TYPE, str_from(names[COLUMN_PRODUCT_TYPE]), row, f);
+    }
     /* What is known of a column of stock is not known of each of several. */
     for (enum stock_column i = COLUMN_RECOUNT; i <= COLUMN_UNAVAILABLE; i++) {
         if (c->places_count > 1 && c->at[i] != 0) {
@@ -434,6 +477,7 @@ static void find_columns_of_count(struct stock_columns *c, const struct sheet_ro
 bool stock_columns_find(struct stock_columns *c, const struct sheet_row *row, struct stock_file *f)
 {
     memset(c->at, 0, sizeof c->at);
+    memset(c->headings, 0, sizeof c->headings);
     c->count = c->places_count = 0;
     bool found = false;
     for (uint32_t i = 1; i <= row->count; i++) {
@@ -455,6 +499,7 @@ bool stock_columns_find(struct stock_columns *c, const struct sheet_row *row, st
     }
     if (c->at[COLUMN_RECEIVED] == 0 && c->at[COLUMN_ADD] == 0) {
         find_known(c, COLUMN_STOCK, row, f);
+        find_german_woocommerce_stock(c, row);
     }
     c->counts = c->at[COLUMN_STOCK] != 0;
     if (c->counts) {

@@ -28,6 +28,7 @@ enum stock_column {
     COLUMN_OPTION_1,
     COLUMN_OPTION_2,
     COLUMN_OPTION_3,
+    COLUMN_PRODUCT_TYPE, /* Magento's: some types have no stock of their own */
     COLUMNS
 };
 

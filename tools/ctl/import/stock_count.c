@@ -35,6 +35,12 @@ void stock_count_leave_out(struct count_reading *reading, enum count_row_kind ki
     *first = (*rows)++ == 0 ? line : *first;
 }
 
+/* Magento exports a quantity of 0 for these, although only their variants or parts have stock. */
+static bool is_parent_type(struct str type)
+{
+    return is_text(type, "configurable") || is_text(type, "grouped") || is_text(type, "bundle");
+}
+
 enum count_row_kind stock_count_read(struct count_row *out, const struct stock_columns *c,
                                      const struct sheet_row *row, struct count_reading *reading)
 {
@@ -44,6 +50,9 @@ enum count_row_kind stock_count_read(struct count_row *out, const struct stock_c
     bool same = product.len > 0 && str_equal(product, reading->product);
     reading->title = title.len > 0 || !same ? title : reading->title;
     reading->product = product;
+    if (is_parent_type(cell_of(c, row, COLUMN_PRODUCT_TYPE))) {
+        return COUNT_ROW_UNITLESS;
+    }
     for (enum stock_column i = COLUMN_STOCK; i <= COLUMN_UNAVAILABLE; i++) {
         struct str cell = cell_of(c, row, i);
         /* "parent": WooCommerce keeps the units of this variant with its product. */
@@ -82,13 +91,19 @@ struct str stock_count_title(const struct count_reading *reading, const struct s
 
 /* ---- sums ---- */
 
+/* A negative number of units that are subtracted would add some. */
+static int64_t deduction_of(struct count_row *row, enum stock_column c)
+{
+    int64_t units = stock_count_number(row, c)->value;
+    return units > 0 ? units : 0;
+}
+
 static int64_t units_of(struct count_row *row)
 {
     const struct stock_number *stock = stock_count_number(row, COLUMN_STOCK),
                               *again = stock_count_number(row, COLUMN_RECOUNT);
-    return (again->given ? again->value : stock->value) -
-           stock_count_number(row, COLUMN_COMMITTED)->value -
-           stock_count_number(row, COLUMN_UNAVAILABLE)->value;
+    return (again->given ? again->value : stock->value) - deduction_of(row, COLUMN_COMMITTED) -
+           deduction_of(row, COLUMN_UNAVAILABLE);
 }
 
 struct place { /* where units of a SKU are */
@@ -118,33 +133,40 @@ static void refuse_twice(struct stock_file *f, const struct place *first, const 
                          const struct stock_columns *c)
 {
     bool located = c->at[COLUMN_LOCATION] != 0;
-    stock_file_fault(f, place->row->line, "'%.*s' stands on line %u already%s%.*s%s",
-                     (int)place->row->sku.len, place->row->sku.ptr, first->row->line,
-                     located ? ", for the location '" : "", (int)place->location.len,
-                     place->location.ptr,
-                     located ? "', too"
-                             : ". If these are two places, name the column that tells them apart: "
-                               "--column location=NAME");
+    struct str location = sheet_shorten(place->location, ID_SIZE_MAX);
+    stock_row_fault(f, place->row, "'%.*s' stands on line %u already%s%.*s%s",
+                    (int)place->row->sku.len, place->row->sku.ptr, first->row->line,
+                    located ? ", for the location '" : "", (int)location.len, location.ptr,
+                    located ? "', too"
+                            : ". If these are two places, name the column that tells them apart: "
+                              "--column location=NAME");
 }
 
-/* Adds the units of all places to the SKU's first row. The others get line 0. */
+/* Adds the units of all places to the SKU's first row. The others get line 0. A sum that lacks a bad row is
+ * bad too. */
 static void add_places(struct stock_file *f, struct place *places, size_t count,
                        const struct stock_columns *c)
 {
     struct stock_row *first = places[0].row;
-    int64_t units = 0;
+    int64_t units = 0, committed = 0;
+    bool is_bad = false;
     for (size_t i = 0; i < count; i++) {
         first = places[i].row < first ? places[i].row : first;
         units += places[i].row->counted;
-        if (i > 0 && places[i - 1].column == places[i].column &&
+        committed += places[i].row->committed;
+        if (i > 0 && places[i].row->state == STOCK_ROW_GOOD &&
+            places[i - 1].column == places[i].column &&
             str_equal(places[i - 1].location, places[i].location)) {
             refuse_twice(f, &places[i - 1], &places[i], c);
         }
+        is_bad = is_bad || places[i].row->state == STOCK_ROW_BAD;
     }
     for (size_t i = 0; i < count; i++) {
         places[i].row->line = places[i].row == first ? first->line : 0;
     }
     first->counted = units;
+    first->committed = committed;
+    first->state = is_bad ? STOCK_ROW_BAD : first->state;
 }
 
 /* A last line with a sum is not a SKU. It may count rows that were left out, so its number proves nothing. */
@@ -179,8 +201,7 @@ static void keep_first_rows(struct stock_file *f)
     for (size_t i = 0; i < f->count; i++) {
         if (f->rows[i].line != 0) {
             f->rows[kept++] = f->rows[i];
-            negative += f->rows[i].counted < 0 ? 1 : 0;
-            f->rows[kept - 1].counted = f->rows[i].counted < 0 ? 0 : f->rows[i].counted;
+            negative += f->rows[i].state == STOCK_ROW_GOOD && f->rows[i].counted < 0 ? 1 : 0;
         }
     }
     f->count = kept;
@@ -190,18 +211,40 @@ static void keep_first_rows(struct stock_file *f)
     }
 }
 
+static void refuse_without_rows(struct stock_file *f, const struct stock_columns *c,
+                                const struct count_reading *reading)
+{
+    char letters[SHEET_LETTERS_SIZE];
+    if (reading->nameless > 0) {
+        stock_file_fault(
+            f, 0,
+            "no row has both a SKU and units: column %s (sku) is empty in every row with "
+            "units. Enter the SKUs in the other system, or name another column with "
+            "--column sku=NAME",
+            sheet_column_letters(c->at[COLUMN_SKU], letters));
+    } else if (reading->unitless > 0) {
+        stock_file_fault(f, 0,
+                         "no row has both a SKU and units: column %s (stock) has no quantity of a "
+                         "product. If another column has them, name it with --column stock=NAME",
+                         sheet_column_letters(c->places[0], letters));
+    } else {
+        stock_file_fault(f, 0, "no row has both a SKU and units: the file has only its headings");
+    }
+}
+
 void stock_count_add_up(struct stock_file *f, struct count_row *counted,
                         const struct stock_columns *c, const struct count_reading *reading)
 {
     tell_left_out(reading, &f->notes);
-    if (f->count == 0) {
-        stock_file_fault(f, 0, "no row has both a SKU and units");
+    if (f->count == 0 && f->faults_count == 0) {
+        refuse_without_rows(f, c, reading);
     }
     if (f->faults_count > 0) {
         return; /* units are missing */
     }
     for (size_t i = 0; i < f->count; i++) {
         f->rows[i].counted = units_of(&counted[i]);
+        f->rows[i].committed = deduction_of(&counted[i], COLUMN_COMMITTED);
     }
     leave_out_total(f);
     struct place *places = check_malloc(f->count * sizeof places[0]);
@@ -210,8 +253,9 @@ void stock_count_add_up(struct stock_file *f, struct count_row *counted,
     }
     qsort(places, f->count, sizeof places[0], compare_places);
     for (size_t begin = 0, end; begin < f->count; begin = end) {
-        for (end = begin + 1;
-             end < f->count && str_equal(places[begin].row->sku, places[end].row->sku); end++) {
+        for (end = begin + 1; end < f->count && places[end].row->sku.len > 0 &&
+                              str_equal(places[begin].row->sku, places[end].row->sku);
+             end++) {
         }
         add_places(f, &places[begin], end - begin, c);
     }

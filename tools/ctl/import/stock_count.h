@@ -37,7 +37,7 @@ void stock_count_leave_out(struct count_reading *reading, enum count_row_kind ki
 struct str stock_count_title(const struct count_reading *reading, const struct stock_columns *c,
                              const struct sheet_row *row, struct stock_file *f);
 
-/* Sets `counted` of the file's rows, whose numbers are in `counted`, and leaves one row a SKU. */
+/* Sets `counted` and `committed` of the file's rows, whose numbers are in `counted`, and leaves one row a SKU. */
 void stock_count_add_up(struct stock_file *f, struct count_row *counted,
                         const struct stock_columns *c, const struct count_reading *reading);
 

@@ -7,7 +7,6 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -21,8 +20,11 @@
 #include "tools/sheet/sheet_garbled.h"
 #include "tools/sheet/sheet_number.h"
 
+#define SHIFTED "column %s: it has no name in the first line"
+
 struct reading {
     struct stock_file *file;
+    const struct stock_hints *hints;
     struct sheet_row row;
     struct stock_columns columns;
     struct count_row *counted; /* of a count: what else each row says */
@@ -32,29 +34,22 @@ struct reading {
     struct text wrong; /* what the sheet says */
 };
 
-void stock_file_fault(struct stock_file *f, uint32_t line, const char *format, ...)
-{
-    if (f->faults_count++ >= STOCK_FILE_FAULTS_MAX) {
-        return;
-    }
-    char sentence[512];
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(sentence, sizeof sentence, format, arguments);
-    va_end(arguments);
-    if (line != 0) {
-        text_appendf(&f->faults, "line %u, ", line);
-    }
-    text_appendf(&f->faults, "%s\n", sentence);
-}
-
-static void cell_fault(struct reading *r, enum stock_column c, struct str text, const char *what)
+/* row: NULL if the fault concerns the whole file. */
+static void cell_fault(struct reading *r, struct stock_row *row, enum stock_column c,
+                       struct str text, const char *what)
 {
     char letters[SHEET_LETTERS_SIZE];
     struct str shown = sheet_shorten(text, 40);
-    stock_file_fault(r->file, r->row.line, "column %s (%s): '%.*s%s' %s",
-                     sheet_column_letters(r->columns.at[c], letters), stock_column_name(c),
-                     (int)shown.len, shown.ptr, shown.len < text.len ? "..." : "", what);
+    struct text sentence = TEXT_INIT;
+    text_appendf(&sentence, "column %s (%s): '%.*s%s' %s",
+                 sheet_column_letters(r->columns.at[c], letters), stock_column_name(c),
+                 (int)shown.len, shown.ptr, shown.len < text.len ? "..." : "", what);
+    if (row != NULL) {
+        stock_row_fault(r->file, row, "%s", text_cstring(&sentence));
+    } else {
+        stock_file_fault(r->file, r->row.line, "%s", text_cstring(&sentence));
+    }
+    text_close(&sentence);
 }
 
 /* ---- numbers ---- */
@@ -105,13 +100,12 @@ static void read_numbers(struct reading *r, enum stock_column c, struct number_f
             mark = memchr(n->written.ptr, ',', n->written.len) != NULL ? '.' : ',';
         }
         n->given = true;
-        r->row.line = f->rows[i].line;
         r->columns.at[c] = c == COLUMN_STOCK ? r->counted[i].column : r->columns.at[c];
         enum number_kind kind = sheet_number_read(n->written, mark, &ignored, &n->value);
         if (kind != NUMBER_WHOLE) {
-            cell_fault(r, c, n->written, wrong[kind]);
+            cell_fault(r, &f->rows[i], c, n->written, wrong[kind]);
         } else if (n->value < 0 && c == COLUMN_RECEIVED) {
-            cell_fault(r, c, n->written, "is negative: a total is 0 or more");
+            cell_fault(r, &f->rows[i], c, n->written, "is negative: a total is 0 or more");
         }
     }
 }
@@ -168,38 +162,40 @@ static bool is_number_with_e(struct str t)
            memchr(t.ptr, ',', t.len) == NULL;
 }
 
-static struct str read_sku(struct reading *r, struct str cell)
+/* A row whose SKU was destroyed may be about any product, so it is never unwanted. */
+static void read_sku(struct reading *r, struct stock_row *row, struct str cell)
 {
-    cell = sheet_trim(cell);
-    struct str sku = read_text(r->file, cell);
+    struct str sku = row->sku = read_text(r->file, cell);
     if (sku.len == 0) {
-        stock_file_fault(
-            r->file, r->row.line, "column %s (sku): it is empty",
+        stock_row_fault(
+            r->file, row, "column %s (sku): it is empty",
             sheet_column_letters(r->columns.at[COLUMN_SKU], (char[SHEET_LETTERS_SIZE]){0}));
     } else if (sheet_is_error(cell)) {
-        cell_fault(r, COLUMN_SKU, sku, "is the error of a formula");
+        cell_fault(r, row, COLUMN_SKU, sku, "is the error of a formula");
     } else if (sku.ptr == cell.ptr && sheet_number_is_shortened(sku) && !is_number_with_e(sku)) {
-        cell_fault(r, COLUMN_SKU, sku,
+        cell_fault(r, row, COLUMN_SKU, sku,
                    "was shortened by a spreadsheet, and digits are lost: format the column as text "
                    "before you enter or open the SKUs");
+    } else if (r->hints->is_wanted != NULL && !r->hints->is_wanted(r->hints->context, sku)) {
+        row->state = STOCK_ROW_UNWANTED;
     } else if (!str_is_name(sku, ID_SIZE_MAX)) {
         cell_fault(
-            r, COLUMN_SKU, sku,
+            r, row, COLUMN_SKU, sku,
             "cannot be a SKU: it is longer than 64 bytes, or has characters that nobody sees");
     }
-    return sku;
 }
 
-static struct str read_title(struct reading *r, struct str cell)
+static void read_title(struct reading *r, struct stock_row *row, struct str cell)
 {
-    struct str title = read_text(r->file, cell);
+    row->title = read_text(r->file, cell);
     if (sheet_is_error(cell)) {
-        cell_fault(r, COLUMN_TITLE, title, "is the error of a formula");
-    } else if (title.len > TITLE_SIZE_MAX) {
-        cell_fault(r, COLUMN_TITLE, title, "is longer than 120 bytes");
+        cell_fault(r, row, COLUMN_TITLE, row->title, "is the error of a formula");
+    } else if (row->title.len > TITLE_SIZE_MAX) {
+        cell_fault(r, row, COLUMN_TITLE, row->title, "is longer than 120 bytes");
     }
-    garbled_note(&r->garbled, r->row.line, title);
-    return title;
+    if (row->state == STOCK_ROW_GOOD) {
+        garbled_note(&r->garbled, r->row.line, row->title);
+    }
 }
 
 /* ---- the export that a file comes from ---- */
@@ -214,10 +210,10 @@ static void read_export_id(struct reading *r, struct str cell)
     }
     int64_t time_s = stock_export_id_read(cell);
     if (time_s == 0) {
-        cell_fault(r, COLUMN_EXPORT, cell,
+        cell_fault(r, NULL, COLUMN_EXPORT, cell,
                    "is not what sku export writes there: leave the column as it was exported");
     } else if (f->export_id[0] != '\0') {
-        cell_fault(r, COLUMN_EXPORT, cell,
+        cell_fault(r, NULL, COLUMN_EXPORT, cell,
                    "is of another export than the rows above: import the files one by one");
     } else {
         CHECK(str_copy(f->export_id, sizeof f->export_id, cell));
@@ -304,17 +300,16 @@ static bool is_subtotal(struct str sku)
            is_total((struct str){sku.ptr + last, sku.len - last});
 }
 
-/* Texts in columns without a heading show that the row has a separator too many: its cells are shifted. */
-static bool is_shifted(struct reading *r)
+/* A text in a column without a heading shows that the row has a separator too many: its cells are shifted. Returns
+ * that column, or 0. */
+static uint32_t find_stray_cell(const struct reading *r)
 {
     for (uint32_t i = 0; i < r->row.count; i++) {
         if (!r->columns.headings[i] && sheet_trim(r->row.cells[i].text).len > 0) {
-            stock_file_fault(r->file, r->row.line, "column %s: it has no name in the first line",
-                             sheet_column_letters(i + 1, (char[SHEET_LETTERS_SIZE]){0}));
-            return true;
+            return i + 1;
         }
     }
-    return false;
+    return 0;
 }
 
 /* Nothing stands in the columns that are read. */
@@ -328,7 +323,7 @@ static bool is_empty(const struct reading *r)
     return true;
 }
 
-static void make_room(struct reading *r)
+static struct stock_row *append_row(struct reading *r)
 {
     struct stock_file *f = r->file;
     if (f->count == r->capacity) {
@@ -338,6 +333,35 @@ static void make_room(struct reading *r)
             r->counted = check_realloc(r->counted, r->capacity * sizeof r->counted[0]);
         }
     }
+    if (f->counts) {
+        r->counted[f->count] = (struct count_row){.location = STR_LITERAL("")};
+    }
+    f->rows[f->count] =
+        (struct stock_row){.line = r->row.line, .sku = STR_LITERAL(""), .title = STR_LITERAL("")};
+    return &f->rows[f->count++];
+}
+
+/* Returns whether the row is shifted. Of such a row only the first cell is certain. If that is not the SKU, and a SKU
+ * can have several rows, any sum of the file may lack this row. */
+static bool refuse_shifted(struct reading *r)
+{
+    char letters[SHEET_LETTERS_SIZE];
+    uint32_t stray = find_stray_cell(r);
+    if (stray == 0) {
+        return false;
+    }
+    sheet_column_letters(stray, letters);
+    bool has_sku = r->columns.at[COLUMN_SKU] == 1;
+    if (!has_sku && r->columns.at[COLUMN_LOCATION] != 0) {
+        stock_file_fault(r->file, r->row.line, SHIFTED, letters);
+        return true;
+    }
+    struct stock_row *row = append_row(r);
+    if (has_sku) {
+        read_sku(r, row, sheet_trim(cell_of(r, COLUMN_SKU)));
+    }
+    stock_row_fault(r->file, row, SHIFTED, letters);
+    return true;
 }
 
 static void add_row(struct reading *r, const struct count_row *counted)
@@ -347,13 +371,12 @@ static void add_row(struct reading *r, const struct count_row *counted)
     for (uint32_t i = 0; i < r->row.count; i++) {
         texts += sheet_trim(r->row.cells[i].text).len > 0 ? 1 : 0;
     }
-    make_room(r);
-    struct stock_row *row = &f->rows[f->count];
-    *row = (struct stock_row){.line = r->row.line};
+    struct stock_row *row = append_row(r);
     struct str sku = sheet_trim(cell_of(r, COLUMN_SKU));
-    row->sku = read_sku(r, sku);
-    row->title = read_title(r, f->counts ? stock_count_title(&r->reading, &r->columns, &r->row, f)
-                                         : cell_of(r, COLUMN_TITLE));
+    read_sku(r, row, sku);
+    read_title(r, row,
+               f->counts ? stock_count_title(&r->reading, &r->columns, &r->row, f)
+                         : cell_of(r, COLUMN_TITLE));
     row->received.written = sheet_trim(cell_of(r, COLUMN_RECEIVED));
     row->add.written = sheet_trim(cell_of(r, COLUMN_ADD));
     row->like_note = texts == 1 && r->columns.count > 1;
@@ -363,9 +386,8 @@ static void add_row(struct reading *r, const struct count_row *counted)
     row->like_subtotal = !exported && is_subtotal(row->sku);
     row->like_date = sheet_date_is_written(sku); /* not if an apostrophe protected it */
     if (f->counts) {
-        r->counted[f->count] = *counted;
+        r->counted[f->count - 1] = *counted;
     }
-    f->count++;
     read_export_id(r, cell_of(r, COLUMN_EXPORT));
 }
 
@@ -381,7 +403,7 @@ static void read_row_of_count(struct reading *r)
         if (kind != COUNT_ROW_GOOD) {
             continue;
         }
-        if (!any && is_shifted(r)) {
+        if (!any && refuse_shifted(r)) {
             return;
         }
         any = true;
@@ -396,7 +418,7 @@ static void read_row(struct reading *r)
 {
     if (r->file->counts) {
         read_row_of_count(r);
-    } else if (!is_empty(r) && !is_shifted(r)) {
+    } else if (!is_empty(r) && !refuse_shifted(r)) {
         add_row(r, NULL);
     }
 }
@@ -413,16 +435,14 @@ static int compare_rows(const void *a, const void *b)
 
 static void find_duplicates(struct stock_file *f)
 {
-    const struct stock_row **sorted =
-        check_malloc((f->count + 1) * sizeof(const struct stock_row *));
+    struct stock_row **sorted = check_malloc((f->count + 1) * sizeof(struct stock_row *));
     for (size_t i = 0; i < f->count; i++) {
         sorted[i] = &f->rows[i];
     }
-    qsort(sorted, f->count, sizeof(const struct stock_row *), compare_rows);
+    qsort(sorted, f->count, sizeof(struct stock_row *), compare_rows);
     for (size_t i = 1; i < f->count; i++) {
         if (sorted[i]->sku.len > 0 && str_equal(sorted[i - 1]->sku, sorted[i]->sku)) {
-            stock_file_fault(f, sorted[i]->line, "'%.*s' stands on line %u already: one line a SKU",
-                             (int)sorted[i]->sku.len, sorted[i]->sku.ptr, sorted[i - 1]->line);
+            stock_row_refuse_repeated(f, sorted[i - 1], sorted[i]);
         }
     }
     free(sorted);
@@ -434,14 +454,14 @@ static void find_total(struct stock_file *f)
     if (f->count < 2) {
         return;
     }
-    const struct stock_row *last = &f->rows[f->count - 1];
+    struct stock_row *last = &f->rows[f->count - 1];
     int64_t received = 0, added = 0;
     for (size_t i = 0; i + 1 < f->count; i++) {
         received += f->rows[i].received.value;
         added += f->rows[i].add.value;
     }
     if (last->like_total && last->received.value == received && last->add.value == added) {
-        stock_file_fault(f, last->line, "this looks like the sum of the other lines: delete it");
+        stock_row_fault(f, last, "this looks like the sum of the other lines: delete it");
     }
 }
 
@@ -457,7 +477,7 @@ static int read_all(struct reading *r, const void *data, size_t size,
     }
     rv = rv == 0 ? read_headings(r) : rv;
     while (rv == 0 && (rv = sheet_next(&f->sheet, &r->row, &r->wrong)) > 0) {
-        if (f->count == STOCK_FILE_ROWS_MAX) {
+        if (f->count >= STOCK_FILE_ROWS_MAX) {
             stock_file_fault(f, r->row.line, "the file has more than %d rows: split it",
                              STOCK_FILE_ROWS_MAX);
             break;
@@ -473,9 +493,10 @@ int stock_file_read(struct stock_file *f, const void *data, size_t size,
 {
     static const struct stock_hints none = {.encoding = NULL};
     hints = hints != NULL ? hints : &none;
-    *f = (struct stock_file){.count = 0};
+    *f = (struct stock_file){.skips_bad_rows = hints->skip_bad_rows};
     struct reading *r = check_calloc(1, sizeof *r);
     r->file = f;
+    r->hints = hints;
     r->columns.given = hints->columns;
     r->columns.given_count = hints->columns_count;
     int rv = read_all(r, data, size, hints);
@@ -506,6 +527,7 @@ void stock_file_close(struct stock_file *f)
     free(f->texts);
     free(f->rows);
     text_close(&f->faults);
+    text_close(&f->skipped);
     text_close(&f->guessed);
     text_close(&f->ignored);
     text_close(&f->notes);

@@ -9,7 +9,8 @@
  * Or a count, such as shops and ERP systems export it: units that are there now. stock_columns.h knows its columns,
  * stock_count.h adds up its rows.
  *
- * Reading finds every fault of the file, not only the first. Pure: bytes in, rows and sentences out.
+ * Reading finds every fault of the file, not only the first. A fault of one row refuses the file too, unless bad rows
+ * are to be skipped or the row is not wanted (struct stock_hints). Pure: bytes in, rows and sentences out.
  * docs/guides/warehouse.md describes the file for its users. */
 #ifndef TOOLS_CTL_STOCK_FILE_H
 #define TOOLS_CTL_STOCK_FILE_H
@@ -27,11 +28,20 @@ struct stock_number {
     struct str written; /* as it stands in the file */
 };
 
+enum stock_row_state {
+    STOCK_ROW_GOOD,
+    STOCK_ROW_BAD,      /* it has a fault; in a count, any row of its SKU has */
+    STOCK_ROW_UNWANTED, /* its values are not checked */
+};
+
 struct stock_row {
     uint32_t line;
-    struct str sku, title; /* title empty: not given */
+    enum stock_row_state state; /* only a good row may be applied */
+    struct str sku, title;      /* title empty: not given */
     struct stock_number received, add;
-    int64_t counted;    /* in a count: units that are there now */
+    /* In a count: the units that are there now, less `committed` and those that are unavailable. It can be negative. */
+    int64_t counted;
+    int64_t committed;  /* in a count: units that the other system has promised to orders */
     bool like_note;     /* the table has more columns, and here only the SKU has a text */
     bool like_total;    /* the SKU is a word for a sum, and export did not write the row */
     bool like_subtotal; /* the same of its first or last word: it may be a product, too */
@@ -48,6 +58,9 @@ struct stock_file {
     int64_t exported_s;                   /* when, as seconds since 1970; 0: unknown */
     struct text faults;                   /* a line each */
     uint64_t faults_count;
+    uint64_t row_faults_count; /* those among them that concern one row only */
+    bool skips_bad_rows;
+    struct text skipped;   /* then the faults of rows are here instead, all of them: a line each */
     uint32_t guessed_line; /* as in struct sheet */
     struct text guessed;   /* what stands there */
     struct text ignored;   /* columns that are not read: "D (price), E (colour)" */
@@ -64,6 +77,9 @@ struct stock_hints {
     char decimal;               /* '.' or ','; 0: to be found out */
     const char *const *columns; /* "sku=Artikelcode": see stock_columns.h */
     size_t columns_count;
+    bool skip_bad_rows;
+    bool (*is_wanted)(void *context, struct str sku); /* NULL: every row is */
+    void *context;
 };
 
 /* hints: or NULL. Returns 0, or -1 when there are faults; close it either way. */
@@ -71,9 +87,20 @@ int stock_file_read(struct stock_file *f, const void *data, size_t size,
                     const struct stock_hints *hints);
 void stock_file_close(struct stock_file *f);
 
-/* Adds a fault that was found later, by comparing with the cluster. */
+/* Adds a fault that refuses the whole file. line: or 0. */
 void stock_file_fault(struct stock_file *f, uint32_t line, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Adds a fault that concerns only this row, and makes the row bad. Does nothing if the row is unwanted. */
+void stock_row_fault(struct stock_file *f, struct stock_row *row, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Two rows have one SKU. Nobody knows which is right, so both become bad. */
+void stock_row_refuse_repeated(struct stock_file *f, struct stock_row *first,
+                               struct stock_row *row);
+
+/* Appends a text of the file to a message, with its line breaks as \n. */
+void stock_file_append_line(struct text *out, struct str text);
 
 /* Keeps a text for the life of the file, which owns it then. */
 struct str stock_file_keep(struct stock_file *f, struct text text);

@@ -100,9 +100,10 @@ static const struct ctl_command rows[] = {
      "Empty cells, and SKUs that are not in the file, are left unchanged. A total is reduced\n"
      "only if you pass --lower.\n"
      "\n"
-     "The whole file is validated first, and errors are reported with their line numbers. The\n"
-     "rows are then applied one by one. If the import is interrupted, run the same command\n"
-     "again. It applies only the remaining rows, and no row is counted twice.\n"
+     "The whole file is validated first, and errors are reported with their line numbers. If\n"
+     "there is one, nothing is changed unless you pass --skip-bad-rows. The rows are then\n"
+     "applied one by one. If the import is interrupted, run the same command again. It applies\n"
+     "only the remaining rows, and no row is counted twice.\n"
      "\n"
      "Each export represents one delivery: the units in the add column are added once, no\n"
      "matter how often you import the file. Export a new file for the next delivery. If the\n"
@@ -120,6 +121,7 @@ static const struct ctl_command rows[] = {
        {"dry-run", CTL_FLAG, NULL, "validate the file and show the changes without applying them"},
        {"lower", CTL_FLAG, NULL, "remove units if the file has fewer than the cluster"},
        {"known-only", CTL_FLAG, NULL, "skip unknown SKUs instead of creating them"},
+       {"skip-bad-rows", CTL_FLAG, NULL, "list the rows that have errors and import the others"},
        {"column", CTL_TEXT, "NAME=HEADING",
         "map a column to a heading, such as sku=Artikelcode or stock=Menge; repeatable",
         .flags = CTL_REPEATED},
