@@ -19,12 +19,14 @@
 #include "engine/lease.h"
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/idempotency.h"
+#include "engine/orders/order_exchange.h"
 #include "engine/orders/order_place.h"
 #include "engine/orders/order_recall.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_replace.h"
 #include "engine/orders/order_update.h"
 #include "engine/payments/payment.h"
+#include "engine/payments/payment_progress.h"
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/payment_regain.h"
 #include "engine/payments/returnable.h"
@@ -33,6 +35,7 @@
 #include "engine/sales/draw.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/line.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/rehearsal.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/sale_command.h"
@@ -197,6 +200,10 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
         return order_cancel(e, c, r);
     case COMMAND_ORDER_REPLACE:
         return order_replace(e, c, r);
+    case COMMAND_ORDER_EXCHANGE:
+        return order_exchange(e, c, r);
+    case COMMAND_PAYMENT_PROGRESS:
+        return payment_progress(e, c, r);
     case COMMAND_ORDER_EXTEND:
         return order_extend(e, c, r);
     case COMMAND_ORDER_REFERENCE:
@@ -403,11 +410,10 @@ static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
     }
     r->result = (uint8_t)run(e, in, r);
     if (e->about.sku != 0) {
-        const struct sku *k = sku_at(e, e->about.sku);
         bool said = r->result == RESULT_SOLD_OUT && format_in_force(e, 2);
-        r->available = said ? r->available : stock_available(e, e->about.sku);
-        r->reserved = k->reserved;
-        r->sold = k->sold;
+        int64_t to_order = r->available;
+        stock_witness(e, e->about.sku, r);
+        r->available = said ? to_order : r->available;
         sale_hide_witness(e, e->about.sale, r);
     }
     bool placed = placing && r->result == RESULT_OK && (r->flags & REPLY_ENTERED) == 0;

@@ -10,7 +10,9 @@
 
 #include "engine/engine.h"
 #include "engine/event_queue.h"
+#include "engine/orders/demand.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_extras.h"
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/payment_regain.h"
 #include "engine/payments/returnable.h"
@@ -31,6 +33,7 @@ struct audit {
     uint32_t *member_orders, *member_units; /* by member */
     uint32_t *sale_orders;                  /* by sale */
     uint64_t *sale_granted;
+    uint32_t *extras_holders; /* by record */
     uint32_t texts[TEXT_CLASSES];
     uint32_t lines, pending;
 };
@@ -58,6 +61,8 @@ static void scratch_place(struct audit *a)
     a->member_units = memory_take(&a->scratch, members, sizeof *a->member_units);
     a->sale_orders = memory_take(&a->scratch, sales, sizeof *a->sale_orders);
     a->sale_granted = memory_take(&a->scratch, sales, sizeof *a->sale_granted);
+    a->extras_holders =
+        memory_take(&a->scratch, extra_record_used(a->e) + 1ull, sizeof *a->extras_holders);
 }
 
 static void count_text(struct audit *a, uint32_t reference)
@@ -87,7 +92,7 @@ static void check_order(struct audit *a, uint32_t slot, const struct order *o)
     const struct engine *e = a->e;
     const struct member *m = member_at(e, o->member);
     bool pending = o->status == ORDER_PENDING_PAYMENT;
-    bool counted = pending || o->status == ORDER_PAID;
+    bool counted = pending || (o->status == ORDER_PAID && !order_was_exchanged(e, slot));
     expect(a, m->sale != 0, "order %#lx has no member", (unsigned long)o->id);
     expect(a, o->status >= ORDER_PENDING_PAYMENT && o->status <= ORDER_REFUNDED,
            "order %#lx has status %u", (unsigned long)o->id, o->status);
@@ -96,15 +101,28 @@ static void check_order(struct audit *a, uint32_t slot, const struct order *o)
     order_lines_left(e, slot, left);
     int64_t amount = 0, refunded = 0;
     uint32_t units = 0;
+    struct demand d;
+    struct extras extras;
+    d.count = 0;
     for (uint32_t i = 0; i < count; i++) {
         amount += lines[i].unit_price * (int64_t)lines[i].quantity;
         units += left[i].quantity;
         refunded += lines[i].unit_price * (int64_t)(lines[i].quantity - left[i].quantity);
         expect(a, left[i].quantity <= lines[i].quantity, "order %#lx: more refunded than ordered",
                (unsigned long)o->id);
-        a->reserved[lines[i].sku] += pending ? lines[i].quantity : 0;
-        a->sold[lines[i].sku] += o->status == ORDER_PAID ? left[i].quantity : 0;
+        demand_hold(e, &d, pending ? lines[i] : left[i]);
     }
+    for (uint32_t i = 0; i < d.count; i++) {
+        a->reserved[d.item[i].sku] += pending ? d.item[i].held : 0;
+        a->sold[d.item[i].sku] += o->status == ORDER_PAID ? d.item[i].held : 0;
+    }
+    order_extras_get(e, slot, &extras);
+    amount += extras_sum(&extras);
+    a->extras_holders[order_total_at(e, slot)->extras]++;
+    expect(a, !order_was_exchanged(e, slot) || units == 0,
+           "order %#lx was exchanged, and holds units", (unsigned long)o->id);
+    expect(a, (o->marks & ORDER_UNITS_CONSUMED) == 0 || o->status == ORDER_REFUNDED,
+           "order %#lx has consumed units, and is not refunded", (unsigned long)o->id);
     check_refunded(a, slot, o, refunded, units);
     a->lines += count > 1 ? (count + LINES_PER_RECORD - 1) / LINES_PER_RECORD : 0;
     expect(a, amount == o->amount && count == o->lines_count, "order %#lx does not add up",
@@ -131,7 +149,9 @@ static void check_details(struct audit *a, uint32_t slot, const struct order *o)
                (d->placed_pay_by_ms == 0 && d->reference_size == 0 && d->replaces == 0 &&
                 d->replaced_by == 0),
            "order %#lx has details, and no mark that says so", (unsigned long)o->id);
-    expect(a, d->placed_pay_by_ms == 0 || d->placed_pay_by_ms < o->pay_by_ms,
+    expect(a,
+           d->placed_pay_by_ms == 0 || d->placed_pay_by_ms < o->pay_by_ms ||
+               (d->placed_pay_by_ms == o->pay_by_ms && format_in_force(e, 5)),
            "order %#lx was extended to an earlier time", (unsigned long)o->id);
     expect(a, reference.len > 0 || (d->newer == 0 && d->older == 0),
            "order %#lx is chained without a reference", (unsigned long)o->id);
@@ -140,11 +160,22 @@ static void check_details(struct audit *a, uint32_t slot, const struct order *o)
                              str_equal(order_reference(e, d->older), reference)),
            "orders with the reference of %#lx", (unsigned long)o->id);
     uint32_t before = order_find(e, d->replaces), after = order_find(e, d->replaced_by);
-    expect(a, before == 0 || order_details_at(e, before)->replaced_by == o->id,
+    /* The order that has the payment names the last order of several exchanges, not the next. */
+    bool follows_payment = d->replaces == order_paid_with(e, slot) && order_was_exchanged(e, slot);
+    expect(a, before == 0 || order_details_at(e, before)->replaced_by == o->id || follows_payment,
            "the order that %#lx replaced does not know it", (unsigned long)o->id);
-    expect(a, after == 0 || order_details_at(e, after)->replaces == o->id,
+    expect(a,
+           after == 0 || order_details_at(e, after)->replaces == o->id ||
+               order_paid_with(e, after) == o->id,
            "the order that replaced %#lx does not know it", (unsigned long)o->id);
-    expect(a, d->replaced_by == 0 || o->status == ORDER_CANCELLED,
+    uint32_t money = order_find(e, order_paid_with(e, slot));
+    expect(a, money == 0 || d->replaced_by != 0 || order_details_at(e, money)->replaced_by == o->id,
+           "the order that has the payment for %#lx does not know it", (unsigned long)o->id);
+    expect(a, order_paid_with(e, slot) == 0 || o->amount == 0,
+           "order %#lx comes from an exchange, and costs money", (unsigned long)o->id);
+    expect(a,
+           d->replaced_by == 0 || o->status == ORDER_CANCELLED ||
+               (order_was_exchanged(e, slot) && format_in_force(e, 5)),
            "order %#lx was replaced, and is %s", (unsigned long)o->id,
            order_status_name((enum order_status)o->status));
 }
@@ -225,6 +256,13 @@ static void check_skus(struct audit *a)
                s->id_size, s->id);
         expect(a, stock_available(e, i) >= -(int64_t)s->oversell_allowance, "SKU %.*s is oversold",
                s->id_size, s->id);
+        for (uint32_t p = 0; p < s->parts_count; p++) {
+            uint32_t part = sku_part(e, i, p).sku;
+            expect(a,
+                   s->received == 0 && s->available == 0 && part != 0 && part < i &&
+                       !sku_has_parts(e, part),
+                   "SKU %.*s: its parts", s->id_size, s->id);
+        }
         expect(a, missing >= 0 && missing <= promised,
                "SKU %.*s: more units are missing than orders hold beyond those that are there",
                s->id_size, s->id);
@@ -343,6 +381,7 @@ static void check_events(struct audit *a)
         expect(a, (change != 0) == (v->kind == EVENT_SALE_CHANGED), "change of event %lu",
                (unsigned long)i);
         count_text(a, v->text);
+        a->extras_holders[event_extras_at(e, slot)->extras]++;
         const struct event_payment *payment = event_payment_at(e, slot);
         notes += payment->note != 0 ? 1 : 0;
         notes += payment->unreadable != 0 ? 1 : 0;
@@ -355,6 +394,22 @@ static void check_events(struct audit *a)
     for (uint32_t i = 0; i < r->shards; i++) {
         expect(a, watermark_at(e, i)->acked < r->event_next, "watermark of shard %u", i);
     }
+}
+
+/* Each chain of extras is held as often as it says, and no record is outside of a chain. */
+static void check_extras(struct audit *a)
+{
+    const struct engine *e = a->e;
+    uint32_t records = 0;
+    for (uint32_t i = 1; i <= extra_record_used(e); i++) {
+        expect(a, extra_record_at(e, i)->holders == a->extras_holders[i], "holders of extras %u",
+               i);
+        for (uint32_t x = a->extras_holders[i] > 0 ? i : 0; x != 0;
+             x = extra_record_at(e, x)->next) {
+            records++;
+        }
+    }
+    expect(a, records == slab_live(e, TABLE_EXTRA_RECORD), "%u records of extras", records);
 }
 
 /* What side tables add to a free record. */
@@ -456,6 +511,7 @@ uint64_t engine_check(const struct engine *e, char *text, size_t size)
     check_sales(&a);
     check_returns(&a);
     check_events(&a);
+    check_extras(&a);
     check_tables(&a);
     const char *index = indexes_check(e);
     expect(&a, index == NULL, "%s", index != NULL ? index : "");

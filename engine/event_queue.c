@@ -20,6 +20,7 @@
  * it above their largest number. */
 #include "engine/event_queue.h"
 
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_texts.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
@@ -63,6 +64,7 @@ static void erase(struct engine *e, uint64_t sequence)
     }
     payment_note_drop(e, p->note);
     payment_note_drop(e, p->unreadable);
+    event_extras_drop(e, slot);
     memset(v, 0, sizeof *v);
     sides_clear(e, TABLE_EVENT, slot);
 }
@@ -188,6 +190,10 @@ struct event *event_add_order(struct engine *e, enum event_kind kind, uint32_t s
         put_details(e, v, slot);
     }
     event_texts_keep(e, v, event_slot(e, o->last_event), slot);
+    if ((o->marks & (ORDER_HAS_EXTRAS | ORDER_PAYMENT_PENDING)) != 0) {
+        event_extras_keep(e, v, event_slot(e, o->last_event), slot);
+        v->marks |= order_has_payment_pending(o) ? EVENT_PAYMENT_PENDING : 0;
+    }
     return v;
 }
 

@@ -37,7 +37,8 @@ static bool stock_holds(struct engine *e, struct str sku, const struct command *
     uint32_t slot = sku_find(e, sku, hash_str(&e->secret, sku));
     const struct sku *s = sku_at(e, slot);
     e->about.sku = slot;
-    return slot == 0 || c->if_version == command_if_stock(s->version, s->received) ||
+    return slot == 0 || sku_has_parts(e, slot) ||
+           c->if_version == command_if_stock(s->version, s->received) ||
            is_version(s->version, c, r);
 }
 
@@ -76,7 +77,7 @@ bool precondition_holds(struct engine *e, const struct command *c, struct reply 
         return true;
     }
     if (order != 0) {
-        return order_holds(e, order, command_user(c), c, r);
+        return order_holds(e, order, command_owner(c), c, r);
     }
     switch ((int)c->kind) { /* an int: the others are about what has no version */
     case COMMAND_STOCK_ADJUST:

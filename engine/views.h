@@ -149,7 +149,9 @@ struct sale_change_view {
 /* What one refund gives back, and all of the order up to it; lines as in the order. */
 struct refund_view {
     int64_t amount, total_amount;
-    uint32_t quantity[ORDER_LINES_MAX], total_quantity[ORDER_LINES_MAX];
+    int32_t quantity
+        [ORDER_LINES_MAX]; /* negative, like the amount, for units that count as sold again */
+    uint32_t total_quantity[ORDER_LINES_MAX];
 };
 
 struct event_view {
@@ -160,22 +162,25 @@ struct event_view {
     uint32_t shard;           /* of the user */
     enum order_status status; /* of the order right after this event (the view below is of now) */
     uint64_t version;         /* of the order right after this event */
-    struct order_view order;  /* kinds 1-6, 9 and 11 */
-    struct str sale, user;    /* all kinds but those about stock, 12, 13 and 19 */
-    struct str payment;       /* its id: kinds 2, 5, 9, 12, 13, 19 */
-    int64_t amount;           /* paid: kinds 2, 5, 9, 12, 13, 19 */
+    struct order_view
+        order; /* kinds 1-6, 9, 11, 14, 20 and 21; its amount, extras and links are those of then */
+    struct str sale, user; /* all kinds but those about stock, 12, 13 and 19 */
+    struct str payment;    /* its id: kinds 2, 5, 9, 12, 13, 19 */
+    int64_t amount;        /* paid: kinds 2, 5, 9, 12, 13, 19 */
     char currency[4];
     int64_t use_by_ms; /* kind 7: until when the right must be used; 0: no end */
     bool rehearsal;    /* kinds with an order or a right: it belongs to one */
     bool lapsed;       /* kind 8: it was not used in time */
     bool has_texts;    /* the order has, or had, more texts than its reference */
-    bool restocked;    /* kinds 6, 11 */
+    bool has_extras;   /* the order has, or had, extras */
+    bool restocked;    /* kinds 6, 11, 20 */
     struct str reason; /* kinds 6, 9, 11-13, 19: refusal code, LATE, or the caller's reason */
     struct str by;     /* kinds 3, 6, 11: whose API key; empty: the user, or not known */
     struct stock_change_view stock; /* kinds about stock */
     struct sale_change_view
-        sale_change;           /* of EVENT_SALE_CHANGED, with sale, by and version (the sale's) */
-    struct refund_view refund; /* kinds 6, 11; 19, and 13 after a 19, without quantities */
+        sale_change; /* of EVENT_SALE_CHANGED, with sale, by and version (the sale's) */
+    struct refund_view
+        refund;      /* kinds 6, 11; 20, without money; 19, and 13 after a 19, without quantities */
     int64_t paid_ms; /* when the money was sent: kinds 2, 5, 9, 12, 13, 19; 0: not known */
     /* kinds 2, 5, 9, 12: id of the platform's event, if it is not that of the payment; 13: who
      * returned it */

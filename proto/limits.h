@@ -19,6 +19,11 @@
 #define DESCRIPTION_SIZE_MAX 1000 /* UTF-8: on a sale's page */
 #define LANGUAGE_SIZE_MAX    8    /* "zh-Hant" */
 #define ORDER_LINES_MAX      16
+#define EXTRAS_MAX           8            /* of one order */
+#define EXTRA_LABEL_SIZE_MAX 47           /* UTF-8 */
+#define EXTRA_AMOUNT_MAX     100000000000 /* minor units, above or below zero */
+#define SKU_PARTS_MAX        8
+#define PART_QUANTITY_MAX    1000 /* units of a part in one unit of a SKU */
 #define SALE_OFFERS_MAX      64
 #define SALE_CLAIMS_MAX      4               /* that a sale asks for */
 #define QUANTITY_MAX         1000000         /* units in one line */
@@ -36,7 +41,8 @@
 #define REFUND_NOTES_MAX     4096            /* refunds of payments that are not known, likewise */
 #define REFUND_TOTALS_MAX    65536 /* payments whose refunds the platform dates, likewise */
 
-_Static_assert(QUANTITY_MAX *(1ll * UNIT_PRICE_MAX) * ORDER_LINES_MAX < INT64_MAX,
+#define GOODS_AMOUNT_MAX (1ll * QUANTITY_MAX * UNIT_PRICE_MAX * ORDER_LINES_MAX)
+_Static_assert(GOODS_AMOUNT_MAX < INT64_MAX - EXTRAS_MAX * EXTRA_AMOUNT_MAX,
                "the amount of the largest order fits, so that it needs no overflow check");
 
 #endif

@@ -61,6 +61,9 @@ static uint32_t lines_of(const struct command *c, const struct command_line **li
     case COMMAND_ORDER_REPLACE:
         *lines = c->order_replace.lines;
         return c->order_replace.lines_count;
+    case COMMAND_ORDER_EXCHANGE:
+        *lines = c->order_exchange.lines;
+        return c->order_exchange.lines_count;
     case COMMAND_ORDER_CANCEL:
         *lines = c->order_cancel.lines;
         return c->order_cancel.lines_count;

@@ -12,6 +12,7 @@
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/order.h"
 #include "engine/payments/returnable.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 #include "engine/views.h"
@@ -135,10 +136,7 @@ void idempotency_store(struct engine *e, const struct intent *in, const struct r
 static void witness_of_now(const struct engine *e, uint32_t sku, struct reply *r)
 {
     if (sku != 0) {
-        const struct sku *k = sku_at(e, sku);
-        r->available = stock_available(e, sku);
-        r->reserved = k->reserved;
-        r->sold = k->sold;
+        stock_witness(e, sku, r);
     }
 }
 

@@ -5,7 +5,9 @@
 #include "engine/event_queue.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 
 uint32_t order_find(const struct engine *e, uint64_t id)
@@ -19,7 +21,8 @@ uint32_t order_lines(const struct engine *e, const struct order *o,
                      struct order_line lines[static ORDER_LINES_MAX])
 {
     if (o->lines == 0) {
-        lines[0] = (struct order_line){o->sku, o->quantity, o->amount / o->quantity};
+        int64_t price = order_goods_amount(e, (uint32_t)(o - order_at(e, 0)));
+        lines[0] = (struct order_line){o->sku, o->quantity, price / o->quantity};
         return 1;
     }
     uint32_t count = 0;
@@ -58,14 +61,19 @@ void order_store_lines(struct engine *e, struct order *o, const struct order_lin
     }
 }
 
-uint32_t order_units(const struct engine *e, const struct order *o)
+uint32_t lines_units(const struct order_line *lines, uint32_t count)
 {
-    struct order_line lines[ORDER_LINES_MAX];
     uint32_t units = 0;
-    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         units += lines[i].quantity;
     }
     return units;
+}
+
+uint32_t order_units(const struct engine *e, const struct order *o)
+{
+    struct order_line lines[ORDER_LINES_MAX];
+    return lines_units(lines, order_lines(e, o, lines));
 }
 
 uint32_t order_first_sku(const struct engine *e, const struct order *o)
@@ -93,6 +101,9 @@ void order_placed_reply(const struct engine *e, uint32_t slot, struct reply *r)
     r->order = o->id;
     r->order_status = (o->marks & ORDER_WAS_FREE) != 0 ? ORDER_PAID : ORDER_PENDING_PAYMENT;
     r->amount = o->amount;
+    if ((o->marks & ORDER_HAS_EXTRAS) != 0) {
+        r->amount = order_goods_amount(e, slot) + order_total_at(e, slot)->placed_extras_amount;
+    }
     memcpy(r->currency, o->currency, sizeof r->currency);
     r->created_ms = o->created_ms;
     r->pay_by_ms = o->pay_by_ms;
@@ -144,6 +155,9 @@ void order_add_refunded(struct engine *e, uint32_t slot, int64_t amount, const u
 
 void order_uncount(struct engine *e, uint32_t slot)
 {
+    if (order_was_exchanged(e, slot)) {
+        return; /* it stopped counting then */
+    }
     struct member *m = member_edit(e, order_at(e, slot)->member);
     struct order_line lines[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines_left(e, slot, lines); i < count; i++) {
@@ -157,7 +171,7 @@ static void retire_paid(struct engine *e, uint32_t slot)
 {
     struct order_line lines[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines_left(e, slot, lines); i < count; i++) {
-        sku_edit(e, lines[i].sku)->sold_retired += lines[i].quantity;
+        stock_retire(e, lines[i].sku, lines[i].quantity);
     }
     order_uncount(e, slot);
 }
@@ -207,6 +221,7 @@ void order_retire(struct engine *e, uint32_t slot)
     }
     unlink_from_member(e, o);
     order_drop_reference(e, slot);
+    order_extras_drop(e, slot);
     for (uint32_t l = o->lines; l != 0;) {
         uint32_t next = lines_at(e, l)->next;
         slab_give(e, TABLE_LINES, l);

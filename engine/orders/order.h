@@ -16,6 +16,7 @@ uint32_t order_lines(const struct engine *e, const struct order *o,
                      struct order_line lines[static ORDER_LINES_MAX]);
 void order_store_lines(struct engine *e, struct order *o, const struct order_line *lines,
                        uint32_t count);
+uint32_t lines_units(const struct order_line *lines, uint32_t count);
 uint32_t order_units(const struct engine *e, const struct order *o);
 /* As its newest order; returns it, to be written. */
 struct member *order_link_to_member(struct engine *e, uint32_t slot, uint32_t member);

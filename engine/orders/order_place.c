@@ -10,11 +10,13 @@
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_texts.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/line.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/turns.h"
@@ -62,11 +64,12 @@ void order_request_begin(struct order_request *q)
     q->sale = q->user = q->member = 0;
     q->count = q->units = 0;
     q->amount = 0;
+    q->extras = NULL;
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         q->texts[i] = (struct str){"", 0};
     }
     q->price = (struct command_price){false, 0};
-    q->replaced = q->rest_of = q->held_count = q->held_units = 0;
+    q->replaced = q->rest_of = q->held_count = q->held_orders = q->held_units = 0;
     q->from_line = q->keeps_deadline = false;
     q->key = (struct hash128){0};
     q->fingerprint = 0;
@@ -152,27 +155,38 @@ static enum result refuse_limit(const struct engine *e, const struct order_reque
     return RESULT_ORDER_LIMIT_REACHED;
 }
 
-static bool has_tried_too_often(const struct engine *e, const struct sale *s,
-                                const struct member *m)
+static const struct member *member_of(const struct engine *e, const struct order_request *q)
+{
+    static const struct member nobody;
+    return q->member != 0 ? member_at(e, q->member) : &nobody;
+}
+
+enum result order_request_check_tries(const struct engine *e, const struct order_request *q,
+                                      struct reply *r)
 {
     uint32_t count = 0;
-    if (format_in_force(e, 2) && s->orders_per_user_max <= FEW_ORDERS) {
-        for (uint32_t o = m->newest_order; o != 0 && count < ORDERS_TRIED_MAX;
+    if (format_in_force(e, 2) && sale_at(e, q->sale)->orders_per_user_max <= FEW_ORDERS) {
+        for (uint32_t o = member_of(e, q)->newest_order; o != 0 && count < ORDERS_TRIED_MAX;
              o = order_at(e, o)->older) {
             count++;
         }
     }
-    return count == ORDERS_TRIED_MAX;
+    return count == ORDERS_TRIED_MAX ? refuse_limit(e, q, USER_LIMIT_TRIES, ORDERS_TRIED_MAX, 0, r)
+                                     : RESULT_OK;
 }
 
-enum result order_request_check_user(const struct engine *e, const struct order_request *q,
-                                     struct reply *r)
+enum result order_request_check_denial(const struct engine *e, const struct order_request *q,
+                                       struct reply *r)
 {
-    const struct sale *s = sale_at(e, q->sale);
     if (q->user != 0 && user_denied(e, user_at(e, q->user))) {
         r->expires_ms = user_at(e, q->user)->denied_until_ms;
         return RESULT_DENYLISTED;
     }
+    return RESULT_OK;
+}
+
+enum result order_request_check_quantities(const struct order_request *q, struct reply *r)
+{
     for (uint32_t i = 0; i < q->count; i++) {
         if (q->line[i].quantity > q->units_max[i]) {
             r->detail = q->units_max[i];
@@ -180,19 +194,20 @@ enum result order_request_check_user(const struct engine *e, const struct order_
             return RESULT_QUANTITY_LIMIT;
         }
     }
-    static const struct member nobody;
-    const struct member *m = q->member != 0 ? member_at(e, q->member) : &nobody;
-    bool in_time = q->replaced != 0 || eligibility_in_time(e, q->member); /* else it was used */
-    if (sale_needs_right(e, q->sale) && ((m->flags & MEMBER_GRANTED) == 0 || !in_time)) {
-        r->detail = sale_granted_by(e, q->sale);
-        return RESULT_NOT_ELIGIBLE;
-    }
-    uint32_t orders = m->orders - (q->replaced != 0 ? 1 : 0), units = m->units - q->held_units;
+    return RESULT_OK;
+}
+
+enum result order_request_check_limits(const struct engine *e, const struct order_request *q,
+                                       struct reply *r)
+{
+    const struct sale *s = sale_at(e, q->sale);
+    const struct member *m = member_of(e, q);
+    uint32_t orders = m->orders - q->held_orders, units = m->units - q->held_units;
     if (orders >= s->orders_per_user_max) {
         return refuse_limit(e, q, USER_LIMIT_ORDERS, s->orders_per_user_max, 0, r);
     }
-    if (has_tried_too_often(e, s, m)) {
-        return refuse_limit(e, q, USER_LIMIT_TRIES, ORDERS_TRIED_MAX, 0, r);
+    if (order_request_check_tries(e, q, r) != RESULT_OK) {
+        return RESULT_ORDER_LIMIT_REACHED;
     }
     uint32_t units_max = s->units_per_user_max != 0 ? s->units_per_user_max : UINT32_MAX;
     if (q->units > units_max || units > units_max - q->units) {
@@ -202,36 +217,88 @@ enum result order_request_check_user(const struct engine *e, const struct order_
     return RESULT_OK;
 }
 
-/* Units of a SKU that the order holds which this one replaces: they are free for it, also if they are
- * missing, for then it is no worse than before. */
-static int64_t held_units(const struct order_request *q, uint32_t sku)
+enum result order_request_check_user(const struct engine *e, const struct order_request *q,
+                                     struct reply *r)
 {
-    int64_t units = 0;
+    enum result refusal;
+    if ((refusal = order_request_check_denial(e, q, r)) != RESULT_OK ||
+        (refusal = order_request_check_quantities(q, r)) != RESULT_OK) {
+        return refusal;
+    }
+    bool in_time = q->replaced != 0 || eligibility_in_time(e, q->member); /* else it was used */
+    if (sale_needs_right(e, q->sale) &&
+        ((member_of(e, q)->flags & MEMBER_GRANTED) == 0 || !in_time)) {
+        r->detail = sale_granted_by(e, q->sale);
+        return RESULT_NOT_ELIGIBLE;
+    }
+    return order_request_check_limits(e, q, r);
+}
+
+void order_request_demand(const struct engine *e, const struct order_request *q, struct demand *out)
+{
+    out->count = 0;
+    for (uint32_t i = 0; i < q->count; i++) {
+        demand_want(e, out, q->line[i], q->allowance[i]);
+    }
     for (uint32_t i = 0; i < q->held_count; i++) {
-        units += q->held[i].sku == sku ? q->held[i].quantity : 0;
+        demand_hold(e, out, q->held[i]);
+    }
+}
+
+static bool others_come_first(const struct engine *e, const struct order_request *q, uint32_t sku)
+{
+    return sku_at(e, sku)->waited != 0 && !q->from_line && turns_come_first(e, sku);
+}
+
+/* The units that the replaced order holds are free for this one, also if they are missing, for then it is no worse than
+ * before. */
+static bool is_short(const struct engine *e, const struct order_request *q,
+                     const struct demand_item *item)
+{
+    int64_t left = sku_at(e, item->sku)->available + item->held - item->wanted;
+    return item->wanted > item->held &&
+           (left < -(int64_t)item->allowance || others_come_first(e, q, item->sku));
+}
+
+/* How many units of an order line's SKU can still be ordered, if nothing else is. */
+static int64_t units_to_order(const struct engine *e, const struct order_request *q,
+                              struct demand *d, uint32_t line)
+{
+    int64_t units = INT64_MAX;
+    for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
+        struct stock_part p = sku_part(e, q->line[line].sku, i);
+        int64_t free = others_come_first(e, q, p.sku)
+                           ? 0
+                           : sku_at(e, p.sku)->available + part_allowance(p, q->allowance[line]);
+        int64_t made = part_makes(p, (free > 0 ? free : 0) + demand_item(d, p.sku)->held);
+        units = made < units ? made : units;
     }
     return units;
 }
 
-static enum result check_stock(struct engine *e, const struct order_request *q, struct reply *r)
+static enum result refuse_sold_out(struct engine *e, const struct order_request *q,
+                                   struct demand *d, uint32_t line, struct reply *r)
 {
-    for (uint32_t i = 0; i < q->count; i++) {
-        int64_t held = held_units(q, q->line[i].sku), quantity = q->line[i].quantity;
-        int64_t available = sku_at(e, q->line[i].sku)->available + held;
-        bool short_of = available - quantity < -(int64_t)q->allowance[i];
-        bool others_first = sku_at(e, q->line[i].sku)->waited != 0 && !q->from_line &&
-                            turns_come_first(e, q->line[i].sku);
-        if ((short_of || others_first) && quantity > held) {
-            e->about.sku = q->line[i].sku;
-            r->line = q->mention[i];
-            r->flags |= sale_more_at(e, q->sale)->figures_hidden != 0 ? REPLY_AVAILABLE_HIDDEN : 0;
-            r->available = others_first ? -(int64_t)q->allowance[i] : available;
-            if (format_in_force(e, 2)) { /* what can still be ordered */
-                r->available += q->allowance[i];
-                r->available = r->available > held ? r->available : held;
-                name_unpaid(e, q, r);
+    e->about.sku = q->line[line].sku;
+    r->line = q->mention[line];
+    r->flags |= sale_more_at(e, q->sale)->figures_hidden != 0 ? REPLY_AVAILABLE_HIDDEN : 0;
+    if (format_in_force(e, 2)) { /* format 1 tells the witness */
+        r->available = units_to_order(e, q, d, line);
+        name_unpaid(e, q, r);
+    }
+    return RESULT_SOLD_OUT;
+}
+
+enum result order_request_check_stock(struct engine *e, const struct order_request *q,
+                                      struct reply *r)
+{
+    struct demand d;
+    order_request_demand(e, q, &d);
+    for (uint32_t line = 0; line < q->count; line++) {
+        for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
+            if (is_short(e, q, demand_item(&d, sku_part(e, q->line[line].sku, i).sku))) {
+                return refuse_sold_out(e, q, &d, line, r);
             }
-            return RESULT_SOLD_OUT;
         }
     }
     return RESULT_OK;
@@ -240,12 +307,13 @@ static enum result check_stock(struct engine *e, const struct order_request *q, 
 static enum result check_price(const struct engine *e, const struct order_request *q,
                                struct reply *r)
 {
-    if (!q->price.agreed || q->amount <= q->price.amount_max) {
+    int64_t total = q->amount + (q->extras != NULL ? extras_sum(q->extras) : 0);
+    if (total >= 0 && (!q->price.agreed || total <= q->price.amount_max)) {
         return RESULT_OK;
     }
-    r->amount = q->amount;
+    r->amount = total;
     memcpy(r->currency, sale_at(e, q->sale)->currency, sizeof r->currency);
-    return RESULT_PRICE_CHANGED;
+    return total < 0 ? RESULT_TOTAL_BELOW_ZERO : RESULT_PRICE_CHANGED;
 }
 
 enum result order_request_check_room(const struct engine *e, const struct order_request *q,
@@ -264,7 +332,7 @@ enum result order_request_check(struct engine *e, const struct order_request *q,
     enum result refusal;
     if ((refusal = check_sale(e, q, r)) != RESULT_OK ||
         (refusal = order_request_check_user(e, q, r)) != RESULT_OK ||
-        (refusal = check_stock(e, q, r)) != RESULT_OK ||
+        (refusal = order_request_check_stock(e, q, r)) != RESULT_OK ||
         (refusal = check_price(e, q, r)) != RESULT_OK) {
         return refusal;
     }
@@ -315,15 +383,8 @@ static void write_order(struct engine *e, const struct order_request *q, uint32_
     m->units += q->units;
 }
 
-void order_request_place(struct engine *e, const struct order_request *q, struct reply *r)
+uint32_t order_request_store(struct engine *e, const struct order_request *q)
 {
-    for (uint32_t i = 0; i < q->count; i++) {
-        if (q->replaced != 0) {
-            stock_reserve_again(e, q->line[i].sku, q->line[i].quantity, q->missing[i]);
-        } else {
-            stock_reserve(e, q->line[i].sku, q->line[i].quantity);
-        }
-    }
     uint32_t slot = slab_take(e, TABLE_ORDER);
     write_order(e, q, slot);
     const struct order *o = order_at(e, slot);
@@ -331,7 +392,10 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     if (order_has_key(o)) {
         map_insert(&e->keys, o->key.low, slot);
     }
-    due_heap_put(&e->pending, slot, o->due_ms);
+    if (q->extras != NULL && q->extras->count > 0) {
+        order_extras_set(e, slot, q->extras);
+        order_total_edit(e, slot)->placed_extras_amount = extras_sum(q->extras);
+    }
     if (q->texts[ORDER_TEXT_REFERENCE].len > 0 || order_texts_more(q->texts)) {
         order_texts_set(e, slot, q->texts);
     }
@@ -342,6 +406,17 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     s->orders_in_memory++;
     s->orders_placed++;
     e->stats.orders_placed++;
+    return slot;
+}
+
+void order_request_place(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    for (uint32_t i = 0; q->replaced == 0 && i < q->count; i++) {
+        stock_reserve(e, q->line[i].sku, q->line[i].quantity);
+    }
+    uint32_t slot = order_request_store(e, q);
+    const struct order *o = order_at(e, slot);
+    due_heap_put(&e->pending, slot, o->due_ms);
     e->root->orders_pending++;
     event_add_order(e, EVENT_ORDER_PLACED, slot);
     if (o->amount == 0 && format_in_force(e, 2)) {
@@ -350,7 +425,7 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     order_placed_reply(e, slot, r);
 }
 
-/* It is sold out: the user waits for it, unless it costs too much, or nobody can enter the line any more. */
+/* It is sold out: the user waits for it, unless it costs too much, or nobody can enter the line. */
 static enum result wait_instead(struct engine *e, const struct intent *in, struct order_request *q,
                                 struct reply *r)
 {
@@ -360,7 +435,7 @@ static enum result wait_instead(struct engine *e, const struct intent *in, struc
         return RESULT_PRICE_CHANGED;
     }
     enum result result = entry_make(e, q, in->command.order_place.user, in->user_hash, r);
-    if (result == RESULT_LINE_CLOSED) {
+    if (result == RESULT_LINE_CLOSED || result == RESULT_SKU_HAS_PARTS) {
         *r = sold_out;
         return RESULT_SOLD_OUT;
     }
@@ -373,7 +448,8 @@ enum result order_place(struct engine *e, const struct intent *in, struct reply 
     bool newer = command_place_is_newer(&in->command);
     if (in->command.key.len == 0 ||
         (newer && (!format_in_force(e, 2) ||
-                   !format_in_force(e, order_texts_format(in->command.order_place.texts))))) {
+                   !format_in_force(e, order_texts_format(in->command.order_place.texts)) ||
+                   (in->command.order_place.extras.count > 0 && !format_in_force(e, 5))))) {
         return RESULT_INVALID; /* ordering twice is not ordering once */
     }
     struct order_request q;
@@ -382,6 +458,7 @@ enum result order_place(struct engine *e, const struct intent *in, struct reply 
     q.fingerprint = in->fingerprint;
     memcpy(q.texts, in->command.order_place.texts, sizeof q.texts);
     q.price = in->command.order_place.price;
+    q.extras = in->command.order_place.extras.count > 0 ? &in->command.order_place.extras : NULL;
     enum result refusal;
     if ((refusal = resolve(e, in, &q, r)) != RESULT_OK ||
         (refusal = sale_check_claims(e, q.sale, &in->command, r)) != RESULT_OK ||

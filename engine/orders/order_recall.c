@@ -27,9 +27,11 @@
  * are not deleted before that. */
 #include "engine/orders/order_recall.h"
 
+#include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/sale.h"
@@ -44,16 +46,54 @@
 static bool resolve_lines(const struct engine *e, const struct order_view *q,
                           struct order_line lines[static ORDER_LINES_MAX])
 {
+    struct demand sold;
+    sold.count = 0;
     for (uint32_t i = 0; i < q->lines_count; i++) {
         uint32_t sku = sku_find(e, q->lines[i].sku, hash_str(&e->secret, q->lines[i].sku));
         lines[i] = (struct order_line){sku, q->lines[i].quantity, q->lines[i].unit_price};
-        if (sku == 0 ||
-            (q->status == ORDER_PAID &&
-             sku_at(e, sku)->sold_retired < q->lines[i].quantity - q->lines[i].refunded)) {
+        if (sku == 0) {
+            return false;
+        }
+        demand_hold(e, &sold,
+                    (struct order_line){sku, q->lines[i].quantity - q->lines[i].refunded, 0});
+    }
+    for (uint32_t i = 0; q->status == ORDER_PAID && i < sold.count; i++) {
+        if (sku_at(e, sold.item[i].sku)->sold_retired < sold.item[i].held) {
             return false;
         }
     }
     return true;
+}
+
+/* Only a paid order is exchanged, and it gives back all its units. Otherwise the row was changed by hand. */
+static bool is_exchange_consistent(const struct engine *e, const struct order_view *q)
+{
+    bool exchanged =
+        q->replaced_by != 0 && (q->status == ORDER_PAID || q->status == ORDER_REFUNDED);
+    for (uint32_t i = 0; exchanged && format_in_force(e, 5) && i < q->lines_count; i++) {
+        if (q->status == ORDER_PAID ? q->lines[i].refunded != q->lines[i].quantity
+                                    : q->lines[i].consumed != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void write_refunded(struct engine *e, const struct order_view *q, uint32_t slot)
+{
+    uint32_t refunded[ORDER_LINES_MAX];
+    bool consumed = false,
+         exchanged = q->replaced_by != 0 && q->status == ORDER_REFUNDED && format_in_force(e, 5);
+    for (uint32_t i = 0; i < q->lines_count; i++) {
+        consumed = consumed || q->lines[i].consumed > 0;
+    }
+    for (uint32_t i = 0; i < q->lines_count;
+         i++) { /* a refunded order keeps what it gave back before its last refund */
+        refunded[i] = consumed || exchanged ? q->lines[i].quantity - q->lines[i].consumed
+                                            : q->lines[i].refunded;
+    }
+    order_add_refunded(e, slot, q->refunded_amount, refunded);
+    order_edit(e, slot)->marks |= consumed ? ORDER_UNITS_CONSUMED : 0;
 }
 
 static void write_order(struct engine *e, const struct order_view *q, uint32_t slot,
@@ -66,7 +106,7 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     o->changed_ms = q->changed_ms;
     o->changed_index = q->changed_index;
     o->due_ms = sale_retention_end(e, member_at(e, member)->sale, e->root->time_ms);
-    o->amount = q->amount;
+    o->amount = q->amount - extras_sum(&q->extras);
     o->status = (uint8_t)q->status;
     o->version = (uint8_t)q->version;
     if (q->version > UINT8_MAX) {
@@ -76,11 +116,11 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     o->marks |= q->rehearsal ? ORDER_REHEARSED : 0;
     o->marks |= q->from_line ? ORDER_FROM_LINE : 0;
     order_store_lines(e, o, lines, q->lines_count);
-    uint32_t refunded[ORDER_LINES_MAX];
-    for (uint32_t i = 0; i < q->lines_count; i++) {
-        refunded[i] = q->lines[i].refunded;
+    order_extras_set(e, slot, &q->extras);
+    if (q->paid_with != 0) {
+        order_total_edit(e, slot)->paid_with = q->paid_with;
     }
-    order_add_refunded(e, slot, q->refunded_amount, refunded);
+    write_refunded(e, q, slot);
     order_texts_set(e, slot, q->texts);
     order_set_links(e, slot, q->replaces, q->replaced_by);
     order_link_to_member(e, slot, member);
@@ -91,10 +131,10 @@ static void count_paid(struct engine *e, uint32_t slot)
 {
     struct member *m = member_edit(e, order_at(e, slot)->member);
     struct order_line lines[ORDER_LINES_MAX];
-    m->orders++;
+    m->orders += order_was_exchanged(e, slot) ? 0 : 1;
     for (uint32_t i = 0, count = order_lines_left(e, slot, lines); i < count; i++) {
         m->units += lines[i].quantity;
-        sku_edit(e, lines[i].sku)->sold_retired -= lines[i].quantity;
+        stock_retire(e, lines[i].sku, -(int64_t)lines[i].quantity);
     }
 }
 
@@ -119,7 +159,7 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     struct order_line lines[ORDER_LINES_MAX];
     r->order = q->id;
     if (!format_in_force(e, 2) || !format_in_force(e, order_texts_format(q->texts)) ||
-        !can_exist(e, q->id)) {
+        (command_recall_has_format_5(q) && !format_in_force(e, 5)) || !can_exist(e, q->id)) {
         return RESULT_INVALID;
     }
     if (order_find(e, q->id) != 0) {
@@ -135,7 +175,7 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
         return RESULT_OK;
     }
     uint32_t sale = sale_find(e, q->sale);
-    if (sale == 0 || !resolve_lines(e, q, lines)) {
+    if (sale == 0 || !resolve_lines(e, q, lines) || !is_exchange_consistent(e, q)) {
         return RESULT_INVALID;
     }
     uint64_t user_hash = hash_str(&e->secret, q->user);

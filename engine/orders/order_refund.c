@@ -1,6 +1,6 @@
 /* Refunds: the whole order, some of its units, or an amount of money.
  *
- * Happy path: find the order → work out what goes back (plan), never more than is left → must
+ * Happy path: find the order → work out what goes back (refund_plan.c), never more than is left → must
  * succeed: units leave `sold`, the member's units shrink, what was refunded is added up beside the
  * order, one event.
  *
@@ -10,11 +10,12 @@
  * have given back a part at the payment platform: what is due then is the rest.
  *
  * Money can come again, too (order_regain): a refund failed at the payment platform, or a dispute was won. Its event
- * is that of a partial refund of less than nothing, so sums over refunds stay right. */
+ * is that of a partial refund of less than nothing, so sums over refunds stay right. Since format 5 the units that left the
+ * stock with the last refund count as sold again then. */
 #include "engine/orders/order_refund.h"
 
 #include "engine/event_queue.h"
-#include "engine/orders/fingerprint.h"
+#include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
@@ -22,133 +23,54 @@
 #include "engine/payments/returnable.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/stock_change.h"
+#include "engine/state/derived.h"
 
-/* What goes back now. */
-struct plan {
-    uint32_t count;
-    struct order_line left[ORDER_LINES_MAX]; /* of the order, before */
-    uint32_t units[ORDER_LINES_MAX];
-    int64_t amount, amount_left;
-    bool first; /* nothing went back before */
-    bool whole; /* nothing is left afterwards */
-};
-
-static int64_t refunded_before(const struct engine *e, uint32_t slot)
+void order_return_units(struct engine *e, uint32_t sku, int64_t units, bool restock,
+                        struct stock_entry entry)
 {
-    return format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount : 0;
+    if (restock) {
+        stock_restock(e, sku, units);
+        return;
+    }
+    entry.change = -stock_consume(e, sku, units);
+    if (entry.change != 0 && format_in_force(e, 2)) {
+        stock_add_entry(e, sku, &entry);
+    }
 }
 
-static uint32_t units_of(const struct order_line *lines, uint32_t count)
+/* The stock that the units of a plan stand for. Where it changes what was received, each item is one entry of the ledger. */
+static void plan_demand(const struct engine *e, const struct plan *p, struct demand *out)
 {
-    uint32_t units = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        units += lines[i].quantity;
-    }
-    return units;
-}
-
-/* The units that the command names, and their price as far as it has not gone back already. */
-static enum result plan_lines(struct engine *e, const struct command *c, struct plan *p,
-                              struct reply *r)
-{
-    struct line_sums back;
-    lines_sum(c->order_refund.lines, c->order_refund.lines_count, &back);
-    for (uint32_t i = 0; i < back.count; i++) {
-        const struct command_line *l = &back.line[i];
-        uint32_t sku = sku_find(e, l->sku, hash_str(&e->secret, l->sku)), at = 0;
-        while (at < p->count && p->left[at].sku != sku) {
-            at++;
-        }
-        r->line = back.mention[i];
-        if (sku == 0 || at == p->count) {
-            return refuse_not_found(r, SUBJECT_ORDER_SKU);
-        }
-        p->units[at] = l->quantity;
-        if (p->units[at] > p->left[at].quantity) {
-            r->detail = p->left[at].quantity;
-            return RESULT_REFUND_TOO_LARGE;
-        }
-    }
-    r->line = 0;
-    p->whole = true;
+    out->count = 0;
     for (uint32_t i = 0; i < p->count; i++) {
-        p->amount += p->left[i].unit_price * (int64_t)p->units[i];
-        p->whole = p->whole && p->units[i] == p->left[i].quantity;
-    }
-    /* With the last unit all money: also that of units whose refund had failed. */
-    p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
-    return RESULT_OK;
-}
-
-static void plan_nothing(struct engine *e, uint32_t slot, struct plan *p)
-{
-    const struct order *o = order_at(e, slot);
-    memset(p, 0, sizeof *p);
-    p->count = order_lines_left(e, slot, p->left);
-    p->amount_left = o->amount - refunded_before(e, slot);
-    p->first = p->amount_left == o->amount && units_of(p->left, p->count) == order_units(e, o);
-}
-
-static void plan_rest(struct engine *e, uint32_t slot, struct plan *p)
-{
-    plan_nothing(e, slot, p);
-    p->whole = true;
-    p->amount = p->amount_left;
-    for (uint32_t i = 0; i < p->count; i++) {
-        p->units[i] = p->left[i].quantity;
+        if (p->units[i] > 0) {
+            demand_hold(e, out, (struct order_line){p->left[i].sku, p->units[i], 0});
+        }
     }
 }
 
-static enum result make_plan(struct engine *e, const struct command *c, uint32_t slot,
-                             struct plan *p, struct reply *r)
-{
-    const struct order *o = order_at(e, slot);
-    plan_nothing(e, slot, p);
-    if (c->order_refund.lines_count > 0) {
-        return plan_lines(e, c, p, r);
-    }
-    if (c->order_refund.amount > p->amount_left) {
-        r->amount = p->amount_left;
-        memcpy(r->currency, o->currency, sizeof r->currency);
-        return RESULT_REFUND_TOO_LARGE;
-    }
-    if (c->order_refund.amount == 0 || c->order_refund.amount == p->amount_left) {
-        plan_rest(e, slot, p);
-    } else {
-        p->amount = c->order_refund.amount;
-    }
-    return RESULT_OK;
-}
-
-/* The ledger is told of units that do not come back: one entry for each SKU. */
 static uint32_t count_entries(const struct engine *e, const struct plan *p, bool gone)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; gone && format_in_force(e, 2) && i < p->count; i++) {
-        count += p->units[i] > 0 ? 1 : 0;
-    }
-    return count;
+    struct demand d;
+    plan_demand(e, p, &d);
+    return gone && format_in_force(e, 2) ? d.count : 0;
 }
 
 /* The units leave the SKU's sold ones. */
-static void move_units(struct engine *e, const struct command *c, const struct plan *p)
+static void move_units(struct engine *e, uint32_t slot, const struct command *c,
+                       const struct plan *p)
 {
-    for (uint32_t i = 0; i < p->count; i++) {
-        uint32_t sku = p->left[i].sku;
-        if (p->units[i] > 0 && c->order_refund.restock) {
-            stock_restock(e, sku, p->units[i]);
-        } else if (p->units[i] > 0) {
-            int64_t gone = stock_consume(e, sku, p->units[i]);
-            if (gone > 0 && format_in_force(e, 2)) {
-                stock_add_entry(e, sku,
-                                &(struct stock_entry){.kind = STOCK_REFUND,
-                                                      .change = -gone,
-                                                      .by = stock_changed_by(c, c->order_refund.by),
-                                                      .reason = c->order_refund.reason,
-                                                      .order = c->order_refund.order});
-            }
-        }
+    const struct stock_entry entry = {.kind = STOCK_REFUND,
+                                      .by = stock_changed_by(c, c->order_refund.by),
+                                      .reason = c->order_refund.reason,
+                                      .order = order_at(e, slot)->id};
+    struct demand d;
+    plan_demand(e, p, &d);
+    for (uint32_t i = 0; i < d.count; i++) {
+        order_return_units(e, d.item[i].sku, d.item[i].held, c->order_refund.restock, entry);
+    }
+    if (p->whole && d.count > 0 && !c->order_refund.restock && format_in_force(e, 5)) {
+        order_edit(e, slot)->marks |= ORDER_UNITS_CONSUMED;
     }
 }
 
@@ -161,8 +83,7 @@ static void add_refunded(struct engine *e, uint32_t slot, const struct plan *p)
     order_add_refunded(e, slot, p->amount, p->units);
 }
 
-/* What the event that was just added refunds. paid: the order was, and held its units. */
-static void describe(struct engine *e, uint32_t slot, const struct plan *p, bool paid)
+void event_describe_refund(struct engine *e, uint32_t slot, const struct plan *p, bool paid)
 {
     const struct order *o = order_at(e, slot);
     struct event_refund *v = event_refund_edit(e, event_newest(e));
@@ -172,7 +93,7 @@ static void describe(struct engine *e, uint32_t slot, const struct plan *p, bool
     v->total_amount = o->amount - p->amount_left + p->amount;
     v->lines_count = p->count;
     for (uint32_t i = 0; i < p->count; i++) {
-        v->line[i].quantity = paid ? p->units[i] : 0;
+        v->line[i].quantity = paid ? (int32_t)p->units[i] : 0;
         v->line[i].total_quantity = ordered[i].quantity - p->left[i].quantity + p->units[i];
     }
 }
@@ -182,7 +103,7 @@ static void refund(struct engine *e, uint32_t slot, const struct plan *p, const 
     enum order_status before = (enum order_status)order_at(e, slot)->status;
     bool paid = before == ORDER_PAID;
     if (paid) {
-        move_units(e, c, p);
+        move_units(e, slot, c, p);
     }
     if (paid && p->whole) {
         order_uncount(e, slot);
@@ -197,7 +118,7 @@ static void refund(struct engine *e, uint32_t slot, const struct plan *p, const 
     v->text = text_put(e, c->order_refund.reason);
     event_set_by(e, c);
     if (!p->whole || !p->first || (!paid && format_in_force(e, 2))) {
-        describe(e, slot, p, paid);
+        event_describe_refund(e, slot, p, paid);
     }
 }
 
@@ -208,7 +129,7 @@ void order_refund_late(struct engine *e, uint32_t slot, const struct command *c)
     order_set_status(e, slot, ORDER_REFUNDED);
     event_add_order(e, EVENT_ORDER_REFUNDED, slot);
     event_set_by(e, c);
-    describe(e, slot, &p, false);
+    event_describe_refund(e, slot, &p, false);
 }
 
 void order_refund_late_part(struct engine *e, uint32_t slot, const struct command *c)
@@ -219,22 +140,74 @@ void order_refund_late_part(struct engine *e, uint32_t slot, const struct comman
     refund(e, slot, &p, c);
 }
 
+int64_t order_refund_money(struct engine *e, uint32_t slot, int64_t amount, struct str scope,
+                           struct str reason)
+{
+    const struct command c = {
+        .kind = COMMAND_ORDER_REFUND, .scope = scope, .order_refund = {.reason = reason}};
+    struct plan p;
+    plan_nothing(e, slot, &p);
+    p.amount = amount < p.amount_left ? amount : p.amount_left;
+    if (p.amount > 0) {
+        refund(e, slot, &p, &c);
+    }
+    return p.amount;
+}
+
+/* ---- money that comes again ---- */
+
+/* The units that count as sold again when the money of this order comes back, unless a limit has no room for them. */
+static void plan_restored(const struct engine *e, uint32_t slot, struct plan *p, struct demand *d)
+{
+    const struct order *o = order_at(e, slot);
+    plan_rest(e, slot, p);
+    plan_demand(e, p, d);
+    bool restores = (o->marks & ORDER_UNITS_CONSUMED) != 0 &&
+                    plan_units(p) <= UINT32_MAX - member_at(e, o->member)->units;
+    for (uint32_t i = 0; i < d->count; i++) {
+        restores = restores && sku_at(e, d->item[i].sku)->received <= STOCK_MAX - d->item[i].held;
+    }
+    if (!restores) {
+        memset(p->units, 0, sizeof p->units);
+        d->count = 0;
+    }
+}
+
+/* A refunded order counts again. restored: its units that do. */
+static void reopen(struct engine *e, uint32_t slot, struct str reason, bool late,
+                   struct plan *restored)
+{
+    struct demand d;
+    struct plan gone; /* what it gave back until its last refund is all that was kept */
+    plan_restored(e, slot, restored, &d);
+    plan_rest(e, slot, &gone);
+    if (late || d.count > 0) { /* late: it held none when it was refunded */
+        memset(gone.units, 0, sizeof gone.units);
+    }
+    order_add_refunded(e, slot, gone.amount, gone.units);
+    struct member *m = member_edit(e, order_at(e, slot)->member);
+    m->orders += late || order_was_exchanged(e, slot) ? 0 : 1;
+    m->units += plan_units(restored);
+    order_edit(e, slot)->marks &= (uint8_t)~ORDER_UNITS_CONSUMED;
+    for (uint32_t i = 0; i < d.count; i++) {
+        stock_restore(e, d.item[i].sku, d.item[i].held);
+        stock_add_entry(e, d.item[i].sku,
+                        &(struct stock_entry){STOCK_REFUND, d.item[i].held, STR_LITERAL("platform"),
+                                              reason, order_at(e, slot)->id});
+    }
+}
+
 void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str reason, bool late)
 {
     const struct order *o = order_at(e, slot);
     const struct command c = {.kind = COMMAND_ORDER_REFUND, .scope = STR_LITERAL("k:platform")};
-    struct plan p;
+    struct plan p, restored = {.count = 0};
     bool was_whole = o->status == ORDER_REFUNDED;
-    if (was_whole) { /* what it gave back until its last refund is all that was kept */
-        plan_rest(e, slot, &p);
-        if (late) {
-            memset(p.units, 0, sizeof p.units); /* it held none when it was refunded */
-        }
-        order_add_refunded(e, slot, p.amount, p.units);
-        member_edit(e, o->member)->orders += late ? 0 : 1;
+    if (was_whole) {
+        reopen(e, slot, reason, late, &restored);
     }
     plan_nothing(e, slot, &p);
-    CHECK(amount > 0 && amount <= o->amount - p.amount_left);
+    CHECK(amount >= 0 && amount <= o->amount - p.amount_left);
     p.amount = -amount;
     order_more_edit(e, slot)->refunded_amount -= amount;
     order_set_status(e, slot,
@@ -243,8 +216,57 @@ void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str re
                                 : ORDER_PAID);
     event_add_order(e, EVENT_ORDER_PARTIALLY_REFUNDED, slot)->text = text_put(e, reason);
     event_set_by(e, &c);
-    describe(e, slot, &p, false);
+    event_describe_refund(e, slot, &p, false);
+    for (uint32_t i = 0; i < restored.count; i++) {
+        event_refund_edit(e, event_newest(e))->line[i].quantity = -(int32_t)restored.units[i];
+    }
 }
+
+/* holder: 0, or the other order whose units count as sold again. */
+static enum result plan_regain(const struct engine *e, uint32_t slot, uint32_t *holder,
+                               int64_t *events, struct reply *r)
+{
+    struct order_pair pair = {slot, slot};
+    if (order_at(e, slot)->status == ORDER_REFUNDED &&
+        order_pair_find(e, slot, &pair, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    struct plan restored;
+    struct demand d;
+    plan_restored(e, pair.units, &restored, &d);
+    *holder = pair.units != slot && d.count > 0 ? pair.units : 0;
+    *events = (*holder != 0 ? 2 : 1) + (int64_t)d.count;
+    return RESULT_OK;
+}
+
+enum result order_regain_events(const struct engine *e, uint32_t slot, int64_t *events,
+                                struct reply *r)
+{
+    uint32_t holder;
+    return plan_regain(e, slot, &holder, events, r);
+}
+
+enum result order_regain_paid(struct engine *e, uint32_t slot, int64_t amount, struct str reason,
+                              struct reply *r)
+{
+    uint32_t holder;
+    int64_t events;
+    if (plan_regain(e, slot, &holder, &events, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    if (!event_room_for(e, events)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    order_regain(e, slot, amount, reason, false);
+    if (holder != 0) {
+        order_regain(e, holder, 0, reason, false);
+    }
+    return RESULT_OK;
+}
+
+/* ---- rehearsals, gifts and the command ---- */
 
 void order_refund_rest(struct engine *e, uint32_t slot, struct str scope, struct str reason)
 {
@@ -268,7 +290,7 @@ bool order_is_gift(const struct engine *e, uint32_t slot)
         return false;
     }
     struct order_line left[ORDER_LINES_MAX];
-    return units_of(left, order_lines_left(e, slot, left)) == order_units(e, o);
+    return lines_units(left, order_lines_left(e, slot, left)) == order_units(e, o);
 }
 
 void order_give_back(struct engine *e, uint32_t slot, const struct command *c)
@@ -285,6 +307,32 @@ void order_give_back(struct engine *e, uint32_t slot, const struct command *c)
     event_set_by(e, c);
 }
 
+/* After an exchange, either order refunds the money of one and the units of the other. */
+static enum result find_pair(const struct engine *e, uint32_t slot, struct order_pair *pair,
+                             struct reply *r)
+{
+    enum result refusal = order_pair_find(e, slot, pair, r);
+    if (order_at(e, pair->money)->status != ORDER_PAID ||
+        order_at(e, pair->units)->status != ORDER_PAID) {
+        *pair = (struct order_pair){slot, slot};
+    }
+    return refusal;
+}
+
+static void refund_pair(struct engine *e, struct order_pair pair, const struct plan *p,
+                        const struct command *c)
+{
+    struct plan part;
+    if (p->whole || p->amount > 0) {
+        plan_part(e, p, pair, pair.money, &part);
+        refund(e, pair.money, &part, c);
+    }
+    if (p->whole || plan_units(p) > 0) {
+        plan_part(e, p, pair, pair.units, &part);
+        refund(e, pair.units, &part, c);
+    }
+}
+
 enum result order_refund(struct engine *e, const struct command *c, struct reply *r)
 {
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
@@ -297,28 +345,36 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     }
     const struct order *o = order_at(e, slot);
     bool paid = o->status == ORDER_PAID;
-    if (!paid && (o->status != ORDER_REFUND_DUE || part)) {
+    bool has_nothing = order_was_exchanged(e, slot) && order_paid_with(e, slot) != 0;
+    if (has_nothing || (!paid && (o->status != ORDER_REFUND_DUE || part))) {
         order_reply(o, r);
         r->token = order_replaced_by(e, slot);
         return RESULT_ORDER_NOT_REFUNDABLE;
     }
+    struct order_pair pair;
     struct plan p;
-    enum result refusal = make_plan(e, c, slot, &p, r);
-    if (refusal != RESULT_OK) {
+    enum result refusal;
+    if ((refusal = find_pair(e, slot, &pair, r)) != RESULT_OK ||
+        (refusal = plan_refund(e, c, pair, &p, r)) != RESULT_OK) {
         return refusal;
     }
     uint32_t returnable = payment_to_return(e, slot);
-    uint32_t events =
-        (returnable != 0 ? 2u : 1u) + count_entries(e, &p, paid && !c->order_refund.restock);
+    uint32_t events = (returnable != 0 || pair.money != pair.units ? 2u : 1u) +
+                      count_entries(e, &p, paid && !c->order_refund.restock);
     if (!event_room_for(e, events)) {
         return RESULT_BACKLOG_FULL;
     }
 
     /* Must succeed from here. */
-    refund(e, slot, &p, c);
+    if (pair.money == pair.units) {
+        refund(e, slot, &p, c);
+    } else {
+        refund_pair(e, pair, &p, c);
+    }
     payment_refunded(e, returnable, stock_changed_by(c, (struct str){"", 0}));
     order_reply(o, r);
     r->amount = p.amount;
-    r->refunded_amount = format_in_force(e, 2) ? o->amount - p.amount_left + p.amount : 0;
+    r->refunded_amount =
+        format_in_force(e, 2) ? order_at(e, pair.money)->amount - p.amount_left + p.amount : 0;
     return RESULT_OK;
 }

@@ -2,13 +2,30 @@
 #ifndef ENGINE_ORDER_REFUND_H
 #define ENGINE_ORDER_REFUND_H
 
+#include "engine/orders/refund_plan.h"
+#include "engine/sales/stock_change.h"
 #include "engine/state/state.h"
 
 enum result order_refund(struct engine *e, const struct command *c, struct reply *r);
 /* So much of what the order gave back is here again; at most all of that. The caller has made sure of room for an event.
- * An order that was refunded is paid then, without its units: they stay where its refund left them. late: its payment came
+ * An order that was refunded is paid then. Units that went on sale stay there. late: its payment came
  * too late, so it waits for its refund again. */
 void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str reason, bool late);
+/* The same for an order that was paid, with the order that holds its units after an exchange. It checks the room itself. Returns
+ * RESULT_OK, or a refusal that means "try again". */
+enum result order_regain_paid(struct engine *e, uint32_t slot, int64_t amount, struct str reason,
+                              struct reply *r);
+/* How many events that takes. Returns RESULT_OK or RESULT_ARCHIVED. */
+enum result order_regain_events(const struct engine *e, uint32_t slot, int64_t *events,
+                                struct reply *r);
+/* A paid order gives back so much money, or what it has left, and stays paid: at most one event. Returns the amount. */
+int64_t order_refund_money(struct engine *e, uint32_t slot, int64_t amount, struct str scope,
+                           struct str reason);
+/* Sold units of a SKU without parts go on sale again, or leave the stock with this entry in the ledger. */
+void order_return_units(struct engine *e, uint32_t sku, int64_t units, bool restock,
+                        struct stock_entry entry);
+/* What the event that was just added gives back. paid: the order was, and held its units. */
+void event_describe_refund(struct engine *e, uint32_t slot, const struct plan *p, bool paid);
 /* Since format 3: it cost nothing, so it was paid at once, and nothing has happened to it since.
  * Programs that treat it like any new order still can: pay it, or cancel it. */
 bool order_is_gift(const struct engine *e, uint32_t slot);

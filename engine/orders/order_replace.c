@@ -10,7 +10,8 @@
  *                  because of sale, stock or limits, for it only gives back
  *
  * The old order is cancelled. The new one has an id of its own, which the answer names, and unless the
- * command brings others the texts of the old one. Each keeps the id of the other. */
+ * command brings others the texts of the old one. Each keeps the id of the other. The extras move to the new order if its
+ * order lines cost the same; otherwise only the shop can tell what they are now. */
 #include "engine/orders/order_replace.h"
 
 #include "engine/event_queue.h"
@@ -18,6 +19,7 @@
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_place.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
@@ -47,8 +49,18 @@ static enum result find_unpaid(struct engine *e, uint64_t id, struct str user, u
     return RESULT_OK;
 }
 
-/* A request that takes the place of the order in this slot. */
-static void begin_instead(const struct engine *e, uint32_t slot, struct order_request *q)
+enum result order_check_no_payment_pending(const struct engine *e, uint32_t slot, struct reply *r)
+{
+    const struct order *o = order_at(e, slot);
+    if (!order_has_payment_pending(o)) {
+        return RESULT_OK;
+    }
+    order_reply(o, r);
+    r->pay_by_ms = o->pay_by_ms;
+    return RESULT_PAYMENT_PENDING;
+}
+
+void order_request_begin_instead(const struct engine *e, uint32_t slot, struct order_request *q)
 {
     const struct order *o = order_at(e, slot);
     order_request_begin(q);
@@ -56,20 +68,31 @@ static void begin_instead(const struct engine *e, uint32_t slot, struct order_re
     q->sale = member_at(e, o->member)->sale;
     q->user = member_at(e, o->member)->user;
     q->replaced = slot;
-    q->held_count = order_lines(e, o, q->held);
-    q->held_units = order_units(e, o);
+    q->held_count = order_lines_left(e, slot, q->held);
+    q->held_orders = 1;
+    q->held_units = lines_units(q->held, q->held_count);
     order_texts_get(e, slot, q->texts);
 }
 
-static void place_instead(struct engine *e, const struct command *c, struct order_request *q,
-                          struct reply *r)
+void order_place_instead(struct engine *e, const struct command *c, struct order_request *q,
+                         struct reply *r)
 {
-    for (uint32_t i = 0; i < q->count; i++) {
-        q->missing[i] = sku_more_at(e, q->line[i].sku)->missing;
+    struct demand d;
+    struct extras extras;
+    int64_t missing[ARRAY_COUNT(d.item)]; /* before the old order is given up */
+    order_request_demand(e, q, &d);
+    for (uint32_t i = 0; i < d.count; i++) {
+        missing[i] = sku_more_at(e, d.item[i].sku)->missing;
     }
     order_set_links(e, q->replaced, 0, order_request_id(e, q->user)); /* its last event tells it */
     order_give_up(e, q->replaced, c);
+    for (uint32_t i = 0; i < d.count && d.item[i].wanted > 0; i++) {
+        stock_reserve_again(e, d.item[i].sku, d.item[i].wanted, missing[i]);
+    }
+    order_extras_get(e, q->replaced, &extras);
+    q->extras = q->amount == order_goods_amount(e, q->replaced) ? &extras : NULL;
     order_request_place(e, q, r);
+    q->extras = NULL;
     if (!format_in_force(e, 3)) {
         r->created_ms = 0; /* no answer had room for it */
     }
@@ -82,11 +105,12 @@ enum result order_replace(struct engine *e, const struct command *c, struct repl
         return RESULT_INVALID;
     }
     enum result refusal = find_unpaid(e, c->order_replace.order, c->order_replace.user, &slot, r);
-    if (refusal != RESULT_OK) {
+    if (refusal != RESULT_OK ||
+        (refusal = order_check_no_payment_pending(e, slot, r)) != RESULT_OK) {
         return refusal;
     }
     struct order_request q;
-    begin_instead(e, slot, &q);
+    order_request_begin_instead(e, slot, &q);
     q.keeps_deadline = c->order_replace.user.len > 0;
     q.price = c->order_replace.price;
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
@@ -109,7 +133,7 @@ enum result order_replace(struct engine *e, const struct command *c, struct repl
     }
 
     /* Must succeed from here. */
-    place_instead(e, c, &q, r);
+    order_place_instead(e, c, &q, r);
     return RESULT_OK;
 }
 
@@ -171,13 +195,16 @@ enum result order_cancel(struct engine *e, const struct command *c, struct reply
         order_is_gift(e, slot) && e->root->time_ms < order_at(e, slot)->pay_by_ms) {
         return cancel_gift(e, slot, c, r);
     }
+    if (refusal == RESULT_OK && (command_is_of_user(c) || c->order_cancel.lines_count > 0)) {
+        refusal = order_check_no_payment_pending(e, slot, r);
+    }
     if (refusal != RESULT_OK) {
         return refusal;
     }
     struct order_request q;
     q.count = 0;
     if (c->order_cancel.lines_count > 0) {
-        begin_instead(e, slot, &q);
+        order_request_begin_instead(e, slot, &q);
         q.rest_of = slot;
         q.keeps_deadline = true;
         refusal = take_back(e, c, &q, r);
@@ -191,7 +218,7 @@ enum result order_cancel(struct engine *e, const struct command *c, struct reply
 
     /* Must succeed from here. */
     if (q.count > 0) {
-        place_instead(e, c, &q, r);
+        order_place_instead(e, c, &q, r);
         return RESULT_OK;
     }
     order_give_up(e, slot, c);

@@ -85,7 +85,9 @@ void order_expire(struct engine *e, uint32_t slot)
     s->orders_expired++;
     event_add_order(e, EVENT_ORDER_EXPIRED, slot);
     bool from_line = (order_at(e, slot)->marks & ORDER_FROM_LINE) != 0; /* nobody asked just then */
-    uint32_t strike = from_line ? 0 : denial_strike(e, m->user, s);
+    bool tried_to_pay =
+        (o->marks & ORDER_PAYMENT_PENDING) != 0 || order_payment_at(e, slot)->spared != 0;
+    uint32_t strike = from_line || tried_to_pay ? 0 : denial_strike(e, m->user, s);
     if (strike != 0) {
         order_payment_edit(e, slot)->strike = strike;
     }

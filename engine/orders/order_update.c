@@ -1,15 +1,25 @@
-/* The commands that change the deadline, the reference or the texts of an order. Its status stays. */
+/* The commands that change the deadline, the reference, the texts or the extras of an order. Its status stays. */
 #include "engine/orders/order_update.h"
 
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_texts.h"
+#include "engine/state/derived.h"
 
-/* One change of the order, whose status stays, and its event. */
-static void tell_update(struct engine *e, uint32_t slot, const struct command *c)
+void order_set_deadline(struct engine *e, uint32_t slot, int64_t pay_by_ms)
+{
+    struct order_details *d = edit_details(e, slot);
+    struct order *o = order_edit(e, slot);
+    d->placed_pay_by_ms = d->placed_pay_by_ms != 0 ? d->placed_pay_by_ms : o->pay_by_ms;
+    o->pay_by_ms = o->due_ms = pay_by_ms;
+    due_heap_put(&e->pending, slot, pay_by_ms);
+}
+
+void order_tell_update(struct engine *e, uint32_t slot, const struct command *c)
 {
     struct order *o = order_edit(e, slot);
     if (o->status == ORDER_PENDING_PAYMENT) {
@@ -61,26 +71,48 @@ enum result order_extend(struct engine *e, const struct command *c, struct reply
     }
 
     /* Must succeed from here. */
-    struct order_details *d = edit_details(e, slot);
-    d->placed_pay_by_ms = d->placed_pay_by_ms != 0 ? d->placed_pay_by_ms : present_ms;
-    order_edit(e, slot)->pay_by_ms = pay_by_ms;
-    order_edit(e, slot)->due_ms = pay_by_ms;
-    due_heap_put(&e->pending, slot, pay_by_ms);
-    tell_update(e, slot, c);
+    order_set_deadline(e, slot, pay_by_ms);
+    if (order_has_payment_pending(o)) { /* the extension stays if the payment fails */
+        order_hold_edit(e, slot)->pay_by_ms = pay_by_ms;
+    }
+    order_tell_update(e, slot, c);
     extended_reply(o, r);
     return RESULT_OK;
 }
 
-/* given: which of the texts, a bit each. The others stay; one that is empty is taken away. */
+static enum result check_extras(const struct engine *e, uint32_t slot, const struct extras *extras,
+                                struct reply *r)
+{
+    const struct order *o = order_at(e, slot);
+    int64_t total = order_goods_amount(e, slot) + extras_sum(extras);
+    if (o->status == ORDER_PENDING_PAYMENT && total >= 0) {
+        return RESULT_OK;
+    }
+    order_reply(o, r);
+    if (o->status != ORDER_PENDING_PAYMENT) {
+        r->token = order_replaced_by(e, slot);
+        return RESULT_EXTRAS_FINAL;
+    }
+    r->amount = total;
+    return RESULT_TOTAL_BELOW_ZERO;
+}
+
+/* given: which of the texts, a bit each. The others stay; one that is empty is taken away. extras NULL: they stay. */
 static enum result describe(struct engine *e, const struct command *c, uint64_t id, uint32_t given,
-                            const struct str new_texts[static ORDER_TEXT_COUNT], struct reply *r)
+                            const struct str new_texts[static ORDER_TEXT_COUNT],
+                            const struct extras *extras, struct reply *r)
 {
     struct str texts[ORDER_TEXT_COUNT];
     uint32_t slot = order_settle(e, id);
     if (slot == 0) {
         return refuse_order(e, id, r);
     }
-    bool changes = false;
+    extras = extras != NULL && !order_extras_are(e, slot, extras) ? extras : NULL;
+    enum result refusal = extras != NULL ? check_extras(e, slot, extras, r) : RESULT_OK;
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    bool changes = extras != NULL;
     order_texts_get(e, slot, texts);
     for (uint32_t i = 0; i < ORDER_TEXT_COUNT; i++) {
         if ((given >> i & 1) != 0 && !str_equal(texts[i], new_texts[i])) {
@@ -93,9 +125,12 @@ static enum result describe(struct engine *e, const struct command *c, uint64_t 
     }
 
     /* Must succeed from here. */
+    if (extras != NULL) {
+        order_extras_set(e, slot, extras);
+    }
     if (changes) {
         order_texts_set(e, slot, texts);
-        tell_update(e, slot, c);
+        order_tell_update(e, slot, c);
     }
     order_reply(order_at(e, slot), r);
     return RESULT_OK;
@@ -105,14 +140,16 @@ enum result order_refer(struct engine *e, const struct command *c, struct reply 
 {
     const struct str texts[ORDER_TEXT_COUNT] = {[ORDER_TEXT_REFERENCE] =
                                                     c->order_reference.reference};
-    return format_in_force(e, 2)
-               ? describe(e, c, c->order_reference.order, 1u << ORDER_TEXT_REFERENCE, texts, r)
-               : RESULT_INVALID;
+    return format_in_force(e, 2) ? describe(e, c, c->order_reference.order,
+                                            1u << ORDER_TEXT_REFERENCE, texts, NULL, r)
+                                 : RESULT_INVALID;
 }
 
 enum result order_describe(struct engine *e, const struct command *c, struct reply *r)
 {
-    return format_in_force(e, 3) ? describe(e, c, c->order_describe.order, c->order_describe.given,
-                                            c->order_describe.texts, r)
-                                 : RESULT_INVALID;
+    const struct extras *extras = c->order_describe.sets_extras ? &c->order_describe.extras : NULL;
+    return format_in_force(e, extras != NULL ? 5 : 3)
+               ? describe(e, c, c->order_describe.order, c->order_describe.given,
+                          c->order_describe.texts, extras, r)
+               : RESULT_INVALID;
 }

@@ -15,15 +15,17 @@
  * A payment that was rejected or has no order may be reported again with another order, amount or
  * currency, as long as it was not returned: somebody has corrected the report. The first one counts
  * as returned, and the payment is judged anew. So is one that came too late, when its report comes
- * again with another time at which it was sent.
+ * again with another time at which it was sent; and, since format 5, one whose amount was wrong and is right now.
  *
  * Under format 1 there is no list, no payment without an order, and no correction: events are all
  * that tells of money to return. */
 #include "engine/payments/payment.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_refund.h"
@@ -88,10 +90,14 @@ static bool units_still_free(const struct engine *e, const struct order *o, uint
         return false; /* beyond what can be counted */
     }
     struct order_line lines[ORDER_LINES_MAX];
+    struct demand d;
+    d.count = 0;
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
         const struct offer *offer = sale_offer(e, sale, lines[i].sku);
-        int64_t allowance = offer != NULL ? offer->oversell_allowance : 0;
-        if (sku_at(e, lines[i].sku)->available - (int64_t)lines[i].quantity < -allowance) {
+        demand_want(e, &d, lines[i], offer != NULL ? offer->oversell_allowance : 0);
+    }
+    for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
+        if (sku_at(e, i->sku)->available - i->wanted < -(int64_t)i->allowance) {
             return false;
         }
     }
@@ -203,8 +209,7 @@ static struct judgement judge(const struct engine *e, uint32_t slot, const struc
     if (!pending && !anew && o->status != ORDER_EXPIRED) {
         return (struct judgement){.result = RESULT_ORDER_NOT_PAYABLE};
     }
-    if (c->payment.amount != o->amount ||
-        memcmp(c->payment.currency, o->currency, CURRENCY_SIZE) != 0) {
+    if (!payment_fits(e, slot, c)) {
         return (struct judgement){.result = RESULT_AMOUNT_MISMATCH};
     }
     if (refunded > 0 && refunded == c->payment.amount) {
@@ -225,11 +230,18 @@ static void settle(struct engine *e, uint32_t slot, const struct intent *in, str
     const struct command *c = &in->command;
     if (j.result != RESULT_OK) {
         payment_event(e, EVENT_PAYMENT_REJECTED, slot, c, j.result);
+        if (j.result == RESULT_AMOUNT_MISMATCH && format_in_force(e, 5)) { /* the buyer did pay */
+            order_payment_edit(e, slot)->spared = 1;
+            payment_forgive(e, slot);
+        }
         return;
     }
     if (order_is_gift(e, slot)) { /* it was paid, and told of, when it was placed */
         remember_key(e, slot, in);
         return;
+    }
+    if (payment_adds_up(e, slot, c)) {
+        order_extras_set(e, slot, &c->payment.extras);
     }
     if (j.in_time) {
         order_end(e, slot, ORDER_PAID);
@@ -286,11 +298,10 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         return pay_reply(e, slot, (enum result)returnable_at(e, listed)->result, r);
     }
     if (!anew && is_paid_by(e, slot, in)) { /* the platform may tell of refunds without the order */
-        if (refunded > 0 && (!event_room_for(e, 3) ||
-                             payment_refund_paid(e, slot, refunded) == RESULT_BACKLOG_FULL)) {
-            return RESULT_BACKLOG_FULL;
-        }
-        return pay_reply(e, slot, RESULT_OK, r);
+        enum result result = refunded == 0          ? RESULT_OK
+                             : event_room_for(e, 3) ? payment_refund_paid(e, slot, refunded, r)
+                                                    : RESULT_BACKLOG_FULL;
+        return result_is_try_again(result) ? result : pay_reply(e, slot, RESULT_OK, r);
     }
     struct judgement j = judge(e, slot, c, refunded, anew);
     if (refunded > 0 && !event_room_for(e, format_in_force(e, 3) ? 4 : 3)) {
@@ -317,7 +328,7 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         r->flags |= payment_flags(e, in);
     }
     if (refunded > 0 && j.result == RESULT_OK) {
-        CHECK(payment_refund_paid(e, slot, refunded) == RESULT_OK); /* a part: see judge */
+        CHECK(payment_refund_paid(e, slot, refunded, r) == RESULT_OK); /* a part: see judge */
     }
     return pay_reply(e, slot, j.result, r);
 }

@@ -28,6 +28,7 @@
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
 #include "engine/payments/returnable.h"
+#include "engine/state/derived.h"
 
 #define PLATFORM "platform" /* who refunds, where events and the ledger of stock name somebody */
 
@@ -120,10 +121,12 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, 
     return order_refund(e, &refund, r);
 }
 
-enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total)
+enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total, struct reply *r)
 {
-    struct reply unused = e->blank;
-    return refund_up_to(e, order, total, (struct str){"", 0}, &unused);
+    struct reply own = e->blank;
+    enum result result = refund_up_to(e, order, total, (struct str){"", 0}, &own);
+    r->order = result == RESULT_ARCHIVED ? own.order : r->order;
+    return result;
 }
 
 /* The order that the payment paid. 0: none in memory; then id, if it is not 0, may have left it. */
@@ -135,6 +138,11 @@ static uint32_t find_paid(struct engine *e, const struct command *c, struct hash
         *id = corrected != 0 ? corrected : c->payment_refunded.order;
     }
     uint32_t slot = *id != 0 ? order_settle(e, *id) : 0;
+    if (slot != 0 &&
+        order_paid_with(e, slot) != 0) { /* the event names an order that an exchange created */
+        *id = order_paid_with(e, slot);
+        slot = order_settle(e, *id);
+    }
     if (slot == 0) {
         return 0;
     }

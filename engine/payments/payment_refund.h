@@ -23,7 +23,7 @@ uint32_t refund_note_find(const struct engine *e, struct hash128 key);
 int64_t payment_refunded_before(const struct engine *e, const struct intent *in);
 /* The order got its payment just now, in time or too late, and `total` of the money went back before.
  * A part needs room for one event beside the margin, and all of it one more for each SKU. A refusal changes nothing. */
-enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total);
+enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total, struct reply *r);
 /* RESULT_OK, or RESULT_ARCHIVED. status: what `anew` may be, besides paid. */
 enum result payment_find_refunded(struct engine *e, const struct command *c,
                                   enum order_status status, struct refunded_money *out,

@@ -73,11 +73,10 @@ static enum result regain_of_order(struct engine *e, const struct command *c, ui
         order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
     }
-    if (again > 0 && !event_room_for(e, 1)) {
-        return RESULT_BACKLOG_FULL;
-    }
-    if (again > 0) {
-        order_regain(e, slot, again, c->payment_refunded.reason, false);
+    enum result result =
+        again > 0 ? order_regain_paid(e, slot, again, c->payment_refunded.reason, r) : RESULT_OK;
+    if (result != RESULT_OK) {
+        return result;
     }
     order_reply(o, r);
     r->amount = -again;
@@ -137,8 +136,11 @@ static enum result regain_of_anew(struct engine *e, const struct command *c,
     bool both = money->listed != 0 && c->payment_refunded.amount < money->before &&
                 memcmp(currency, c->payment_refunded.currency, CURRENCY_SIZE) == 0 &&
                 memcmp(currency, returnable_at(e, money->listed)->currency, CURRENCY_SIZE) == 0;
-    enum result result =
-        both ? regain_of_listed(e, c, money->listed, t, money->before, 1, r) : RESULT_OK;
+    int64_t events = 0;
+    enum result result = both ? order_regain_events(e, money->anew, &events, r) : RESULT_OK;
+    if (both && result == RESULT_OK) {
+        result = regain_of_listed(e, c, money->listed, t, money->before, events, r);
+    }
     if (result != RESULT_OK) {
         return result;
     }

@@ -4,7 +4,9 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/fingerprint.h"
+#include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
 
@@ -140,12 +142,28 @@ static bool is_timed_anew(const struct returnable *p, const struct command *c)
     return p->result == RESULT_OK && c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid_ms;
 }
 
+bool payment_fits(const struct engine *e, uint32_t order, const struct command *c)
+{
+    const struct order *o = order_at(e, order);
+    return (c->payment.amount == o->amount || payment_adds_up(e, order, c)) &&
+           memcmp(c->payment.currency, o->currency, CURRENCY_SIZE) == 0;
+}
+
+/* Its amount was wrong, and is right with the extras that the order or the report has now. */
+static bool fits_now(const struct engine *e, const struct returnable *p, const struct command *c)
+{
+    uint32_t slot =
+        p->result == RESULT_AMOUNT_MISMATCH && format_in_force(e, 5) ? order_find(e, p->order) : 0;
+    uint8_t status = order_at(e, slot)->status;
+    return (status == ORDER_PENDING_PAYMENT || status == ORDER_EXPIRED) && payment_fits(e, slot, c);
+}
+
 bool payment_is_corrected(const struct engine *e, const struct intent *in)
 {
     uint32_t slot =
         command_reports_payment(&in->command) && is_listed(e) ? returnable_find(e, in->key) : 0;
     const struct returnable *p = returnable_at(e, slot);
     return slot != 0 && (is_same_report(p, &in->command)
-                             ? is_timed_anew(p, &in->command)
+                             ? is_timed_anew(p, &in->command) || fits_now(e, p, &in->command)
                              : p->result != RESULT_OK); /* else its order waits for the refund */
 }

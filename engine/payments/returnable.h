@@ -53,6 +53,8 @@ uint8_t payment_flags(const struct engine *e, const struct intent *in);
 /* The command reports a payment, which is still to be returned, with another order, amount or
  * currency than before: it is judged anew. */
 bool payment_is_corrected(const struct engine *e, const struct intent *in);
+/* Whether the amount and currency of a payment are those of this order, with its extras or with those of the payment. */
+bool payment_fits(const struct engine *e, uint32_t order, const struct command *c);
 /* The order that the payment paid after its report had been corrected; 0: none, or not known. */
 uint64_t payment_corrected_order(const struct engine *e, struct hash128 key);
 /* That of an order that is to be refunded. Once the order is: payment_refunded, one event more. */

@@ -11,6 +11,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/sales/denial.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
 
@@ -30,11 +31,7 @@ bool eligibility_rights_left(const struct engine *e, uint32_t sale)
     if (s->eligibility_ratio_permille == 0) {
         return true;
     }
-    uint64_t units = 0;
-    for (uint32_t i = 0; i < s->offers_count; i++) {
-        int64_t received = sku_at(e, s->offer_skus[i])->received;
-        units += received > 0 ? (uint64_t)received : 0; /* oversold and written off: below zero */
-    }
+    uint64_t units = sale_units(e, sale);
     __extension__ typedef unsigned __int128 wide;
     return (wide)granted * 1000 <= (wide)units * s->eligibility_ratio_permille;
 }

@@ -13,6 +13,7 @@
 
 #include "engine/sales/sale.h"
 #include "engine/sales/turns.h"
+#include "engine/state/derived.h"
 
 static void turns_insert(struct engine *e, uint32_t member, uint64_t rank)
 {
@@ -20,21 +21,28 @@ static void turns_insert(struct engine *e, uint32_t member, uint64_t rank)
     uint32_t sale = member_at(e, member)->sale;
     x->rank = rank;
     x->trees |= ENTRY_HAS_RANK;
-    rank_tree_insert(&e->turns, (struct rank_key){x->sku, sale, rank, x->id, member}, x->quantity);
-    if (sku_at(e, x->sku)->waited == 0) {
-        sku_edit(e, x->sku)->waited = 1;
+    struct stock_part wish = entry_wish(e, x);
+    rank_tree_insert(&e->turns, (struct rank_key){wish.sku, sale, rank, x->id, member},
+                     wish.quantity);
+    if (sku_at(e, wish.sku)->waited == 0) {
+        sku_edit(e, wish.sku)->waited = 1;
     }
-    turns_look(e, x->sku);
+    turns_look(e, wish.sku);
 }
 
 static void turns_remove(struct engine *e, uint32_t member)
 {
-    uint32_t sku = line_entry_at(e, member)->sku;
+    uint32_t sku = entry_wish(e, line_entry_at(e, member)).sku;
     line_entry_edit(e, member)->trees &= (uint8_t)~ENTRY_HAS_RANK;
     rank_tree_remove(&e->turns, member);
     uint32_t left = rank_tree_first(&e->turns, (struct rank_key){.sku = sku}, UINT32_MAX);
     if (left == 0 || e->turns.nodes[left].key.sku != sku) {
         turns_forget(e, sku);
+    } else if (sale_settings_at(e, member_at(e, member)->sale)->line_hold_ms != 0) {
+        turns_look(e, sku); /* another entry may be the first now */
+    }
+    if (entry_hold_at(e, member)->since_ms != 0) {
+        *entry_hold_edit(e, member) = (struct entry_hold){.since_ms = 0};
     }
 }
 

@@ -13,6 +13,7 @@
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
+#include "engine/state/derived.h"
 #include "engine/state/index.h"
 
 /* When an entry came: no other has the same. */
@@ -48,6 +49,10 @@ static enum result check_entry(struct engine *e, const struct order_request *q, 
     if (s->allocation == ALLOCATION_DRAW && draw_is_closed(e, q->sale)) {
         r->expires_ms = sale_line_at(e, q->sale)->draws_ms;
         return RESULT_LINE_CLOSED;
+    }
+    if (sku_parts_count(e, q->line[0].sku) > 1) {
+        r->detail = HAS_PARTS_NO_LINE;
+        return RESULT_SKU_HAS_PARTS;
     }
     enum result refusal = order_request_check_user(e, q, r);
     return refusal != RESULT_OK ? refusal : member_check_room(e, q->user, q->member, r);

@@ -2,6 +2,7 @@
 #include "engine/sales/line_check.h"
 
 #include "engine/sales/turns.h"
+#include "engine/state/derived.h"
 
 /* A node sums up its subtrees, and is where its key belongs. */
 static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t quantity)
@@ -31,10 +32,10 @@ static const char *check_entry(const struct engine *e, uint32_t member)
     if ((ranked && x->state != ENTRY_WAITING) || (x->state == ENTRY_WAITING && !ranked && !draws)) {
         return "an entry waits in no tree, or is in one and does not wait";
     }
-    if (ranked &&
-        (!node_is_right(&e->turns, member, x->quantity) ||
-         e->turns.nodes[member].key.sku != x->sku || e->turns.nodes[member].key.sale != m->sale ||
-         e->turns.nodes[member].key.rank != x->rank)) {
+    if (ranked && (!node_is_right(&e->turns, member, entry_wish(e, x).quantity) ||
+                   e->turns.nodes[member].key.sku != entry_wish(e, x).sku ||
+                   e->turns.nodes[member].key.sale != m->sale ||
+                   e->turns.nodes[member].key.rank != x->rank)) {
         return "the place of an entry in its line";
     }
     if (draws &&
@@ -57,9 +58,13 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
         return "whether somebody waits for a SKU";
     }
     bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
-    return !due && turns_come_first(e, sku)
-               ? "units are free, and an entry waits that wants no more"
-               : NULL;
+    struct turn next = turns_find(e, sku);
+    if (!due && next.kept_for != 0 &&
+        (entry_hold_at(e, next.kept_for)->since_ms == 0 || more->turns_ms > next.change_ms)) {
+        return "units are kept for an entry, and nothing will end that";
+    }
+    return !due && next.member != 0 ? "units are free, and an entry waits that wants no more"
+                                    : NULL;
 }
 
 const char *line_check(const struct engine *e)

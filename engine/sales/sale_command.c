@@ -6,6 +6,7 @@
 #include "engine/sales/sale_command.h"
 
 #include "engine/sales/draw.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/sale_history.h"
 #include "engine/sales/stock.h"
@@ -126,8 +127,8 @@ static void write_terms(struct engine *e, uint32_t slot, const struct sale_terms
             *offer_edit(e, slot * SALE_OFFERS_MAX + i) = *o;
         }
         uint32_t sku = next->sale.offer_skus[i];
-        if (sku != 0 && o->oversell_allowance > sku_at(e, sku)->oversell_allowance) {
-            sku_edit(e, sku)->oversell_allowance = o->oversell_allowance;
+        if (sku != 0) {
+            stock_allow_overselling(e, sku, o->oversell_allowance);
         }
     }
 }

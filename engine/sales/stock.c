@@ -44,14 +44,23 @@ static void move(struct engine *e, uint32_t slot, int64_t available, int64_t res
     if (available != 0) {
         stock_watch(e, slot);
     }
-    if (available > 0) {
-        turns_look(e, slot);
+    if (s->waited != 0) {
+        turns_note_move(e, slot, available, reserved);
+    }
+}
+
+static void move_parts(struct engine *e, uint32_t sku, int64_t available, int64_t reserved,
+                       int64_t sold)
+{
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        move(e, p.sku, available * p.quantity, reserved * p.quantity, sold * p.quantity);
     }
 }
 
 void stock_reserve(struct engine *e, uint32_t sku, int64_t units)
 {
-    move(e, sku, -units, units, 0);
+    move_parts(e, sku, -units, units, 0);
 }
 
 void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t missing)
@@ -68,22 +77,36 @@ void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t 
 
 void stock_release(struct engine *e, uint32_t sku, int64_t units)
 {
-    move(e, sku, units, -units, 0);
+    move_parts(e, sku, units, -units, 0);
 }
 
 void stock_commit(struct engine *e, uint32_t sku, int64_t units)
 {
-    move(e, sku, 0, -units, units);
+    move_parts(e, sku, 0, -units, units);
 }
 
 void stock_sell(struct engine *e, uint32_t sku, int64_t units)
 {
-    move(e, sku, -units, 0, units);
+    move_parts(e, sku, -units, 0, units);
 }
 
 void stock_restock(struct engine *e, uint32_t sku, int64_t units)
 {
-    move(e, sku, units, 0, -units);
+    move_parts(e, sku, units, 0, -units);
+}
+
+void stock_retire(struct engine *e, uint32_t sku, int64_t units)
+{
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        sku_edit(e, p.sku)->sold_retired += units * p.quantity;
+    }
+}
+
+void stock_restore(struct engine *e, uint32_t sku, int64_t units)
+{
+    sku_edit(e, sku)->received += units;
+    move(e, sku, 0, 0, units);
 }
 
 int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units)
@@ -131,8 +154,60 @@ static bool define(struct engine *e, uint32_t slot, const struct command *c)
     return changed;
 }
 
+static enum result refuse_parts(struct reply *r, enum parts_refusal why, uint32_t position)
+{
+    r->detail = why;
+    r->line = position;
+    return RESULT_INVALID_PARTS;
+}
+
+static bool has_part(const struct stock_part *parts, uint32_t count, struct stock_part p,
+                     bool any_quantity)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (parts[i].sku == p.sku) {
+            return any_quantity || parts[i].quantity == p.quantity;
+        }
+    }
+    return false;
+}
+
+/* Finds the parts that the command names. slot: of the SKU, if it exists; then it must have these parts already. */
+static enum result resolve_parts(const struct engine *e, const struct command *c, uint32_t slot,
+                                 struct sku_makeup *out, struct reply *r)
+{
+    const struct sku_parts *named = &c->sku_put.parts;
+    bool same = sku_at(e, slot)->parts_count == named->count;
+    for (uint32_t i = 0; i < named->count; i++) {
+        struct str id = named->items[i].sku;
+        struct stock_part p = {sku_find(e, id, hash_str(&e->secret, id)), named->items[i].quantity};
+        if (str_equal(id, c->sku_put.sku)) {
+            return refuse_parts(r, PART_IS_THE_SKU, i + 1);
+        }
+        if (p.sku == 0 || sku_has_parts(e, p.sku)) {
+            return refuse_parts(r, p.sku == 0 ? PART_UNKNOWN : PART_HAS_PARTS, i + 1);
+        }
+        if (has_part(out->parts, i, p, true)) {
+            return refuse_parts(r, PART_REPEATED, i + 1);
+        }
+        out->parts[i] = p;
+        same = same && has_part(sku_makeup_at(e, slot)->parts, named->count, p, false);
+    }
+    if (slot != 0 && named->count > 0 && !same) {
+        return refuse_parts(r, PARTS_FIXED, 0);
+    }
+    if ((named->count > 0 || sku_has_parts(e, slot)) && c->sku_put.low_units != 0) {
+        r->detail = HAS_PARTS_NO_STOCK;
+        return RESULT_SKU_HAS_PARTS;
+    }
+    return RESULT_OK;
+}
+
 enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
 {
+    if (c->sku_put.parts.count > 0 && !format_in_force(e, 5)) {
+        return RESULT_INVALID;
+    }
     struct str id = c->sku_put.sku;
     uint64_t expected = c->sku_put.expected_version;
     uint64_t hash = hash_str(&e->secret, id);
@@ -144,6 +219,11 @@ enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
     if (slot != 0 && expected != COMMAND_VERSION_ANY && expected != sku_at(e, slot)->version) {
         r->version = sku_at(e, slot)->version;
         return RESULT_STALE_VERSION;
+    }
+    struct sku_makeup makeup = {{{0}}};
+    enum result refusal = resolve_parts(e, c, slot, &makeup, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
     }
     if (slot == 0 && slab_full(e, TABLE_SKU)) {
         return refuse_capacity(r, LIMIT_SKUS);
@@ -159,6 +239,10 @@ enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
         e->about.sku = slot;
         if (format_in_force(e, 2)) {
             sku_more_edit(e, slot)->level = STOCK_SOLD_OUT; /* nobody needs to be told */
+        }
+        if (c->sku_put.parts.count > 0) {
+            s->parts_count = (uint8_t)c->sku_put.parts.count;
+            *sku_makeup_edit(e, slot) = makeup;
         }
     }
     if (define(e, slot, c)) {

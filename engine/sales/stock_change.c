@@ -76,12 +76,19 @@ static enum result change(struct engine *e, uint32_t slot, const struct stock_en
     return RESULT_OK;
 }
 
-static uint32_t find(struct engine *e, struct str sku, struct reply *r)
+/* Finds a SKU that has stock of its own. */
+static enum result find(struct engine *e, struct str sku, uint32_t *slot, struct reply *r)
 {
-    uint32_t slot = sku_find(e, sku, hash_str(&e->secret, sku));
-    e->about.sku = slot;
-    r->version = slot != 0 ? sku_at(e, slot)->version : 0;
-    return slot;
+    *slot = e->about.sku = sku_find(e, sku, hash_str(&e->secret, sku));
+    if (*slot == 0) {
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    r->version = sku_at(e, *slot)->version;
+    if (sku_has_parts(e, *slot)) {
+        r->detail = HAS_PARTS_NO_STOCK;
+        return RESULT_SKU_HAS_PARTS;
+    }
+    return RESULT_OK;
 }
 
 enum result stock_adjust(struct engine *e, const struct command *c, struct reply *r)
@@ -89,9 +96,10 @@ enum result stock_adjust(struct engine *e, const struct command *c, struct reply
     if (c->key.len == 0) {
         return RESULT_INVALID; /* adding twice is not adding once */
     }
-    uint32_t slot = find(e, c->stock_adjust.sku, r);
-    if (slot == 0) {
-        return refuse_not_found(r, SUBJECT_SKU);
+    uint32_t slot;
+    enum result refusal = find(e, c->stock_adjust.sku, &slot, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
     }
     return change(e, slot,
                   &(struct stock_entry){.kind = STOCK_ADJUSTMENT,
@@ -106,9 +114,10 @@ enum result stock_adjust(struct engine *e, const struct command *c, struct reply
  * count that finds nothing wrong is an entry of the ledger, too. */
 enum result stock_count(struct engine *e, const struct command *c, struct reply *r)
 {
-    uint32_t slot = find(e, c->stock_count.sku, r);
-    if (slot == 0) {
-        return refuse_not_found(r, SUBJECT_SKU);
+    uint32_t slot;
+    enum result refusal = find(e, c->stock_count.sku, &slot, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
     }
     const struct sku *s = sku_at(e, slot);
     int64_t unshipped = c->stock_count.unshipped < 0 ? s->sold : c->stock_count.unshipped;
@@ -131,9 +140,10 @@ enum result stock_write_off(struct engine *e, const struct command *c, struct re
     if (!format_in_force(e, 2) || c->key.len == 0) {
         return RESULT_INVALID; /* losing twice is not losing once */
     }
-    uint32_t slot = find(e, c->stock_write_off.sku, r);
-    if (slot == 0) {
-        return refuse_not_found(r, SUBJECT_SKU);
+    uint32_t slot;
+    enum result refusal = find(e, c->stock_write_off.sku, &slot, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
     }
     int64_t units = c->stock_write_off.units;
     if (units > sku_at(e, slot)->received) { /* there were never so many */

@@ -6,12 +6,20 @@
  * waiting entries opens or closes. When all those sales are over, `waited` of the SKU is 0 again: entries
  * that are left cost the next sale nothing, until one of theirs goes on.
  *
+ * In a sale with line_hold_ms, units that are too few for the first entry are kept for it, and neither smaller entries nor direct
+ * orders get them. When that time is up they pass, and units that come back later are kept again. Units are not kept if the
+ * reservations could never make up the wish, or if the sale would close meanwhile.
+ *
+ * Here a SKU is one with stock of its own: an entry for a SKU with a part waits for that part.
+ *
  * Without room for the order and its events all turns wait: orders leave memory, and PostgreSQL catches
  * up, in batches that run turns again. */
 #include "engine/sales/turns.h"
 
 #include "engine/event_queue.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
+#include "engine/state/derived.h"
 
 /* ---- which SKUs are due ---- */
 
@@ -33,6 +41,17 @@ void turns_look(struct engine *e, uint32_t sku)
     }
 }
 
+void turns_note_move(struct engine *e, uint32_t sku, int64_t available, int64_t reserved)
+{
+    if (available > 0 && format_in_force(e, 5)) {
+        sku_more_edit(e, sku)->returns++;
+    }
+    /* With fewer unsold units, keeping them may have become pointless. */
+    if (available > 0 || (available + reserved < 0 && format_in_force(e, 5))) {
+        turns_look(e, sku);
+    }
+}
+
 void turns_wake(struct engine *e, uint32_t sku)
 {
     uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku}, UINT32_MAX);
@@ -46,7 +65,7 @@ void sale_look(struct engine *e, uint32_t sale)
 {
     const struct sale *s = sale_at(e, sale);
     for (uint32_t i = 0; i < s->offers_count; i++) {
-        turns_wake(e, s->offer_skus[i]);
+        turns_wake(e, sku_part(e, s->offer_skus[i], 0).sku);
     }
 }
 
@@ -79,23 +98,57 @@ static uint32_t next_sale(const struct engine *e, uint32_t sku, uint32_t sale)
     return slot != 0 && e->turns.nodes[slot].key.sku == sku ? e->turns.nodes[slot].key.sale : 0;
 }
 
-/* The first entry of one sale that wants no more than what is free; 0: none. */
-static uint32_t first_of_sale(const struct engine *e, uint32_t sku, uint32_t sale)
+/* The units that the entries of a sale can get. If several offers take from the SKU, the smallest allowance counts. */
+static int64_t free_for_sale(const struct engine *e, uint32_t sku, uint32_t sale)
 {
-    const struct offer *offer = sale_offer(e, sale, sku);
-    int64_t free = offer == NULL ? 0 : sku_at(e, sku)->available + offer->oversell_allowance;
-    if (free <= 0) {
-        return 0;
+    const struct sale *s = sale_at(e, sale);
+    const struct sku *k = sku_at(e, sku);
+    int64_t allowance = INT64_MAX;
+    for (uint32_t i = 0; k->available + k->oversell_allowance > 0 && i < s->offers_count; i++) {
+        struct stock_part p = sku_part(e, s->offer_skus[i], 0);
+        if (p.sku == sku && sku_parts_count(e, s->offer_skus[i]) == 1) {
+            uint32_t own =
+                part_allowance(p, offer_at(e, sale * SALE_OFFERS_MAX + i)->oversell_allowance);
+            allowance = own < allowance ? own : allowance;
+        }
     }
-    uint32_t units = free < QUANTITY_MAX ? (uint32_t)free : QUANTITY_MAX;
-    uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku, .sale = sale}, units);
+    return allowance != INT64_MAX ? k->available + allowance : 0;
+}
+
+/* The first entry of one sale that wants no more than so many units; 0: none. */
+static uint32_t first_of_sale(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units)
+{
+    uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku, .sale = sale},
+                                    units < UINT32_MAX ? (uint32_t)units : UINT32_MAX);
     const struct rank_key *key = &e->turns.nodes[slot].key;
     return slot != 0 && key->sku == sku && key->sale == sale ? slot : 0;
 }
 
-uint32_t turns_find(const struct engine *e, uint32_t sku, int64_t *change_ms)
+/* Whether units that are kept for this entry now are kept for the full time. */
+static bool hold_begins(const struct engine *e, uint32_t sku, uint32_t member)
 {
-    *change_ms = INT64_MAX;
+    const struct entry_hold *h = entry_hold_at(e, member);
+    return h->since_ms == 0 || (h->lapsed != 0 && h->returns != sku_more_at(e, sku)->returns);
+}
+
+/* Until when the free units are kept for the first entry of a sale; 0: they are not. */
+static int64_t kept_until(const struct engine *e, uint32_t sku, uint32_t sale, uint32_t first,
+                          int64_t free)
+{
+    int64_t now = e->root->time_ms, wanted = e->turns.nodes[first].quantity;
+    bool begins = hold_begins(e, sku, first);
+    if (wanted <= free || wanted > free + sku_at(e, sku)->reserved ||
+        (!begins && entry_hold_at(e, first)->lapsed != 0)) {
+        return 0;
+    }
+    int64_t until_ms = (begins ? now : entry_hold_at(e, first)->since_ms) +
+                       (int64_t)sale_settings_at(e, sale)->line_hold_ms;
+    return until_ms > now && until_ms < sale_at(e, sale)->closes_ms ? until_ms : 0;
+}
+
+struct turn turns_find(const struct engine *e, uint32_t sku)
+{
+    struct turn t = {.change_ms = INT64_MAX};
     for (uint32_t sale = next_sale(e, sku, 0); sale != 0; sale = next_sale(e, sku, sale)) {
         const struct sale *s = sale_at(e, sale);
         enum sale_phase phase = sale_phase_at(s, e->root->time_ms);
@@ -103,21 +156,49 @@ uint32_t turns_find(const struct engine *e, uint32_t sku, int64_t *change_ms)
             continue;
         }
         int64_t next_ms = e->root->time_ms < s->opens_ms ? s->opens_ms : s->closes_ms;
-        *change_ms = next_ms < *change_ms ? next_ms : *change_ms;
+        t.change_ms = next_ms < t.change_ms ? next_ms : t.change_ms;
         if (phase != SALE_OPEN || sale_is_draft(e, sale) ||
             (s->allocation == ALLOCATION_DRAW && !draw_is_done(e, sale))) {
             continue; /* a change of the sale, or the end of the draw, looks again */
         }
-        uint32_t member = first_of_sale(e, sku, sale);
-        if (member != 0) {
-            return member;
+        int64_t free = free_for_sale(e, sku, sale);
+        if (free <= 0) {
+            continue;
+        }
+        uint32_t first = sale_settings_at(e, sale)->line_hold_ms != 0
+                             ? first_of_sale(e, sku, sale, UINT32_MAX)
+                             : 0;
+        int64_t until_ms = first != 0 ? kept_until(e, sku, sale, first, free) : 0;
+        if (until_ms != 0) {
+            t.kept_for = first;
+            t.change_ms = until_ms < t.change_ms ? until_ms : t.change_ms;
+            return t;
+        }
+        t.member = first_of_sale(e, sku, sale, free);
+        if (t.member != 0) {
+            return t;
         }
     }
-    return 0;
+    return t;
+}
+
+void turns_note_holds(struct engine *e, uint32_t sku, uint32_t kept_for)
+{
+    for (uint32_t sale = next_sale(e, sku, 0); format_in_force(e, 5) && sale != 0;
+         sale = next_sale(e, sku, sale)) {
+        uint32_t first = first_of_sale(e, sku, sale, UINT32_MAX);
+        const struct entry_hold *h = entry_hold_at(e, first);
+        if (first == kept_for && hold_begins(e, sku, first)) {
+            *entry_hold_edit(e, first) = (struct entry_hold){.since_ms = e->root->time_ms};
+        } else if (first != kept_for && h->since_ms != 0 && h->lapsed == 0) {
+            *entry_hold_edit(e, first) =
+                (struct entry_hold){h->since_ms, sku_more_at(e, sku)->returns, 1};
+        }
+    }
 }
 
 bool turns_come_first(const struct engine *e, uint32_t sku)
 {
-    int64_t change_ms;
-    return turns_find(e, sku, &change_ms) != 0;
+    struct turn t = turns_find(e, sku);
+    return t.member != 0 || t.kept_for != 0;
 }

@@ -10,7 +10,7 @@ void turns_look(struct engine *e, uint32_t sku);
 void turns_wake(struct engine *e, uint32_t sku);
 /* Nobody waits for it whose sale goes on. */
 void turns_forget(struct engine *e, uint32_t sku);
-/* Whether a waiting entry wants no more of it than what is free: nobody else is served before. */
+/* Whether a waiting entry wants no more of it than what is free, or the free units are kept for one: nobody else is served before. */
 bool turns_come_first(const struct engine *e, uint32_t sku);
 /* When the next can have theirs; INT64_MAX: nobody, or there is no room for orders. */
 int64_t turns_next_ms(const struct engine *e);
@@ -18,9 +18,17 @@ int64_t turns_next_ms(const struct engine *e);
 void sale_look(struct engine *e, uint32_t sale);
 /* Schedules the next look at the entries that wait for this SKU. */
 void turns_set_due(struct engine *e, uint32_t sku, int64_t at_ms);
-/* The member whose turn it is; 0: none.
- * change_ms: when a sale with entries opens or closes next, if nobody has a turn before; INT64_MAX: all are
- * over. */
-uint32_t turns_find(const struct engine *e, uint32_t sku, int64_t *change_ms);
+/* Units of a SKU that entries wait for have moved by so much. */
+void turns_note_move(struct engine *e, uint32_t sku, int64_t available, int64_t reserved);
+
+struct turn {
+    uint32_t member;   /* whose turn it is; 0: nobody's */
+    uint32_t kept_for; /* else the member for whom the free units are kept; 0: they are on sale */
+    /* If it is nobody's turn: when that may change by itself. INT64_MAX: all sales with entries are over. */
+    int64_t change_ms;
+};
+struct turn turns_find(const struct engine *e, uint32_t sku);
+/* It is nobody's turn: notes from when units are kept, and for whom that time is up. */
+void turns_note_holds(struct engine *e, uint32_t sku, uint32_t kept_for);
 
 #endif

@@ -39,14 +39,14 @@ void turns_run(struct engine *e, uint32_t commands)
     e->position = BATCH_COMMANDS_MAX - left; /* behind those of all commands */
     while (left > 0 && turns_next_ms(e) <= e->root->time_ms) {
         uint32_t sku = due_heap_first(&e->turns_due);
-        int64_t change_ms;
-        uint32_t member = turns_find(e, sku, &change_ms);
-        if (member != 0) {
-            take_turn(e, member);
+        struct turn next = turns_find(e, sku);
+        if (next.member != 0) {
+            take_turn(e, next.member);
             e->position++;
             left--;
-        } else if (change_ms != INT64_MAX) {
-            turns_set_due(e, sku, change_ms);
+        } else if (next.change_ms != INT64_MAX) {
+            turns_note_holds(e, sku, next.kept_for);
+            turns_set_due(e, sku, next.change_ms);
         } else {
             turns_forget(e, sku);
         }

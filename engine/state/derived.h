@@ -17,6 +17,58 @@ static inline int64_t stock_available(const struct engine *e, uint32_t slot)
     return available >= 0 ? available : available + sku_more_at(e, slot)->missing;
 }
 
+static inline bool sku_has_parts(const struct engine *e, uint32_t sku)
+{
+    return sku_at(e, sku)->parts_count > 0;
+}
+
+/* The SKUs whose stock a unit of this one takes. One without parts is its own only part. */
+static inline uint32_t sku_parts_count(const struct engine *e, uint32_t sku)
+{
+    return sku_has_parts(e, sku) ? sku_at(e, sku)->parts_count : 1;
+}
+
+static inline struct stock_part sku_part(const struct engine *e, uint32_t sku, uint32_t i)
+{
+    return sku_has_parts(e, sku) ? sku_makeup_at(e, sku)->parts[i] : (struct stock_part){sku, 1};
+}
+
+/* What an entry waits for: the only part of its SKU, and how many units of that. SKUs of one part share a waiting line. */
+static inline struct stock_part entry_wish(const struct engine *e, const struct line_entry *x)
+{
+    struct stock_part p = sku_part(e, x->sku, 0);
+    return (struct stock_part){p.sku, p.quantity * x->quantity};
+}
+_Static_assert(1ll * PART_QUANTITY_MAX * QUANTITY_MAX < UINT32_MAX, "the largest wish fits");
+
+/* The sum of the order lines. */
+static inline int64_t order_goods_amount(const struct engine *e, uint32_t slot)
+{
+    const struct order *o = order_at(e, slot);
+    return o->amount -
+           ((o->marks & ORDER_HAS_EXTRAS) != 0 ? order_total_at(e, slot)->extras_amount : 0);
+}
+
+/* 0, or the id of the order that has the payment for this one, which an exchange created. */
+static inline uint64_t order_paid_with(const struct engine *e, uint32_t slot)
+{
+    return (order_at(e, slot)->marks & ORDER_HAS_EXTRAS) != 0 ? order_total_at(e, slot)->paid_with
+                                                              : 0;
+}
+
+/* It was paid, and gave its units to another order. It does not count against its user's limits. */
+static inline bool order_was_exchanged(const struct engine *e, uint32_t slot)
+{
+    const struct order *o = order_at(e, slot);
+    return (o->marks & ORDER_HAS_DETAILS) != 0 && order_details_at(e, slot)->replaced_by != 0 &&
+           (o->status == ORDER_PAID || o->status == ORDER_REFUNDED);
+}
+
+static inline bool order_has_payment_pending(const struct order *o)
+{
+    return (o->marks & ORDER_PAYMENT_PENDING) != 0 && o->status == ORDER_PENDING_PAYMENT;
+}
+
 static inline struct str sale_id(const struct sale *s)
 {
     return (struct str){s->id, s->id_size};

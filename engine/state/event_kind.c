@@ -26,6 +26,8 @@ const char *event_kind_name(enum event_kind k)
         "stock.low",
         "sale.changed",
         "payment.partially_returned",
+        "order.exchanged",
+        "order.exchange_placed",
     };
     return (unsigned)k < ARRAY_COUNT(names) ? names[k] : names[0];
 }

@@ -19,14 +19,16 @@ enum event_kind {
     EVENT_ORDER_PARTIALLY_REFUNDED = 11,   /* it stays paid, or refund_due */
     EVENT_PAYMENT_UNMATCHED = 12,          /* money came, and no order it is for: to be paid back */
     EVENT_PAYMENT_RETURNED = 13,           /* money that was to be paid back has been */
-    EVENT_ORDER_UPDATED = 14,              /* another deadline or reference; its status stays */
+    EVENT_ORDER_UPDATED = 14,              /* anything but its status and units */
     EVENT_STOCK_SOLD_OUT = 15,             /* no unit is free any more */
     EVENT_STOCK_AVAILABLE = 16,            /* units are free again */
     EVENT_STOCK_LOW = 17,                  /* few are left */
     EVENT_SALE_CHANGED = 18,               /* somebody changed a sale, or one of its offers */
     EVENT_PAYMENT_PARTIALLY_RETURNED = 19, /* a part of money that is to be paid back has been */
+    EVENT_ORDER_EXCHANGED = 20,            /* a paid order gave its units to another order */
+    EVENT_ORDER_EXCHANGE_PLACED = 21,      /* the first event of that other order, which is paid */
 };
-#define EVENT_KIND_MAX 19
+#define EVENT_KIND_MAX 21
 const char *event_kind_name(enum event_kind k); /* "order.placed": the CloudEvents type's tail */
 
 static inline bool event_is_about_stock(enum event_kind k)

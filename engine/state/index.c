@@ -112,8 +112,9 @@ void entry_place(struct engine *e, uint32_t member)
     const struct line_entry *x = line_entry_at(e, member);
     uint32_t sale = member_at(e, member)->sale;
     if ((x->trees & ENTRY_HAS_RANK) != 0) {
-        rank_tree_insert(&e->turns, (struct rank_key){x->sku, sale, x->rank, x->id, member},
-                         x->quantity);
+        struct stock_part wish = entry_wish(e, x);
+        rank_tree_insert(&e->turns, (struct rank_key){wish.sku, sale, x->rank, x->id, member},
+                         wish.quantity);
     }
     if ((x->trees & ENTRY_IN_DRAW) != 0) {
         rank_tree_insert(&e->draws, (struct rank_key){0, sale, x->id, x->id, member}, x->quantity);

@@ -76,6 +76,12 @@
     SIDE(48, SALE_REHEARSAL,   sale_rehearsal,   64, SALE, 4) \
     SIDE(49, ANSWER_REHEARSAL, answer_rehearsal, 64, ANSWER, 4) \
     SIDE(50, SALE_SETTINGS, sale_settings, 8, SALE, 5) \
+    SIDE(51, ORDER_TOTAL,   order_total,   32, ORDER, 5) \
+    SLAB(52, EXTRA_RECORD,  extra_record,  16, EXTRA_RECORDS_MAX(r) + 1, next, 5) \
+    SIDE(53, EVENT_EXTRAS,  event_extras,  64, EVENT, 5) \
+    SIDE(54, ORDER_HOLD,    order_hold,    32, ORDER, 5) \
+    SIDE(55, SKU_MAKEUP,    sku_makeup,    16, SKU, 5) \
+    SIDE(56, ENTRY_HOLD,    entry_hold,    64, MEMBER, 5) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

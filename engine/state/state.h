@@ -105,7 +105,8 @@ struct sku {
     uint8_t id_size;
     uint8_t title_size;
     uint8_t waited; /* 1: somebody in a line waits for it; since format 2 */
-    uint8_t unused;
+    uint8_t
+        parts_count; /* of struct sku_makeup; with parts, its own quantities stay 0; since format 5 */
     char id[ID_SIZE_MAX];
     char title[TITLE_SIZE_MAX];
 };
@@ -124,9 +125,20 @@ struct sku_more {
     uint8_t level;     /* enum stock_level: as it was reported last */
     uint8_t turn;      /* enum stock_turn: towards what is to be reported */
     uint8_t has_turns; /* 0: turns_ms says nothing */
-    uint8_t unused[5];
+    uint8_t unused;
+    uint32_t returns; /* how often units came free while entries waited; it wraps; since format 5 */
 };
 _Static_assert(sizeof(struct sku_more) == 40, "no padding");
+
+struct stock_part {
+    uint32_t sku, quantity;
+};
+
+/* What a SKU is made of, in the slot of its record: see parts.c. Since format 5. */
+struct sku_makeup {
+    struct stock_part parts[SKU_PARTS_MAX];
+};
+_Static_assert(sizeof(struct sku_makeup) == 64, "no padding");
 
 /* The sale's offers are TABLE_OFFER records slot × SALE_OFFERS_MAX + position. */
 struct sale {
@@ -296,6 +308,14 @@ enum {
     ENTRY_IN_DRAW = 2,  /* it is in the tree of draws */
 };
 
+/* Of the first entry of a waiting line, for which units are kept, in the slot of its record: see turns.c. Since format 5. */
+struct entry_hold {
+    int64_t since_ms; /* 0: none were kept yet */
+    uint32_t returns; /* sku_more.returns when it lapsed */
+    uint32_t lapsed;  /* 1: its time is up, and smaller entries have had their turns */
+};
+_Static_assert(sizeof(struct entry_hold) == 16, "no padding");
+
 struct order {
     uint64_t id;          /* 0: free */
     struct hash128 key;   /* hash of (scope, key) */
@@ -320,7 +340,51 @@ enum {
     ORDER_REHEARSED = 4,   /* its sale was a rehearsal */
     ORDER_FROM_LINE = 8,   /* an entry of the line became it */
     ORDER_HAS_TEXTS = 16,  /* struct order_texts has something, or had */
+    /* Since format 5: */
+    ORDER_HAS_EXTRAS = 32,      /* struct order_total has something, or had */
+    ORDER_PAYMENT_PENDING = 64, /* a payment is under way, or was when the reservation ended */
+    ORDER_UNITS_CONSUMED =
+        128, /* it is refunded, and the units that it had left are gone from the stock */
 };
+
+/* Of an order with extras, in the slot of its record: see order_extras.c. Since format 5. */
+struct order_total {
+    int64_t extras_amount;        /* their sum, which is a part of order.amount */
+    int64_t placed_extras_amount; /* when it was placed: a repeated request gets its first answer */
+    uint64_t paid_with; /* id of the order that has the payment, if an exchange created this one */
+    uint32_t extras;    /* the first record; 0: none */
+    uint32_t unused;
+};
+_Static_assert(sizeof(struct order_total) == 32, "no padding");
+
+struct extra_record {
+    int64_t amount;
+    uint32_t next;
+    uint32_t holders; /* of the first record: orders and events that have these extras */
+    uint8_t label_size;
+    char label[EXTRA_LABEL_SIZE_MAX];
+};
+_Static_assert(sizeof(struct extra_record) == 64, "no padding");
+/* For each order and event, and for the new extras of one order. No host has memory for the 2^31 that limit it. */
+#define EXTRA_RECORDS_MAX(r)                                                                       \
+    ((r)->orders_max + (r)->events_max < (1u << 31) / EXTRAS_MAX                                   \
+         ? ((r)->orders_max + (r)->events_max + 1) * EXTRAS_MAX                                    \
+         : 1u << 31)
+
+/* Of an event with EVENT_HAS_EXTRAS. */
+struct event_extras {
+    uint32_t extras; /* the first record; 0: none */
+    uint32_t unused;
+};
+
+/* Of an order for which payments were under way, in the slot of its record: see payment_progress.c. Since format 5. */
+#define HOLD_PAYMENTS 4
+
+struct order_hold {
+    int64_t pay_by_ms; /* with ORDER_PAYMENT_PENDING: its deadline if these payments fail */
+    uint32_t payments[HOLD_PAYMENTS]; /* hashes of their ids, the oldest first; 0: none */
+};
+_Static_assert(sizeof(struct order_hold) == 24, "no padding");
 
 /* What is remembered of orders that are not in memory, by a part of their id: see order_recall.c. */
 #define RECALL_NOTES 1024
@@ -423,9 +487,11 @@ struct event {
 };
 _Static_assert(sizeof(struct event) == 48, "no padding");
 enum {
-    EVENT_HAS_DETAILS = 1, /* struct event_details has something */
-    EVENT_REHEARSED = 2,   /* what it tells of belongs to a rehearsal */
-    EVENT_HAS_TEXTS = 4,   /* struct event_texts has those of its order */
+    EVENT_HAS_DETAILS = 1,      /* struct event_details has something */
+    EVENT_REHEARSED = 2,        /* what it tells of belongs to a rehearsal */
+    EVENT_HAS_TEXTS = 4,        /* struct event_texts has those of its order */
+    EVENT_HAS_EXTRAS = 8,       /* likewise struct event_extras; since format 5 */
+    EVENT_PAYMENT_PENDING = 16, /* a payment for its order is under way; since format 5 */
 };
 
 /* More of an event, in the slot of its record. */
@@ -455,7 +521,8 @@ struct event_refund {
     uint32_t lines_count;         /* 0: the event refunds an order as it was placed */
     uint32_t unused;
     struct {
-        uint32_t quantity, total_quantity;
+        int32_t quantity; /* negative: they count as sold again; since format 5 */
+        uint32_t total_quantity;
     } line[ORDER_LINES_MAX];
 };
 _Static_assert(sizeof(struct event_refund) == 24 + 8 * ORDER_LINES_MAX, "no padding");
@@ -486,7 +553,8 @@ _Static_assert(sizeof(struct event_stock) == 240, "no padding");
 struct order_payment {
     struct hash128 key; /* as idempotency.c hashes it; 0: none */
     uint32_t strike;    /* that its expiry gave the user, by number; 0: none */
-    uint32_t unused;
+    uint32_t
+        spared; /* 1: a payment was rejected for its amount, so its expiry is no strike; since format 5 */
 };
 _Static_assert(sizeof(struct order_payment) == 24, "no padding");
 

@@ -1,5 +1,6 @@
 /* Reading events: turns the records in the ring (event_queue.c) into views. */
 #include "engine/event_queue.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/sale.h"
@@ -45,7 +46,8 @@ static void view_stock_change(const struct engine *e, const struct event_stock *
 
 static bool is_refund(enum event_kind kind)
 {
-    return kind == EVENT_ORDER_REFUNDED || kind == EVENT_ORDER_PARTIALLY_REFUNDED;
+    return kind == EVENT_ORDER_REFUNDED || kind == EVENT_ORDER_PARTIALLY_REFUNDED ||
+           kind == EVENT_ORDER_EXCHANGED;
 }
 
 static void view_refund(const struct engine *e, uint64_t sequence, struct event_view *out)
@@ -56,7 +58,7 @@ static void view_refund(const struct engine *e, uint64_t sequence, struct event_
     to->amount = all ? out->order.amount : v->amount;
     to->total_amount = all ? out->order.amount : v->total_amount;
     for (uint32_t i = 0; i < out->order.lines_count; i++) {
-        to->quantity[i] = all ? out->order.lines[i].quantity : v->line[i].quantity;
+        to->quantity[i] = all ? (int32_t)out->order.lines[i].quantity : v->line[i].quantity;
         to->total_quantity[i] = all ? out->order.lines[i].quantity : v->line[i].total_quantity;
     }
 }
@@ -136,6 +138,12 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
         view_details(e, sequence, &out->order);
     }
     event_texts_get(e, event_slot(e, sequence), out->order.texts);
+    if ((order_at(e, v->order)->marks & ORDER_HAS_EXTRAS) != 0) {
+        event_extras_get(e, event_slot(e, sequence), &out->order.extras);
+        out->order.amount = order_goods_amount(e, v->order) + extras_sum(&out->order.extras);
+    }
+    out->has_extras = (v->marks & EVENT_HAS_EXTRAS) != 0;
+    out->order.payment_pending = (v->marks & EVENT_PAYMENT_PENDING) != 0;
     out->has_texts = (v->marks & EVENT_HAS_TEXTS) != 0;
     out->sale = out->order.sale;
     out->user = out->order.user;

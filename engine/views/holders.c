@@ -2,15 +2,16 @@
  *
  * Unpaid ones are all in the queue of deadlines. For paid ones every record is looked at: only clusters
  * without PostgreSQL ask that, which has the others. */
+#include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/sales/stock.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "engine/views/order_find.h"
 
-/* Units of the SKU that the order still holds; 0: it is not one of those. */
-static uint32_t units_held(const struct engine *e, uint32_t slot, uint32_t sku,
-                           const struct order_filter *f)
+/* Units of the SKU that the order still holds, also as parts; 0: it is not one of those. */
+static int64_t units_held(const struct engine *e, uint32_t slot, uint32_t sku,
+                          const struct order_filter *f)
 {
     const struct order *o = order_at(e, slot);
     struct order_line lines[ORDER_LINES_MAX];
@@ -18,12 +19,12 @@ static uint32_t units_held(const struct engine *e, uint32_t slot, uint32_t sku,
         (f->statuses >> o->status & 1) == 0) {
         return 0;
     }
+    struct demand d;
+    d.count = 0;
     for (uint32_t i = 0, count = order_lines_left(e, slot, lines); i < count; i++) {
-        if (lines[i].sku == sku) {
-            return lines[i].quantity;
-        }
+        demand_hold(e, &d, lines[i]);
     }
-    return 0;
+    return demand_item(&d, sku)->held;
 }
 
 size_t engine_find_holders(const struct engine *e, struct str sku, const struct order_filter *f,

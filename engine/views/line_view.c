@@ -22,11 +22,13 @@ static void view_entry(const struct engine *e, uint32_t member, struct entry_vie
     };
     out->ranked = out->state == ENTRY_WAITING && (x->trees & ENTRY_HAS_RANK) != 0;
     if (out->ranked) {
-        const struct rank_key first = {.sku = x->sku, .sale = m->sale};
+        struct stock_part p = sku_part(e, x->sku, 0);
+        const struct rank_key first = {.sku = p.sku, .sale = m->sale};
         struct rank_sum line = rank_tree_before(&e->turns, first);
         struct rank_sum ahead = rank_tree_before(&e->turns, e->turns.nodes[member].key);
         out->ahead_people = ahead.count - line.count;
-        out->ahead_units = ahead.units - line.units;
+        out->ahead_units =
+            (ahead.units - line.units + p.quantity - 1) / p.quantity; /* of its own SKU */
     }
 }
 
@@ -54,6 +56,19 @@ static struct stretch find_stretch(const struct rank_tree *tree, uint32_t sku, u
     return (struct stretch){tree, begin, end - begin};
 }
 
+/* Of an offer; empty if an earlier offer has the same waiting line. */
+static struct stretch stretch_of_offer(const struct engine *e, uint32_t sale, uint32_t offer)
+{
+    const uint32_t *skus = sale_at(e, sale)->offer_skus;
+    uint32_t part = sku_part(e, skus[offer], 0).sku;
+    for (uint32_t i = 0; i < offer; i++) {
+        if (sku_part(e, skus[i], 0).sku == part) {
+            return (struct stretch){&e->turns, 0, 0};
+        }
+    }
+    return find_stretch(&e->turns, part, sale);
+}
+
 #define PASSED_OVER_MAX                                                                            \
     64 /* entries in one call that have a rank already: they were given before */
 
@@ -73,9 +88,8 @@ size_t engine_list_entries(const struct engine *e, struct str sale, uint64_t *cu
     size_t count = 0, passed = 0;
     *cursor = 0;
     for (uint32_t last = drawn ? offers : offers + 1; offer < last; offer++, at = 0) {
-        struct stretch s = offer < offers
-                               ? find_stretch(&e->turns, sale_at(e, slot)->offer_skus[offer], slot)
-                               : find_stretch(&e->draws, 0, slot);
+        struct stretch s =
+            offer < offers ? stretch_of_offer(e, slot, offer) : find_stretch(&e->draws, 0, slot);
         for (; at < s.count; at++) {
             if (count == max || passed == PASSED_OVER_MAX) {
                 *cursor = (uint64_t)offer << 32 | at;

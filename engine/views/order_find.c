@@ -146,14 +146,21 @@ size_t engine_find_user_orders(const struct engine *e, const struct order_filter
     return count;
 }
 
+/* An order that was exchanged matters no more than one that was cancelled. */
+static unsigned weight_for_buyer(const struct engine *e, uint32_t slot)
+{
+    return order_was_exchanged(e, slot)
+               ? 0
+               : order_weight((enum order_status)order_at(e, slot)->status);
+}
+
 uint64_t engine_find_buyer_order(const struct engine *e, struct str sale, struct str user)
 {
     uint32_t member = member_look_up(e, sale, user);
     uint32_t slot = member != 0 ? member_at(e, member)->newest_order : 0, best = slot;
     for (int i = 0; slot != 0 && i < BUYER_ORDERS_LOOKED_MAX;
          slot = order_at(e, slot)->older, i++) {
-        if (order_weight((enum order_status)order_at(e, slot)->status) >
-            order_weight((enum order_status)order_at(e, best)->status)) {
+        if (weight_for_buyer(e, slot) > weight_for_buyer(e, best)) {
             best = slot;
         }
     }

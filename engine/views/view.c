@@ -2,12 +2,15 @@
 #include "engine/event_queue.h"
 #include "engine/lease.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_extras.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
+#include "engine/sales/turns.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
@@ -17,18 +20,35 @@
 static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out)
 {
     const struct sku *s = sku_at(e, slot);
+    struct stock_figures f = stock_figures_of(e, slot);
     *out = (struct sku_view){
         .id = sku_id(s),
         .title = {s->title, s->title_size},
         .version = s->version,
-        .available = stock_available(e, slot),
-        .reserved = s->reserved,
-        .sold = s->sold,
-        .received = s->received,
-        .missing = sku_more_at(e, slot)->missing,
+        .available = f.available,
+        .reserved = f.reserved,
+        .sold = f.sold,
+        .received = f.received,
+        .missing = f.missing,
         .low_units = sku_more_at(e, slot)->low_units,
         .oversell_allowance = s->oversell_allowance,
+        .parts.count = s->parts_count,
     };
+    for (uint32_t i = 0; i < s->parts_count; i++) {
+        struct stock_part p = sku_part(e, slot, i);
+        out->parts.items[i] = (struct sku_part){sku_id(sku_at(e, p.sku)), p.quantity};
+    }
+}
+
+/* Whether the free units of one of its parts are kept for the first entry of a waiting line. */
+static bool is_kept(const struct engine *e, uint32_t sku)
+{
+    bool kept = false;
+    for (uint32_t i = 0; format_in_force(e, 5) && !kept && i < sku_parts_count(e, sku); i++) {
+        uint32_t part = sku_part(e, sku, i).sku;
+        kept = sku_at(e, part)->waited != 0 && turns_find(e, part).kept_for != 0;
+    }
+    return kept;
 }
 
 static void view_offers(const struct engine *e, uint32_t slot, struct sale_view *out)
@@ -39,17 +59,22 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
     for (uint32_t i = 0; i < s->offers_count; i++) {
         const struct offer *o = offer_at(e, slot * SALE_OFFERS_MAX + i);
         const struct sku *k = sku_at(e, s->offer_skus[i]);
+        struct stock_figures f = stock_figures_of(e, s->offer_skus[i]);
+        int64_t free = stock_free(e, s->offer_skus[i]) + o->oversell_allowance;
+        int64_t kept =
+            free > 0 && is_kept(e, s->offer_skus[i]) ? free : 0; /* to buyers they are reserved */
         out->offers[i] = (struct offer_view){
             .sku = sku_id(k),
             .title = {k->title, k->title_size},
             .unit_price = o->unit_price,
             .units_per_order_max = o->units_per_order_max,
             .oversell_allowance = o->oversell_allowance,
-            .available = stock_available(e, s->offer_skus[i]),
-            .reserved = k->reserved,
-            .sold = k->sold,
-            .missing = sku_more_at(e, s->offer_skus[i])->missing,
-            .sold_out = k->available <= -(int64_t)o->oversell_allowance,
+            .available = f.available - kept,
+            .reserved = f.reserved + kept,
+            .sold = f.sold,
+            .missing = f.missing,
+            .sold_out = free <= kept,
+            .has_parts = k->parts_count > 0,
         };
         out->sold_out = out->sold_out && out->offers[i].sold_out;
     }
@@ -118,6 +143,9 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     order_texts_get(e, slot, out->texts);
     out->replaces = order_details_at(e, slot)->replaces;
     out->replaced_by = order_details_at(e, slot)->replaced_by;
+    out->paid_with = order_paid_with(e, slot);
+    out->payment_pending = order_has_payment_pending(o);
+    order_extras_get(e, slot, &out->extras);
     out->status = (enum order_status)o->status;
     out->rehearsal = (o->marks & ORDER_REHEARSED) != 0;
     out->from_line = (o->marks & ORDER_FROM_LINE) != 0;

@@ -15,9 +15,13 @@
 enum { HEAD_CONDITION = 1, HEAD_CLAIMS = 2 };
 _Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for these bits");
 
-/* Behind the reference of an ORDER_PLACE, if it uses one of them or names a price: a mask. With texts or a later field,
+/* Behind the reference of an ORDER_PLACE, if it uses one of them or names a price: a mask. With texts or extras,
  * PLACE_PRICE says whether the price is there; else it ends the body, or is not there. */
-enum { PLACE_OR_LINE = 1, PLACE_PRICE = 2, PLACE_TEXTS = 4 };
+enum { PLACE_OR_LINE = 1, PLACE_PRICE = 2, PLACE_TEXTS = 4, PLACE_EXTRAS = 8 };
+/* Among the bits that say which texts an ORDER_DESCRIBE changes. */
+#define DESCRIBE_EXTRAS (1u << 31)
+/* In place of the low_units of a SKU_PUT that has parts and does not set it. */
+#define LOW_UNITS_NOT_SET (-1)
 /* An ORDER_REPLACE has the price there, or, below zero, this and the mask. */
 #define REPLACE_HAS_MASK (1ull << 63)
 
@@ -88,7 +92,7 @@ static void code_masked(struct codec *c, struct command *p, uint64_t mask,
     if (price->agreed) {
         code_i64(c, &price->amount_max, 0, INT64_MAX);
     }
-    if (command_code_texts(c, texts)) {
+    if ((mask & PLACE_TEXTS) != 0 && command_code_texts(c, texts)) {
         p->newer_bits |= PLACE_TEXTS;
     }
 }
@@ -126,15 +130,23 @@ static void code_sku_put(struct codec *c, struct command *p)
     code_id(c, &p->sku_put.sku);
     code_prose(c, &p->sku_put.title, TITLE_SIZE_MAX);
     code_u64(c, &p->sku_put.expected_version, 0, UINT64_MAX);
-    bool sets = CODE_MORE(c, p->sku_put.sets_low_units);
+    int64_t low_units =
+        !c->reading && p->sku_put.sets_low_units ? p->sku_put.low_units : LOW_UNITS_NOT_SET;
     if (c->reading) {
-        p->sku_put.sets_low_units = sets;
-        p->sku_put.low_units = 0;
+        p->sku_put.parts.count = 0;
     }
-    if (sets) {
-        code_i64(c, &p->sku_put.low_units, 0, STOCK_MAX);
+    if (CODE_MORE(c, p->sku_put.sets_low_units || p->sku_put.parts.count > 0)) {
+        code_i64(c, &low_units, LOW_UNITS_NOT_SET, STOCK_MAX);
+        if (CODE_MORE(c, p->sku_put.parts.count > 0)) {
+            command_code_parts(c, &p->sku_put.parts);
+        }
+        code_only_if(c, low_units != LOW_UNITS_NOT_SET || p->sku_put.parts.count > 0);
     }
-    code_rule(c, sets || p->sku_put.low_units == 0);
+    if (c->reading) {
+        p->sku_put.sets_low_units = low_units != LOW_UNITS_NOT_SET;
+        p->sku_put.low_units = p->sku_put.sets_low_units ? low_units : 0;
+    }
+    code_rule(c, p->sku_put.sets_low_units ? p->sku_put.low_units >= 0 : p->sku_put.low_units == 0);
 }
 
 static void code_stock_change(struct codec *c, struct command *p)
@@ -171,29 +183,39 @@ CODEC_INLINE void code_order_place(struct codec *c, struct command *p)
     for (int i = 0; c->reading && i < ORDER_TEXT_COUNT; i++) {
         texts[i] = no_text;
     }
+    if (c->reading) {
+        p->order_place.extras.count = 0;
+    }
     if (newer) {
         code_reference(c, &texts[ORDER_TEXT_REFERENCE]);
-        has_mask = CODE_MORE(c, p->order_place.or_line || price->agreed || order_texts_more(texts));
+        if (!c->reading) {
+            mask |= (order_texts_more(texts) ? PLACE_TEXTS : 0) |
+                    (p->order_place.extras.count > 0 ? PLACE_EXTRAS : 0);
+            mask |= (mask & (PLACE_TEXTS | PLACE_EXTRAS)) != 0 && price->agreed ? PLACE_PRICE : 0;
+        }
+        has_mask = CODE_MORE(c, mask != 0 || price->agreed);
     }
     if (has_mask) {
-        if (!c->reading && order_texts_more(texts)) {
-            mask |= PLACE_TEXTS | (price->agreed ? PLACE_PRICE : 0);
-        }
         code_u8(c, &mask, 0, UINT8_MAX);
     }
-    bool has_texts = (mask & PLACE_TEXTS) != 0;
+    bool masked = (mask & (PLACE_TEXTS | PLACE_EXTRAS)) != 0;
     if (c->reading) {
-        p->newer_bits |= mask & ~(PLACE_OR_LINE | (has_texts ? PLACE_PRICE | PLACE_TEXTS : 0u));
+        p->newer_bits |=
+            mask & ~(PLACE_OR_LINE | (masked ? PLACE_PRICE | PLACE_TEXTS | PLACE_EXTRAS : 0u));
         p->order_place.or_line = (mask & PLACE_OR_LINE) != 0;
     }
-    if (has_texts) {
+    if (masked) {
         code_masked(c, p, mask, price, texts);
     } else {
         code_price(c, price);
     }
+    if ((mask & PLACE_EXTRAS) != 0) {
+        command_code_extras(c, &p->order_place.extras, 1, EXTRA_AMOUNT_MAX);
+    }
     code_only_if(c, newer == command_place_is_newer(p) &&
-                        has_mask == (p->order_place.or_line || price->agreed || has_texts));
-    code_rule(c, !p->order_place.or_line || p->order_place.lines_count == 1);
+                        has_mask == (p->order_place.or_line || price->agreed || masked));
+    code_rule(c, !p->order_place.or_line ||
+                     (p->order_place.lines_count == 1 && (mask & PLACE_EXTRAS) == 0));
 }
 
 static void code_order_cancel(struct codec *c, struct command *p)
@@ -238,7 +260,14 @@ static void code_order_describe(struct codec *c, struct command *p)
 {
     uint32_t *given = &p->order_describe.given;
     code_order(c, &p->order_describe.order);
-    code_u32(c, given, 1, UINT32_MAX);
+    uint32_t mask = c->reading ? 0 : *given | (p->order_describe.sets_extras ? DESCRIBE_EXTRAS : 0);
+    code_u32(c, &mask, 1, UINT32_MAX);
+    if (c->reading) {
+        *given = mask & ~DESCRIBE_EXTRAS;
+        p->order_describe.sets_extras = (mask & DESCRIBE_EXTRAS) != 0;
+        p->order_describe.extras.count = 0;
+    }
+    code_only_if(c, (*given & DESCRIBE_EXTRAS) == 0);
     p->newer_bits |= *given >> ORDER_TEXT_COUNT;
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         struct str *text = &p->order_describe.texts[i];
@@ -249,6 +278,20 @@ static void code_order_describe(struct codec *c, struct command *p)
             *text = no_text;
         }
     }
+    if (p->order_describe.sets_extras) {
+        command_code_extras(c, &p->order_describe.extras, 0, EXTRA_AMOUNT_MAX);
+    }
+}
+
+static void code_order_exchange(struct codec *c, struct command *p)
+{
+    code_order(c, &p->order_exchange.order);
+    code_id_or_none(c, &p->order_exchange.user);
+    code_flag(c, &p->order_exchange.waive_difference);
+    code_flag(c, &p->order_exchange.restock);
+    code_lines(c, p->order_exchange.lines, &p->order_exchange.lines_count, 0);
+    code_later_prose(c, &p->order_exchange.by, BY_SIZE_MAX);
+    code_rule(c, p->order_exchange.lines_count > 0 || p->order_exchange.user.len > 0);
 }
 
 /* Which fields change, a bit each, and then these. */
@@ -267,11 +310,6 @@ static void code_page_set(struct codec *c, struct command *p)
             page->texts[i] = no_text;
         }
     }
-}
-
-static bool is_partial_refund(const struct command *c)
-{
-    return c->order_refund.lines_count > 0 || c->order_refund.amount != 0;
 }
 
 static void code_order_refund(struct codec *c, struct command *p)
@@ -307,6 +345,14 @@ static void code_payment(struct codec *c, struct command *p)
     } else if (c->reading) {
         p->payment.paid_ms = 0;
         p->payment.event = p->payment.unreadable = no_text;
+    }
+    bool has_extras = reported && CODE_MORE(c, p->payment.has_extras);
+    if (c->reading) {
+        p->payment.has_extras = has_extras;
+        p->payment.extras.count = 0;
+    }
+    if (has_extras) {
+        command_code_extras(c, &p->payment.extras, 0, EXTRA_AMOUNT_MAX);
     }
 }
 
@@ -415,6 +461,14 @@ static void code_body(struct codec *c, struct command *p)
         return;
     case COMMAND_ORDER_REPLACE:
         code_order_replace(c, p);
+        return;
+    case COMMAND_ORDER_EXCHANGE:
+        code_order_exchange(c, p);
+        return;
+    case COMMAND_PAYMENT_PROGRESS:
+        code_order(c, &p->payment_progress.order);
+        code_key(c, &p->payment_progress.payment);
+        code_flag(c, &p->payment_progress.failed);
         return;
     case COMMAND_ORDER_EXTEND:
         code_order(c, &p->order_extend.order);
@@ -681,7 +735,7 @@ bool command_is_newer(const void *data, size_t size)
     return c.newer_bits != 0;
 }
 
-/* ---- which format a command needs ---- */
+/* ---- for command_format.c ---- */
 
 bool command_has_plain_ids(const struct command *c)
 {
@@ -696,60 +750,6 @@ bool command_has_plain_ids(const struct command *c)
 bool command_place_is_newer(const struct command *c)
 {
     return c->order_place.reference.len > 0 || c->order_place.or_line ||
-           c->order_place.price.agreed || order_texts_more(c->order_place.texts);
-}
-
-/* Whether a kind of format 1 uses what it got later. */
-static bool has_newer_field(const struct command *c)
-{
-    return (c->kind == COMMAND_ELIGIBILITY_GRANT && c->eligibility.use_by_ms != 0) ||
-           (c->kind == COMMAND_SKU_PUT && c->sku_put.sets_low_units) ||
-           (c->kind == COMMAND_ORDER_PLACE && command_place_is_newer(c)) ||
-           (c->kind == COMMAND_ORDER_CANCEL && c->order_cancel.lines_count > 0) ||
-           (c->kind == COMMAND_ORDER_REFUND && is_partial_refund(c)) || command_by(c).len > 0 ||
-           c->claims_version != 0;
-}
-
-/* Money of refunds that came again. */
-static bool regains_money(const struct command *c)
-{
-    return (c->kind == COMMAND_PAYMENT_REFUNDED && c->payment_refunded.as_of_ms != 0) ||
-           (c->kind == COMMAND_ORDER_RECALL && command_recall_is_newer(&c->order_recall.order));
-}
-
-/* Of the texts of an order that the command carries or changes. */
-static uint32_t texts_format(const struct command *c)
-{
-    switch ((int)c->kind) { /* an int: the others have none */
-    case COMMAND_ORDER_PLACE:
-        return order_texts_format(c->order_place.texts);
-    case COMMAND_ORDER_REPLACE:
-        return order_texts_format(c->order_replace.texts);
-    case COMMAND_ORDER_RECALL:
-        return order_texts_format(c->order_recall.order.texts);
-    case COMMAND_ORDER_DESCRIBE:
-        return order_texts_given_format(c->order_describe.given);
-    default:
-        return FORMAT_INITIAL;
-    }
-}
-
-uint32_t command_format(const struct command *c)
-{
-    /* A new field adds a line here, unless one of these parts has a table of its fields. */
-    const uint32_t parts[] = {
-        command_kind_format(c->kind),
-        texts_format(c),
-        c->kind == COMMAND_SALE_PUT ? command_sale_format(&c->sale_put) : FORMAT_INITIAL,
-        c->kind == COMMAND_PAGE_SET ? sale_page_format(&c->page_set.page) : FORMAT_INITIAL,
-        has_newer_field(c) ? 2 : FORMAT_INITIAL,
-        c->if_version != 0 || regains_money(c) ? 3 : FORMAT_INITIAL,
-        author_is_known(&c->author) ? 4 : FORMAT_INITIAL,
-    };
-    uint32_t format = FORMAT_INITIAL;
-    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
-        format = format_max(format, parts[i]);
-    }
-    /* Last, because it encodes the whole command. */
-    return format == FORMAT_INITIAL && !command_has_plain_ids(c) ? 2 : format;
+           c->order_place.price.agreed || order_texts_more(c->order_place.texts) ||
+           c->order_place.extras.count > 0;
 }

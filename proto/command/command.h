@@ -25,6 +25,7 @@
 #include "proto/record/order_view.h"
 #include "proto/record/sale_definition.h"
 #include "proto/record/sale_page.h"
+#include "proto/record/sku_parts.h"
 
 #define COMMAND_IF_PRESENT UINT64_MAX
 #define COMMAND_IF_ABSENT  (UINT64_MAX - 1)
@@ -109,6 +110,7 @@ struct command {
             /* since format 2 */
             bool sets_low_units; /* false: that number stays */
             int64_t low_units; /* with so many available, or fewer, stock is low; 0: it never is */
+            struct sku_parts parts; /* since format 5; none: those of an existing SKU stay */
         } sku_put;
         struct {
             struct str sku, reason;
@@ -141,7 +143,8 @@ struct command {
             ORDER_TEXT_MEMBERS; /* since format 2 */
             /* since format 2, with one line: if it is sold out, the user waits for it in the line */
             bool or_line;
-            struct command_price price; /* since format 2 */
+            struct command_price price; /* since format 2; it limits the total */
+            struct extras extras;       /* since format 5; not with or_line */
         } order_place;
         struct {
             struct str sale, user;
@@ -162,9 +165,21 @@ struct command {
             struct str user;     /* as for order_cancel */
             uint8_t lines_count; /* as for order_place */
             struct command_line lines[ORDER_LINES_MAX];
-            ORDER_TEXT_MEMBERS; /* empty: that of the order it replaces */
-            struct command_price price;
+            ORDER_TEXT_MEMBERS;         /* empty: that of the order it replaces */
+            struct command_price price; /* it limits the sum of the order lines */
         } order_replace;
+        /* Needs a key. In the scope of a user, that user must own the order, and the rules for buyers apply. */
+        struct {
+            uint64_t order;
+            struct str user;       /* who gets the new order; empty: the present owner */
+            bool waive_difference; /* dearer units are accepted */
+            bool
+                restock; /* the units that a paid order gives back go on sale; else they leave the stock */
+            uint8_t
+                lines_count; /* as for order_place; 0, with a user: the units that the order holds */
+            struct command_line lines[ORDER_LINES_MAX];
+            struct str by; /* as of order_refund */
+        } order_exchange;
         struct {
             uint64_t order;
             /* One of them; the other is 0. */
@@ -177,8 +192,10 @@ struct command {
         } order_reference;
         struct {
             uint64_t order;
-            uint32_t given;     /* bits by enum order_text: only these change, and at least one */
-            ORDER_TEXT_MEMBERS; /* empty: none any more */
+            uint32_t given;       /* bits by enum order_text: only these change */
+            ORDER_TEXT_MEMBERS;   /* empty: none any more */
+            bool sets_extras;     /* since format 5; it is true, or a text is given */
+            struct extras extras; /* they replace those of the order */
         } order_describe;
         struct {
             uint64_t order; /* PAYMENT_REPORT: 0 when the platform named none */
@@ -188,7 +205,16 @@ struct command {
             int64_t paid_ms;       /* when the money was sent; 0: not known */
             struct str event;      /* id of the event that reported it; empty: the key */
             struct str unreadable; /* what the platform wrote and nobody can read; empty: nothing */
-        } payment;                 /* key: the payment's id, scope "pay" */
+            /* Since format 5: the extras that were paid. They replace those of the order if they add up to the amount with
+             * its order lines, and are ignored otherwise. */
+            bool has_extras;
+            struct extras extras;
+        } payment; /* key: the payment's id, scope "pay" */
+        struct {
+            uint64_t order;
+            struct str payment; /* its id */
+            bool failed;        /* false: it is under way */
+        } payment_progress;
         struct {
             struct str payment; /* its id */
             struct str by;      /* who says so; empty: not told */
@@ -291,6 +317,9 @@ static inline bool command_is_of_user(const struct command *c)
     return c->scope.len > 2 && memcmp(c->scope.ptr, "u:", 2) == 0;
 }
 
+/* The user who must own the order that the command changes; empty: anybody may. */
+struct str command_owner(const struct command *c);
+
 /* The order that the command changes (0: none), the user whom it is about, and who runs it, where it says so. Of a sale's
  * definition the author is a part. */
 uint64_t command_order(const struct command *c);
@@ -306,7 +335,9 @@ int64_t command_number(const struct command *c);
  * kind, or a later one when it uses a field that came later. Fields that are not used are encoded
  * as before they existed: the fingerprint of a repeated command covers its bytes. */
 uint32_t command_format(const struct command *c);
-/* Whether an ORDER_PLACE uses such a field. */
+/* Whether a recalled order has extras, an exchange or consumed units. */
+bool command_recall_has_format_5(const struct order_view *o);
+/* Whether an ORDER_PLACE uses a field that came after format 1. */
 bool command_place_is_newer(const struct command *c);
 /* Whether all ids of a command whose kind is of format 1 are such as format 1 knows. */
 bool command_has_plain_ids(const struct command *c);

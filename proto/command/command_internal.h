@@ -5,8 +5,17 @@
 #include "proto/command/codec.h"
 #include "proto/command/command.h"
 
+static inline bool is_partial_refund(const struct command *c)
+{
+    return c->order_refund.lines_count > 0 || c->order_refund.amount != 0;
+}
+
 /* What an order has of order_text.h besides its reference, at least one text. Returns whether a newer program wrote it. */
 bool command_code_texts(struct codec *c, struct str texts[static ORDER_TEXT_COUNT]);
+
+/* Lists (command_lists.c). Each amount is within ±amount_max; there is at least one part. */
+void command_code_extras(struct codec *c, struct extras *x, uint8_t count_min, int64_t amount_max);
+void command_code_parts(struct codec *c, struct sku_parts *parts);
 
 /* An order that comes back (command_recall.c). Returns the same. */
 bool command_code_recall(struct codec *c, struct command_recall *q);

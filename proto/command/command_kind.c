@@ -81,6 +81,11 @@ static const struct {
     [COMMAND_CREDENTIAL_REVOKE] = {4, KIND_REPEATABLE, .about = AT(credential_revoke.name)},
     [COMMAND_AUTHOR_ERASE] = {4, KIND_REPEATABLE, .about = AT(author_erase.pseudonym)},
     [COMMAND_PAGE_SET] = {4, KIND_GROWS | KIND_REPEATABLE, .about = AT(page_set.sale)},
+    [COMMAND_ORDER_EXCHANGE] = {5, KIND_GROWS | KIND_MOVES_STOCK | KIND_TAKES_CONDITION,
+                                AT(order_exchange.order), AT(order_exchange.user),
+                                .by = AT(order_exchange.by)},
+    [COMMAND_PAYMENT_PROGRESS] = {5, KIND_MOVES_STOCK | KIND_REPEATABLE, AT(payment_progress.order),
+                                  .about = AT(payment_progress.payment)},
 };
 
 bool command_kind_is(enum command_kind k, enum kind_trait trait)
@@ -111,6 +116,15 @@ static struct str text_at(const struct command *c, uint16_t at)
 struct str command_user(const struct command *c)
 {
     return text_at(c, kinds[c->kind].user);
+}
+
+struct str command_owner(const struct command *c)
+{
+    if (c->kind != COMMAND_ORDER_EXCHANGE) { /* whose user is the next owner */
+        return command_user(c);
+    }
+    return command_is_of_user(c) ? (struct str){c->scope.ptr + 2, c->scope.len - 2}
+                                 : (struct str){"", 0};
 }
 
 struct str command_by(const struct command *c)

@@ -49,8 +49,11 @@ enum command_kind {
     COMMAND_CREDENTIAL_REVOKE = 40,
     COMMAND_AUTHOR_ERASE = 41, /* the audit log names a person no longer */
     COMMAND_PAGE_SET = 42,     /* what the page of a sale shows, or that of all */
+    COMMAND_ORDER_EXCHANGE =
+        43, /* an order's units move to a new order: other SKUs, or another user */
+    COMMAND_PAYMENT_PROGRESS = 44, /* a payment is under way, or has failed */
 };
-#define COMMAND_KIND_MAX 42
+#define COMMAND_KIND_MAX 44
 
 enum kind_trait {
     KIND_GROWS = 1, /* takes memory and disk: refused while the leader's disk is short of space */

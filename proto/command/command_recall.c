@@ -1,11 +1,10 @@
 /* Owns: an order that comes back from PostgreSQL, as bytes. */
 #include "proto/command/command_internal.h"
 
-/* Each SKU once, and the money of the order is that of its lines. */
-static void code_recalled_lines(struct codec *c, struct order_view *q)
+/* Each SKU once. Returns their price. */
+static int64_t code_recalled_lines(struct codec *c, struct order_view *q)
 {
     uint8_t count = (uint8_t)q->lines_count;
-    bool has_money = q->status == ORDER_PAID || q->status == ORDER_REFUND_DUE;
     int64_t amount = 0;
     uint64_t units = 0;
     code_u8(c, &count, 1, ORDER_LINES_MAX);
@@ -23,7 +22,47 @@ static void code_recalled_lines(struct codec *c, struct order_view *q)
         }
         amount += c->wrong ? 0 : q->lines[i].unit_price * (int64_t)q->lines[i].quantity;
     }
-    code_rule(c, amount == q->amount && q->refunded_amount <= (has_money ? amount : 0));
+    return amount;
+}
+
+/* What format 5 adds. */
+static void code_recalled_rest(struct codec *c, struct order_view *q)
+{
+    code_u64(c, &q->paid_with, 0, UINT64_MAX);
+    command_code_extras(c, &q->extras, 0, q->paid_with != 0 ? GOODS_AMOUNT_MAX : EXTRA_AMOUNT_MAX);
+    if (q->paid_with != 0) { /* extras.h */
+        code_rule(c, q->amount == 0 && q->extras.count >= 1 && q->extras.count <= 2 &&
+                         q->paid_with != q->id &&
+                         (q->status == ORDER_PAID || q->status == ORDER_REFUNDED));
+        for (uint32_t i = 0; !c->failed && i < q->extras.count; i++) {
+            code_rule(c, q->extras.items[i].amount <= 0);
+        }
+    }
+    for (uint32_t i = 0; !c->failed && i < q->lines_count; i++) {
+        code_u32(c, &q->lines[i].consumed, 0,
+                 q->status == ORDER_REFUNDED ? q->lines[i].quantity : 0);
+    }
+}
+
+/* Texts, and what format 5 adds, are only there if they are used. A 0 takes the place of texts that are not. Returns whether a
+ * newer program wrote it. */
+static bool code_recalled_tail(struct codec *c, struct order_view *q)
+{
+    if (!CODE_MORE(c, order_texts_more(q->texts) || command_recall_has_format_5(q))) {
+        return false;
+    }
+    bool has_texts = c->reading ? *c->at != 0 : order_texts_more(q->texts);
+    uint8_t none = 0;
+    if (!has_texts) {
+        code_u8(c, &none, 0, 0);
+    } else if (command_code_texts(c, q->texts)) {
+        return true;
+    }
+    if (!has_texts || CODE_MORE(c, command_recall_has_format_5(q))) {
+        code_recalled_rest(c, q);
+        code_only_if(c, !c->failed && command_recall_has_format_5(q));
+    }
+    return false;
 }
 
 bool command_code_recall(struct codec *c, struct command_recall *recall)
@@ -57,8 +96,21 @@ bool command_code_recall(struct codec *c, struct command_recall *recall)
     code_u64(c, &q->replaces, 0, UINT64_MAX);
     code_u64(c, &q->replaced_by, 0, UINT64_MAX);
     code_flag(c, &q->rehearsal);
-    code_recalled_lines(c, q);
-    return CODE_MORE(c, order_texts_more(q->texts)) && command_code_texts(c, q->texts);
+    int64_t goods_amount = code_recalled_lines(c, q);
+    bool newer = code_recalled_tail(c, q);
+    bool has_money = q->status == ORDER_PAID || q->status == ORDER_REFUND_DUE;
+    code_rule(c, !c->wrong && !c->failed && goods_amount + extras_sum(&q->extras) == q->amount);
+    code_rule(c, q->refunded_amount <= (has_money ? q->amount : 0));
+    return newer;
+}
+
+bool command_recall_has_format_5(const struct order_view *q)
+{
+    bool consumed = false;
+    for (uint32_t i = 0; i < q->lines_count; i++) {
+        consumed = consumed || q->lines[i].consumed > 0;
+    }
+    return q->status != ORDER_NONE && (consumed || q->extras.count > 0 || q->paid_with != 0);
 }
 
 bool command_recall_is_newer(const struct order_view *q)

@@ -30,6 +30,21 @@ enum reply_subject {
 };
 const char *reply_subject_name(uint32_t subject); /* "sku"; NULL: it has no name of its own */
 
+/* The detail of RESULT_ORDER_NOT_EXCHANGEABLE; 0: the order's status says why. */
+enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
+
+/* The detail of RESULT_INVALID_PARTS. `line` is the position of the part, from 1. */
+enum parts_refusal {
+    PARTS_FIXED = 1,
+    PART_UNKNOWN = 2,
+    PART_HAS_PARTS = 3,
+    PART_IS_THE_SKU = 4,
+    PART_REPEATED = 5
+};
+
+/* The detail of RESULT_SKU_HAS_PARTS. */
+enum has_parts_refusal { HAS_PARTS_NO_STOCK = 1, HAS_PARTS_NO_LINE = 2 };
+
 #define REPLY_REPLAYED 1u /* the key was known: this is the stored answer */
 #define REPLY_EXISTED  2u /* an eligibility, denial or entry was there already */
 #define REPLY_ENTERED                                                                              \

@@ -64,6 +64,8 @@ SOLD_OUT = Says("", "Units may come back when orders are cancelled or not paid i
 # Why an order in this status takes no such change.
 BY_STATUS = {
     "r->order_status == ORDER_PENDING_PAYMENT": Says("It is not paid yet. Cancel it instead."),
+    "r->order_status == ORDER_PAID && r->token != 0":
+        Says("It was exchanged. `replaced_by` is the order that took its units."),
     "r->order_status == ORDER_PAID": Says("It is paid already."),
     "r->order_status == ORDER_CANCELLED && r->token != 0":
         Says("It was replaced, or cancelled in part. `replaced_by` is the order that took its place."),
@@ -245,6 +247,42 @@ STATE = (
             cases={"r->line != 0":
                    Says("The order has only {quantity units} left of the SKU in line {line}. Nothing was refunded.")},
             result=25),
+    Problem("TOTAL_BELOW_ZERO", 422, "The discounts exceed what the order costs",
+            Says("The order lines and the extras add up to less than zero. Nothing was changed."), fields=MONEY, result=37),
+    Problem("EXTRAS_FINAL", 409, "Only the extras of an unpaid order can change",
+            Says("The order is no longer waiting for payment. Nothing was changed.", ctl=SHOW_ORDER),
+            fields=(ORDER_STATUS, REPLACED_BY), result=38),
+    Problem("PAYMENT_PENDING", 409, "A payment for the order is under way",
+            Says("Until the payment succeeds or fails, only the shop can cancel the order, and nobody can change its units "
+                 "or its user.", ctl=SHOW_ORDER),
+            fields=(Field("pay_by", "date-time", "r->pay_by_ms"),), result=39),
+    Problem("ORDER_NOT_EXCHANGEABLE", 409, "The order cannot be exchanged", Says(ctl=SHOW_ORDER),
+            fields=(ORDER_STATUS, REPLACED_BY),
+            cases={"r->detail == EXCHANGE_NO_UNITS": Says("It holds no units any more."),
+                   "r->detail == EXCHANGE_NO_CHANGE": Says("It already has these units and this user.")} | BY_STATUS,
+            result=40),
+    Problem("EXCHANGE_NOT_ALLOWED", 403, "Only the shop can make this exchange",
+            Says("Buyers can only exchange units, and only in a sale that has `buyer_exchange`."), result=41),
+    Problem("PRICE_DIFFERS", 409, "The new units have another price",
+            Says("The new units cost more than those of the order. Nothing was changed.",
+                 "The shop can repeat the exchange with `waive_difference` and a new Idempotency-Key.",
+                 "repeat it with --waive-difference"),
+            fields=(Field("difference", "integer", "r->amount", about="the new price minus the present one"),
+                    Field("currency", "string", "r->currency")),
+            cases={"r->amount < 0": Says("The new units cost less than those of the order. Only the shop can make this "
+                                         "exchange, because it must refund the difference.")}, result=42),
+    Problem("INVALID_PARTS", 422, "The SKU cannot have these parts",
+            Says("The parts of a SKU are fixed when it is created. Create another SKU.", ctl="holdfastctl sku get SKU"),
+            fields=(Field("part", "integer", "r->line", "r->line != 0", "position in the request's parts, from 1"),),
+            cases={"r->detail == PART_UNKNOWN": Says("Part {part} is not a SKU. Create it first.", ctl="holdfastctl sku list"),
+                   "r->detail == PART_HAS_PARTS": Says("Part {part} has parts itself. List those parts instead."),
+                   "r->detail == PART_IS_THE_SKU": Says("Part {part} is the SKU itself."),
+                   "r->detail == PART_REPEATED": Says("Part {part} repeats an earlier part. List each SKU once.")},
+            result=43),
+    Problem("SKU_HAS_PARTS", 409, "The SKU is made of parts",
+            Says("It has no stock of its own. Make the change for its parts.", ctl="holdfastctl sku get SKU"),
+            cases={"r->detail == HAS_PARTS_NO_LINE":
+                   Says("Waiting lines and draws do not support a SKU that has several different parts.")}, result=44),
     Problem("LEASE_HELD", 409, "Somebody else holds the lease",
             Says("", "Try again at `expires_at`, with a new Idempotency-Key if you send one.", "holdfastctl lease list"),
             fields=(Field("expires_at", "date-time", "r->expires_ms"),), result=20),

@@ -8,6 +8,7 @@
 
 #include "base/str.h"
 #include "proto/limits.h"
+#include "proto/record/extras.h"
 #include "proto/record/order_text.h"
 #include "proto/record/words.h"
 
@@ -15,7 +16,11 @@ struct line_view {
     struct str sku;
     uint32_t quantity;
     int64_t unit_price;
-    uint32_t refunded; /* of the quantity */
+    uint32_t
+        refunded; /* of the quantity: units that the order gave back, in refunds or an exchange */
+    /* Of a refunded order that is recalled: units that left the stock with its last refund. They count as sold again if the
+     * money comes back. */
+    uint32_t consumed;
 };
 
 struct order_view {
@@ -26,10 +31,16 @@ struct order_view {
     enum order_status status;
     char currency[4];
     int64_t amount, created_ms, pay_by_ms, changed_ms;
-    int64_t refunded_amount;        /* of the amount */
-    bool rehearsal;                 /* it was placed in one */
-    bool from_line;                 /* an entry of the line became it */
-    uint64_t replaces, replaced_by; /* ids of the orders before and after it; 0: none */
+    int64_t refunded_amount; /* of the amount */
+    bool rehearsal;          /* it was placed in one */
+    bool from_line;          /* an entry of the line became it */
+    /* Ids of the orders before and after it; 0: none. An order that was paid and has replaced_by was exchanged. If that order
+     * has the payment, replaced_by is the order that holds the units now. */
+    uint64_t replaces, replaced_by;
+    uint64_t
+        paid_with; /* of an order that an exchange created: the order that has the payment; else 0 */
+    bool payment_pending; /* it is unpaid, and a payment is under way */
+    struct extras extras; /* amount is the sum of the order lines and of these */
     uint64_t created_index, changed_index;
     uint32_t lines_count;
     struct line_view

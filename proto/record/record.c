@@ -63,6 +63,9 @@ void *record_message(const struct record *r, const void *view, struct arena *a)
         const struct record_field *f = &r->fields[i];
         const char *from = (const char *)view + f->view_at;
         char *text;
+        if (f->derive != NULL) {
+            continue;
+        }
         if (f->message_type == RECORD_LIST) {
             put_list(f, view, message, a);
         } else if (f->message_type == RECORD_CHARS) {
@@ -95,7 +98,7 @@ void record_read(const struct record_field *f, const void *message, struct recor
         }
         return;
     }
-    number = get_number(at, f->message_type);
+    number = f->derive != NULL ? (uint64_t)f->derive(message) : get_number(at, f->message_type);
     if (number == 0 && (f->how & SHOW_FILLED) != 0) {
         return;
     }

@@ -63,6 +63,8 @@ struct record_field {
     uint16_t count_at, message_count_at, element_size;
     const struct record *of;
     const char *(*name)(unsigned value);
+    /* Of a number that follows from the other fields, and is in neither view nor message. */
+    int64_t (*derive)(const void *message);
 };
 
 /* The members of a row: FIELD(struct order_view, Holdfast__Order, "amount", amount, SHOW_PLAIN). */

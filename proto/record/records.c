@@ -9,6 +9,14 @@
 #define ROWS(name, descriptor, table)                                                              \
     const struct record name = {&(descriptor), table, ARRAY_COUNT(table)}
 
+#define SKU_PART(member)                                                                           \
+    RECORD_FIELD(struct sku_part, Holdfast__SkuPart, #member, member, SHOW_PLAIN)
+static const struct record_field sku_part[] = {
+    {SKU_PART(sku)},
+    {SKU_PART(quantity)},
+};
+ROWS(record_sku_part, holdfast__sku_part__descriptor, sku_part);
+
 #define SKU(json, member, how) RECORD_FIELD(struct sku_view, Holdfast__Sku, json, member, how)
 static const struct record_field sku[] = {
     {SKU("id", id, SHOW_PLAIN)},
@@ -21,6 +29,9 @@ static const struct record_field sku[] = {
     {SKU("missing", missing, SHOW_PLAIN)},
     {SKU("low_units", low_units, SHOW_FILLED)},
     {SKU("oversell_allowance", oversell_allowance, SHOW_PLAIN)},
+    {RECORD_FIELD_LIST(struct sku_view, Holdfast__Sku, "parts", parts.items, parts.count, parts,
+                       record_sku_part),
+     .how = SHOW_FILLED},
 };
 ROWS(record_sku, holdfast__sku__descriptor, sku);
 
@@ -37,6 +48,7 @@ static const struct record_field offer[] = {
     {OFFER("reserved", reserved, SHOW_FIGURE)},
     {OFFER("sold", sold, SHOW_FIGURE)},
     {OFFER("sold_out", sold_out, SHOW_FILLED)},
+    {OFFER("has_parts", has_parts, SHOW_FILLED)},
     {OFFER(NULL, missing, SHOW_PLAIN)},
 };
 ROWS(record_offer, holdfast__offer__descriptor, offer);
@@ -134,6 +146,24 @@ static const struct record_field order_line[] = {
 };
 ROWS(record_order_line, holdfast__order_line__descriptor, order_line);
 
+#define EXTRA(member) RECORD_FIELD(struct extra, Holdfast__Extra, #member, member, SHOW_PLAIN)
+static const struct record_field extra[] = {
+    {EXTRA(label)},
+    {EXTRA(amount)},
+};
+ROWS(record_extra, holdfast__extra__descriptor, extra);
+
+/* Derived, so that it is also right for an order that a node of an earlier release has sent. */
+static int64_t goods_amount(const void *message)
+{
+    const Holdfast__Order *o = message;
+    uint64_t amount = (uint64_t)o->amount;
+    for (size_t i = 0; i < o->n_extras; i++) {
+        amount -= (uint64_t)o->extras[i]->amount;
+    }
+    return (int64_t)amount;
+}
+
 #define ORDER(json, member, how)                          RECORD_FIELD(struct order_view, Holdfast__Order, json, member, how)
 #define ORDER_TEXT(ID, name, size_max, format, by_buyers) {ORDER(#name, name, SHOW_FILLED)},
 static const struct record_field order[] = {
@@ -156,6 +186,12 @@ static const struct record_field order[] = {
     {ORDER("changed_index", changed_index, SHOW_PLAIN)},
     ORDER_TEXTS(ORDER_TEXT){ORDER("replaces", replaces, SHOW_ORDER | SHOW_FILLED)},
     {ORDER("replaced_by", replaced_by, SHOW_ORDER | SHOW_FILLED)},
+    {.json = "goods_amount", .message_type = RECORD_I64, .derive = goods_amount},
+    {RECORD_FIELD_LIST(struct order_view, Holdfast__Order, "extras", extras.items, extras.count,
+                       extras, record_extra),
+     .how = SHOW_FILLED},
+    {ORDER("payment_pending", payment_pending, SHOW_FILLED)},
+    {ORDER("paid_with", paid_with, SHOW_ORDER | SHOW_FILLED)},
 };
 ROWS(record_order, holdfast__order__descriptor, order);
 

@@ -9,11 +9,13 @@
 #include "proto/record/record.h"
 
 extern const struct record record_sku;         /* struct sku_view */
+extern const struct record record_sku_part;    /* struct sku_part */
 extern const struct record record_offer;       /* struct offer_view */
 extern const struct record record_token_claim; /* struct command_claim */
 extern const struct record record_sale;        /* struct sale_view */
 extern const struct record record_page;        /* struct sale_page */
 extern const struct record record_order_line;  /* struct line_view */
+extern const struct record record_extra;       /* struct extra */
 extern const struct record record_order;       /* struct order_view */
 extern const struct record record_eligibility; /* struct eligibility_view */
 extern const struct record record_entry;       /* struct entry_view */

@@ -6,6 +6,7 @@
 #include "proto/limits.h"
 #include "proto/record/order_view.h"
 #include "proto/record/sale_definition.h"
+#include "proto/record/sku_parts.h"
 #include "proto/record/words.h"
 
 struct sku_view {
@@ -16,6 +17,7 @@ struct sku_view {
     int64_t missing;            /* units that orders hold, and that were written off */
     int64_t low_units;          /* with so many available, or fewer, stock is low; 0: it never is */
     int64_t oversell_allowance; /* the largest that any offer of it has had */
+    struct sku_parts parts; /* with parts, the figures are those that the scarcest part allows */
 };
 
 struct offer_view {
@@ -25,6 +27,7 @@ struct offer_view {
     int64_t available, reserved, sold; /* of the SKU */
     int64_t missing;                   /* so many that come back go to the orders that lack them */
     bool sold_out;
+    bool has_parts; /* the figures follow from the parts, which other offers may share */
 };
 
 struct sale_view {

@@ -123,7 +123,8 @@ static void make_refund(struct reader *r, struct event_view *e)
     e->restocked = reader_u8(r) % 2 == 0;
     e->refund.amount = e->refund.total_amount = (int64_t)reader_u32(r);
     for (uint32_t i = 0; i < e->order.lines_count; i++) {
-        e->refund.quantity[i] = e->refund.total_quantity[i] = reader_u8(r);
+        e->refund.total_quantity[i] = reader_u8(r);
+        e->refund.quantity[i] = (int32_t)e->refund.total_quantity[i];
     }
 }
 
@@ -184,6 +185,9 @@ static bool make_rest(struct reader *r, struct events *m, struct event_view *e, 
     case EVENT_ORDER_PLACED:
     case EVENT_ORDER_UPDATED:
         return make_order(r, m, e, ORDER_PENDING_PAYMENT);
+    case EVENT_ORDER_EXCHANGED:
+    case EVENT_ORDER_EXCHANGE_PLACED:
+        return make_order(r, m, e, ORDER_PAID);
     case EVENT_ORDER_EXPIRED:
         return make_order(r, m, e, ORDER_EXPIRED);
     case EVENT_ORDER_CANCELLED:

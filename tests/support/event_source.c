@@ -187,14 +187,15 @@ static void refund(const struct source_event *e, const struct order_view *o, str
         r->amount = o->amount - REFUND_AMOUNT * (int64_t)e->refunds;
         r->total_amount = o->amount;
         for (uint32_t i = 0; i < o->lines_count; i++) {
-            r->total_quantity[i] = r->quantity[i] = o->lines[i].quantity;
+            r->total_quantity[i] = o->lines[i].quantity;
+            r->quantity[i] = (int32_t)o->lines[i].quantity;
         }
-        r->quantity[0] -= units_of(e->refunds, o);
+        r->quantity[0] -= (int32_t)units_of(e->refunds, o);
     } else if (e->kind == EVENT_ORDER_PARTIALLY_REFUNDED) {
         r->amount = REFUND_AMOUNT;
         r->total_amount = REFUND_AMOUNT * (int64_t)e->refunds;
         r->total_quantity[0] = units_of(e->refunds, o);
-        r->quantity[0] = r->total_quantity[0] - units_of(e->refunds - 1, o);
+        r->quantity[0] = (int32_t)(r->total_quantity[0] - units_of(e->refunds - 1, o));
     }
 }
 

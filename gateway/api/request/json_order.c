@@ -132,6 +132,7 @@ static bool take_order(struct cursor *c, struct command_order *out, struct str *
     memset(out->texts, 0, sizeof out->texts);
     out->or_line = false; /* few ask for it: jansson reads those */
     out->price = (struct command_price){false, 0};
+    out->extras.count = 0;
     out->lines_count = 0;
     if (!take(c, '{')) {
         return false;
@@ -255,6 +256,7 @@ static void read_order(struct json_fields *f, struct command_order *out, bool ne
     json_read_lines(f, out->lines, &out->lines_count);
     read_if_sold_out(f, out);
     json_read_price(f, &out->price);
+    out->extras.count = 0;
 }
 
 bool json_order_read(struct str body, json_t **root, struct command_order *out,

@@ -87,7 +87,7 @@ static void keep_order(char **at, const struct event_view *e, struct persister_e
         lines[i] = (struct persister_line){.sku = o->lines[i].sku,
                                            .unit_price = o->lines[i].unit_price,
                                            .quantity = o->lines[i].quantity,
-                                           .refunded_now = e->refund.quantity[i],
+                                           .refunded_now = (uint32_t)e->refund.quantity[i],
                                            .refunded = e->refund.total_quantity[i]};
         keep_text(at, &lines[i].sku, ID_SIZE_MAX);
     }

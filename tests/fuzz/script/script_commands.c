@@ -449,6 +449,9 @@ static void make_body(struct script *s, struct command *c)
         c->sale_draw.value = script_name(in, DRAW_TEXT_SIZE_MAX);
         c->sale_draw.by = pick_by(s);
         return;
+    case COMMAND_ORDER_EXCHANGE:
+    case COMMAND_PAYMENT_PROGRESS:
+        return;
     case COMMAND_PAGE_SET:
         make_page(in, c);
         return;

@@ -164,6 +164,9 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
         return model_sale_draw(m, c, r);
     case COMMAND_NOTE:
         return RESULT_OK;
+    case COMMAND_ORDER_EXCHANGE:
+    case COMMAND_PAYMENT_PROGRESS:
+        break;
     case COMMAND_PAGE_SET:
         return model_page_set(m, c, r);
     case COMMAND_CREDENTIAL_REVOKE:

@@ -609,7 +609,7 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
     struct refund_view refund = {.amount = amount, .total_amount = o->refunded += amount};
     for (uint32_t i = 0; i < o->lines_count; i++) {
         refund.quantity[i] =
-            paid || m->format < 2 ? units[i] : 0; /* else they are on sale already */
+            paid || m->format < 2 ? (int32_t)units[i] : 0; /* else they are on sale already */
         refund.total_quantity[i] = o->lines[i].refunded += units[i];
         if (gone && units[i] > 0) {
             write_off(m, c, o->lines[i].sku, units[i]);

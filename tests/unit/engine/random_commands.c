@@ -723,6 +723,9 @@ static void make_body(struct random_commands *r, struct command *c)
         c->note.order = one_in(r, 2) ? some_order(r) : 0;
         c->note.amount = (int64_t)below(r, 9) - 4;
         return;
+    case COMMAND_ORDER_EXCHANGE:
+    case COMMAND_PAYMENT_PROGRESS:
+        return;
     case COMMAND_PAGE_SET:
         make_page(r, c);
         return;

@@ -201,6 +201,14 @@ struct command command_sample(enum command_kind kind)
         c.note.order = 77;
         c.note.amount = -5;
         break;
+    case COMMAND_ORDER_EXCHANGE:
+        c.order_exchange.order = 4711;
+        c.order_exchange.user = STR_LITERAL("user");
+        break;
+    case COMMAND_PAYMENT_PROGRESS:
+        c.payment_progress.order = 4711;
+        c.payment_progress.payment = STR_LITERAL("ch_81");
+        break;
     case COMMAND_PAGE_SET:
         c.page_set.sale = STR_LITERAL("sale");
         c.page_set.page.named = 1u << PAGE_SHOP | 1u << PAGE_DESCRIPTION | 1u << PAGE_ROBOTS;

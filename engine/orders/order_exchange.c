@@ -1,0 +1,348 @@
+/* Exchange and hand-over: other units, another user, or both, in one step. docs/internals/adr/0076.
+ *
+ * An order's id contains the shard of its user, and its order lines never change. So an exchange creates an order, and what the
+ * old one holds counts as free for it. If the new one is refused, the old one stays as it was.
+ *
+ *     unpaid   the old order is cancelled, as by a replacement, and the new one keeps its deadline
+ *     paid     the old order stays paid and gives back its units; the new one is paid, and costs nothing
+ *
+ * Money never moves: the first order keeps the payment. It names the order that holds the units now (replaced_by), and each
+ * later order names it (paid_with). So a refund or a chargeback needs two orders, however many exchanges there were.
+ *
+ * The sale's phase and eligibility are not checked, for the units were sold before. */
+#include "engine/orders/order_exchange.h"
+
+#include "engine/event_queue.h"
+#include "engine/orders/demand.h"
+#include "engine/orders/fingerprint.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
+#include "engine/orders/order_place.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_replace.h"
+#include "engine/orders/order_settle.h"
+#include "engine/orders/order_update.h"
+#include "engine/orders/refund_plan.h"
+#include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
+#include "engine/sales/stock_change.h"
+#include "engine/sales/user.h"
+#include "engine/state/derived.h"
+
+#define REASON                                                                                     \
+    STR_LITERAL("exchange") /* of the refund and the ledger entries that an exchange makes */
+
+struct exchange {
+    const struct command *command;
+    bool by_buyer, paid, handed_over;
+    uint32_t old, money; /* slots: the order that is exchanged, and the one that has the payment */
+    uint64_t user_hash;  /* of a hand-over */
+    int64_t held_price;  /* of the units that the old order holds */
+    struct order_request q; /* the new order */
+};
+
+static enum result refuse_exchange(const struct engine *e, uint32_t slot, uint32_t why,
+                                   struct reply *r)
+{
+    order_reply(order_at(e, slot), r);
+    r->token = order_replaced_by(e, slot);
+    r->detail = why;
+    return RESULT_ORDER_NOT_EXCHANGEABLE;
+}
+
+static enum result check_buyer(const struct engine *e, const struct exchange *x, struct reply *r)
+{
+    const struct command *c = x->command;
+    const struct member *m = member_at(e, order_at(e, x->old)->member);
+    if (!str_equal(command_owner(c), user_id(e, user_at(e, m->user)))) {
+        return RESULT_FORBIDDEN;
+    }
+    if (!sale_settings_at(e, m->sale)->buyer_exchange || sale_is_draft(e, m->sale) ||
+        c->order_exchange.user.len > 0 || c->order_exchange.waive_difference ||
+        !c->order_exchange.restock) {
+        return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
+    if (sale_phase_at(sale_at(e, m->sale), e->root->time_ms) == SALE_PAUSED) {
+        r->sale_phase = SALE_PAUSED;
+        return RESULT_SALE_PAUSED;
+    }
+    return RESULT_OK;
+}
+
+/* Finds the order, and the one that has its payment. */
+static enum result find_orders(struct engine *e, struct exchange *x, struct reply *r)
+{
+    uint64_t id = x->command->order_exchange.order;
+    x->old = x->money = order_settle(e, id);
+    if (x->old == 0) {
+        return refuse_order(e, id, r);
+    }
+    enum result refusal = x->by_buyer ? check_buyer(e, x, r) : RESULT_OK;
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    const struct order *o = order_at(e, x->old);
+    x->paid = o->status == ORDER_PAID;
+    if (o->status == ORDER_PENDING_PAYMENT) {
+        return order_check_no_payment_pending(e, x->old, r);
+    }
+    if (!x->paid || order_was_exchanged(e, x->old)) {
+        return refuse_exchange(e, x->old, 0, r);
+    }
+    struct order_pair pair;
+    refusal = order_pair_find(e, x->old, &pair, r);
+    x->money = pair.money;
+    if (refusal == RESULT_OK &&
+        order_at(e, x->money)->status != ORDER_PAID) { /* a rehearsal is being cleared */
+        return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
+    }
+    return refusal;
+}
+
+/* The order line of this SKU that the old order holds; NULL: none. */
+static const struct order_line *held_line(const struct order_request *q, uint32_t sku)
+{
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        if (q->held[i].sku == sku && q->held[i].quantity > 0) {
+            return &q->held[i];
+        }
+    }
+    return NULL;
+}
+
+/* A SKU that the order holds keeps its price, and needs no offer unless more of it is wanted. */
+static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
+                            uint32_t quantity, uint32_t mention, struct reply *r)
+{
+    const struct order_line *held = sku != 0 ? held_line(q, sku) : NULL;
+    const struct offer *offer = sku != 0 ? sale_offer(e, q->sale, sku) : NULL;
+    bool has_them = held != NULL && quantity <= held->quantity;
+    if (!has_them && offer == NULL) {
+        r->line = mention;
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+    uint32_t at = q->count++;
+    q->line[at] =
+        (struct order_line){sku, quantity, held != NULL ? held->unit_price : offer->unit_price};
+    q->units_max[at] = has_them ? quantity : offer->units_per_order_max;
+    q->allowance[at] = offer != NULL ? offer->oversell_allowance : 0;
+    q->mention[at] = mention;
+    q->units += quantity;
+    q->amount += q->line[at].unit_price * (int64_t)quantity;
+    return RESULT_OK;
+}
+
+static enum result add_lines(struct engine *e, struct exchange *x, struct reply *r)
+{
+    const struct command *c = x->command;
+    struct order_request *q = &x->q;
+    struct line_sums wanted;
+    enum result refusal = RESULT_OK;
+    lines_sum(c->order_exchange.lines, c->order_exchange.lines_count, &wanted);
+    for (uint32_t i = 0; refusal == RESULT_OK && i < wanted.count; i++) {
+        struct str id = wanted.line[i].sku;
+        refusal = add_line(e, q, sku_find(e, id, hash_str(&e->secret, id)), wanted.line[i].quantity,
+                           wanted.mention[i], r);
+    }
+    for (uint32_t i = 0; wanted.count == 0 && i < q->held_count; i++) {
+        if (q->held[i].quantity > 0) {
+            CHECK(add_line(e, q, q->held[i].sku, q->held[i].quantity, 0, r) == RESULT_OK);
+        }
+    }
+    return refusal;
+}
+
+static bool has_same_units(const struct order_request *q)
+{
+    bool same = q->units == q->held_units;
+    for (uint32_t i = 0; same && i < q->count; i++) {
+        const struct order_line *held = held_line(q, q->line[i].sku);
+        same = held != NULL && held->quantity == q->line[i].quantity;
+    }
+    return same;
+}
+
+/* Describes the new order. */
+static enum result make_request(struct engine *e, struct exchange *x, struct reply *r)
+{
+    struct order_request *q = &x->q;
+    struct str user = x->command->order_exchange.user;
+    order_request_begin_instead(e, x->old, q);
+    q->rest_of = x->old;
+    q->keeps_deadline = true;
+    if (q->held_units == 0) {
+        return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
+    }
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        x->held_price += q->held[i].unit_price * (int64_t)q->held[i].quantity;
+    }
+    enum result refusal = add_lines(e, x, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    e->about.sku = q->line[0].sku;
+    x->handed_over = user.len > 0 && !str_equal(user, user_id(e, user_at(e, q->user)));
+    if (!x->handed_over) {
+        return has_same_units(q) ? refuse_exchange(e, x->old, EXCHANGE_NO_CHANGE, r) : RESULT_OK;
+    }
+    x->user_hash = hash_str(&e->secret, user);
+    q->user = user_find(e, user, x->user_hash);
+    q->member = q->user != 0 ? member_find(e, q->sale, q->user) : 0;
+    q->held_orders = q->held_units = 0; /* they count for the other user */
+    for (int i = 0; x->paid && i < ORDER_TEXT_COUNT; i++) {
+        q->texts[i] = (struct str){"", 0}; /* they are personal data of the other user */
+    }
+    return RESULT_OK;
+}
+
+/* A user who gets no more than before is not refused by limits that were lowered since. */
+static enum result check_user(const struct engine *e, const struct exchange *x, struct reply *r)
+{
+    const struct order_request *q = &x->q;
+    enum result refusal =
+        x->by_buyer || x->handed_over ? order_request_check_denial(e, q, r) : RESULT_OK;
+    if (refusal != RESULT_OK || (refusal = order_request_check_quantities(q, r)) != RESULT_OK) {
+        return refusal;
+    }
+    return q->units > q->held_units ? order_request_check_limits(e, q, r)
+           : x->by_buyer            ? order_request_check_tries(e, q, r)
+                                    : RESULT_OK;
+}
+
+static enum result check_price(const struct engine *e, const struct exchange *x, struct reply *r)
+{
+    int64_t difference = x->q.amount - x->held_price;
+    bool refused = x->by_buyer
+                       ? difference != 0
+                       : x->paid && difference > 0 && !x->command->order_exchange.waive_difference;
+    if (!refused) {
+        return RESULT_OK;
+    }
+    r->amount = difference;
+    memcpy(r->currency, order_at(e, x->old)->currency, sizeof r->currency);
+    return RESULT_PRICE_DIFFERS;
+}
+
+/* Of a paid order: one event of each of the three orders, one of a refund, and the entries of the ledger. */
+static bool has_event_room(const struct engine *e, const struct exchange *x, const struct demand *d)
+{
+    int64_t events = 4;
+    for (uint32_t i = 0; !x->command->order_exchange.restock && i < d->count; i++) {
+        events += d->item[i].held > d->item[i].wanted ? 1 : 0;
+    }
+    return !x->paid || event_room_for(e, events);
+}
+
+/* Units that both orders have stay sold, so nobody else can take them in between. */
+static void move_units(struct engine *e, const struct exchange *x, const struct demand *d)
+{
+    const struct command *c = x->command;
+    struct stock_entry entry = {.kind = STOCK_REFUND,
+                                .by = stock_changed_by(c, c->order_exchange.by),
+                                .reason = REASON,
+                                .order = order_at(e, x->old)->id};
+    for (const struct demand_item *i = d->item; i < d->item + d->count; i++) {
+        if (i->wanted > i->held) {
+            stock_sell(e, i->sku, i->wanted - i->held);
+        } else if (i->wanted < i->held) {
+            order_return_units(e, i->sku, i->held - i->wanted, c->order_exchange.restock, entry);
+        }
+    }
+}
+
+/* The old order gives back its units, and stops counting against its user's limits. */
+static void empty_old_order(struct engine *e, const struct exchange *x, uint64_t new_id)
+{
+    struct plan p;
+    plan_rest(e, x->old, &p);
+    p.amount = 0;
+    order_uncount(e, x->old);
+    order_add_refunded(e, x->old, 0, p.units);
+    order_set_links(e, x->old, 0, new_id);
+    order_set_status(e, x->old, ORDER_PAID);
+    event_add_order(e, EVENT_ORDER_EXCHANGED, x->old)->restocked =
+        x->command->order_exchange.restock ? 1 : 0;
+    event_set_by(e, x->command);
+    event_describe_refund(e, x->old, &p, true);
+    if (x->handed_over) {
+        eligibility_order_ended(e, order_at(e, x->old)->member);
+    }
+    if (x->money != x->old) {
+        order_set_links(e, x->money, 0, new_id);
+        order_tell_update(e, x->money, x->command);
+    }
+}
+
+/* The credit pays for the new order, whose amount is therefore zero. Returns its slot. */
+static uint32_t add_paid_order(struct engine *e, struct exchange *x, int64_t credit)
+{
+    struct order_request *q = &x->q;
+    const struct extras extras = {credit < q->amount ? 2 : 1,
+                                  {{STR_LITERAL(EXTRA_LABEL_EXCHANGE), -credit},
+                                   {STR_LITERAL(EXTRA_LABEL_WAIVED), credit - q->amount}}};
+    q->extras = &extras;
+    uint32_t slot = order_request_store(e, q);
+    q->extras = NULL;
+    order_total_edit(e, slot)->paid_with = order_at(e, x->money)->id;
+    struct order *o = order_edit(e, slot);
+    o->status = ORDER_PAID;
+    o->pay_by_ms = e->root->time_ms;
+    o->due_ms = sale_retention_end(e, q->sale, o->changed_ms);
+    due_heap_put(&e->retiring, slot, o->due_ms);
+    sale_edit(e, q->sale)->orders_paid++;
+    event_add_order(e, EVENT_ORDER_EXCHANGE_PLACED, slot);
+    event_set_by(e, x->command);
+    return slot;
+}
+
+static void exchange_paid(struct engine *e, struct exchange *x, const struct demand *d,
+                          struct reply *r)
+{
+    int64_t credit = order_credit_for(e, x->old, x->held_price);
+    int64_t surplus = credit > x->q.amount ? credit - x->q.amount : 0;
+    move_units(e, x, d);
+    empty_old_order(e, x, order_request_id(e, x->q.user));
+    const struct order *o = order_at(e, add_paid_order(e, x, credit - surplus));
+    order_reply(o, r);
+    r->created_ms = o->created_ms;
+    r->pay_by_ms = o->pay_by_ms;
+    r->token = order_at(e, x->money)->id;
+    r->refunded_amount = order_refund_money(e, x->money, order_paid_for(e, x->money, surplus),
+                                            x->command->scope, REASON);
+}
+
+enum result order_exchange(struct engine *e, const struct command *c, struct reply *r)
+{
+    if (!format_in_force(e, 5) || c->key.len == 0) {
+        return RESULT_INVALID;
+    }
+    struct exchange x = {.command = c, .by_buyer = command_is_of_user(c)};
+    struct demand d;
+    enum result refusal;
+    if ((refusal = find_orders(e, &x, r)) != RESULT_OK ||
+        (refusal = make_request(e, &x, r)) != RESULT_OK ||
+        (refusal = check_user(e, &x, r)) != RESULT_OK ||
+        (refusal = order_request_check_stock(e, &x.q, r)) != RESULT_OK ||
+        (refusal = check_price(e, &x, r)) != RESULT_OK ||
+        (refusal = order_request_check_room(e, &x.q, r)) != RESULT_OK) {
+        return refusal;
+    }
+    order_request_demand(e, &x.q, &d);
+    if (!has_event_room(e, &x, &d)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    if (x.q.member == 0) {
+        x.q.member = member_add(e, x.q.sale, &x.q.user, c->order_exchange.user, x.user_hash);
+    }
+    if (x.paid) {
+        exchange_paid(e, &x, &d, r);
+    } else {
+        order_place_instead(e, c, &x.q, r);
+    }
+    return RESULT_OK;
+}

@@ -1,0 +1,141 @@
+/* A refund names order lines, an amount of money, or neither, which is everything.
+ *
+ * An order line gives back its price, less its share of the order's discounts. Charges such as delivery go back with the last
+ * unit, or as an amount. */
+#include "engine/orders/refund_plan.h"
+
+#include "engine/orders/fingerprint.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_extras.h"
+#include "engine/sales/stock.h"
+#include "engine/state/derived.h"
+
+enum result order_pair_find(const struct engine *e, uint32_t slot, struct order_pair *out,
+                            struct reply *r)
+{
+    *out = (struct order_pair){slot, slot};
+    uint64_t paid_with = order_paid_with(e, slot);
+    if (paid_with != 0) {
+        out->money = order_find(e, paid_with);
+        return out->money != 0 ? RESULT_OK : refuse_order(e, paid_with, r);
+    }
+    if (!order_was_exchanged(e, slot)) {
+        return RESULT_OK;
+    }
+    uint64_t holder = order_details_at(e, slot)->replaced_by;
+    struct reply refusal = e->blank;
+    if (order_find(e, holder) != 0) {
+        out->units = order_find(e, holder);
+    } else if (refuse_order(e, holder, &refusal) == RESULT_ARCHIVED) {
+        r->order = holder;
+        return RESULT_ARCHIVED;
+    }
+    return RESULT_OK;
+}
+
+static int64_t amount_left(const struct engine *e, uint32_t slot)
+{
+    return order_at(e, slot)->amount -
+           (format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount : 0);
+}
+
+void plan_nothing(const struct engine *e, uint32_t slot, struct plan *p)
+{
+    const struct order *o = order_at(e, slot);
+    memset(p, 0, sizeof *p);
+    p->count = order_lines_left(e, slot, p->left);
+    p->amount_left = amount_left(e, slot);
+    p->first = p->amount_left == o->amount && lines_units(p->left, p->count) == order_units(e, o);
+}
+
+static void take_rest(struct plan *p)
+{
+    p->whole = true;
+    p->amount = p->amount_left;
+    for (uint32_t i = 0; i < p->count; i++) {
+        p->units[i] = p->left[i].quantity;
+    }
+}
+
+void plan_rest(const struct engine *e, uint32_t slot, struct plan *p)
+{
+    plan_nothing(e, slot, p);
+    take_rest(p);
+}
+
+uint32_t plan_units(const struct plan *p)
+{
+    uint32_t units = 0;
+    for (uint32_t i = 0; i < p->count; i++) {
+        units += p->units[i];
+    }
+    return units;
+}
+
+/* The units that the command names, and what was paid for them as far as it has not gone back already. */
+static enum result plan_lines(const struct engine *e, const struct command *c,
+                              struct order_pair pair, struct plan *p, struct reply *r)
+{
+    struct line_sums back;
+    lines_sum(c->order_refund.lines, c->order_refund.lines_count, &back);
+    for (uint32_t i = 0; i < back.count; i++) {
+        const struct command_line *l = &back.line[i];
+        uint32_t sku = sku_find(e, l->sku, hash_str(&e->secret, l->sku)), at = 0;
+        while (at < p->count && p->left[at].sku != sku) {
+            at++;
+        }
+        r->line = back.mention[i];
+        if (sku == 0 || at == p->count) {
+            return refuse_not_found(r, SUBJECT_ORDER_SKU);
+        }
+        p->units[at] = l->quantity;
+        if (p->units[at] > p->left[at].quantity) {
+            r->detail = p->left[at].quantity;
+            return RESULT_REFUND_TOO_LARGE;
+        }
+    }
+    r->line = 0;
+    p->whole = true;
+    int64_t price = 0;
+    for (uint32_t i = 0; i < p->count; i++) {
+        price += p->left[i].unit_price * (int64_t)p->units[i];
+        p->whole = p->whole && p->units[i] == p->left[i].quantity;
+    }
+    p->amount = order_paid_for(e, pair.money, order_credit_for(e, pair.units, price));
+    /* With the last unit all money: also that of units whose refund had failed. */
+    p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
+    return RESULT_OK;
+}
+
+enum result plan_refund(const struct engine *e, const struct command *c, struct order_pair pair,
+                        struct plan *p, struct reply *r)
+{
+    plan_nothing(e, pair.units, p);
+    p->amount_left = amount_left(e, pair.money);
+    if (c->order_refund.lines_count > 0) {
+        return plan_lines(e, c, pair, p, r);
+    }
+    if (c->order_refund.amount > p->amount_left) {
+        r->amount = p->amount_left;
+        memcpy(r->currency, order_at(e, pair.money)->currency, sizeof r->currency);
+        return RESULT_REFUND_TOO_LARGE;
+    }
+    if (c->order_refund.amount == 0 || c->order_refund.amount == p->amount_left) {
+        take_rest(p);
+    } else {
+        p->amount = c->order_refund.amount;
+    }
+    return RESULT_OK;
+}
+
+void plan_part(const struct engine *e, const struct plan *p, struct order_pair pair, uint32_t slot,
+               struct plan *out)
+{
+    plan_nothing(e, slot, out);
+    out->whole = p->whole;
+    if (slot == pair.money) {
+        out->amount = p->amount;
+    } else {
+        memcpy(out->units, p->units, sizeof out->units);
+    }
+}

@@ -1,0 +1,37 @@
+/* refund_plan: works out what a refund gives back, and changes nothing. */
+#ifndef ENGINE_REFUND_PLAN_H
+#define ENGINE_REFUND_PLAN_H
+
+#include "engine/orders/order.h"
+
+/* The order that has the payment, and the order that holds the units. They differ only after an exchange. */
+struct order_pair {
+    uint32_t money, units;
+};
+
+/* Finds both from either. Returns RESULT_OK, or the refusal of an order that is not in memory. If the order with the units can
+ * never come back into memory, both slots are that of the order with the payment. */
+enum result order_pair_find(const struct engine *e, uint32_t slot, struct order_pair *out,
+                            struct reply *r);
+
+/* What goes back now. */
+struct plan {
+    uint32_t count;
+    struct order_line left[ORDER_LINES_MAX]; /* of the order, before */
+    uint32_t units[ORDER_LINES_MAX];
+    int64_t amount, amount_left;
+    bool first; /* nothing went back before */
+    bool whole; /* nothing is left afterwards */
+};
+
+void plan_nothing(const struct engine *e, uint32_t slot, struct plan *p);
+void plan_rest(const struct engine *e, uint32_t slot, struct plan *p);
+uint32_t plan_units(const struct plan *p);
+/* What an ORDER_REFUND gives back, never more than is left: the units of one order of the pair, and the money of the other. */
+enum result plan_refund(const struct engine *e, const struct command *c, struct order_pair pair,
+                        struct plan *p, struct reply *r);
+/* The part of such a plan that concerns one order of a pair of two. */
+void plan_part(const struct engine *e, const struct plan *p, struct order_pair pair, uint32_t slot,
+               struct plan *out);
+
+#endif
