@@ -28,6 +28,13 @@ static struct archived_order *find(struct scenario *s, uint64_t order)
     return &s->archive[s->archive_count++];
 }
 
+static uint32_t consumed_by(const struct scenario *s, const struct event_view *v, uint32_t line)
+{
+    bool consumes =
+        v->kind == EVENT_ORDER_REFUNDED && !v->restocked && engine_format(s->engine) >= 5;
+    return consumes ? (uint32_t)v->refund.quantity[line] : 0;
+}
+
 void scenario_archive_events(struct scenario *s)
 {
     static struct event_view v;
@@ -45,6 +52,8 @@ void scenario_archive_events(struct scenario *s)
                      : a->row.order.payment);
         a->texts_size = 0;
         struct order_view *row = &a->row.order;
+        const struct order_view before = *row;
+        bool same_units = v.kind == EVENT_ORDER_UPDATED;
         *row = v.order;
         row->status = v.status;
         row->version = v.version;
@@ -52,14 +61,21 @@ void scenario_archive_events(struct scenario *s)
         row->user = keep_text(a, v.user);
         row->reference = keep_text(a, v.order.reference);
         row->payment = keep_text(a, str_from(paid_with));
-        row->refunded_amount =
-            v.status == ORDER_PAID || v.status == ORDER_REFUND_DUE ? v.refund.total_amount : 0;
+        row->refunded_amount = v.status == ORDER_PAID || v.status == ORDER_REFUND_DUE
+                                   ? (same_units ? before.refunded_amount : v.refund.total_amount)
+                                   : 0;
         row->changed_ms = v.time_ms;
         row->changed_index = v.index;
         row->rehearsal = v.rehearsal;
         for (uint32_t i = 0; i < v.order.lines_count; i++) {
             row->lines[i].sku = keep_text(a, v.order.lines[i].sku);
-            row->lines[i].refunded = v.status == ORDER_PAID ? v.refund.total_quantity[i] : 0;
+            row->lines[i].refunded = v.status != ORDER_PAID ? 0
+                                     : same_units           ? before.lines[i].refunded
+                                                            : v.refund.total_quantity[i];
+            row->lines[i].consumed = same_units ? before.lines[i].consumed : consumed_by(s, &v, i);
+        }
+        for (uint32_t i = 0; i < v.order.extras.count; i++) {
+            row->extras.items[i].label = keep_text(a, v.order.extras.items[i].label);
         }
     }
 }

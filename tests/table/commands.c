@@ -165,6 +165,37 @@ static struct command_price read_price(struct scenario *s)
     return (struct command_price){word_option(s, "max") != NULL, word_option_number(s, "max", 0)};
 }
 
+/* extra=LABEL:AMOUNT words; extra=none for an empty list. Returns whether there is such a word. */
+static bool read_extras(struct scenario *s, struct extras *x)
+{
+    for (int i = 1; i < s->words_count; i++) {
+        char *parts[2];
+        if (strncmp(s->words[i], "extra=", 6) == 0 && word_split(s->words[i] + 6, parts, 2) == 2) {
+            x->items[x->count++] = (struct extra){str_from(parts[0]), word_number(s, parts[1])};
+        }
+    }
+    return word_option(s, "extra") != NULL;
+}
+
+static void read_parts(struct scenario *s, struct sku_parts *out)
+{
+    struct command_line lines[ORDER_LINES_MAX];
+    out->count = read_lines(s, 2, lines);
+    for (uint32_t i = 0; i < out->count; i++) {
+        out->items[i] = (struct sku_part){lines[i].sku, lines[i].quantity};
+    }
+}
+
+static void read_exchange(struct scenario *s, struct command *c)
+{
+    c->kind = COMMAND_ORDER_EXCHANGE;
+    c->order_exchange.order = (uint64_t)word_number(s, word_at(s, 1));
+    c->order_exchange.lines_count = read_lines(s, 2, c->order_exchange.lines);
+    c->order_exchange.user = text_option(s, "to");
+    c->order_exchange.waive_difference = word_option_number(s, "waive", 0) != 0;
+    c->order_exchange.restock = word_option_number(s, "restock", 1) != 0;
+}
+
 static void read_order(struct scenario *s, struct command *c)
 {
     c->kind = COMMAND_ORDER_PLACE;
@@ -174,6 +205,7 @@ static void read_order(struct scenario *s, struct command *c)
     c->order_place.reference = text_option(s, "ref");
     c->order_place.or_line = word_option(s, "else") != NULL;
     c->order_place.price = read_price(s);
+    (void)read_extras(s, &c->order_place.extras);
 }
 
 static void read_line(struct scenario *s, struct command *c)
@@ -274,7 +306,7 @@ static void read_key(struct scenario *s, struct command *c)
     const char *key = word_option(s, "key"), *scope = word_option(s, "scope");
     bool pays = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
     bool needs = c->kind == COMMAND_STOCK_ADJUST || c->kind == COMMAND_STOCK_WRITE_OFF ||
-                 c->kind == COMMAND_ORDER_PLACE || pays ||
+                 c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_EXCHANGE || pays ||
                  (c->kind == COMMAND_ORDER_REFUND && command_format(c) > 1) ||
                  (c->kind == COMMAND_ORDER_EXTEND && c->order_extend.extend_ms != 0);
     c->claims_version = (uint32_t)word_option_number(s, "checked", 0);
@@ -316,6 +348,7 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         c->sku_put.expected_version = version_option(s);
         c->sku_put.sets_low_units = word_option(s, "low") != NULL;
         c->sku_put.low_units = word_option_number(s, "low", 0);
+        read_parts(s, &c->sku_put.parts);
     } else if (strcmp(verb, "stock") == 0) {
         c->kind = COMMAND_STOCK_ADJUST;
         c->stock_adjust.sku = str_from(word_at(s, 1));
@@ -375,6 +408,17 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         c->order_replace.lines_count = read_lines(s, 2, c->order_replace.lines);
         c->order_replace.reference = text_option(s, "ref");
         c->order_replace.price = read_price(s);
+    } else if (strcmp(verb, "exchange") == 0) {
+        read_exchange(s, c);
+    } else if (strcmp(verb, "extras") == 0) {
+        c->kind = COMMAND_ORDER_DESCRIBE;
+        c->order_describe.order = (uint64_t)word_number(s, word_at(s, 1));
+        c->order_describe.sets_extras = read_extras(s, &c->order_describe.extras);
+    } else if (strcmp(verb, "pending") == 0 || strcmp(verb, "failed") == 0) {
+        c->kind = COMMAND_PAYMENT_PROGRESS;
+        c->payment_progress.order = (uint64_t)word_number(s, word_at(s, 1));
+        c->payment_progress.payment = str_from(word_at(s, 2));
+        c->payment_progress.failed = verb[0] == 'f';
     } else if (strcmp(verb, "extend") == 0) {
         c->kind = COMMAND_ORDER_EXTEND;
         c->order_extend.order = (uint64_t)word_number(s, word_at(s, 1));
@@ -387,6 +431,7 @@ bool scenario_read_command(struct scenario *s, struct command *c)
     } else if (strcmp(verb, "pay") == 0 || strcmp(verb, "report") == 0) {
         c->kind = verb[0] == 'p' ? COMMAND_PAYMENT_APPLY : COMMAND_PAYMENT_REPORT;
         c->payment.paid_ms = word_option_number(s, "sent", 0);
+        c->payment.has_extras = read_extras(s, &c->payment.extras);
         c->payment.event = text_option(s, "event");
         c->payment.unreadable = text_option(s, "unreadable");
         c->payment.order = (uint64_t)word_number(s, word_at(s, 1));

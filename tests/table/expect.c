@@ -191,6 +191,8 @@ static bool sale_field(const struct scenario *s, char *const *of, const char *na
         {"asks", v.claims_version},
         {"waiting", (int64_t)v.waiting},
         {"missing", v.offers[0].missing}, /* of the first offer */
+        {"available", v.offers[0].available},
+        {"reserved", v.offers[0].reserved},
         {"draws", v.draws_ms},
         {"entries", (int64_t)v.draw_entries},
         {"sealed", v.draw_seal != NULL},
@@ -224,6 +226,15 @@ static bool order_field(const struct scenario *s, char *const *of, const char *n
     if (strcmp(name, "ref") == 0) {
         return str_copy(out, VALUE_SIZE, v.reference);
     }
+    if (strcmp(name, "extras") == 0) { /* 490,-150 */
+        int at = 0;
+        for (uint32_t i = 0; i < v.extras.count; i++) {
+            at += snprintf(out + at, VALUE_SIZE - (size_t)at, "%s%" PRId64, i > 0 ? "," : "",
+                           v.extras.items[i].amount);
+            CHECK(at < VALUE_SIZE);
+        }
+        return true;
+    }
     if (strcmp(name, "units") == 0) { /* A:1/2,B:0/1: refunded of ordered */
         int at = 0;
         for (uint32_t i = 0; i < v.lines_count; i++) {
@@ -252,6 +263,8 @@ static bool order_field(const struct scenario *s, char *const *of, const char *n
         {"from_line", v.from_line},
         {"replaces", (int64_t)v.replaces},
         {"replaced_by", (int64_t)v.replaced_by},
+        {"paid_with", (int64_t)v.paid_with},
+        {"under_way", v.payment_pending},
         {"created", v.created_ms},
         {"changed", v.changed_ms},
         {"refunded", v.refunded_amount},
@@ -463,6 +476,10 @@ static void expect_events(struct scenario *s)
             size_t len = strlen(brief);
             snprintf(brief + len, sizeof brief - len, "@%" PRId64 ":%.*s", v.order.pay_by_ms,
                      (int)v.order.reference.len, v.order.reference.ptr);
+        }
+        if (strchr(at < s->words_count ? s->words[at] : "", '=')) {
+            size_t len = strlen(brief);
+            snprintf(brief + len, sizeof brief - len, "=%" PRId64, v.order.amount);
         }
         if (at >= s->words_count) {
             scenario_fail(s, "an event too many", full);

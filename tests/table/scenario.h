@@ -18,7 +18,8 @@ struct engine;
 /* An order as PostgreSQL would have it. */
 struct archived_order {
     struct command_recall row; /* its texts stand below */
-    char texts[(3 + ORDER_LINES_MAX) * ID_SIZE_MAX + KEY_SIZE_MAX];
+    char texts[(3 + ORDER_LINES_MAX) * ID_SIZE_MAX + KEY_SIZE_MAX +
+               EXTRAS_MAX * EXTRA_LABEL_SIZE_MAX];
     size_t texts_size;
 };
 

@@ -18,14 +18,15 @@ ALLOWED = {
     "vsnprintf",
     # proto/ and base/: pure as well
     "order_texts_format", "command_about", "command_by", "command_decode", "command_number", "command_order",
+    "command_owner", "command_recall_has_format_5",
     "command_place_is_newer", "command_reason", "command_user", "command_limits_get", "command_limits_raise", "batch_open", "batch_next",
     "result_code", "result_is_try_again", "order_status_name",
     "crypto_hash_sha256", "crypto_hash_sha256_init", "crypto_hash_sha256_update", "crypto_hash_sha256_final",
     "str_utf8_prefix", "order_id_make", "order_id_index", "order_id_shard", "shard_of_user",
 }
-# What compilers add: stack protector, checked copies, position-independent code, sanitizers.
+# What compilers add: stack protector, checked copies, position-independent code, sanitizers, division of 128 bits.
 COMPILER = re.compile(r"^(__stack_chk_fail|__(mem|vsnprintf|str)\w*_chk|_GLOBAL_OFFSET_TABLE_|__(asan|ubsan|tsan|sanitizer|gcov)_\w+"
-                      r"|__llvm\w*)$")
+                      r"|__llvm\w*|__divti3)$")
 
 
 def main():
