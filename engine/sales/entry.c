@@ -41,8 +41,8 @@ static void turns_remove(struct engine *e, uint32_t member)
     } else if (sale_settings_at(e, member_at(e, member)->sale)->line_hold_ms != 0) {
         turns_look(e, sku); /* another entry may be the first now */
     }
-    if (entry_hold_at(e, member)->since_ms != 0) {
-        *entry_hold_edit(e, member) = (struct entry_hold){.since_ms = 0};
+    if (entry_hold_at(e, member)->state != HOLD_NONE) {
+        *entry_hold_edit(e, member) = (struct entry_hold){.state = HOLD_NONE};
     }
 }
 

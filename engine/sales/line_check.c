@@ -60,7 +60,8 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
     bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
     struct turn next = turns_find(e, sku);
     if (!due && next.kept_for != 0 &&
-        (entry_hold_at(e, next.kept_for)->since_ms == 0 || more->turns_ms > next.change_ms)) {
+        (entry_hold_at(e, next.kept_for)->state != HOLD_RUNNING ||
+         more->turns_ms > next.change_ms)) {
         return "units are kept for an entry, and nothing will end that";
     }
     return !due && next.member != 0 ? "units are free, and an entry waits that wants no more"

@@ -128,7 +128,8 @@ static uint32_t first_of_sale(const struct engine *e, uint32_t sku, uint32_t sal
 static bool hold_begins(const struct engine *e, uint32_t sku, uint32_t member)
 {
     const struct entry_hold *h = entry_hold_at(e, member);
-    return h->since_ms == 0 || (h->lapsed != 0 && h->returns != sku_more_at(e, sku)->returns);
+    return h->state == HOLD_NONE ||
+           (h->state == HOLD_LAPSED && h->returns != sku_more_at(e, sku)->returns);
 }
 
 /* Until when the free units are kept for the first entry of a sale; 0: they are not. */
@@ -138,7 +139,7 @@ static int64_t kept_until(const struct engine *e, uint32_t sku, uint32_t sale, u
     int64_t now = e->root->time_ms, wanted = e->turns.nodes[first].quantity;
     bool begins = hold_begins(e, sku, first);
     if (wanted <= free || wanted > free + sku_at(e, sku)->reserved ||
-        (!begins && entry_hold_at(e, first)->lapsed != 0)) {
+        (!begins && entry_hold_at(e, first)->state == HOLD_LAPSED)) {
         return 0;
     }
     int64_t until_ms = (begins ? now : entry_hold_at(e, first)->since_ms) +
@@ -189,10 +190,10 @@ void turns_note_holds(struct engine *e, uint32_t sku, uint32_t kept_for)
         uint32_t first = first_of_sale(e, sku, sale, UINT32_MAX);
         const struct entry_hold *h = entry_hold_at(e, first);
         if (first == kept_for && hold_begins(e, sku, first)) {
-            *entry_hold_edit(e, first) = (struct entry_hold){.since_ms = e->root->time_ms};
-        } else if (first != kept_for && h->since_ms != 0 && h->lapsed == 0) {
+            *entry_hold_edit(e, first) = (struct entry_hold){e->root->time_ms, 0, HOLD_RUNNING};
+        } else if (first != kept_for && h->state == HOLD_RUNNING) {
             *entry_hold_edit(e, first) =
-                (struct entry_hold){h->since_ms, sku_more_at(e, sku)->returns, 1};
+                (struct entry_hold){h->since_ms, sku_more_at(e, sku)->returns, HOLD_LAPSED};
         }
     }
 }

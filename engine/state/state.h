@@ -310,9 +310,14 @@ enum {
 
 /* Of the first entry of a waiting line, for which units are kept, in the slot of its record: see turns.c. Since format 5. */
 struct entry_hold {
-    int64_t since_ms; /* 0: none were kept yet */
+    int64_t since_ms;
     uint32_t returns; /* sku_more.returns when it lapsed */
-    uint32_t lapsed;  /* 1: its time is up, and smaller entries have had their turns */
+    uint32_t state;
+};
+enum {
+    HOLD_NONE = 0,
+    HOLD_RUNNING = 1,
+    HOLD_LAPSED = 2, /* its time is up, and smaller entries have had their turns */
 };
 _Static_assert(sizeof(struct entry_hold) == 16, "no padding");
 
