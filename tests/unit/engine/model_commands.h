@@ -56,12 +56,17 @@ uint8_t model_payment_flags(const struct model *m, const struct command *c);
 bool model_is_no_money(const struct model *m, const struct command *c);
 /* A recalled order had this payment; empty: none. */
 void model_payment_recalled(struct model *m, int order, struct str id);
-enum result model_order_refund(struct model *m, const struct command *c, struct reply *r);
+/* The payment that came too late for this order, and is still to be returned; -1: none. */
+int model_return_of(const struct model *m, int order);
+/* total: what went back of it. */
+void model_return_settle(struct model *m, int payment, const char *by, int64_t total);
 /* So much of the payment went back, in all, and not all of it. */
 void model_part_returned(struct model *m, int payment, int64_t total);
 /* Of parts that went back before format 3. */
 uint32_t model_parts(const struct model *m);
 void model_parts_tell(struct model *m);
+/* model_refunds.c */
+enum result model_order_refund(struct model *m, const struct command *c, struct reply *r);
 /* model_condition.c */
 /* Whether the thing that the command is about is as it expects. */
 bool model_condition_holds(struct model *m, const struct command *c, struct reply *r);

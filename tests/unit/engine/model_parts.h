@@ -39,6 +39,12 @@ void model_order_ended(struct model *m, int order);
 /* It cost nothing and was paid at once, and nothing has happened to it since. */
 bool model_is_gift(const struct model *m, const struct model_order *o);
 
+/* ---- model_retire.c ---- */
+
+/* Returns false when nothing is due. */
+bool model_retire_one(struct model *m);
+int64_t model_retire_due(const struct model *m);
+
 /* ---- model_line.c ---- */
 
 /* Those who wait for it may have their turns. */

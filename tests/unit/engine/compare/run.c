@@ -1,0 +1,35 @@
+/* Reports a failure, and what all runs have reached. */
+#include "tests/unit/engine/compare/run.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+struct seen seen;
+
+_Noreturn void fail_of(const struct run *r, const char *check, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    fprintf(stderr, "seed %" PRIu64 " step %" PRIu64 ": %s: ", r->seed, r->step, check);
+    vfprintf(stderr, format, args);
+    va_end(args);
+    fprintf(stderr, "\nagain: property --seed %" PRIu64 " --count 1\n", r->seed);
+    exit(1);
+}
+
+/* A long run that never meets one of the answers tests less than it seems to. */
+void print_coverage(bool demand)
+{
+    for (int i = 0; i <= RESULT_MAX; i++) {
+        printf("%-24s %" PRIu64 "\n", result_code((enum result)i), seen.results[i]);
+        CHECK(!demand || seen.results[i] > 0);
+    }
+    for (int i = EVENT_ORDER_PLACED; i <= EVENT_KIND_MAX; i++) {
+        printf("%-24s %" PRIu64 "\n", event_kind_name((enum event_kind)i), seen.events[i]);
+        CHECK(!demand || seen.events[i] > 0);
+    }
+    printf("%-24s %" PRIu64 "\n%-24s %" PRIu64 "\n%-24s %" PRIu64 "\n", "replays", seen.replays,
+           "checkpoints", seen.checkpoints, "restarts", seen.restarts);
+    printf("%-24s %" PRIu64 "\n", "longest audit log", seen.audited);
+}

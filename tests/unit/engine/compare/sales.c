@@ -1,0 +1,193 @@
+/* Compares SKUs, sales, pages, waiting lines and users with the model. */
+#include "tests/unit/engine/compare/run.h"
+
+void compare_sku(struct run *r, int i)
+{
+    const struct model *m = r->model;
+    struct sku_view v;
+    EXPECT(r, engine_get_sku(r->engine, m->skus[i].id, &v), "SKU");
+    EXPECT(r, v.version == m->skus[i].version, "SKU");
+    EXPECT(r, str_equal(v.title, str_from(m->skus[i].title)), "SKU");
+    EXPECT(r, v.available == model_shown_available(m, i), "SKU");
+    EXPECT(r, v.missing == m->skus[i].missing && v.low_units == m->skus[i].low_units, "SKU");
+    EXPECT(r, v.available + v.reserved + v.sold == v.received + v.missing, "SKU");
+    EXPECT(r, v.reserved == model_reserved(m, i), "SKU");
+    EXPECT(r, v.sold == model_sold(m, i), "SKU");
+    EXPECT(r, v.received == m->skus[i].received, "SKU");
+    EXPECT(r, v.oversell_allowance == m->skus[i].allowance, "SKU");
+    EXPECT(r, v.available >= -v.oversell_allowance, "oversold");
+}
+
+static void compare_draw(struct run *r, int i, const struct sale_view *v)
+{
+    const struct model_sale *s = &r->model->sales[i];
+    const struct command_sale *d = &s->now;
+    bool sealed = s->stage >= DRAW_SEALED, closed = model_phase(r->model, i) == SALE_CLOSED;
+    EXPECT(r, v->allocation == d->allocation, "line");
+    EXPECT(r, v->line_payment_timeout_ms == d->line_payment_timeout_ms, "line");
+    EXPECT(r, v->waiting == (uint64_t)(closed ? 0 : model_waiting(r->model, i)), "line");
+    EXPECT(r, v->draws_ms == d->draws_ms && str_equal(v->draw_source, d->draw_source), "draw");
+    EXPECT(r, v->draw_stage == s->stage && str_equal(v->draw_value, s->value), "draw");
+    EXPECT(r, v->draw_entries == (sealed ? s->entries : 0), "draw");
+    EXPECT(r, !sealed || memcmp(v->draw_seal, s->seal, sizeof s->seal) == 0, "draw");
+}
+
+void compare_sale(struct run *r, int i)
+{
+    static struct sale_view v;
+    const struct model *m = r->model;
+    const struct command_sale *d = &m->sales[i].now;
+    EXPECT(r, engine_get_sale(r->engine, d->id, &v), "sale");
+    EXPECT(r, v.version == m->sales[i].version, "sale");
+    EXPECT(r, v.phase == model_phase(m, i), "sale");
+    EXPECT(r, v.closes_ms == d->closes_ms && v.opens_ms == d->opens_ms, "sale");
+    EXPECT(r, v.offers_count == d->offers_count, "sale");
+    EXPECT(r, v.draft == d->draft && v.figures_hidden == d->figures_hidden, "sale");
+    EXPECT(r, v.rehearsal == d->rehearsal && v.open_to_all_ms == d->open_to_all_ms, "sale");
+    EXPECT(r, v.granted_by == model_named(d), "sale");
+#define COMPARE(kind, member, ...) EXPECT(r, v.member == d->member, #member);
+    SALE_LATER_OPTIONS(COMPARE)
+#undef COMPARE
+    EXPECT(r, command_claims_equal(&v.claims, &d->claims), "claims");
+    EXPECT(r, v.claims_version == m->sales[i].claims_version, "claims");
+    EXPECT(r, v.changed_ms == m->sales[i].changed, "sale");
+    EXPECT(r, str_equal(v.changed_by, m->sales[i].changed_by), "sale");
+    EXPECT(r, v.eligibilities_granted == model_granted(m, i), "sale");
+    compare_draw(r, i, &v);
+    EXPECT(r, v.orders_placed == model_events_of(m, i, EVENT_ORDER_PLACED), "sale");
+    EXPECT(r, v.orders_paid == model_events_of(m, i, EVENT_ORDER_PAID), "sale");
+    EXPECT(r, v.orders_expired == model_events_of(m, i, EVENT_ORDER_EXPIRED), "sale");
+    EXPECT(r, v.orders_cancelled == model_cancelled(m, i), "sale");
+}
+
+/* One entry, and who is ahead of it. */
+static void compare_entry(struct run *r, int member)
+{
+    const struct model *m = r->model;
+    const struct model_member *x = &m->members[member];
+    struct entry_view v;
+    bool there = engine_get_entry(r->engine, m->sales[x->sale].now.id, m->users[x->user].id, &v);
+    EXPECT(r, there == (x->entry.state != ENTRY_NONE), "entry");
+    if (!there) {
+        return;
+    }
+    EXPECT(r, v.id == x->entry.id && v.state == model_entry_state(m, member), "entry");
+    EXPECT(r, str_equal(v.sku, m->skus[x->entry.sku].id), "entry");
+    EXPECT(r, v.quantity == x->entry.quantity && v.entered_ms == x->entry.entered, "entry");
+    EXPECT(r, v.order == x->entry.order, "entry");
+    EXPECT(r, v.ranked == (v.state == ENTRY_WAITING && x->entry.ranked), "entry");
+    uint64_t people = 0, units = 0;
+    for (int i = 0; i < m->members_count && v.ranked; i++) {
+        const struct model_member *y = &m->members[i];
+        bool ahead = !y->gone && y->sale == x->sale && y->entry.ranked && i != member &&
+                     y->entry.sku == x->entry.sku && model_is_ahead(m, i, member);
+        people += ahead ? 1 : 0;
+        units += ahead ? y->entry.quantity : 0;
+    }
+    EXPECT(r, v.ahead_people == people && v.ahead_units == units, "place in line");
+}
+
+/* A member that had gone may have come back with a recalled order: as another one. */
+static bool has_successor(const struct model *m, int member)
+{
+    const struct model_member *x = &m->members[member];
+    for (int i = member + 1; i < m->members_count; i++) {
+        if (m->members[i].sale == x->sale && m->members[i].user == x->user) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void compare_users(struct run *r)
+{
+    const struct model *m = r->model;
+    for (int i = 0; i < m->members_count; i++) {
+        const struct model_member *x = &m->members[i];
+        struct eligibility_view v;
+        if (x->gone && has_successor(m, i)) {
+            continue;
+        }
+        bool there =
+            engine_get_eligibility(r->engine, m->sales[x->sale].now.id, m->users[x->user].id, &v);
+        EXPECT(r, there == !x->gone, "eligibility");
+        if (there) {
+            EXPECT(r, v.granted == x->granted && v.granted_ms == x->granted_ms, "eligibility");
+            EXPECT(r, v.use_by_ms == x->use_by, "eligibility");
+            EXPECT(r, v.orders == model_member_orders(m, x->sale, x->user), "eligibility");
+            EXPECT(r, v.units == model_member_units(m, x->sale, x->user), "eligibility");
+            compare_entry(r, i);
+        }
+    }
+    for (int i = 0; i < m->users_count; i++) {
+        const struct model_user *u = &m->users[i];
+        struct denial_view v;
+        bool there = engine_get_denial(r->engine, u->id, &v);
+        EXPECT(r, there == (u->denied || u->strikes > 0), "denial");
+        if (there) {
+            EXPECT(r, v.denied == model_user_denied(m, i) && v.until_ms == u->until, "denial");
+            EXPECT(r, v.strikes == u->strikes, "denial");
+            EXPECT(r, !u->denied || str_equal(v.reason, str_from(u->reason)), "denial");
+        }
+    }
+    for (int i = 0; i < m->leases_count; i++) {
+        const struct model_lease *l = &m->leases[i];
+        struct lease_view v;
+        if (!l->gone && l->expires > m->time) {
+            EXPECT(r, engine_get_lease(r->engine, l->name, &v), "lease");
+            EXPECT(r, v.token == l->token && v.expires_ms == l->expires, "lease");
+        }
+    }
+}
+
+void compare_pages(struct run *r)
+{
+    const struct model *m = r->model;
+    for (int sale = -1; sale < m->sales_count; sale++) {
+        const struct sale_page *own = &m->pages[sale + 1];
+        struct sale_page v;
+        EXPECT(r, engine_get_page(r->engine, sale < 0 ? str_from("") : m->sales[sale].now.id, &v),
+               "page");
+        for (int i = 0; i < PAGE_FIELD_COUNT; i++) {
+            bool said = own->texts[i].len > 0;
+            bool of_own_picture = i == PAGE_PICTURE_TEXT && own->picture_url.len > 0;
+            struct str text = said || of_own_picture ? own->texts[i] : m->pages[0].texts[i];
+            EXPECT(r, str_equal(v.texts[i], text), "page");
+            EXPECT(r, (v.named >> i & 1) == (sale >= 0 && said), "page");
+        }
+    }
+}
+
+/* All who wait, in the order of their turns. */
+void compare_lines(struct run *r)
+{
+    const struct model *m = r->model;
+    static struct entry_view page[3];
+    for (int s = 0; s < m->sales_count; s++) {
+        uint64_t cursor = 0, count;
+        int listed = 0, last = -1;
+        do {
+            count = engine_list_entries(r->engine, m->sales[s].now.id, &cursor, page, 3);
+            for (uint64_t i = 0; i < count; i++, listed++) {
+                int member = 0;
+                while (m->members[member].gone || m->members[member].entry.id != page[i].id) {
+                    member++;
+                }
+                const struct model_entry *x = &m->members[member].entry;
+                bool same = last >= 0 && x->ranked && x->sku == m->members[last].entry.sku;
+                EXPECT(r, x->state == ENTRY_WAITING && m->members[member].sale == s, "line");
+                EXPECT(r, !same || model_is_ahead(m, last, member), "line");
+                last = member;
+            }
+        } while (cursor != 0);
+        int wanted = 0;
+        for (int i = 0; i < m->members_count; i++) {
+            const struct model_member *x = &m->members[i];
+            wanted += !x->gone && x->sale == s && x->entry.state == ENTRY_WAITING &&
+                              (!x->entry.ranked || model_offer_of(m, s, x->entry.sku) >= 0)
+                          ? 1
+                          : 0;
+        }
+        EXPECT(r, listed == wanted, "line");
+    }
+}

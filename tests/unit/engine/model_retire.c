@@ -1,0 +1,178 @@
+/* Orders, answers and sales that leave memory. */
+#include "tests/unit/engine/model_parts.h"
+
+/* A record leaves memory only after the events that are about it, 16 of which go in one step. */
+static bool release_events(struct model *m, uint64_t last)
+{
+    for (int i = 0; i < 16 && m->events_oldest <= last; i++) {
+        m->events_oldest++;
+    }
+    return m->events_oldest > last;
+}
+
+/* A sixteenth of its table is free. */
+static bool is_roomy(uint32_t live, uint32_t max)
+{
+    return live + max / 16 < max;
+}
+
+static int first_order_to_retire(const struct model *m)
+{
+    if (m->no_database && is_roomy(m->order_slots.live, m->limits.orders_max) &&
+        is_roomy(m->user_slots.live, m->limits.users_max) &&
+        is_roomy(model_live_members(m), m->limits.eligibilities_max)) {
+        return -1;
+    }
+    int best = -1;
+    for (int i = 0; i < m->orders_count; i++) {
+        const struct model_order *o = &m->orders[i];
+        if (o->gone || o->status == ORDER_PENDING_PAYMENT) {
+            continue;
+        }
+        if (best < 0 || o->due < m->orders[best].due ||
+            (o->due == m->orders[best].due && o->slot < m->orders[best].slot)) {
+            best = i;
+        }
+    }
+    return best >= 0 && m->orders[best].last_event < m->events_first ? best : -1;
+}
+
+static int first_answer_to_retire(const struct model *m)
+{
+    int best = -1;
+    for (int i = 0; i < m->answers_count; i++) {
+        const struct model_answer *a = &m->answers[i];
+        if (!a->gone && a->order < 0 &&
+            (best < 0 || a->due < m->answers[best].due ||
+             (a->due == m->answers[best].due && a->slot < m->answers[best].slot))) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+static int first_sale_to_retire(const struct model *m)
+{
+    int best = -1;
+    for (int i = 0; i < m->sales_count; i++) {
+        const struct model_sale *s = &m->sales[i];
+        if (!s->parked && !s->retired && (best < 0 || s->due < m->sales[best].due)) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+static bool members_needed(const struct model *m, int sale)
+{
+    for (int i = 0; i < m->orders_count; i++) {
+        if (!m->orders[i].gone && m->orders[i].sale == sale) {
+            return true;
+        }
+    }
+    for (int i = 0; i < m->members_count; i++) {
+        if (m->members[i].sale == sale && m->members[i].last_event >= m->events_first) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void retire_order(struct model *m, int order)
+{
+    struct model_order *o = &m->orders[order];
+    int64_t due = model_retention_end(m, o->sale, o->changed);
+    if (due > m->time) {
+        o->due = due;
+        return;
+    }
+    if (!release_events(m, o->last_event)) {
+        return;
+    }
+    o->gone = true;
+    m->forgotten += m->no_database ? 1 : 0;
+    if (o->keyless) {
+        model_note_of(m, o->id)->left = m->index;
+    }
+    model_slot_give(&m->order_slots, o->slot);
+    for (int i = 0; i < m->answers_count; i++) {
+        if (m->answers[i].order == order) {
+            m->answers[i].gone = true;
+        }
+    }
+    struct model_sale *s = &m->sales[o->sale];
+    if (s->parked && !members_needed(m, o->sale)) {
+        s->parked = false;
+        s->due = m->time;
+    }
+}
+
+static void retire_answer(struct model *m, int answer)
+{
+    struct model_answer *a = &m->answers[answer];
+    if (a->sale >= 0 && model_retention_end(m, a->sale, 0) > m->time) {
+        a->due = model_retention_end(m, a->sale, 0);
+        return;
+    }
+    a->gone = true;
+    model_slot_give(&m->answer_slots, a->slot);
+}
+
+static void retire_sale(struct model *m, int sale)
+{
+    struct model_sale *s = &m->sales[sale];
+    if (members_needed(m, sale)) {
+        s->parked = true;
+        return;
+    }
+    uint64_t last = 0; /* event about a right to order */
+    for (int i = 0; i < m->members_count; i++) {
+        const struct model_member *x = &m->members[i];
+        last = x->sale == sale && x->last_event > last ? x->last_event : last;
+    }
+    for (int i = m->members_count; i-- > 0;) { /* newest first */
+        struct model_member *x = &m->members[i];
+        if (x->sale == sale && !x->gone) {
+            if (!release_events(m, last)) {
+                return;
+            }
+            model_entry_forget(m, i);
+            x->gone = true;
+            x->use_by = x->ends = 0;
+            model_slot_give(&m->member_slots, x->slot);
+            model_user_sync(m, x->user);
+            return;
+        }
+    }
+    s->retired = true;
+}
+
+bool model_retire_one(struct model *m)
+{
+    int order = first_order_to_retire(m), answer = first_answer_to_retire(m);
+    int sale = first_sale_to_retire(m);
+    int64_t order_due = order >= 0 ? m->orders[order].due : INT64_MAX;
+    int64_t answer_due = answer >= 0 ? m->answers[answer].due : INT64_MAX;
+    int64_t sale_due = sale >= 0 ? m->sales[sale].due : INT64_MAX;
+    if (order_due <= m->time && order_due <= answer_due && order_due <= sale_due) {
+        retire_order(m, order);
+    } else if (answer_due <= m->time && answer_due <= sale_due) {
+        retire_answer(m, answer);
+    } else if (sale_due <= m->time) {
+        retire_sale(m, sale);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+int64_t model_retire_due(const struct model *m)
+{
+    int64_t due = INT64_MAX;
+    int order = first_order_to_retire(m), answer = first_answer_to_retire(m);
+    int sale = first_sale_to_retire(m);
+    due = order >= 0 && m->orders[order].due < due ? m->orders[order].due : due;
+    due = answer >= 0 && m->answers[answer].due < due ? m->answers[answer].due : due;
+    due = sale >= 0 && m->sales[sale].due < due ? m->sales[sale].due : due;
+    return due;
+}

@@ -1,0 +1,84 @@
+/* What the files of the generator share: the few names that commands use, and the makers of their parts. */
+#ifndef TESTS_UNIT_ENGINE_RANDOM_INTERNAL_H
+#define TESTS_UNIT_ENGINE_RANDOM_INTERNAL_H
+
+#include "base/check.h"
+#include "proto/record/order_id.h"
+#include "tests/unit/engine/random/commands.h"
+
+static const char *const skus[] = {"A", "B", "C", "sku:with:a:longer:name:than:the:others", "X"};
+static const char *const sales[] = {"s", "t", "v", "x"};
+static const char *const users[] = {
+    "u1",
+    "u2",
+    "u3",
+    "user-with-an-id-of-forty-bytes-0123456789",
+    "user-with-an-id-of-sixty-four-bytes-0123456789012345678901234567",
+    "w"};
+static const char *const names[] = {"L", "M", "N"};
+static const char *const titles[] = {"", "title", "another title"};
+static const char longest_reason[] = "a reason that is about as long as a reason may be: one "
+                                     "hundred and twenty bytes, more or less, "
+                                     "with nothing in it";
+static const char *const reasons[] = {
+    "", "why not", "a reason that takes more than one of the small classes of texts",
+    longest_reason};
+static const char *const people[] = {
+    "", "ann", "a name as long as it may be: sixty-four bytes, and not one more"};
+static const char *const credentials[] = {"gateway/g1", "warehouse/ann", "admin/u1"};
+static const char *const references[] = {"", "cart 1", "R/2", "größer"};
+static const char *const values[] = {"drand 4711: 5f", "77", "größer"};
+static const char *const claims[] = {"captcha_at", "https://shop.example/phone.verified"};
+#define AGAIN "-again"
+extern char keys[1024][KEY_SIZE_MAX + 1];
+
+#define PICK(run, list) str_from((list)[prng_below(&(run)->prng, ARRAY_COUNT(list))])
+
+static inline uint32_t below(struct random_commands *r, uint32_t bound)
+{
+    return (uint32_t)prng_below(&r->prng, bound);
+}
+
+static inline bool one_in(struct random_commands *r, uint32_t n)
+{
+    return prng_one_in(&r->prng, n);
+}
+
+static inline uint64_t some_version(struct random_commands *r)
+{
+    return one_in(r, 4) ? below(r, 4) : COMMAND_VERSION_ANY;
+}
+
+/* sales.c */
+void make_sale(struct random_commands *r, struct command_sale *d);
+struct str some_sale(struct random_commands *r);
+struct str some_user(struct random_commands *r, struct str sale);
+void make_wish(struct random_commands *r, struct command *c);
+void make_draw(struct random_commands *r, struct command *c);
+void make_page(struct random_commands *r, struct command *c);
+
+/* orders.c */
+uint64_t some_order(struct random_commands *r);
+void make_texts(struct random_commands *r, struct str texts[static ORDER_TEXT_COUNT]);
+void make_order(struct random_commands *r, struct command *c);
+uint8_t some_lines(struct random_commands *r, uint64_t order, struct command_line *lines);
+void make_part(struct random_commands *r, struct command *c);
+void make_replacement(struct random_commands *r, struct command *c);
+void make_extension(struct random_commands *r, struct command *c);
+void make_recall(struct random_commands *r, struct command *c);
+
+/* payments.c */
+void make_payment(struct random_commands *r, struct command *c);
+void make_report(struct random_commands *r, struct command *c);
+void time_anew(struct random_commands *r, struct command *c);
+struct str some_payment(struct random_commands *r);
+void make_returned(struct random_commands *r, struct command *c);
+void date_refund(struct random_commands *r, struct command *c);
+void make_platform_refund(struct random_commands *r, struct command *c);
+const struct model_order *some_late_order(const struct model *m);
+void resell(struct random_commands *r, struct command *c);
+
+/* body.c */
+void make_body(struct random_commands *r, struct command *c);
+
+#endif
