@@ -28,7 +28,7 @@ static const struct {
     {"gateway", CREDENTIAL_GATEWAY}, {"operator", CREDENTIAL_OPERATOR},
     {"manager", CREDENTIAL_MANAGER}, {"warehouse", CREDENTIAL_WAREHOUSE},
     {"support", CREDENTIAL_SUPPORT}, {"finance", CREDENTIAL_FINANCE},
-    {"viewer", CREDENTIAL_VIEWER},
+    {"viewer", CREDENTIAL_VIEWER},   {"shop", CREDENTIAL_SHOP},
 };
 
 uint32_t credential_kind_of(const char *name)

@@ -46,7 +46,14 @@ enum credential_kind {
     CREDENTIAL_SUPPORT = 64,
     CREDENTIAL_FINANCE = 128,
     CREDENTIAL_VIEWER = 256,
+    CREDENTIAL_SHOP = 512, /* a gateway that also serves API keys with the role shop */
 };
+#define CREDENTIALS_OF_GATEWAYS (CREDENTIAL_GATEWAY | CREDENTIAL_SHOP)
+/* Adds the kinds whose permissions these kinds include. */
+static inline uint32_t credential_with_included(uint32_t kinds)
+{
+    return (kinds & CREDENTIAL_SHOP) != 0 ? kinds | CREDENTIAL_GATEWAY : kinds;
+}
 /* 0: there is no such kind. */
 uint32_t credential_kind_of(const char *name);
 /* Their names, one after the other, that of nodes first; NULL behind the last one. */

@@ -66,8 +66,9 @@ struct gateway {
     struct shared_state *shared; /* NULL before gateway_start: it makes one for a single worker */
     unsigned worker, workers;    /* this one, from 0, and how many there are; set with shared */
     bool owns_shared;
-    uint64_t wait_ms;     /* for an outcome, unless Prefer: wait says otherwise: 504 */
-    uint64_t wait_max_ms; /* what Prefer: wait and ?wait may ask for */
+    uint64_t wait_ms;         /* for an outcome, unless Prefer: wait says otherwise: 504 */
+    uint64_t wait_max_ms;     /* what Prefer: wait and ?wait may ask for */
+    uint32_t credential_kind; /* enum credential_kind; 0: it has the cluster key */
     struct api_keys keys;
     struct user_tokens tokens;
     struct auth_cache *auth_cache;

@@ -40,11 +40,11 @@ static bool is_of_gateway(const struct secrets *s, const struct secret_files *fi
 {
     const char *name = s->cluster.credential.name;
     uint32_t kind = credential_kind_of(name);
-    if (name[0] == '\0' || (kind & (CREDENTIAL_GATEWAY | CREDENTIAL_ADMIN)) != 0) {
+    if (name[0] == '\0' || (kind & (CREDENTIALS_OF_GATEWAYS | CREDENTIAL_ADMIN)) != 0) {
         return true;
     }
-    log_error("%s is the credential %s: a gateway needs one that is called gateway/NAME, or "
-              "admin/NAME for administration",
+    log_error("%s is the credential %s: a gateway needs one that is called gateway/NAME, "
+              "shop/NAME for a shop system, or admin/NAME for administration",
               files->cluster_key, name);
     return false;
 }
@@ -63,12 +63,27 @@ static bool has_admin_gateway(const char *api_keys_file)
 static void warn_if_staff_is_refused(const struct secrets *s)
 {
     const char *name = s->cluster.credential.name;
-    for (size_t i = 0; credential_kind_of(name) == CREDENTIAL_GATEWAY && i < s->keys.count; i++) {
+    for (size_t i = 0;
+         (credential_kind_of(name) & CREDENTIALS_OF_GATEWAYS) != 0 && i < s->keys.count; i++) {
         if ((s->keys.keys[i].role & ROLES_OF_PEOPLE) != 0) {
-            log_warn("the API key file has keys for staff, but with the credential %s, refunds and "
-                     "other changes on the administration listener get 403. Staff need a gateway "
+            log_warn("the API key file has keys for staff, but with the credential %s, %s "
+                     "changes on the administration listener get 403. Staff need a gateway "
                      "with a credential admin/NAME, which buyers should not reach",
-                     name);
+                     name,
+                     credential_kind_of(name) == CREDENTIAL_SHOP ? "most" : "refunds and other");
+            return;
+        }
+    }
+}
+
+static void warn_if_shop_is_refused(const struct secrets *s)
+{
+    const char *name = s->cluster.credential.name;
+    for (size_t i = 0; credential_kind_of(name) == CREDENTIAL_GATEWAY && i < s->keys.count; i++) {
+        if (s->keys.keys[i].role == ROLE_SHOP) {
+            log_warn("the API key %s has the role shop, but with the credential %s, its requests "
+                     "to pay, extend, refund and exchange orders get 403. " SECRETS_SHOP_CURE,
+                     s->keys.keys[i].name, name);
             return;
         }
     }
@@ -118,6 +133,7 @@ int secrets_read(struct secrets *s, const struct secret_files *files)
     if (files->api_keys != NULL && !has_admin_gateway(files->api_keys)) {
         warn_if_staff_is_refused(s);
     }
+    warn_if_shop_is_refused(s);
     s->tokens.issuer = files->issuer;
     s->tokens.audience = files->audience;
     s->tokens.leeway_s = (int64_t)(files->leeway_ms / 1000);
@@ -142,6 +158,7 @@ static void forget_callers(struct gateway *g)
 void secrets_use(struct gateway *g, struct secrets *s)
 {
     jwks_free(g->tokens.jwks);
+    g->credential_kind = credential_kind_of(s->cluster.credential.name);
     g->keys = s->keys;
     g->tokens = s->tokens;
     g->payment_secrets = s->payments;

@@ -6,6 +6,10 @@
 #include "gateway/api/gateway.h"
 #include "net/link/link.h"
 
+#define SECRETS_SHOP_CURE                                                                          \
+    "Give the gateway a credential shop/NAME: run `holdfastctl setup --shop-system` on its host, " \
+    "or `holdfastctl credential create`"
+
 /* Paths and texts of the options; NULL: not given. */
 struct secret_files {
     const char *cluster_key, *api_keys, *user_secret, *user_public_key, *user_jwks,

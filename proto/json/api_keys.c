@@ -18,9 +18,10 @@ static int by_digest(const void *a, const void *b)
 static const struct {
     const char *name;
     enum role role;
-} roles[] = {{"admin", ROLE_ADMIN},     {"backend", ROLE_BACKEND},   {"finance", ROLE_FINANCE},
-             {"manager", ROLE_MANAGER}, {"operator", ROLE_OPERATOR}, {"payments", ROLE_PAYMENTS},
-             {"support", ROLE_SUPPORT}, {"viewer", ROLE_VIEWER},     {"warehouse", ROLE_WAREHOUSE}};
+} roles[] = {{"admin", ROLE_ADMIN},        {"backend", ROLE_BACKEND},   {"finance", ROLE_FINANCE},
+             {"manager", ROLE_MANAGER},    {"operator", ROLE_OPERATOR}, {"payments", ROLE_PAYMENTS},
+             {"shop", ROLE_SHOP},          {"support", ROLE_SUPPORT},   {"viewer", ROLE_VIEWER},
+             {"warehouse", ROLE_WAREHOUSE}};
 
 static bool parse_role(struct str word, enum role *role)
 {
@@ -81,8 +82,8 @@ static const char *parse_key_line(struct api_keys *k, struct str line)
         return "the name is not an identifier";
     }
     if (!parse_role(role, &key.role)) {
-        return "the role must be admin, backend, finance, manager, operator, payments, support, "
-               "viewer or warehouse";
+        return "the role must be admin, backend, finance, manager, operator, payments, shop, "
+               "support, viewer or warehouse";
     }
     if (hex.len != 64 ||
         sodium_hex2bin(key.digest, sizeof key.digest, hex.ptr, hex.len, NULL, &size, NULL) != 0 ||

@@ -30,6 +30,7 @@ enum role {
     ROLE_MANAGER = 256,   /* edits sales and stock */
     ROLE_WAREHOUSE = 512, /* edits stock; sees no sales, so no prices */
     ROLE_OPERATOR = 1024, /* sees how the cluster is, and moves its leader */
+    ROLE_SHOP = 2048,     /* a back end that also pays, extends, refunds and exchanges orders */
 };
 /* Whose keys belong to persons that change something: what they do is logged with their names. */
 #define ROLES_OF_PEOPLE                                                                            \

@@ -5,7 +5,7 @@
 struct str person_of_credential(struct str credential)
 {
     if (!credential_name_is_valid(credential) ||
-        (credential_kind_of(credential.ptr) & (CREDENTIAL_GATEWAY | CREDENTIAL_NODE)) != 0) {
+        (credential_kind_of(credential.ptr) & (CREDENTIALS_OF_GATEWAYS | CREDENTIAL_NODE)) != 0) {
         return STR_LITERAL("");
     }
     const char *name = (const char *)memchr(credential.ptr, '/', credential.len) + 1;

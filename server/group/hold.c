@@ -12,7 +12,7 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
         return true;
     }
     bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||
-                    c->kind == COMMAND_LINE_ENTER;
+                    c->kind == COMMAND_ORDER_EXCHANGE || c->kind == COMMAND_LINE_ENTER;
     /* A new lease takes a token, and the last token is part of the mark of the hold. */
     return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
 }

@@ -16,7 +16,7 @@
 #include "proto/command/command.h"
 #include "server/group/group.h"
 
-/* Whether the leader may queue this command. by_staff: it has an author for the audit log. */
+/* Whether the leader may queue this command. by_staff: see author_is_staff. */
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff);
 
 /* Returns the time for the next batch. now_ms is the time of the cluster's clock. */

@@ -6,7 +6,7 @@
 #include "proto/record/person.h"
 #include "server/session/rights.h"
 
-#define MACHINES (CREDENTIAL_GATEWAY | CREDENTIAL_NODE) /* the others belong to people */
+#define MACHINES (CREDENTIALS_OF_GATEWAYS | CREDENTIAL_NODE) /* the others belong to people */
 
 static const struct str nobody = {"", 0};
 
@@ -37,7 +37,7 @@ bool author_of(const struct session *s, const struct command_author *given, bool
         }
         bool proved = credential_name_is_valid(given->credential);
         author->credential = proved ? given->credential : nobody;
-    } else if (!shared && kind != CREDENTIAL_ADMIN) {
+    } else if (!shared && kind != CREDENTIAL_ADMIN && kind != CREDENTIAL_SHOP) {
         return asked || given != NULL || (kind & MACHINES) == 0;
     }
     if (given != NULL) {
@@ -92,4 +92,10 @@ void author_copy(struct author_copy *to, const struct command_author *from)
     to->author.credential = keep(&at, from->credential);
     to->author.person = keep(&at, from->person);
     to->author.from = keep(&at, from->from);
+}
+
+bool author_is_staff(const struct command_author *author)
+{
+    return author != NULL && !(credential_name_is_valid(author->credential) &&
+                               credential_kind_of(author->credential.ptr) == CREDENTIAL_SHOP);
 }

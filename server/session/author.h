@@ -33,4 +33,7 @@ struct author_copy {
 };
 void author_copy(struct author_copy *to, const struct command_author *from);
 
+/* Whether a person sent the command. A shop system is named in the audit log, but it is a program. author may be NULL. */
+bool author_is_staff(const struct command_author *author);
+
 #endif

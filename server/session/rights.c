@@ -1,6 +1,7 @@
 #include "server/session/rights.h"
 
 #include "base/check.h"
+#include "proto/command/command.h"
 
 #define SHOP    (CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER) /* what belongs to selling */
 #define STOCK   (SHOP | CREDENTIAL_MANAGER | CREDENTIAL_WAREHOUSE)
@@ -31,8 +32,10 @@ static const uint16_t commands[COMMAND_KIND_MAX + 1] = {
     [COMMAND_ORDER_REPLACE] = CREDENTIAL_GATEWAY | CREDENTIAL_SUPPORT,
     [COMMAND_ORDER_REFERENCE] = CREDENTIAL_GATEWAY | CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER,
     [COMMAND_ORDER_DESCRIBE] = CREDENTIAL_GATEWAY | CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER,
-    [COMMAND_ORDER_EXTEND] = CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER,
-    [COMMAND_ORDER_REFUND] = CREDENTIAL_SUPPORT | CREDENTIAL_FINANCE,
+    [COMMAND_ORDER_EXTEND] = CREDENTIAL_SHOP | CREDENTIAL_SUPPORT | CREDENTIAL_MANAGER,
+    [COMMAND_ORDER_REFUND] = CREDENTIAL_SHOP | CREDENTIAL_SUPPORT | CREDENTIAL_FINANCE,
+    [COMMAND_ORDER_EXCHANGE] = CREDENTIAL_GATEWAY | CREDENTIAL_SUPPORT,
+    [COMMAND_PAYMENT_PROGRESS] = CREDENTIAL_GATEWAY,
     [COMMAND_PAYMENT_APPLY] = CREDENTIAL_GATEWAY | CREDENTIAL_FINANCE,
     [COMMAND_PAYMENT_REPORT] = CREDENTIAL_GATEWAY | CREDENTIAL_FINANCE,
     [COMMAND_PAYMENT_REFUNDED] = CREDENTIAL_GATEWAY,
@@ -102,7 +105,7 @@ static const struct {
 
 uint32_t rights_of(const char *name)
 {
-    return name[0] == '\0' ? RIGHTS_ALL : credential_kind_of(name);
+    return name[0] == '\0' ? RIGHTS_ALL : credential_with_included(credential_kind_of(name));
 }
 
 bool rights_allow_request(uint32_t rights, Holdfast__Request__BodyCase what)
@@ -131,4 +134,22 @@ bool rights_allow_command(uint32_t rights, enum command_kind kind)
 {
     unsigned allowed = (unsigned)kind <= COMMAND_KIND_MAX ? commands[kind] : 0;
     return (rights & (allowed | CREDENTIAL_ADMIN | CREDENTIAL_NODE)) != 0;
+}
+
+bool rights_allow_encoded(uint32_t rights, const void *data, size_t size)
+{
+    enum command_kind kind = command_kind_of(data, size);
+    if (!rights_allow_command(rights, kind)) {
+        return false;
+    }
+    bool for_buyers_only = kind == COMMAND_ORDER_EXCHANGE && rights == CREDENTIAL_GATEWAY;
+    bool texts_only = kind == COMMAND_ORDER_DESCRIBE && rights == CREDENTIAL_MANAGER;
+    if (!for_buyers_only && !texts_only) {
+        return true;
+    }
+    struct command c;
+    if (size > COMMAND_SIZE_MAX || command_decode(&c, data, size) != 0) {
+        return true; /* the leader rejects it as malformed or unsupported */
+    }
+    return for_buyers_only ? command_is_of_user(&c) : !c.order_describe.sets_extras;
 }

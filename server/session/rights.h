@@ -18,6 +18,9 @@ uint32_t rights_of(const char *name);
 bool rights_allow_request(uint32_t rights, Holdfast__Request__BodyCase what);
 /* In addition, with a redacted response: redact.h. */
 bool rights_allow_redacted(uint32_t rights, Holdfast__Request__BodyCase what);
+/* Whether at least some commands of this kind are permitted. */
 bool rights_allow_command(uint32_t rights, enum command_kind kind);
+/* Whether this command is permitted: a gateway/ credential exchanges only in a buyer's scope, and a manager sets no extras. */
+bool rights_allow_encoded(uint32_t rights, const void *data, size_t size);
 
 #endif

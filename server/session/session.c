@@ -187,7 +187,7 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
     if (format < FORMAT_NEWEST && command_format(&c) > format) { /* until it is raised */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     }
-    if (!hold_admits(n->group, &c, author != NULL)) {
+    if (!hold_admits(n->group, &c, author_is_staff(author))) {
         return HOLDFAST__STATUS__STATUS_ON_HOLD;
     }
     if (!disk_guard_admits(n->disk, &c)) {
@@ -234,9 +234,8 @@ static void session_submit(struct session *s, struct submit_request *r)
         author = &known;
     }
     for (uint32_t i = 0; submit_request_next(r, &command, &size); i++) {
-        uint8_t kind = command_kind_of(command, size);
         Holdfast__Status status =
-            !rights_allow_command(s->rights, kind) ? HOLDFAST__STATUS__STATUS_FORBIDDEN
+            !rights_allow_encoded(s->rights, command, size) ? HOLDFAST__STATUS__STATUS_FORBIDDEN
             : passes_on
                 ? pass_on_command(n->pass_on, &f->work, i, command, size, r->timeout_ms, author)
                 : take_command(s, &f->work, i, command, size, author);

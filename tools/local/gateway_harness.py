@@ -126,7 +126,7 @@ class Stage:
         else:
             self.keys = {role: f"{role}-key-{uuid.uuid4().hex}" for role in
                          ("admin", "backend", "viewer", "payments", "support", "finance", "manager", "warehouse",
-                          "operator")}
+                          "operator", "shop")}
             self.keys["backend2"] = f"backend2-key-{uuid.uuid4().hex}"
             self.user_secret = os.urandom(24).hex()
             self.payment_secret = os.urandom(32)

@@ -11,7 +11,7 @@ class Route:
     target: str  # GET serves HEAD, too
     name: str  # operationId: of the method in generated clients
     handler: str  # C function, and what it asks a node for; that alone: the node's answer is passed on
-    who: str  # roles besides admin, which may do everything; "anyone": without a key, too
+    who: str  # roles besides admin, which may do everything; backend includes shop; "anyone": without a key, too
     summary: str
     answers: str | dict[int, str]  # schema for each status; one alone is for 200. "A|B": one of both; "": no body
     says: dict[int, str] = dataclasses.field(default_factory=dict)  # what a status means, if not what it usually does
@@ -24,6 +24,7 @@ class Route:
     flags: str = ""  # enum route_flag, without ROUTE_
     etag: bool = False  # of a read: the answer has an ETag, and is 304 for callers that have it already
     may_wait: bool = False  # the caller chooses: the outcome, or 202 at once
+    public_for: str = ""  # of an administration route: the roles to which the public listener serves it, too
 
     @property
     def method(self) -> str:
@@ -181,10 +182,12 @@ ON_ADMINISTRATION = [
           "OfferWritten", body="OneOfferPatch", subject="SALE", flags="BY_FIELD"),
     Route("DELETE /v1/sales/{sale}/offers/{sku}", "removeOffer", "offers_remove", EDITORS, "Remove an offer from a sale",
           {204: ""}, subject="SALE", flags="BY_FIELD"),
-    Route("POST /v1/orders/{order}/extend", "extendOrder", "orders_extend", "support manager",
-          "Extend the payment deadline of an order", "OrderExtended", body="OrderExtend", key="optional", subject="ORDER"),
-    Route("POST /v1/orders/{order}/refund", "refundOrder", "orders_refund", "support finance",
-          "Refund an order, or a part of it", "OrderRefunded", body="OrderRefund", key="optional", subject="ORDER"),
+    Route("POST /v1/orders/{order}/extend", "extendOrder", "orders_extend", "shop support manager",
+          "Extend the payment deadline of an order", "OrderExtended", body="OrderExtend", key="optional", subject="ORDER",
+          public_for="shop"),
+    Route("POST /v1/orders/{order}/refund", "refundOrder", "orders_refund", "shop support finance",
+          "Refund an order, or a part of it", "OrderRefunded", body="OrderRefund", key="optional", subject="ORDER",
+          public_for="shop"),
     Route("GET /v1/denylist", "listDenials", "LIST_DENIALS", READERS, "List users with strikes or a denial", "DenialPage",
           query=LIST),
     Route("GET /v1/denylist/{user}", "getDenial", "GET_DENIAL", "support " + READERS, "Get a user's denial and strikes", "Denial",

@@ -13,7 +13,7 @@ from refusals import PROBLEMS, Problem
 from routes import MONITORING, ON_BOTH, ROUTES, Route
 from schemas import SCHEMAS
 
-ROLES = ["user", "viewer", "payments", "backend", "support", "finance", "manager", "warehouse", "operator", "admin"]
+ROLES = ["user", "viewer", "payments", "backend", "shop", "support", "finance", "manager", "warehouse", "operator", "admin"]
 STATUS = {200: "done", 201: "created", 202: "accepted", 204: "done", 304: "not modified"}
 OF_PROBLEMS = ["Retry-After", "RateLimit", "RateLimit-Policy", "WWW-Authenticate", "Allow"]
 SERVERS = [{"url": "http://127.0.0.1:8080", "description": "public"},
@@ -25,7 +25,8 @@ HEAD = "/* Made from gateway/api/definition/routes.py. */\n"
 
 
 def roles_of(route: Route) -> list[str]:
-    return ["anyone"] if route.who == "anyone" else [role for role in ["anyone", *ROLES] if role in [*route.who.split(), "admin"]]
+    who = [*route.who.split(), "admin", *(["shop"] if "backend" in route.who.split() else [])]
+    return ["anyone"] if route.who == "anyone" else [role for role in ["anyone", *ROLES] if role in who]
 
 
 def answers_of(route: Route) -> dict[int, str]:
@@ -123,8 +124,9 @@ def operation(route: Route) -> Schema:
         "summary": route.summary,
         **({"description": route.about} if route.about else {}),
         "x-roles": roles_of(route),
-        "x-listeners": ["public", "admin"] if route in ON_BOTH else ["admin"],
-        **({} if route in ON_BOTH else {"servers": SERVERS[1:]}),
+        "x-listeners": ["public", "admin"] if route in ON_BOTH else ["admin", "public"] if route.public_for else ["admin"],
+        **({"x-public-roles": route.public_for.split()} if route.public_for else {}),
+        **({} if route in ON_BOTH else {"servers": SERVERS[1:] + (SERVERS[:1] if route.public_for else [])}),
         **({"security": []} if "anyone" in route.who.split() else {}),
         "parameters": [refer("parameters", name) for name in parameters_of(route)],
     }
@@ -222,6 +224,7 @@ def c_entry(route: Route) -> str:
         "listeners": ("ON_PUBLIC | ON_ADMIN" if route in ON_BOTH else "ON_ADMIN") +
                      (" | ON_MONITORING" if route.name in MONITORING else ""),
         "roles": " | ".join("ROLE_" + role.upper() for role in roles),
+        "public_roles": " | ".join("ROLE_" + role.upper() for role in route.public_for.split()) or "0",
         "flags": " | ".join("ROUTE_" + flag for flag in flags_of(route)) or "0",
         "subject": "ABOUT_" + (route.subject or "PLACE"),
         "query": f'"{query}"',

@@ -28,7 +28,7 @@ void caller_get(struct exchange *x)
     for (size_t i = 0; i < routes_count; i++) {
         const struct route *r = &routes[i];
         if ((r->roles & (unsigned)x->caller.role) &&
-            r->listeners & 1u << x->http.listener->number) {
+            route_is_served(r, x->http.listener->number, x->caller.role)) {
             write_route(&w, r);
         }
     }

@@ -68,11 +68,14 @@ static bool find(struct exchange *x, struct str path, struct str *segments)
     }
     bool is_all = str_equal(path, STR_LITERAL("*"));
     bool path_elsewhere = false, method_elsewhere = false; /* on the administration listener */
+    bool for_shop = false;
     for (size_t i = 0; i < routes_count; i++) {
         if (!is_all && !matches(&routes[i], segments, count)) {
             continue;
         }
-        if (!(routes[i].listeners & 1u << x->http.listener->number)) {
+        if (!(routes[i].listeners & 1u << x->http.listener->number) &&
+            !route_is_open_to_caller(x, &routes[i])) {
+            for_shop = for_shop || (!is_all && routes[i].public_roles != 0);
             path_elsewhere = true;
             method_elsewhere = method_elsewhere || routes[i].method == method;
             continue;
@@ -95,8 +98,10 @@ static bool find(struct exchange *x, struct str path, struct str *segments)
                             "There are /metrics, /livez, /readyz and /version here.");
     }
     return route_refuse(x, PROBLEM_NOT_FOUND, NULL,
-                        path_elsewhere ? "Only the administration listener has this path."
-                                       : "There is nothing at this path.");
+                        for_shop ? "Only the administration listener has this path, except for API "
+                                   "keys with the role shop."
+                        : path_elsewhere ? "Only the administration listener has this path."
+                                         : "There is nothing at this path.");
 }
 
 #define RUSH_REQUESTS 1024 /* under way */

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "gateway/api/handlers/handlers.h"
+#include "gateway/api/secrets.h"
 #include "proto/record/new_id.h"
 
 /* The draft says a quoted string (an sf-string); a bare one is taken too. */
@@ -88,7 +89,7 @@ static void set_scope(struct exchange *x)
 
 static bool refuse_role(struct exchange *x)
 {
-    char needed[96], own[16];
+    char needed[128], own[16];
     roles_list(x->route->roles, needed, sizeof needed);
     roles_list((unsigned)x->caller.role, own, sizeof own);
     if (x->caller.role == ROLE_USER) {
@@ -108,21 +109,46 @@ static bool refuse_role(struct exchange *x)
     return route_refuse(x, PROBLEM_FORBIDDEN, NULL, x->refusal_memory);
 }
 
-bool route_read_caller(struct exchange *x)
+static const char *identify(const struct exchange *x, struct caller *caller)
 {
     struct gateway *g = x->gateway;
+    return auth_identify(&g->keys, &g->tokens, g->auth_cache,
+                         x->http.request.fields[FIELD_AUTHORIZATION], clock_wall_ms() / 1000,
+                         caller);
+}
+
+bool route_is_open_to_caller(const struct exchange *x, const struct route *r)
+{
+    struct caller caller;
+    return r->public_roles != 0 && x->http.listener->number == LISTENER_PUBLIC &&
+           (identify(x, &caller) != NULL || route_is_served(r, LISTENER_PUBLIC, caller.role));
+}
+
+/* What a shop key may do beyond a back end needs a shop/ credential. The nodes would accept a payment from any gateway,
+ * but a shop system that can confirm orders and cannot refund them is half set up, and should learn that at once. */
+static bool check_credential(struct exchange *x)
+{
+    if (x->caller.role != ROLE_SHOP || (x->route->roles & ROLE_BACKEND) != 0 ||
+        x->gateway->credential_kind != CREDENTIAL_GATEWAY) {
+        return true;
+    }
+    return route_refuse(x, PROBLEM_FORBIDDEN, NULL,
+                        "Nothing happened. This gateway has a credential gateway/NAME, which does "
+                        "not permit this request. " SECRETS_SHOP_CURE ".");
+}
+
+bool route_read_caller(struct exchange *x)
+{
     if (x->route->flags & (ROUTE_BODY_RAW | ROUTE_FILE)) {
         return true; /* the signature says who, or it does not matter */
     }
-    const char *wrong = auth_identify(&g->keys, &g->tokens, g->auth_cache,
-                                      x->http.request.fields[FIELD_AUTHORIZATION],
-                                      clock_wall_ms() / 1000, &x->caller);
+    const char *wrong = identify(x, &x->caller);
     if (wrong != NULL) {
         return route_refuse(x, PROBLEM_UNAUTHENTICATED, "header:Authorization", wrong);
     }
     set_scope(x);
     if (x->route->roles & (unsigned)x->caller.role) {
-        return true;
+        return check_credential(x);
     }
     return x->caller.role == ROLE_ANYONE
                ? route_refuse(x, PROBLEM_UNAUTHENTICATED, "header:Authorization",

@@ -50,4 +50,7 @@ bool route_read_caller(struct exchange *x);
 bool route_read_key(struct exchange *x);
 bool route_read_wait(struct exchange *x);
 
+/* Whether the public listener serves this administration route to the request's caller. True for a bad token, which gets 401. */
+bool route_is_open_to_caller(const struct exchange *x, const struct route *r);
+
 #endif

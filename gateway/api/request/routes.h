@@ -49,9 +49,10 @@ struct route {
     const char *pattern;
     struct str segments[ROUTE_SEGMENTS_MAX]; /* of the pattern */
     unsigned segments_count;
-    unsigned listeners; /* ON_* */
-    unsigned roles;     /* enum role bits */
-    unsigned flags;     /* enum route_flag */
+    unsigned listeners;    /* ON_* */
+    unsigned roles;        /* enum role bits */
+    unsigned public_roles; /* without ON_PUBLIC: the roles to which that listener serves it */
+    unsigned flags;        /* enum route_flag */
     enum precondition_subject subject;
     const char *query; /* names of the parameters it takes, between spaces */
     const char *media; /* type of the answer */
@@ -66,6 +67,13 @@ extern const size_t routes_count;
 static inline size_t route_number(const struct route *r)
 {
     return r != NULL ? (size_t)(r - routes) : routes_count;
+}
+
+/* Whether the listener serves the route to callers with this role. */
+static inline bool route_is_served(const struct route *r, unsigned listener, enum role role)
+{
+    return (r->listeners & 1u << listener) != 0 ||
+           (1u << listener == ON_PUBLIC && (r->public_roles & (unsigned)role) != 0);
 }
 
 /* Whether such a resource has an ETag. */

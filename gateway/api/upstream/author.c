@@ -2,6 +2,7 @@
 #include "gateway/api/upstream/author.h"
 
 #include "gateway/api/exchange.h"
+#include "gateway/api/request/routes.h"
 
 _Static_assert(ID_SIZE_MAX <= BY_SIZE_MAX && PEER_ADDRESS_TEXT_SIZE - 1 <= AUTHOR_FROM_SIZE_MAX,
                "the cluster takes each name and address");
@@ -16,7 +17,9 @@ void author_write(struct author *a, const struct exchange *x)
 
 const struct command_author *author_of(struct exchange *x)
 {
-    if ((x->caller.role & ROLES_OF_PEOPLE) == 0) {
+    bool shop_changes_order = x->caller.role == ROLE_SHOP && x->route->segments_count > 2 &&
+                              str_equal(x->route->segments[2], STR_LITERAL("{order}"));
+    if ((x->caller.role & ROLES_OF_PEOPLE) == 0 && !shop_changes_order) {
         return NULL;
     }
     author_write(&x->author, x);

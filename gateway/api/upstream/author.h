@@ -1,7 +1,8 @@
 /* author: the person for whom the gateway asks the cluster to do something, as the audit log names them: the name of the
  * API key, and the address that the request came from. docs/internals/adr/0005
  *
- * What buyers and back ends do has no author: it is too much for that log. */
+ * What buyers and back ends do has no author: it is too much for that log. A shop key is named when it changes an
+ * existing order. */
 #ifndef GATEWAY_AUTHOR_H
 #define GATEWAY_AUTHOR_H
 

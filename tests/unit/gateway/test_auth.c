@@ -377,8 +377,8 @@ static void test_roles_list(void **state)
     assert_string_equal(text, "admin, finance or support");
     roles_list(UINT_MAX, text, sizeof text);
     assert_string_equal(text,
-                        "admin, backend, finance, manager, operator, payments, support, viewer or "
-                        "warehouse");
+                        "admin, backend, finance, manager, operator, payments, shop, support, "
+                        "viewer or warehouse");
 }
 
 static void test_identify(void **state)

@@ -125,7 +125,7 @@ static void say_if_unseen(struct ctl *ctl, struct str name)
         ctl_say("the audit log cannot be read now, so it is not known whether there is a "
                 "credential '%s'. If the name is mistyped, the right one still works",
                 name.ptr);
-    } else if (credential_kind_of(name.ptr) == CREDENTIAL_GATEWAY) {
+    } else if ((credential_kind_of(name.ptr) & CREDENTIALS_OF_GATEWAYS) != 0) {
         ctl_say("nodes do not know which gateways have a credential. If '%s' is mistyped, the "
                 "right one still works",
                 name.ptr);

@@ -104,8 +104,8 @@ enum ctl_exit ctl_open(struct ctl *ctl)
 
 bool ctl_may(const struct ctl *ctl, uint32_t kinds)
 {
-    return ctl->credential_kind == 0 ||
-           (ctl->credential_kind & (kinds | CREDENTIAL_ADMIN | CREDENTIAL_NODE)) != 0;
+    return ctl->credential_kind == 0 || (credential_with_included(ctl->credential_kind) &
+                                         (kinds | CREDENTIAL_ADMIN | CREDENTIAL_NODE)) != 0;
 }
 
 void ctl_close(struct ctl *ctl)

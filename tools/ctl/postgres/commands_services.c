@@ -121,8 +121,9 @@ static const struct ctl_command rows[] = {
      "key that the nodes have, so you do not need to register it with them.\n"
      "\n"
      "The part of NAME before the slash determines the permissions: gateway (requests of\n"
-     "buyers and the shop), admin (everything), operator (nodes and backups), manager (sales\n"
-     "and stock), warehouse (stock), support, finance or viewer (read everything).",
+     "buyers and the back end), shop (a gateway that also serves API keys with the role shop),\n"
+     "admin (everything), operator (nodes and backups), manager (sales and stock), warehouse\n"
+     "(stock), support, finance or viewer (read everything).",
      "holdfastctl credential create gateway/berlin-1 berlin-1.credential --root-key-file root.key\n"
      "holdfastctl credential create warehouse/tom tom.credential --root-key-file root.key\n",
      OPERANDS(
@@ -159,7 +160,7 @@ static const struct ctl_command rows[] = {
        {"NAME", CTL_CALLER, NULL, "name of the caller; several keys can have the same name",
         .flags = CTL_REQUIRED},
        {"ROLE", CTL_CHOICE, NULL, "the caller's role",
-        .choices = "admin|backend|finance|manager|operator|payments|support|viewer|warehouse",
+        .choices = "admin|backend|finance|manager|operator|payments|shop|support|viewer|warehouse",
         .flags = CTL_REQUIRED}),
      OPTIONS(
        {"api-keys-file", CTL_FILE, "FILE", "the gateway's API key file",
