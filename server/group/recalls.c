@@ -29,6 +29,7 @@ struct recall {
     enum recall_state state;
     uint64_t order;
     uint64_t read_index; /* it was not in memory then, and is read after it */
+    bool with_consumed;  /* it is read for format 5 */
     uint64_t failed_ms;
     struct reply refusal; /* RECALL_FAILED: what commands get */
     bool absent;          /* RECALL_PROPOSED: PostgreSQL does not have it */
@@ -165,6 +166,8 @@ static void read_cb(void *ctx, struct archive_answer *answer)
                      answer->reason);
         x->owner->figures.away_total++;
         fail_away(x);
+    } else if (!x->with_consumed && engine_format(g->engine) >= 5) {
+        want(x); /* the format was raised since it was read */
     } else {
         propose(x, answer);
     }
@@ -196,8 +199,10 @@ void recalls_turn(struct recalls *r)
             fail_away(x);
             continue;
         }
+        x->with_consumed = engine_format(g->engine) >= 5;
         archive_get_order(g->archive, x->order,
-                          engine_events_acked(g->engine, order_id_shard(x->order)), read_cb, x);
+                          engine_events_acked(g->engine, order_id_shard(x->order)),
+                          x->with_consumed, read_cb, x);
     }
 }
 

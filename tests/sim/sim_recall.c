@@ -1,7 +1,6 @@
 /* Orders that left memory, as the database of the simulator has them: commands about them, and the
  * recalls that a leader makes of what it reads there (server/group/recalls.c). A recall goes its own way
- * afterwards: late, twice, or through another leader. Not of paid orders that are refunded in part:
- * the simulated lines do not tell of what. */
+ * afterwards: late, twice, or through another leader. */
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/command/command.h"
@@ -52,7 +51,7 @@ static uint8_t status_of(const char *name)
 }
 
 /* The payment that the order was paid with, or that came too late: as the archive reads it. */
-static struct str payment_of(const struct sim_rows *r, uint64_t order)
+static const struct sim_row_payment *payment_of(const struct sim_rows *r, uint64_t order)
 {
     const struct sim_row_payment *newest = NULL;
     for (size_t i = 0; i < r->count; i++) {
@@ -63,7 +62,7 @@ static struct str payment_of(const struct sim_rows *r, uint64_t order)
             newest = p;
         }
     }
-    return newest != NULL ? str_from(newest->payment) : (struct str){"", 0};
+    return newest;
 }
 
 static int64_t ms_of(int64_t us)
@@ -76,8 +75,7 @@ bool sim_machine_recall(struct prng *prng, const struct engine *e, struct comman
     static struct order_view view;
     const struct sim_rows *r = sim_machine_engine_rows;
     const struct sim_row_order *o = random_row(prng);
-    bool in_parts = o != NULL && strcmp(o->status, "paid") == 0 && o->restocked >= 0;
-    if (o == NULL || in_parts || engine_get_order(e, o->id, &view) ||
+    if (o == NULL || engine_get_order(e, o->id, &view) ||
         r->watermarks[o->shard].sequence < engine_events_acked(e, (uint32_t)o->shard)) {
         return false; /* it is in memory, or a fail-over lost what was acknowledged: ARCHIVE_AWAY */
     }
@@ -90,10 +88,14 @@ bool sim_machine_recall(struct prng *prng, const struct engine *e, struct comman
     q->sale = str_from(o->sale);
     q->user = str_from(o->user);
     q->reference = str_from(o->reference);
-    q->payment = payment_of(r, o->id);
+    const struct sim_row_payment *payment = payment_of(r, o->id);
+    bool late = payment != NULL && strcmp(payment->outcome, "refund_due") == 0;
+    bool consumes = q->status == ORDER_REFUNDED && !late && engine_format(e) >= 5;
+    q->payment = str_from(payment != NULL ? payment->payment : "");
     memcpy(q->currency, o->currency, sizeof q->currency);
     q->amount = o->amount;
-    q->refunded_amount = strcmp(o->status, "refund_due") == 0 ? o->refunded_amount : 0;
+    q->refunded_amount =
+        q->status == ORDER_PAID || q->status == ORDER_REFUND_DUE ? o->refunded_amount : 0;
     q->created_ms = ms_of(o->created);
     q->pay_by_ms = ms_of(o->pay_by);
     q->changed_ms = ms_of(o->changed);
@@ -102,12 +104,21 @@ bool sim_machine_recall(struct prng *prng, const struct engine *e, struct comman
     q->replaces = o->replaces;
     q->replaced_by = o->replaced_by;
     q->rehearsal = o->rehearsal != 0;
+    q->paid_with = o->total.paid_with;
+    q->extras.count = (uint32_t)o->total.extras_count;
+    for (uint32_t i = 0; i < q->extras.count; i++) {
+        q->extras.items[i] =
+            (struct extra){str_from(o->total.extras[i].label), o->total.extras[i].amount};
+    }
     const struct sim_row *line;
     while (q->lines_count < ORDER_LINES_MAX &&
            (line = sim_rows_find(r, ROW_LINE, sim_row_line_key(o->id, q->lines_count + 1u))) !=
                NULL) {
         q->lines[q->lines_count].sku = str_from(line->line.sku);
         q->lines[q->lines_count].quantity = (uint32_t)line->line.quantity;
+        q->lines[q->lines_count].refunded =
+            q->status == ORDER_PAID ? o->refunded[q->lines_count] : 0;
+        q->lines[q->lines_count].consumed = consumes ? o->consumed[q->lines_count] : 0;
         q->lines[q->lines_count++].unit_price = line->line.unit_price;
     }
     return true;

@@ -138,6 +138,34 @@ const char *sim_rows_judge(const struct sim_rows *r, const struct sim_op *op)
     return NULL;
 }
 
+static void refund_lines(const struct sim_rows *r, struct sim_row_order *o)
+{
+    const struct sim_row *line;
+    for (uint32_t i = 0;
+         (line = sim_rows_find(r, ROW_LINE, sim_row_line_key(o->id, i + 1))) != NULL; i++) {
+        o->refunded[i] = (uint16_t)line->line.quantity;
+    }
+}
+
+/* The amount, and the units that went back. */
+static void change_total(const struct sim_rows *r, const struct sim_op *op, struct sim_row_order *o)
+{
+    const struct sim_row_order *c = &op->row.order;
+    o->total.payment_pending = 0;
+    if (op->total) {
+        o->amount = c->amount;
+        o->total = c->total;
+    }
+    if (op->whole) {
+        memcpy(o->consumed, c->consumed, sizeof c->consumed);
+    }
+    if (strcmp(c->status, "refunded") == 0) {
+        refund_lines(r, o);
+    } else if (op->refund) {
+        memcpy(o->refunded, c->refunded, sizeof c->refunded);
+    }
+}
+
 static void apply(struct sim_rows *r, const struct sim_op *op)
 {
     switch (op->kind) {
@@ -148,6 +176,7 @@ static void apply(struct sim_rows *r, const struct sim_op *op)
     case OP_CHANGE_ORDER: {
         struct sim_row row = *sim_rows_find(r, ROW_ORDER, op->row.key);
         const struct sim_row_order *c = &op->row.order;
+        change_total(r, op, &row.order);
         memcpy(row.order.status, c->status, sizeof c->status);
         row.order.version = c->version;
         row.order.changed = c->changed;
@@ -300,6 +329,35 @@ static void write_payment(struct sim_ledger_event *x, const struct event_view *v
     SET(p->reason, v->reason);
 }
 
+static void write_total(struct sim_total *t, const struct order_view *v)
+{
+    memset(t, 0, sizeof *t);
+    t->paid_with = v->paid_with;
+    t->payment_pending = v->payment_pending;
+    t->extras_count = v->extras.count;
+    for (uint32_t i = 0; i < v->extras.count; i++) {
+        SET(t->extras[i].label, v->extras.items[i].label);
+        t->extras[i].amount = v->extras.items[i].amount;
+    }
+}
+
+static void write_units(struct sim_row_order *o, const struct event_view *v)
+{
+    for (uint32_t i = 0; i < v->order.lines_count; i++) {
+        CHECK(v->order.lines[i].quantity <= UINT16_MAX); /* the machine's orders are small */
+        o->refunded[i] = (uint16_t)v->refund.total_quantity[i];
+        if (v->kind == EVENT_ORDER_REFUNDED) {
+            o->refunded[i] = (uint16_t)v->order.lines[i].quantity;
+            o->consumed[i] = v->restocked ? 0 : (uint16_t)v->refund.quantity[i];
+        }
+    }
+}
+
+static bool creates_order(enum event_kind kind)
+{
+    return kind == EVENT_ORDER_PLACED || kind == EVENT_ORDER_EXCHANGE_PLACED;
+}
+
 /* The order as it is after the event; before: as it was. */
 static void write_order(struct sim_row *row, const struct event_view *v,
                         const struct sim_row *before)
@@ -312,7 +370,6 @@ static void write_order(struct sim_row *row, const struct event_view *v,
     } else {
         o->id = v->order.id;
         o->shard = v->shard;
-        o->amount = v->order.amount;
         o->created = micros(v->order.created_ms);
         o->created_index = v->order.created_index;
         o->restocked = -1;
@@ -326,6 +383,8 @@ static void write_order(struct sim_row *row, const struct event_view *v,
     if (v->kind == EVENT_PAYMENT_REJECTED) {
         return; /* that one changes no order */
     }
+    o->amount = v->order.amount;
+    write_total(&o->total, &v->order);
     o->pay_by = micros(v->order.pay_by_ms);
     memset(o->reference, 0, sizeof o->reference);
     SET(o->reference, v->order.reference);
@@ -335,7 +394,10 @@ static void write_order(struct sim_row *row, const struct event_view *v,
     o->version = v->version;
     o->changed = micros(v->time_ms);
     o->changed_index = v->index;
-    if (v->kind == EVENT_ORDER_REFUNDED || v->kind == EVENT_ORDER_PARTIALLY_REFUNDED) {
+    if (v->kind == EVENT_ORDER_EXCHANGED) {
+        write_units(o, v);
+    } else if (v->kind == EVENT_ORDER_REFUNDED || v->kind == EVENT_ORDER_PARTIALLY_REFUNDED) {
+        write_units(o, v);
         o->refunded_amount = v->refund.total_amount;
         o->restocked = v->restocked;
         memset(o->reason, 0, sizeof o->reason); /* an earlier one may have been longer */
@@ -430,10 +492,10 @@ static void take_event(struct sim_ledger *l, const struct event_view *v, const u
     const struct sim_row *before = sim_rows_find(&l->latest, latest.table, latest.key);
     x->previous = before != NULL ? before->outbox.sequence : 0;
     if (has_order(v->kind)) {
-        CHECK((v->kind == EVENT_ORDER_PLACED) == (before == NULL));
+        CHECK(creates_order(v->kind) == (before == NULL));
         write_order(&x->state, v, before != NULL ? &l->events[x->previous - 1].state : NULL);
     }
-    if (v->kind == EVENT_ORDER_PLACED) {
+    if (creates_order(v->kind)) {
         write_lines(l, v);
     }
     latest.outbox.sequence = v->sequence;
@@ -564,7 +626,10 @@ bool sim_ledger_engine_equals(const struct engine *e, const struct sim_rows *r, 
         for (size_t i = 0; i < count; i++) {
             const struct order_view *v = &page[i];
             const struct sim_row *row = sim_rows_find(r, ROW_ORDER, v->id);
-            if (row == NULL || row->order.version != v->version || row->order.amount != v->amount ||
+            struct sim_total total;
+            write_total(&total, v);
+            if (row == NULL || memcmp(&row->order.total, &total, sizeof total) != 0 ||
+                row->order.version != v->version || row->order.amount != v->amount ||
                 strcmp(row->order.status, order_status_name(v->status)) != 0 ||
                 row->order.pay_by != micros(v->pay_by_ms) ||
                 !str_equal(str_from(row->order.reference), v->reference) ||

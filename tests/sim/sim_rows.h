@@ -13,15 +13,26 @@
 #include <stdint.h>
 
 #include "engine/state/event_kind.h"
+#include "proto/limits.h"
 
 struct engine;
 
 #define SIM_SHARDS_MAX 32
 #define SIM_NAME_SIZE  48
 #define SIM_TEXT_SIZE  64
+#define SIM_LABEL_SIZE 24
 
 enum sim_table { ROW_ORDER, ROW_LINE, ROW_PAYMENT, ROW_OUTBOX, ROW_ELIGIBILITY, ROW_STOCK };
 #define SIM_TABLES 6
+
+/* What holdfast.put_totals sets, besides the amount. */
+struct sim_total {
+    uint64_t paid_with, payment_pending, extras_count;
+    struct {
+        char label[SIM_LABEL_SIZE];
+        int64_t amount;
+    } extras[EXTRAS_MAX];
+};
 
 /* Unused bytes are zero: rows are compared as bytes. Times are microseconds since 2000-01-01. */
 struct sim_row_order {
@@ -31,6 +42,10 @@ struct sim_row_order {
     char reason[SIM_TEXT_SIZE], reference[SIM_NAME_SIZE];
     int64_t restocked; /* -1: NULL */
     uint64_t shard, from_line, rehearsal, replaces, replaced_by;
+    struct sim_total total;
+    uint16_t refunded[ORDER_LINES_MAX]; /* holdfast.order_lines has it */
+    uint16_t consumed
+        [ORDER_LINES_MAX]; /* holdfast.refunds: units of the last whole refund, unless restocked */
 };
 
 struct sim_row_line {
@@ -102,6 +117,8 @@ struct sim_op {
     struct sim_row row;
     bool details;   /* OP_CHANGE_ORDER: also sets pay_by and reference */
     bool refund;    /* OP_CHANGE_ORDER: what it has given back, too */
+    bool total;     /* OP_CHANGE_ORDER: its amount and total, too */
+    bool whole;     /* OP_CHANGE_ORDER: what it consumed, too */
     uint32_t shard; /* OP_WATERMARK */
     struct sim_watermark watermark;
     char cluster[33]; /* OP_CLUSTER */

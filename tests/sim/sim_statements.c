@@ -10,6 +10,7 @@
 #include "engine/state/event_kind.h"
 #include "storage/postgres/schema/migrate.h"
 #include "tests/sim/sim_database.h"
+#include "tests/sim/sim_json.h"
 
 /* ---- reading: SQL, COPY BINARY, arrays ---- */
 
@@ -146,6 +147,26 @@ static void read_order(struct cursor *c, struct sim_row *row)
     row->key = o->id;
 }
 
+/* The further columns of an order: 20 in all, or 23. */
+static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fields)
+{
+    bool null; /* 0 then */
+    TEXT(c, o->reference);
+    o->from_line = field_number(c, NULL);
+    o->rehearsal = field_number(c, NULL);
+    o->replaces = field_number(c, &null);
+    o->replaced_by = field_number(c, &null);
+    if (fields == 23) {
+        char extras[1024];
+        TEXT(c, extras);
+        c->failed =
+            c->failed || (extras[0] != '\0' &&
+                          (extras[0] != 1 || *sim_json_read_extras(extras + 1, &o->total) != '\0'));
+        o->total.paid_with = field_number(c, &null);
+        o->total.payment_pending = field_number(c, &null);
+    }
+}
+
 static void read_line(struct cursor *c, struct sim_row *row)
 {
     struct sim_row_line *l = &row->line;
@@ -253,6 +274,8 @@ static void read_outbox(struct sim_session *x, struct cursor *c, struct sim_row 
     row->key = o->sequence;
     if (!c->failed && payload[0] == 1) {
         judge_payload(x, o->sequence, payload + 1);
+        c->failed = strcmp(o->type, "order.refunded") == 0 &&
+                    !sim_json_keep_refund(&x->ops, o->aggregateid, payload + 1);
     } else {
         c->failed = true; /* not of jsonb's version */
     }
@@ -271,6 +294,11 @@ static const struct {
      "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "
      "created_index, changed_index, currency, sale_id, user_id, restocked, reason, reference, "
      "from_line, rehearsal, replaces, replaced_by) FROM STDIN (FORMAT binary)"},
+    {ROW_ORDER, 23,
+     "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "
+     "created_index, changed_index, currency, sale_id, user_id, restocked, reason, reference, "
+     "from_line, rehearsal, replaces, replaced_by, extras, paid_with, payment_pending) FROM STDIN "
+     "(FORMAT binary)"},
     {ROW_LINE, 6,
      "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) FROM STDIN "
      "(FORMAT binary)"},
@@ -343,12 +371,8 @@ static enum sim_outcome run_copy(struct sim_session *x, const char *sql, size_t 
         op->row.table = copies[i].table;
         c.failed = c.failed || fields != copies[i].fields;
         read_row(x, &c, &op->row);
-        if (copies[i].table == ROW_ORDER && fields == 20) {
-            TEXT(&c, op->row.order.reference);
-            op->row.order.from_line = field_number(&c, NULL);
-            op->row.order.rehearsal = field_number(&c, NULL);
-            op->row.order.replaces = field_number(&c, &null);
-            op->row.order.replaced_by = field_number(&c, &null);
+        if (copies[i].table == ROW_ORDER && fields >= 20) {
+            read_details(&c, &op->row.order, fields);
         } else if (fields == 12) { /* of a payment: the ledger does not have them */
             char event[KEY_SIZE_MAX + 1];
             field_text(&c, event, sizeof event);
@@ -542,16 +566,25 @@ static enum sim_outcome run_put_refund(struct sim_session *x, const char *sql)
     uint64_t id = argument(&sql);
     (void)argument(&sql); /* its shard */
     int64_t amount = (int64_t)argument(&sql);
-    for (size_t i = x->ops.count; i-- > 0;) {
-        struct sim_op *op = &x->ops.ops[i];
-        if ((op->kind == OP_INSERT || op->kind == OP_CHANGE_ORDER) && op->row.table == ROW_ORDER &&
-            op->row.key == id) {
-            op->row.order.refunded_amount = amount;
-            op->refund = true;
-            return STATEMENT_DONE;
-        }
+    uint64_t units[ORDER_LINES_MAX];
+    struct sim_op *op = sim_ops_find_order(&x->ops, id);
+    if (op == NULL) {
+        sim_violation(x->db->sim, "put_refund of an order that the transaction does not write");
     }
-    sim_violation(x->db->sim, "put_refund of an order that the transaction does not write");
+    op->row.order.refunded_amount = amount;
+    for (size_t i = 0, count = read_list(&sql, units, ORDER_LINES_MAX); i < count; i++) {
+        op->row.order.refunded[i] = (uint16_t)units[i];
+    }
+    op->refund = true;
+    return STATEMENT_DONE;
+}
+
+static enum sim_outcome run_put_totals(struct sim_session *x, const char *sql)
+{
+    if (!sim_json_put_totals(&x->ops, strchr(sql, '\'') + 1)) {
+        sim_violation(x->db->sim, "put_totals of an order that the transaction does not change");
+    }
+    return STATEMENT_DONE;
 }
 
 /* SELECT holdfast.put_details(order, shard, pay_by_ms, E'reference', replaced by), likewise. */
@@ -755,6 +788,8 @@ enum sim_outcome sim_statement_run(struct sim_session *x, const char *sql, size_
         return run_put_eligibilities(x);
     } else if (starts(sql, "SELECT holdfast.put_refund(")) {
         return run_put_refund(x, sql);
+    } else if (starts(sql, "SELECT holdfast.put_totals(")) {
+        return run_put_totals(x, sql);
     } else if (starts(sql, "SELECT holdfast.put_details(")) {
         return run_put_details(x, sql);
     } else if (starts(sql, "SELECT holdfast.return_payment(") ||

@@ -123,10 +123,10 @@ static void put_refund(Holdfast__Money *m, const struct event_view *v, struct ar
     m->by = arena_text(arena, v->by);
     text_append_str(&units, STR_LITERAL("["));
     for (uint32_t i = 0; i < v->order.lines_count; i++) {
-        if (v->refund.quantity[i] > 0) {
+        if (v->refund.quantity[i] != 0) {
             text_appendf(&units, "%s{\"sku\": ", units.len > 1 ? ", " : "");
             persister_append_text(&units, v->order.lines[i].sku);
-            text_appendf(&units, ", \"quantity\": %u}", v->refund.quantity[i]);
+            text_appendf(&units, ", \"quantity\": %d}", v->refund.quantity[i]);
         }
     }
     text_append_str(&units, STR_LITERAL("]"));

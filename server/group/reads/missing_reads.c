@@ -61,20 +61,36 @@ static bool is_done(const struct missing *l)
     return l->covered >= l->units || l->items_count == l->limit;
 }
 
-static int64_t units_held(const struct missing *l, const struct order_view *v)
+/* Units of the missing SKU in one unit of the SKU that was ordered. Parts never change, so this holds for old orders too. */
+static int64_t units_in(const struct missing *l, const struct engine *e, struct str ordered)
 {
-    for (uint32_t i = 0; i < v->lines_count; i++) {
-        if (str_equal(v->lines[i].sku, str_from(l->sku))) {
-            return (int64_t)v->lines[i].quantity - v->lines[i].refunded;
+    struct sku_view sku;
+    if (str_equal(ordered, str_from(l->sku))) {
+        return 1;
+    }
+    uint32_t parts = engine_get_sku(e, ordered, &sku) ? sku.parts.count : 0;
+    for (uint32_t i = 0; i < parts; i++) {
+        if (str_equal(sku.parts.items[i].sku, str_from(l->sku))) {
+            return sku.parts.items[i].quantity;
         }
     }
     return 0;
 }
 
-/* Adds the order if it holds some. */
-static void add(struct missing *l, const struct order_view *v)
+static int64_t units_held(const struct missing *l, const struct engine *e,
+                          const struct order_view *v)
 {
-    int64_t left = l->units - l->covered, units = units_held(l, v);
+    int64_t units = 0;
+    for (const struct line_view *line = v->lines; line < v->lines + v->lines_count; line++) {
+        units += ((int64_t)line->quantity - line->refunded) * units_in(l, e, line->sku);
+    }
+    return units;
+}
+
+/* Adds the order if it holds some. */
+static void add(struct missing *l, const struct engine *e, const struct order_view *v)
+{
+    int64_t left = l->units - l->covered, units = units_held(l, e, v);
     l->before = v->id;
     if (units == 0) {
         return;
@@ -103,7 +119,7 @@ static void add_from_memory(struct missing *l, const struct engine *e)
     struct order_view v;
     for (size_t i = 0; i < count && !is_done(l); i++) {
         if (engine_get_order(e, ids[i], &v)) {
-            add(l, &v);
+            add(l, e, &v);
         }
     }
 }
@@ -160,7 +176,7 @@ static void take_page(struct order_read *r, enum order_list_source source,
     struct order_page page;
     (void)order_list_page(&r->list, r->owner->group->engine, source, rows, &page, arena);
     for (uint32_t i = 0; i < page.count && !is_done(l); i++) {
-        add(l, page.orders[i]);
+        add(l, r->owner->group->engine, page.orders[i]);
     }
     if (!is_done(l)) {
         l->before = page.next != 0 ? page.next : 1;
@@ -208,7 +224,7 @@ void missing_reads_take(struct order_reads *reads, struct requester *from,
         order_read_free(r);
         return;
     }
-    l->units = sku.missing;
+    l->units = sku.parts.count == 0 ? sku.missing : 0; /* only its parts have stock */
     if (!l->paid && !is_done(l)) {
         add_from_memory(l, e);
         if (!is_done(l)) {

@@ -138,7 +138,7 @@ static bool take_order(struct order_reads *reads, struct requester *from,
     }
     struct order_read *r = order_read_create(reads, from, request);
     r->order = id;
-    archive_get_order(g->archive, id, persisted, order_cb, r);
+    archive_get_order(g->archive, id, persisted, false, order_cb, r);
     return true;
 }
 

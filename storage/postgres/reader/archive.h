@@ -107,9 +107,10 @@ int archive_create(const struct archive_config *config, struct archive **archive
 
 /* Asks for one order. persisted: the database has all events of the order's shard up to this
  * sequence, as the engine knows it when it has no such order: engine_events_acked. A database that
- * has less is AWAY. cb is called once, never before this returns. */
-void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted, archive_cb cb,
-                       void *ctx);
+ * has less is AWAY. with_consumed: fills line_view.consumed, which needs the schema of format 5.
+ * cb is called once, never before this returns. */
+void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted, bool with_consumed,
+                       archive_cb cb, void *ctx);
 
 /* Asks for the newest `limit` orders that match, newest first: ARCHIVE_FOUND, also with none. Fewer than there
  * are, when more than ARCHIVE_WINDOW must be looked at: see complete_from. The filter's texts are lent until

@@ -22,19 +22,37 @@ enum column {
     COLUMN_ID,
     COLUMN_PAYMENT, /* id of the one that the order was paid with. Lists leave it out: it is for recalls */
     COLUMN_REFUNDED, /* of the line */
+    COLUMN_CONSUMED, /* likewise */
+    COLUMN_EXTRAS,
     COLUMN_FIELDS,
 };
 
+/* For each extra "AMOUNT SIZE LABEL", where SIZE counts the label's bytes. */
+#define EXTRAS_SQL                                                                                 \
+    "CASE WHEN jsonb_typeof(x.fields -> 'extras') = 'array' THEN"                                  \
+    " (SELECT string_agg(concat_ws(' ', e ->> 'amount',"                                           \
+    " length(convert_to(e ->> 'label', 'UTF8')), e ->> 'label'), '' ORDER BY n)"                   \
+    " FROM jsonb_array_elements(x.fields -> 'extras') WITH ORDINALITY AS y(e, n)) END"
+
+/* The units that left the stock with the last refund of a refunded order. One that was paid too late had none. */
+#define CONSUMED_SQL                                                                               \
+    "CASE WHEN o.status = 'refunded' AND p.outcome IS DISTINCT FROM 'refund_due' THEN"             \
+    " (SELECT u ->> 'quantity' FROM (SELECT * FROM holdfast.refunds WHERE order_id = o.id"         \
+    " ORDER BY sequence DESC LIMIT 1) r, jsonb_array_elements(r.units) u"                          \
+    " WHERE NOT r.restocked AND u ->> 'sku' = l.sku) END"
+
 /* The fields come as JSON, in which what an older schema lacks is just not there. */
-static void put_fields(const char *payment, struct text *sql)
+static void put_fields(const char *payment, const char *consumed, struct text *sql)
 {
-    text_appendf(sql, " o.id, %s, coalesce((to_jsonb(l) ->> 'refunded')::bigint, 0)", payment);
+    text_appendf(sql,
+                 " o.id, %s, coalesce((to_jsonb(l) ->> 'refunded')::bigint, 0), %s, " EXTRAS_SQL,
+                 payment, consumed);
     for (size_t i = 0; i < record_order.count; i++) {
         const struct record_field *f = &record_order.fields[i];
         if ((f->how & SHOW_KINDS) == SHOW_TIME) {
             text_appendf(sql, ", (extract(epoch FROM o.%s) * 1000)::bigint AS %s", f->json,
                          f->json);
-        } else if (i > 0 && f->of == NULL) {
+        } else if (i > 0 && f->of == NULL && f->derive == NULL) {
             text_appendf(sql, ", x.fields ->> '%s' AS %s", f->json, f->json);
         }
     }
@@ -49,13 +67,13 @@ static void put_order_query(const struct archive_question *q, struct text *sql)
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %u), 1, 0, 0,",
                  q->shard);
-    put_fields("p.payment_id", sql);
+    put_fields("p.payment_id", q->with_consumed ? CONSUMED_SQL : "0", sql);
     text_appendf(sql,
                  " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %" PRIu64
                  " AND shard = %u) o ON true" FIELDS_SQL
                  " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = "
                  "%" PRIu64 " AND shard = %u) l ON l.order_id = o.id"
-                 " LEFT JOIN (SELECT payment_id FROM holdfast.payments WHERE order_id "
+                 " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id "
                  "= %" PRIu64 " AND shard = %u AND outcome IN ('paid', 'refund_due')"
                  " ORDER BY sequence DESC LIMIT 1) p ON true ORDER BY o.id DESC, "
                  "l.line",
@@ -161,7 +179,7 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
         text_appendf(sql, ", (SELECT 0");
     }
     text_appendf(sql, "),");
-    put_fields("NULL", sql);
+    put_fields("NULL", "0", sql);
     text_appendf(sql, " LEFT JOIN (SELECT * FROM w WHERE true");
     if (f->statuses != 0) {
         const char *before = " AND status IN (";
@@ -295,18 +313,48 @@ static bool read_word(const char *word, const char *(*name)(unsigned value), uin
     return false;
 }
 
+/* A label that was escaped for the database's encoding can be too long. It must not keep the order from being recalled. */
+static struct str cut_label(struct str label)
+{
+    while (label.len > EXTRA_LABEL_SIZE_MAX) {
+        do {
+            label.len--;
+        } while (label.len > 0 && (label.ptr[label.len] & 0xC0) == 0x80);
+    }
+    return label;
+}
+
+/* What EXTRAS_SQL makes. kept: a copy of text, from which the labels borrow. */
+static bool read_extras(const char *text, struct str kept, struct extras *out)
+{
+    for (size_t at = 0; at < kept.len;) {
+        char *end;
+        int64_t amount = strtoll(text + at, &end, 10);
+        uint64_t size = strtoull(end, &end, 10);
+        at = (size_t)(end - text) + 1;
+        if (*end != ' ' || size > kept.len - at || out->count == EXTRAS_MAX) {
+            return false;
+        }
+        out->items[out->count++] =
+            (struct extra){cut_label((struct str){kept.ptr + at, (uint32_t)size}), amount};
+        at += size;
+    }
+    return true;
+}
+
 /* An order from the first of its rows. False: it is not as holdfast writes it. */
 static bool read_order(const PGresult *rows, int row, struct order_view *o, char **at)
 {
-    bool good = true;
+    bool good = read_extras(PQgetvalue(rows, row, COLUMN_EXTRAS),
+                            archive_keep_text(rows, row, COLUMN_EXTRAS, at), &o->extras);
     o->id = number(rows, row, COLUMN_ID);
     o->payment = archive_keep_text(rows, row, COLUMN_PAYMENT, at);
     for (size_t i = 1; i < record_order.count; i++) {
         const struct record_field *f = &record_order.fields[i];
         void *to = (char *)o + f->view_at;
         int column = PQfnumber(rows, f->json);
-        if (f->of != NULL) {
-            continue; /* the lines */
+        if (f->of != NULL || f->derive != NULL) {
+            continue; /* lists, and what follows from them */
         }
         const char *value = PQgetvalue(rows, row, column);
         if (f->view_type == RECORD_STR) {
@@ -393,7 +441,8 @@ struct archive_answer *archive_read_rows(const struct archive_question *q,
                 (struct line_view){.sku = archive_keep_text(rows, row, sku, &at),
                                    .quantity = (uint32_t)number(rows, row, sku + 1),
                                    .unit_price = (int64_t)number(rows, row, sku + 2),
-                                   .refunded = (uint32_t)number(rows, row, COLUMN_REFUNDED)};
+                                   .refunded = (uint32_t)number(rows, row, COLUMN_REFUNDED),
+                                   .consumed = (uint32_t)number(rows, row, COLUMN_CONSUMED)};
         }
     }
     for (uint32_t i = 0; i < a->count; i++) {

@@ -10,7 +10,10 @@ ALTER TABLE IF EXISTS holdfast.orders
     ADD COLUMN IF NOT EXISTS rehearsal boolean NOT NULL DEFAULT false,
     ADD COLUMN IF NOT EXISTS replaces bigint,
     ADD COLUMN IF NOT EXISTS replaced_by bigint,
-    ADD COLUMN IF NOT EXISTS note text;
+    ADD COLUMN IF NOT EXISTS note text,
+    ADD COLUMN IF NOT EXISTS extras jsonb,
+    ADD COLUMN IF NOT EXISTS paid_with bigint,
+    ADD COLUMN IF NOT EXISTS payment_pending boolean;
 ALTER TABLE IF EXISTS holdfast.order_lines
     ADD COLUMN IF NOT EXISTS refunded integer NOT NULL DEFAULT 0;
 ALTER TABLE IF EXISTS holdfast.payments

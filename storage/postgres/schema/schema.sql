@@ -69,6 +69,9 @@ CREATE TABLE IF NOT EXISTS holdfast.orders (
     replaces        bigint,          -- id of the order in whose place this one came
     replaced_by     bigint,          -- id of the one that came in its place
     note            text,            -- what shop or buyer want to say about it
+    extras          jsonb,           -- [{"label": ..., "amount": ...}, ...], included in the amount. NULL: none
+    paid_with       bigint,          -- of an order that an exchange created: id of the one that has the payment
+    payment_pending boolean,         -- it is unpaid, and a payment is under way. NULL: as false
     PRIMARY KEY (id, shard)
 ) PARTITION BY LIST (shard);
 CREATE INDEX IF NOT EXISTS orders_user ON holdfast.orders (user_id, id);
@@ -128,7 +131,7 @@ CREATE TABLE IF NOT EXISTS holdfast.refunds (
     shard       integer NOT NULL,
     amount      bigint NOT NULL,     -- given back with this refund
     currency    text NOT NULL,
-    units       jsonb NOT NULL,      -- [{"sku": ..., "quantity": ...}, ...]; [] if it was only money
+    units       jsonb NOT NULL,      -- [{"sku": ..., "quantity": ...}, ...]; [] if it was only money; negative: sold again
     restocked   boolean NOT NULL,    -- did the units go back on sale
     reason      text,
     refunded_at timestamptz NOT NULL,

@@ -1,4 +1,4 @@
-/* See persister_escape.h. People's texts are ids, references and reasons; keys are ASCII. */
+/* See persister_escape.h. People's texts are ids, references, labels and reasons; keys are ASCII. */
 #include "storage/postgres/writer/persister_escape.h"
 
 #include <stdio.h>
@@ -99,6 +99,15 @@ static const struct sale_change_view *escape_sale_change(struct escape *x,
     return c;
 }
 
+static const struct persister_total *escape_total(struct escape *x, const struct persister_event *e)
+{
+    struct persister_total *t = copy(x, e->total, persister_total_size(e->total->extras_count));
+    for (uint32_t i = 0; i < t->extras_count; i++) {
+        escape(x, &t->extras[i].label);
+    }
+    return t;
+}
+
 static const struct persister_event *escape_event(struct escape *x, const struct persister_event *e)
 {
     struct persister_event *to = copy(x, e, sizeof *e);
@@ -115,6 +124,7 @@ static const struct persister_event *escape_event(struct escape *x, const struct
         escape(x, &lines[i].sku);
     }
     to->lines = lines;
+    to->total = e->total != NULL ? escape_total(x, e) : NULL;
     to->stock = e->stock != NULL ? escape_stock(x, e) : NULL;
     to->sale_change = e->sale_change != NULL ? escape_sale_change(x, e) : NULL;
     return to;

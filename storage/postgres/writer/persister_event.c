@@ -7,6 +7,8 @@
 
 #define TEXTS_SIZE_MAX (2 * ID_SIZE_MAX + 4 * KEY_SIZE_MAX + REASON_SIZE_MAX + ORDER_TEXTS_SIZE_MAX)
 _Static_assert(sizeof(struct persister_event) + TEXTS_SIZE_MAX + 16 +
+                       sizeof(struct persister_total) +
+                       EXTRAS_MAX * (sizeof(struct extra) + EXTRA_LABEL_SIZE_MAX) +
                        ORDER_LINES_MAX * (sizeof(struct persister_line) + ID_SIZE_MAX) <=
                    PERSISTER_EVENT_SIZE_MAX,
                "the largest event fits");
@@ -66,6 +68,17 @@ static void keep_sale_change(char **at, const struct event_view *e, struct persi
     to->sale_change = c;
 }
 
+static void keep_total(char **at, const struct order_view *o, struct persister_total *to)
+{
+    to->paid_with = o->paid_with;
+    to->payment_pending = o->payment_pending;
+    to->extras_count = o->extras.count;
+    for (uint32_t i = 0; i < o->extras.count; i++) {
+        to->extras[i] = o->extras.items[i];
+        keep_text(at, &to->extras[i].label, EXTRA_LABEL_SIZE_MAX);
+    }
+}
+
 static void keep_order(char **at, const struct event_view *e, struct persister_event *to)
 {
     const struct order_view *o = &e->order;
@@ -83,11 +96,18 @@ static void keep_order(char **at, const struct event_view *e, struct persister_e
     memcpy(to->texts, o->texts, sizeof to->texts);
     struct persister_line *lines = (struct persister_line *)(void *)*at;
     *at += o->lines_count * sizeof *lines;
+    if (e->has_extras || o->payment_pending) {
+        struct persister_total *total = (struct persister_total *)(void *)*at;
+        CHECK(o->extras.count <= EXTRAS_MAX);
+        *at += persister_total_size(o->extras.count);
+        keep_total(at, o, total);
+        to->total = total;
+    }
     for (uint32_t i = 0; i < o->lines_count; i++) {
         lines[i] = (struct persister_line){.sku = o->lines[i].sku,
                                            .unit_price = o->lines[i].unit_price,
                                            .quantity = o->lines[i].quantity,
-                                           .refunded_now = (uint32_t)e->refund.quantity[i],
+                                           .refunded_now = e->refund.quantity[i],
                                            .refunded = e->refund.total_quantity[i]};
         keep_text(at, &lines[i].sku, ID_SIZE_MAX);
     }

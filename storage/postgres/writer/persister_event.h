@@ -17,7 +17,16 @@ struct persister_line {
     struct str sku;
     int64_t unit_price;
     uint32_t quantity;
-    uint32_t refunded_now, refunded; /* units, as of the order */
+    int32_t refunded_now; /* units; negative: they count as sold again */
+    uint32_t refunded;    /* in all */
+};
+
+/* What only orders of format 5 can have. */
+struct persister_total {
+    uint64_t paid_with; /* 0: none */
+    bool payment_pending;
+    uint32_t extras_count;
+    struct extra extras[];
 };
 
 struct persister_event {
@@ -38,14 +47,17 @@ struct persister_event {
     int64_t order_amount, created_ms;
     int64_t pay_by_ms; /* kind 7: until when the right must be used */
     uint64_t created_index;
-    uint64_t replaces, replaced_by;        /* kinds with an order: ids of others; 0: none */
-    int64_t paid_amount, paid_ms;          /* kinds 2, 5, 9, 12, 13, 19 */
-    uint64_t reported;                     /* kinds 13, 19: sequence of the event that told of it */
-    int64_t refunded_now, refunded_amount; /* kinds 6, 11, 13, 19: with this event, and in all */
+    uint64_t replaces, replaced_by; /* kinds with an order: ids of others; 0: none */
+    int64_t paid_amount, paid_ms;   /* kinds 2, 5, 9, 12, 13, 19 */
+    uint64_t reported;              /* kinds 13, 19: sequence of the event that told of it */
+    int64_t refunded_now,
+        refunded_amount; /* kinds 6, 11, 13, 19, 20: with this event, and in all */
     /* As in struct event_view. Empty where there is none. */
     struct str sale, user, payment, reason, by, note, unreadable;
     struct str texts[ORDER_TEXT_COUNT]; /* of the order */
     const struct persister_line *lines;
+    const struct persister_total
+        *total; /* NULL: it never had extras, and no payment is under way */
     const struct stock_change_view *stock;      /* NULL: it is not about stock */
     const struct sale_change_view *sale_change; /* NULL: no sale was changed */
 };
@@ -77,6 +89,22 @@ static inline bool persister_event_has_payment(const struct persister_event *e)
 static inline bool persister_event_is_refund(const struct persister_event *e)
 {
     return e->kind == EVENT_ORDER_REFUNDED || e->kind == EVENT_ORDER_PARTIALLY_REFUNDED;
+}
+
+/* It tells how much of the order has gone back. An exchange does, but is no refund. */
+static inline bool persister_event_gives_back(const struct persister_event *e)
+{
+    return persister_event_is_refund(e) || e->kind == EVENT_ORDER_EXCHANGED;
+}
+
+static inline bool persister_event_creates_order(const struct persister_event *e)
+{
+    return e->kind == EVENT_ORDER_PLACED || e->kind == EVENT_ORDER_EXCHANGE_PLACED;
+}
+
+static inline size_t persister_total_size(uint32_t extras_count)
+{
+    return sizeof(struct persister_total) + extras_count * sizeof(struct extra);
 }
 
 #endif

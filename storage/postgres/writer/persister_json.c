@@ -124,7 +124,7 @@ static char *put_lines(char *at, const struct persister_event *e)
         at = put_id(PUT(at, "{\"sku\":"), l->sku);
         at = put_number(PUT(at, ",\"quantity\":"), l->quantity);
         at = put_number(PUT(at, ",\"unit_price\":"), l->unit_price);
-        if (persister_event_is_refund(e)) {
+        if (persister_event_gives_back(e)) {
             at = put_number(PUT(at, ",\"refunded_now\":"), l->refunded_now);
             at = put_number(PUT(at, ",\"refunded\":"), l->refunded);
         }
@@ -184,6 +184,51 @@ static char *put_texts(char *at, const struct persister_event *e)
     return at;
 }
 
+/* At least what put_total writes. */
+static size_t total_size(const struct persister_total *t)
+{
+    size_t size = 128;
+    for (uint32_t i = 0; i < t->extras_count; i++) {
+        size += 48 + 6 * (size_t)t->extras[i].label.len;
+    }
+    return size;
+}
+
+static char *put_extras(char *at, const struct persister_total *t)
+{
+    *at++ = '[';
+    for (uint32_t i = 0; i < t->extras_count; i++) {
+        at = i > 0 ? PUT(at, ",") : at;
+        at = put_text(PUT(at, "{\"label\":"), t->extras[i].label);
+        at = put_number(PUT(at, ",\"amount\":"), t->extras[i].amount);
+        *at++ = '}';
+    }
+    *at++ = ']';
+    return at;
+}
+
+void persister_append_extras(struct text *t, const struct persister_total *total)
+{
+    char *start = text_reserve(t, total_size(total));
+    t->len += (size_t)(put_extras(start, total) - start);
+    t->data[t->len] = '\0';
+}
+
+static char *put_total(char *at, const struct persister_event *e)
+{
+    const struct persister_total *t = e->total;
+    if (t->extras_count > 0) {
+        int64_t goods_amount = e->order_amount;
+        for (uint32_t i = 0; i < t->extras_count; i++) {
+            goods_amount -= t->extras[i].amount;
+        }
+        at = put_extras(PUT(at, ",\"extras\":"), t);
+        at = put_number(PUT(at, ",\"goods_amount\":"), goods_amount);
+    }
+    at = t->paid_with != 0 ? put_order_id(PUT(at, ",\"paid_with\":"), t->paid_with) : at;
+    return t->payment_pending ? PUT(at, ",\"payment_pending\":true") : at;
+}
+
 static char *put_order(char *at, const struct persister_event *e)
 {
     at = put_lines(PUT(at, ",\"lines\":"), e);
@@ -197,13 +242,14 @@ static char *put_order(char *at, const struct persister_event *e)
     at = put_texts(at, e);
     at = e->replaces != 0 ? put_order_id(PUT(at, ",\"replaces\":"), e->replaces) : at;
     at = e->replaced_by != 0 ? put_order_id(PUT(at, ",\"replaced_by\":"), e->replaced_by) : at;
+    at = e->total != NULL ? put_total(at, e) : at;
     if (persister_event_has_payment(e)) {
         at = put_plain(PUT(at, ",\"payment\":"), e->payment);
         at = put_number(PUT(at, ",\"paid_amount\":"), e->paid_amount);
         at = put_plain(PUT(at, ",\"paid_currency\":"), str_from(e->paid_currency));
         at = put_report(at, e);
     }
-    if (persister_event_is_refund(e)) {
+    if (persister_event_gives_back(e)) {
         at = put_number(PUT(at, ",\"refunded_now\":"), e->refunded_now);
         at = put_number(PUT(at, ",\"refunded_amount\":"), e->refunded_amount);
         at = e->restocked ? PUT(at, ",\"restocked\":true") : PUT(at, ",\"restocked\":false");
@@ -294,6 +340,7 @@ void persister_write_payload(struct text *t, const struct persister_event *e)
                    6 * ((size_t)e->sale.len + e->user.len + e->payment.len + e->reason.len +
                         e->by.len + e->note.len + e->unreadable.len) +
                    e->lines_count * (size_t)LINE_SIZE;
+    bound += e->total != NULL ? total_size(e->total) : 0;
     if (e->stock != NULL) {
         bound += 6 * ((size_t)e->stock->sku.len + e->stock->by.len + e->stock->reason.len);
     }

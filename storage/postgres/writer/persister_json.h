@@ -12,4 +12,7 @@ void persister_write_payload(struct text *t, const struct persister_event *e);
 /* Appends a JSON string of people's text. */
 void persister_append_text(struct text *t, struct str s);
 
+/* The extras as a JSON array. */
+void persister_append_extras(struct text *t, const struct persister_total *total);
+
 #endif

@@ -61,9 +61,11 @@ void persister_merge_events(struct persister_merge *m, const struct persister_ev
             struct merged *x = merge_order(m, e);
             CHECK(x->last == e || x->last->sequence < e->sequence);
             x->last = e;
-            x->placed = e->kind == EVENT_ORDER_PLACED ? e : x->placed;
+            x->placed = persister_event_creates_order(e) ? e : x->placed;
             x->refunded = persister_event_is_refund(e) ? e : x->refunded;
+            x->gave_back = persister_event_gives_back(e) ? e : x->gave_back;
             x->updated = x->updated || e->kind == EVENT_ORDER_UPDATED ||
+                         e->kind == EVENT_ORDER_EXCHANGED ||
                          (e->kind == EVENT_ORDER_CANCELLED && e->replaced_by != 0);
         }
     }

@@ -10,10 +10,10 @@
 _Static_assert((MERGE_SLOTS & (MERGE_SLOTS - 1)) == 0, "slots are masked");
 
 /* What becomes of one order: the event that placed it (if in this batch), the last that changed it,
- * and the last that refunded it or a part of it; whether its details changed. Of one eligibility: the last
- * event only. */
+ * the last that refunded it or a part of it, and the last that did so or exchanged it; whether its details changed.
+ * Of one eligibility: the last event only. */
 struct merged {
-    const struct persister_event *placed, *last, *refunded;
+    const struct persister_event *placed, *last, *refunded, *gave_back;
     bool updated;
 };
 

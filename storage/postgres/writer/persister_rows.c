@@ -16,6 +16,7 @@
 #include "storage/postgres/writer/persister.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/persister_merge.h"
+#include "storage/postgres/writer/persister_totals.h"
 
 static const char *const copy_sql[COPY_COUNT] = {
     [COPY_ORDERS] =
@@ -254,20 +255,40 @@ static char *field_order_or_null(char *at, uint64_t order)
     return order != 0 ? field_i64(at, order) : field_null(at);
 }
 
-static void put_order(struct text *t, const struct merged *m, bool details, uint32_t texts)
+/* The columns extras, paid_with and payment_pending. */
+static void put_total(struct text *t, const struct persister_total *total)
 {
+    static const struct persister_total none;
+    total = total != NULL ? total : &none;
+    size_t start = t->len;
+    grow_to(t, field_null(text_reserve(t, 4)));
+    if (total->extras_count > 0) {
+        text_append(t, "\1", 1); /* version of jsonb_recv's format */
+        persister_append_extras(t, total);
+        put_u32(t->data + start, (uint32_t)(t->len - start - 4));
+    }
+    char *at = field_order_or_null(text_reserve(t, 32), total->paid_with);
+    grow_to(t, total->payment_pending ? field_bool(at, true) : field_null(at));
+}
+
+static void put_order(struct persister_rows *r, const struct merged *m)
+{
+    struct text *t = &r->copies[COPY_ORDERS];
+    bool details = r->new_details;
+    uint32_t texts = r->new_texts;
     const struct persister_event *p = m->placed, *l = m->last;
     size_t size = 256 + texts_size(p) + (m->refunded != NULL ? texts_size(m->refunded) : 0);
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         size += 4 + 3 * (size_t)l->texts[i].len;
     }
     char *at = text_reserve(t, size);
-    at = put_u16(at, (uint16_t)((details ? 20 : 15) + __builtin_popcount(texts)));
+    at = put_u16(
+        at, (uint16_t)((details ? 20 : 15) + __builtin_popcount(texts) + (r->new_totals ? 3 : 0)));
     at = field_i64(at, p->order);
     at = field_i32(at, p->shard);
     at = field_str(at, status_name(l));
     at = field_i64(at, l->version);
-    at = field_i64(at, (uint64_t)p->order_amount);
+    at = field_i64(at, (uint64_t)l->order_amount);
     at = field_time(at, p->created_ms);
     at = field_time(at, l->pay_by_ms);
     at = field_time(at, l->time_ms);
@@ -293,6 +314,9 @@ static void put_order(struct text *t, const struct merged *m, bool details, uint
         at = (texts >> i & 1) != 0 ? field_text_or_null(at, l->texts[i]) : at;
     }
     grow_to(t, at);
+    if (r->new_totals) {
+        put_total(t, l->total);
+    }
 }
 
 static void put_lines(struct text *t, const struct persister_event *p)
@@ -500,7 +524,7 @@ static void put_eligibilities(struct persister_parameters *p, const struct persi
  * change_orders knows that it is all. */
 static void put_refund(struct persister_rows *r, const struct merged *m)
 {
-    const struct persister_event *e = m->refunded;
+    const struct persister_event *e = m->gave_back;
     bool whole = m->last->status == ORDER_REFUNDED;
     if (e == NULL || (whole && m->placed == NULL)) {
         return;
@@ -588,15 +612,17 @@ static void put_details(struct persister_rows *r, const struct merged *m)
 /* Of orders that are new here: which columns their rows need beyond those that every schema has. */
 static void find_details(struct persister_rows *r, const struct persister_merge *m)
 {
-    r->new_details = false;
+    r->new_details = r->new_totals = false;
     r->new_texts = 0;
     for (size_t i = 0; i < m->orders_count; i++) {
         const struct persister_event *e = m->orders[i].last;
         if (m->orders[i].placed == NULL) {
             continue;
         }
-        r->new_details = r->new_details || e->texts[ORDER_TEXT_REFERENCE].len > 0 || e->has_texts ||
-                         e->from_line || e->rehearsal || e->replaces != 0 || e->replaced_by != 0;
+        r->new_totals = r->new_totals || e->total != NULL;
+        r->new_details = r->new_details || r->new_totals ||
+                         e->texts[ORDER_TEXT_REFERENCE].len > 0 || e->has_texts || e->from_line ||
+                         e->rehearsal || e->replaces != 0 || e->replaced_by != 0;
         for (int text = ORDER_TEXT_REFERENCE + 1; text < ORDER_TEXT_COUNT; text++) {
             r->new_texts |= e->texts[text].len > 0 ? 1u << text : 0;
         }
@@ -608,7 +634,9 @@ static void find_details(struct persister_rows *r, const struct persister_merge 
             text_appendf(&r->orders_sql, ", %s", order_text_rules[text].name);
         }
     }
-    text_appendf(&r->orders_sql, ") FROM STDIN (FORMAT binary)");
+    text_appendf(&r->orders_sql, "%s) FROM STDIN (FORMAT binary)",
+                 r->new_totals ? ", extras, paid_with, payment_pending" : "");
+    r->totals = r->new_totals;
     r->details = r->new_details;
     r->texts = r->new_texts != 0;
 }
@@ -637,11 +665,12 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     r->partial_refunds = r->sale_changes = r->unreadable = r->payment_parts = false;
     r->payments_more = r->described = any_described(events, count);
     find_details(r, m);
+    r->totals = persister_totals_write(&r->later, m, &r->json) || r->totals;
     for (size_t i = 0; i < m->orders_count; i++) {
         put_refund(r, &m->orders[i]);
         put_details(r, &m->orders[i]);
         if (m->orders[i].placed != NULL) {
-            put_order(&r->copies[COPY_ORDERS], &m->orders[i], r->new_details, r->new_texts);
+            put_order(r, &m->orders[i]);
             put_lines(&r->copies[COPY_ORDER_LINES], m->orders[i].placed);
             r->copy_rows[COPY_ORDERS]++;
             r->copy_rows[COPY_ORDER_LINES] += m->orders[i].placed->lines_count;
@@ -693,6 +722,7 @@ void persister_rows_close(struct persister_rows *r)
         text_close(&r->put_eligibilities.values[i]);
     }
     text_close(&r->orders_sql);
+    text_close(&r->json);
     text_close(&r->refunds);
     text_close(&r->later);
     text_close(&r->missing);

@@ -51,6 +51,9 @@ struct persister_rows {
     uint32_t
         new_texts; /* COPY_ORDERS has columns of these, besides the reference: bits by enum order_text */
     bool texts;             /* a schema without them cannot hold this */
+    bool new_totals;        /* COPY_ORDERS has the columns extras, paid_with and payment_pending */
+    bool totals;            /* a schema without them cannot hold this */
+    struct text json;       /* scratch */
     struct text orders_sql; /* the statement of such a COPY_ORDERS */
     bool sale_changes;      /* a schema without the history of sales cannot hold this */
     bool described;         /* the data of COPY_PAYMENTS have the columns event_id and paid_at */

@@ -341,6 +341,7 @@ static void send_copies(struct stream *s, struct lane_run *run, const struct per
         (rows->payment_parts && !stream_needs_schema(s, SCHEMA_PAYMENT_PARTS)) ||
         (rows->details && !stream_needs_schema(s, SCHEMA_DETAILS)) ||
         (rows->texts && !stream_needs_schema(s, SCHEMA_TEXTS)) ||
+        (rows->totals && !stream_needs_schema(s, SCHEMA_TOTALS)) ||
         (rows->sale_changes && !stream_needs_schema(s, SCHEMA_SALE_CHANGES))) {
         return;
     }

@@ -29,6 +29,7 @@ enum schema_version {
     SCHEMA_PAYMENT_PARTS = 30,
     SCHEMA_TEXTS = 30, /* what people write in an order besides its reference */
     SCHEMA_SINKS_SUSPECT = 32,
+    SCHEMA_TOTALS = 32, /* extras, exchanges and payments under way */
 };
 
 enum stream_state { STREAM_IDLE, STREAM_STARTING, STREAM_OPEN, STREAM_FAILED };

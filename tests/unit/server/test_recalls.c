@@ -61,8 +61,10 @@ bool engine_get_order(const struct engine *e, uint64_t id, struct order_view *ou
     return id == in_memory;
 }
 
-void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted, archive_cb cb, void *ctx)
+void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted, bool with_consumed,
+                       archive_cb cb, void *ctx)
 {
+    (void)with_consumed;
     (void)a;
     assert_int_equal(persisted, order_id_shard(id) + 1);
     asked.count++;

@@ -5,7 +5,7 @@
 /* A word alone stands for all that begins with it. */
 #define EVENT_TYPES                                                                                \
     "order|order.placed|order.paid|order.cancelled|order.expired|order.refund_due|order.refunded|" \
-    "order.partially_refunded|order.updated|"                                                      \
+    "order.partially_refunded|order.updated|order.exchanged|order.exchange_placed|"                \
     "payment|payment.rejected|payment.unmatched|payment.returned|payment.partially_returned|"      \
     "eligibility|eligibility.granted|"                                                             \
     "eligibility.revoked|"                                                                         \

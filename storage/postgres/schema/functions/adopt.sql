@@ -67,7 +67,9 @@ BEGIN
     UPDATE holdfast.orders o
         SET status = (r.payload ->> 'status')::holdfast.order_status,
             version = (r.payload ->> 'version')::bigint, changed_at = r.created_at,
-            changed_index = r.log_index, restocked = (r.payload ->> 'restocked')::boolean,
+            changed_index = r.log_index, amount = coalesce((r.payload ->> 'amount')::bigint, o.amount),
+            extras = r.payload -> 'extras', payment_pending = (r.payload ->> 'payment_pending')::boolean,
+            restocked = CASE WHEN r.type <> 'order.exchanged' THEN (r.payload ->> 'restocked')::boolean END,
             reason = CASE WHEN r.type = 'order.refunded' THEN r.payload ->> 'reason' END
         FROM rewound r WHERE r.id = o.id AND r.shard = o.shard;
     DROP TABLE rewound;
@@ -166,15 +168,15 @@ BEGIN
     RETURN NULL;
 END $$;
 
--- Orders that were put back to an earlier event have given back what they had by then. Only events of refunds say how much, so the
--- last event of an order is not enough.
+-- Orders that were put back to an earlier event have given back what they had by then. Only events of refunds and exchanges say how
+-- much, so the last event of an order is not enough.
 CREATE OR REPLACE FUNCTION holdfast.rewind_refunds() RETURNS trigger
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
     x    record;
     last record;
 BEGIN
-    -- undone: the first refund of after the backup. It tells what had been given back before it.
+    -- undone: the first refund or exchange of after the backup. It tells what had been given back before it.
     FOR x IN
         SELECT o.id, o.shard, o.status, a.content AS old, e.sequence, e.payload AS undone
         FROM holdfast.set_aside a
@@ -184,10 +186,11 @@ BEGIN
                        (y.content ->> 'sequence')::bigint AS sequence, y.content -> 'payload' AS payload
                    FROM holdfast.set_aside y
                    WHERE y.kind = 'event' AND y.set_aside_at = now()
-                     AND y.content ->> 'type' IN ('order.refunded', 'order.partially_refunded')
+                     AND y.content ->> 'type' IN ('order.refunded', 'order.partially_refunded', 'order.exchanged')
                    ORDER BY y.shard, y.content ->> 'aggregateid', (y.content ->> 'sequence')::bigint) e
             ON e.shard = a.shard AND e.order_id = (a.content ->> 'id')::bigint
-        WHERE a.kind = 'changed_order' AND a.set_aside_at = now() AND a.content ->> 'restocked' IS NOT NULL
+        WHERE a.kind = 'changed_order' AND a.set_aside_at = now()
+          AND (a.content ->> 'restocked' IS NOT NULL OR e.payload IS NOT NULL)
     LOOP
         IF x.undone IS NULL THEN
             UPDATE holdfast.orders o SET restocked = (x.old ->> 'restocked')::boolean, reason = x.old ->> 'reason'
@@ -203,7 +206,7 @@ BEGIN
             WHERE o.id = x.id AND o.shard = x.shard;
         -- An order that waits for its refund has no units: they went back on sale when it expired.
         UPDATE holdfast.order_lines l
-            SET refunded = CASE WHEN x.status = 'paid' THEN
+            SET refunded = CASE WHEN x.status = 'refunded' THEN l.quantity WHEN x.status = 'paid' THEN
                     coalesce((x.undone -> 'lines' -> (l.line - 1) ->> 'refunded')::integer
                              - (x.undone -> 'lines' -> (l.line - 1) ->> 'refunded_now')::integer, 0)
                 ELSE 0 END
@@ -266,7 +269,7 @@ BEGIN
     LOOP
         UPDATE holdfast.orders o
             SET pay_by = (e.payload ->> 'pay_by')::timestamptz, reference = e.payload ->> 'reference',
-                replaced_by = holdfast.order_id(e.payload ->> 'replaced_by')
+                note = e.payload ->> 'note', replaced_by = holdfast.order_id(e.payload ->> 'replaced_by')
             FROM (SELECT y.payload FROM holdfast.events y
                   WHERE y.shard = x.shard AND y.aggregateid = x.aggregateid AND y.aggregatetype = 'order'
                     AND y.type LIKE 'order.%'

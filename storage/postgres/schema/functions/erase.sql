@@ -18,12 +18,22 @@ END $$;
 CREATE OR REPLACE FUNCTION holdfast.order_texts() RETURNS text[]
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$ SELECT ARRAY['reference', 'note'] $$;
 
+-- A label can name a person or a voucher. The amounts stay, so that the order still adds up. An order with paid_with has only
+-- labels of ours.
+CREATE OR REPLACE FUNCTION holdfast.without_labels(extras jsonb) RETURNS jsonb
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$
+    SELECT jsonb_agg(x.extra || '{"label": "erased"}' ORDER BY x.at)
+    FROM jsonb_array_elements(extras) WITH ORDINALITY AS x(extra, at)
+$$;
+
 -- A row in holdfast.set_aside, or an event's payload, without the person: also without what leads to them in the shop's own data,
 -- and what a payment platform wrote.
 CREATE OR REPLACE FUNCTION holdfast.without_person(content jsonb, person text, pseudonym text) RETURNS jsonb
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
     -- With a payment the reason is why it was rejected: a code of ours.
     SELECT CASE WHEN content ? 'paid_amount' THEN content ELSE content - 'reason' END - 'unreadable' - holdfast.order_texts()
+        || CASE WHEN jsonb_typeof(content -> 'extras') = 'array' AND content ->> 'paid_with' IS NULL
+                THEN jsonb_build_object('extras', holdfast.without_labels(content -> 'extras')) ELSE '{}' END
         || CASE WHEN content ->> 'user' = person THEN jsonb_build_object('user', pseudonym) ELSE '{}' END
         || CASE WHEN content ->> 'user_id' = person THEN jsonb_build_object('user_id', pseudonym) ELSE '{}' END
 $$;
@@ -113,7 +123,9 @@ BEGIN
                         SELECT holdfast.aggregate_part(g.sale_id) || '/' || holdfast.aggregate_part(person)
                         FROM holdfast.eligibilities g WHERE g.user_id = person AND g.shard = home);
 
-    UPDATE holdfast.orders o SET user_id = new_id, reason = NULL
+    UPDATE holdfast.orders o
+        SET user_id = new_id, reason = NULL,
+            extras = CASE WHEN o.paid_with IS NULL THEN holdfast.without_labels(o.extras) ELSE o.extras END
         WHERE o.user_id = person AND o.shard = home AND o.created_index <= last_index;
     GET DIAGNOSTICS orders = ROW_COUNT;
     PERFORM holdfast.put_texts(o.id, o.shard, holdfast.order_texts(),

@@ -39,7 +39,8 @@ BEGIN
     END IF;
 END $$;
 
--- Changes of orders that are already there, one per order, only ever forward. Of an order that is refunded everything is.
+-- Changes of orders that are already there, one per order, only ever forward. Of an order that is refunded everything is. If a
+-- payment is still under way, put_totals says so afterwards.
 CREATE OR REPLACE FUNCTION holdfast.change_orders(
     ids bigint[], shards integer[], statuses holdfast.order_status[], versions bigint[], times timestamptz[],
     indexes bigint[], restocks boolean[], reasons text[]) RETURNS void
@@ -48,7 +49,7 @@ DECLARE
     touched bigint;
 BEGIN
     UPDATE holdfast.orders o
-        SET status = c.status, version = c.version, changed_at = c.time, changed_index = c.index,
+        SET status = c.status, version = c.version, changed_at = c.time, changed_index = c.index, payment_pending = NULL,
             restocked = coalesce(c.restocked, o.restocked),
             reason = CASE WHEN c.restocked IS NULL THEN o.reason ELSE c.reason END, -- of the last refund
             refunded_amount = CASE WHEN c.status = 'refunded' THEN o.amount ELSE o.refunded_amount END
@@ -65,6 +66,20 @@ BEGIN
             FROM unnest(ids, shards, statuses) AS c(id, shard, status)
             WHERE c.status = 'refunded' AND l.order_id = c.id AND l.shard = c.shard;
     END IF;
+END $$;
+
+-- Of orders that the same transaction has changed. totals: an array of objects, whose keys are columns.
+CREATE OR REPLACE FUNCTION holdfast.put_totals(totals jsonb) RETURNS void
+LANGUAGE plpgsql SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off AS $$
+BEGIN
+    UPDATE holdfast.orders o
+        SET amount = c.amount, extras = c.extras, paid_with = c.paid_with, payment_pending = c.payment_pending,
+            refunded_amount = CASE WHEN o.status = 'refunded' THEN c.amount ELSE o.refunded_amount END
+        FROM jsonb_to_recordset(totals)
+            AS c(id bigint, shard integer, amount bigint, extras jsonb, paid_with bigint, payment_pending boolean)
+        WHERE o.id = c.id AND o.shard = c.shard
+          AND (o.amount, o.extras, o.paid_with, o.payment_pending)
+              IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending);
 END $$;
 
 -- Eligibilities as they are now, one per sale and user, only ever forward.
@@ -205,7 +220,7 @@ LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
            (SELECT coalesce(jsonb_agg(jsonb_build_object('sku', l.line -> 'sku', 'quantity', l.quantity) ORDER BY l.at), '[]')
             FROM (SELECT y.line, y.at, coalesce(y.line ->> 'refunded_now', y.line ->> 'quantity')::integer AS quantity
                   FROM jsonb_array_elements(x.payload -> 'lines') WITH ORDINALITY AS y(line, at)) l
-            WHERE l.quantity > 0),
+            WHERE l.quantity <> 0),
            coalesce((x.payload ->> 'restocked')::boolean, false), x.payload ->> 'reason', x.created_at,
            x.payload ->> 'by', x.log_index
 $$;

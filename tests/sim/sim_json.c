@@ -1,0 +1,95 @@
+/* See sim_json.h. */
+#include "tests/sim/sim_json.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/str.h"
+#include "proto/record/order_id.h"
+
+/* Moves behind the text, if it is there. */
+static bool skip(const char **at, const char *text)
+{
+    bool there = strncmp(*at, text, strlen(text)) == 0;
+    *at += there ? strlen(text) : 0;
+    return there;
+}
+
+/* The number behind the key; 0 if the key is not there. */
+static int64_t number(const char **at, const char *key)
+{
+    if (!skip(at, key)) {
+        return 0;
+    }
+    char *end;
+    int64_t value = strtoll(*at, &end, 10);
+    *at = end;
+    return value;
+}
+
+struct sim_op *sim_ops_find_order(struct sim_ops *ops, uint64_t id)
+{
+    for (size_t i = ops->count; i-- > 0;) {
+        struct sim_op *op = &ops->ops[i];
+        if ((op->kind == OP_INSERT || op->kind == OP_CHANGE_ORDER) && op->row.table == ROW_ORDER &&
+            op->row.key == id) {
+            return op;
+        }
+    }
+    return NULL;
+}
+
+const char *sim_json_read_extras(const char *json, struct sim_total *out)
+{
+    while (skip(&json, out->extras_count == 0 ? "[{\"label\":\"" : ",{\"label\":\"")) {
+        size_t size = strcspn(json, "\"");
+        CHECK(out->extras_count < EXTRAS_MAX && size < SIM_LABEL_SIZE);
+        memcpy(out->extras[out->extras_count].label, json, size);
+        json += size;
+        out->extras[out->extras_count++].amount = number(&json, "\",\"amount\":");
+        CHECK(skip(&json, "}"));
+    }
+    CHECK(skip(&json, "]"));
+    return json;
+}
+
+bool sim_json_put_totals(struct sim_ops *ops, const char *json)
+{
+    while (skip(&json, "[") || skip(&json, ",")) {
+        struct sim_op *op = sim_ops_find_order(ops, (uint64_t)number(&json, "{\"id\":"));
+        if (op == NULL || op->kind != OP_CHANGE_ORDER ||
+            op->row.order.shard != (uint64_t)number(&json, ",\"shard\":")) {
+            return false;
+        }
+        struct sim_row_order *o = &op->row.order;
+        op->total = true;
+        o->amount = number(&json, ",\"amount\":");
+        o->total.paid_with = (uint64_t)number(&json, ",\"paid_with\":");
+        o->total.payment_pending = skip(&json, ",\"payment_pending\":true");
+        if (skip(&json, ",\"extras\":")) {
+            json = sim_json_read_extras(json, &o->total);
+        }
+        CHECK(skip(&json, "}"));
+    }
+    return skip(&json, "]");
+}
+
+bool sim_json_keep_refund(struct sim_ops *ops, const char *order, const char *payload)
+{
+    static const char key[] = "\"refunded_now\":";
+    uint64_t id;
+    struct sim_op *op =
+        order_id_parse(str_from(order), &id) == 0 ? sim_ops_find_order(ops, id) : NULL;
+    if (op == NULL) {
+        return false;
+    }
+    bool restocked = strstr(payload, "\"restocked\":true") != NULL;
+    const char *end = strstr(payload, "}],"), *at = strstr(payload, key); /* of the lines */
+    op->whole = true;
+    for (size_t i = 0; at != NULL && at < end; i++, at = strstr(at, key)) {
+        int64_t units = number(&at, key);
+        op->row.order.consumed[i] = restocked ? 0 : (uint16_t)units;
+    }
+    return true;
+}
