@@ -41,21 +41,36 @@ static int64_t some_time(struct reader *r)
     return (int64_t)(reader_u64(r) % TIME_MS_MAX);
 }
 
+/* What format 5 adds. */
+static void make_total(struct reader *r, struct event_view *e)
+{
+    struct order_view *o = &e->order;
+    e->has_extras = reader_u8(r) % 4 != 0;
+    o->payment_pending = o->status == ORDER_PENDING_PAYMENT && reader_u8(r) % 2 == 0;
+    o->paid_with = e->has_extras && o->status == ORDER_PAID ? reader_u8(r) % 4 : 0;
+    o->extras.count = e->has_extras ? reader_u8(r) % (EXTRAS_MAX + 1) : 0;
+    for (uint32_t i = 0; i < o->extras.count; i++) {
+        o->extras.items[i].label = prose(r, EXTRA_LABEL_SIZE_MAX);
+        o->extras.items[i].amount = (int64_t)reader_u32(r) - INT32_MAX;
+    }
+}
+
 /* False: the order cannot have this event now. */
 static bool make_order(struct reader *r, struct events *m, struct event_view *e,
                        enum order_status status)
 {
     unsigned which = reader_u8(r) % EVENTS_ORDERS_MAX;
     struct events_order *known = &m->orders[which];
-    bool placed = e->kind == EVENT_ORDER_PLACED;
+    bool placed = e->kind == EVENT_ORDER_PLACED || e->kind == EVENT_ORDER_EXCHANGE_PLACED;
     if (known->done || (placed && known->version != 0)) {
         return false;
     }
     known->version = placed ? 1 : (known->version != 0 ? known->version : 1) + 1;
     known->placed |= placed;
-    known->updated |= e->kind == EVENT_ORDER_UPDATED;
+    known->updated |= e->kind == EVENT_ORDER_UPDATED || e->kind == EVENT_ORDER_EXCHANGED;
     known->done = e->kind == EVENT_ORDER_REFUNDED;
-    known->refunded |= known->done || e->kind == EVENT_ORDER_PARTIALLY_REFUNDED;
+    known->refunded |= known->done || e->kind == EVENT_ORDER_PARTIALLY_REFUNDED ||
+                       e->kind == EVENT_ORDER_EXCHANGED;
     e->shard = which % 4;
     e->version = known->version;
     e->status = status;
@@ -83,6 +98,12 @@ static bool make_order(struct reader *r, struct events *m, struct event_view *e,
         o->replaced_by = reader_u32(r);
     }
     known->updated |= e->kind == EVENT_ORDER_CANCELLED && o->replaced_by != 0;
+    if (reader_u8(r) % 3 == 1) {
+        make_total(r, e);
+    }
+    if (e->kind != EVENT_PAYMENT_REJECTED) {
+        known->total = e->has_extras || o->payment_pending;
+    }
     return true;
 }
 
@@ -124,7 +145,7 @@ static void make_refund(struct reader *r, struct event_view *e)
     e->refund.amount = e->refund.total_amount = (int64_t)reader_u32(r);
     for (uint32_t i = 0; i < e->order.lines_count; i++) {
         e->refund.total_quantity[i] = reader_u8(r);
-        e->refund.quantity[i] = (int32_t)e->refund.total_quantity[i];
+        e->refund.quantity[i] = (int32_t)e->refund.total_quantity[i] - 8;
     }
 }
 
@@ -185,7 +206,6 @@ static bool make_rest(struct reader *r, struct events *m, struct event_view *e, 
     case EVENT_ORDER_PLACED:
     case EVENT_ORDER_UPDATED:
         return make_order(r, m, e, ORDER_PENDING_PAYMENT);
-    case EVENT_ORDER_EXCHANGED:
     case EVENT_ORDER_EXCHANGE_PLACED:
         return make_order(r, m, e, ORDER_PAID);
     case EVENT_ORDER_EXPIRED:
@@ -210,6 +230,7 @@ static bool make_rest(struct reader *r, struct events *m, struct event_view *e, 
         make_payment(r, m, e);
         e->reason = e->kind == EVENT_PAYMENT_REJECTED ? STR_LITERAL("LATE") : STR_LITERAL("");
         return true;
+    case EVENT_ORDER_EXCHANGED:
     case EVENT_ORDER_REFUNDED:
     case EVENT_ORDER_PARTIALLY_REFUNDED:
         if (!make_order(r, m, e, e->kind == EVENT_ORDER_REFUNDED ? ORDER_REFUNDED : ORDER_PAID)) {
@@ -266,6 +287,7 @@ static void count_order_calls(struct events *m)
         const struct events_order *o = &m->orders[i];
         m->calls[CALL_PUT_DETAILS] += o->updated && !o->placed;
         m->calls[CALL_PUT_REFUND] += o->refunded && (o->placed || !o->done);
+        m->calls[CALL_PUT_TOTALS] |= o->total && !o->placed; /* one for all */
     }
 }
 

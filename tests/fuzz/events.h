@@ -21,12 +21,14 @@ enum events_call {
     CALL_KEEP_SALE_CHANGE,
     CALL_KEEP_UNREADABLE,
     CALL_RETURN_PART,
+    CALL_PUT_TOTALS,
     CALLS
 };
 
 struct events_order {
     uint64_t version; /* 0: no event yet */
     bool placed, updated, refunded, done;
+    bool total; /* its last change has extras, or a payment under way */
 };
 
 struct events {

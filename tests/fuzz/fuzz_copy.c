@@ -25,9 +25,9 @@
 static struct persister_rows rows;
 static const uint8_t cluster_id[16] = {1, 2, 3};
 
-static const char *const functions[CALLS] = {"put_refund",      "put_details",
-                                             "return_payment",  "keep_sale_change",
-                                             "keep_unreadable", "return_part"};
+static const char *const functions[CALLS] = {
+    "put_refund",      "put_details", "return_payment", "keep_sale_change",
+    "keep_unreadable", "return_part", "put_totals"};
 
 void fuzz_begin(void)
 {
@@ -69,6 +69,7 @@ static uint32_t column_type(enum persister_copy table, struct str column)
         {"created_index", 8},
         {"currency", TYPE_TEXT},
         {"event_id", TYPE_TEXT},
+        {"extras", TYPE_JSONB},
         {"from_line", 1},
         {"id", 8},
         {"kind", TYPE_TEXT},
@@ -78,9 +79,11 @@ static uint32_t column_type(enum persister_copy table, struct str column)
         {"order_id", 8},
         {"outcome", TYPE_TEXT},
         {"paid_at", 8},
+        {"paid_with", 8},
         {"pay_by", 8},
         {"payload", TYPE_JSONB},
         {"payment_id", TYPE_TEXT},
+        {"payment_pending", 1},
         {"quantity", 4},
         {"reason", TYPE_TEXT},
         {"received", 8},
@@ -139,7 +142,7 @@ static void check_field(uint32_t type, struct str value, bool ascii)
         CHECK(value.len > 0 && value.ptr[0] == 1); /* jsonb's version on the wire */
         check_text((struct str){value.ptr + 1, value.len - 1}, ascii);
         json_t *root = json_loadb(value.ptr + 1, value.len - 1, JSON_REJECT_DUPLICATES, NULL);
-        CHECK(root != NULL && json_is_object(root));
+        CHECK(root != NULL && (json_is_object(root) || json_array_size(root) > 0));
         json_decref(root);
     } else {
         CHECK(value.len == type);
@@ -202,6 +205,15 @@ static bool is_told(const struct events *m, struct str text)
     return text.len > 1 && text.ptr[0] == '{' && text.ptr[text.len - 1] == '}';
 }
 
+/* The argument of put_totals. */
+static bool is_totals(struct str text)
+{
+    json_t *root = json_loadb(text.ptr, text.len, JSON_REJECT_DUPLICATES, NULL);
+    bool is = json_is_integer(json_object_get(json_array_get(root, 0), "amount"));
+    json_decref(root);
+    return is;
+}
+
 static void check_statements(const struct events *m, const struct text *statements,
                              size_t calls[static CALLS])
 {
@@ -219,9 +231,10 @@ static void check_statements(const struct events *m, const struct text *statemen
         CHECK(i < CALLS);
         calls[i]++;
         for (at += function.len + 1; *at != ')';) {
-            char text[6 * KEY_SIZE_MAX];
+            static char text[EVENTS_ORDERS_MAX * PERSISTER_EVENT_SIZE_MAX];
             if (*at == '\'') {
-                CHECK(is_told(m, read_literal(&at, at[-1] == 'E', text, sizeof text)));
+                struct str literal = read_literal(&at, at[-1] == 'E', text, sizeof text);
+                CHECK(i == CALL_PUT_TOTALS ? is_totals(literal) : is_told(m, literal));
             } else {
                 CHECK(isdigit((unsigned char)*at) || strchr("-, E", *at) != NULL);
                 at++;
@@ -270,6 +283,24 @@ static int64_t number(const json_t *root, const char *key)
     return json_integer_value(json_object_get(root, key));
 }
 
+static void check_total(const json_t *root, const struct persister_event *e)
+{
+    static const struct persister_total none;
+    const struct persister_total *t = e->total != NULL ? e->total : &none;
+    const json_t *extras = json_object_get(root, "extras");
+    int64_t amount = t->extras_count > 0 ? number(root, "goods_amount") : e->order_amount;
+    CHECK(json_array_size(extras) == t->extras_count && (extras != NULL) == (t->extras_count > 0));
+    for (uint32_t i = 0; i < t->extras_count; i++) {
+        struct str label = t->extras[i].label;
+        CHECK(memchr(label.ptr, '\0', label.len) != NULL ||
+              says(json_array_get(extras, i), "label", label));
+        amount += number(json_array_get(extras, i), "amount");
+    }
+    CHECK(amount == e->order_amount);
+    CHECK(json_is_string(json_object_get(root, "paid_with")) == (t->paid_with != 0));
+    CHECK(json_is_true(json_object_get(root, "payment_pending")) == t->payment_pending);
+}
+
 static void check_order(const json_t *root, const struct persister_event *e)
 {
     uint64_t id;
@@ -278,6 +309,7 @@ static void check_order(const json_t *root, const struct persister_event *e)
     CHECK(id == e->order);
     CHECK(json_array_size(json_object_get(root, "lines")) == e->lines_count);
     CHECK(number(root, "amount") == e->order_amount);
+    check_total(root, e);
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         CHECK(e->texts[i].len == 0 || says(root, order_text_rules[i].name, e->texts[i]));
     }

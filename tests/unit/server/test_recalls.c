@@ -21,6 +21,7 @@
 
 static uint64_t applied, in_memory;
 static bool has_every_order;
+static uint64_t format;
 
 static struct {
     unsigned count; /* of questions */
@@ -40,6 +41,12 @@ uint64_t engine_index(const struct engine *e)
 {
     (void)e;
     return applied;
+}
+
+uint64_t engine_format(const struct engine *e)
+{
+    (void)e;
+    return format;
 }
 
 uint64_t engine_events_acked(const struct engine *e, uint32_t shard)
@@ -64,8 +71,8 @@ bool engine_get_order(const struct engine *e, uint64_t id, struct order_view *ou
 void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted, bool with_consumed,
                        archive_cb cb, void *ctx)
 {
-    (void)with_consumed;
     (void)a;
+    assert_true(with_consumed == (format >= 5));
     assert_int_equal(persisted, order_id_shard(id) + 1);
     asked.count++;
     asked.order = id;
@@ -108,6 +115,7 @@ static int set_up(void **state)
     f->group.archive = (struct archive *)(void *)f;
     f->recalls = recalls_create(&f->group);
     applied = 20;
+    format = 4;
     in_memory = asked.count = proposed.count = 0;
     has_every_order = false;
     *state = f;
@@ -155,6 +163,22 @@ static void apply(struct fixture *f, enum result result, uint32_t detail)
     proposed.work->outcomes[0].status = HOLDFAST__STATUS__STATUS_OK;
     reply_encode(&reply, proposed.work->outcomes[0].reply);
     assert_true(recalls_answered(f->recalls, proposed.work));
+}
+
+/* What was read for format 4 lacks the units that a won dispute restores. */
+static void test_read_again_when_the_format_rises(void **state)
+{
+    struct fixture *f = *state;
+    struct reply reply;
+    assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_BUSY);
+    recalls_turn(f->recalls);
+    format = 5;
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(proposed.count, 0);
+    recalls_turn(f->recalls);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(asked.count, 2);
+    assert_int_equal(proposed.count, 1);
 }
 
 static void test_read_once_for_many(void **state)
@@ -280,6 +304,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_read_once_for_many, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_read_again_when_the_format_rises, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_such_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_none_has_left, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_database_away, set_up, tear_down),
