@@ -1,12 +1,12 @@
-/* See sim_json.h. */
-#include "tests/sim/sim_json.h"
-
+/* sim_json: what the simulated database reads from the JSON that the persister writes. Relies on the order of its keys, and on
+ * texts that need no escape. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/str.h"
 #include "proto/record/order_id.h"
+#include "tests/sim/sim_rows.h"
 
 /* Moves behind the text, if it is there. */
 static bool skip(const char **at, const char *text)

@@ -158,6 +158,18 @@ void sim_rows_prefix(const struct sim_rows *from, size_t commits, struct sim_row
 /* The least watermark of its shards; 0 when one is missing. */
 uint64_t sim_rows_least(const struct sim_rows *r, uint32_t shards);
 
+/* ---- JSON that the persister writes: sim_json.c ---- */
+
+/* The last operation that inserts or changes the order's row; NULL: none. */
+struct sim_op *sim_ops_find_order(struct sim_ops *ops, uint64_t id);
+
+/* Reads [{"label":"A","amount":1},...] and returns what follows it. */
+const char *sim_json_read_extras(const char *json, struct sim_total *out);
+/* The function holdfast.put_totals. False: it names an order that the transaction does not change. */
+bool sim_json_put_totals(struct sim_ops *ops, const char *json);
+/* The trigger keep_refund, for an event order.refunded. False: the transaction does not write its order. */
+bool sim_json_keep_refund(struct sim_ops *ops, const char *order, const char *payload);
+
 /* ---- the ledger ---- */
 
 struct sim_ledger_event {

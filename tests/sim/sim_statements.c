@@ -10,7 +10,6 @@
 #include "engine/state/event_kind.h"
 #include "storage/postgres/schema/migrate.h"
 #include "tests/sim/sim_database.h"
-#include "tests/sim/sim_json.h"
 
 /* ---- reading: SQL, COPY BINARY, arrays ---- */
 
