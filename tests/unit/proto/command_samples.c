@@ -203,11 +203,16 @@ struct command command_sample(enum command_kind kind)
         break;
     case COMMAND_ORDER_EXCHANGE:
         c.order_exchange.order = 4711;
-        c.order_exchange.user = STR_LITERAL("user");
+        c.order_exchange.user = STR_LITERAL("bob");
+        c.order_exchange.waive_difference = true;
+        c.order_exchange.lines_count = 2;
+        c.order_exchange.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
+        c.order_exchange.lines[1] = (struct command_line){STR_LITERAL("B"), QUANTITY_MAX};
         break;
     case COMMAND_PAYMENT_PROGRESS:
         c.payment_progress.order = 4711;
         c.payment_progress.payment = STR_LITERAL("ch_81");
+        c.payment_progress.failed = true;
         break;
     case COMMAND_PAGE_SET:
         c.page_set.sale = STR_LITERAL("sale");

@@ -303,7 +303,7 @@ static void test_author(void **state)
             assert_true(str_equal(d.author.from, author.from));
             assert_true(d.claims_version == c.claims_version && d.if_version == c.if_version);
             assert_memory_equal(d.body, plain + plain_size - d.body_size, d.body_size);
-            assert_int_equal(command_format(&d), 4);
+            assert_int_equal(command_format(&d), format_max(4, command_kind_format(d.kind)));
             assert_int_equal(command_decode(&d, plain, plain_size), 0);
             assert_false(author_is_known(&d.author));
         }
@@ -350,6 +350,9 @@ static void test_newer_fields(void **state)
     c.order_place.price = (struct command_price){true, 700};
     size = command_encode(&c, data, sizeof data);
     for (uint8_t bit = 2; bit != 0; bit = (uint8_t)(bit << 1)) {
+        if (bit == 8) { /* extras */
+            continue;
+        }
         data[size - 9] = bit; /* in front of the price */
         judge_newer(data, size, COMMAND_ORDER_PLACE);
     }
@@ -377,7 +380,8 @@ static void test_mutations(void **state)
             assert_false(decodes_to_itself(data, cut));
         }
         data[size] = 0;
-        assert_false(decodes_to_itself(data, size + 1));
+        /* After a reported payment, that byte is an empty list of extras. */
+        assert_int_equal(decodes_to_itself(data, size + 1), kind == COMMAND_PAYMENT_REPORT);
         for (size_t bit = 0; bit < size * 8; bit++) {
             memcpy(mutant, data, size);
             mutant[bit / 8] ^= (uint8_t)(1u << bit % 8);
@@ -591,7 +595,8 @@ static void test_every_command_has_its_format(void **state)
         assert_int_equal(command_format(&c), kind <= COMMAND_DIGEST_MARK        ? 1
                                              : kind <= COMMAND_PAYMENT_REFUNDED ? 2
                                              : kind <= COMMAND_ORDER_DESCRIBE   ? 3
-                                                                                : 4);
+                                             : kind <= COMMAND_PAGE_SET         ? 4
+                                                                                : 5);
     }
     struct command c = command_sample(COMMAND_ORDER_PLACE);
     c.order_place.user = STR_LITERAL("o'neil@m\xC3\xBCller.example");
