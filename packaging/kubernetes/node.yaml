@@ -84,8 +84,8 @@ spec:
             periodSeconds: 2
           # The memory and the volume hold the limits of config/node.ini. A CPU limit would stall the leader in a rush.
           resources:
-            requests: {cpu: "1", memory: 3Gi}
-            limits: {memory: 3Gi}
+            requests: {cpu: "1", memory: 4Gi}
+            limits: {memory: 4Gi}
           volumeMounts:
             - {name: config, mountPath: /etc/holdfast, readOnly: true}
             - {name: data, mountPath: /var/lib/holdfast}

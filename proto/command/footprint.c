@@ -9,19 +9,20 @@
 
 /* Bytes of tables and indexes for each unit of a limit: {plain, largest}. */
 static const uint64_t unit_sizes[LIMIT_EVENTS + 1][2] = {
-    [LIMIT_SKUS] = {296, 328},   [LIMIT_SALES] = {1800, 9160},
-    [LIMIT_USERS] = {74, 629},   [LIMIT_ELIGIBILITIES] = {50, 260},
-    [LIMIT_ORDERS] = {180, 940}, [LIMIT_IDEMPOTENCY] = {116, 190},
-    [LIMIT_LEASES] = {183, 183}, [LIMIT_EVENTS] = {58, 1474},
+    [LIMIT_SKUS] = {296, 394},    [LIMIT_SALES] = {1800, 9160},
+    [LIMIT_USERS] = {74, 629},    [LIMIT_ELIGIBILITIES] = {50, 276},
+    [LIMIT_ORDERS] = {180, 1522}, [LIMIT_IDEMPOTENCY] = {116, 190},
+    [LIMIT_LEASES] = {183, 183},  [LIMIT_EVENTS] = {58, 2007},
 };
 /* The tables that no limit sizes: mainly the audit log, and changes of sales that wait for PostgreSQL. */
 static const uint64_t fixed_sizes[2] = {9 * MIB, 38 * MIB};
 #define RETURN_SIZE 685 /* a payment to return, with its notes */
 
-#define PROCESS_SIZE     (48 * MIB) /* code, connections and the checkpoint's queue */
-#define LOG_WRITE_SIZE   4096       /* each write to the log is padded to a multiple of this */
-#define SPARE_SEGMENTS   7          /* spare and partly used */
-#define CHECKPOINT_SHARE 3          /* its file is at most this many times the state */
+#define PROCESS_SIZE     (48 * MIB)  /* code, connections and the checkpoint's queue */
+#define DIRTY_PAGES_SIZE (512 * MIB) /* LMDB keeps up to this much of what a checkpoint changed */
+#define LOG_WRITE_SIZE   4096        /* each write to the log is padded to a multiple of this */
+#define SPARE_SEGMENTS   7           /* spare and partly used */
+#define CHECKPOINT_SHARE 3           /* its file is at most this many times the state */
 #define OPTION_VALUE_MAX                                                                           \
     (UINT64_C(1) << 44) /* larger options count as this, so that no sum overflows */
 
@@ -62,7 +63,8 @@ static uint64_t log_size(const struct footprint *node, enum filling filling)
 
 uint64_t footprint_memory(const struct footprint *node, enum filling filling)
 {
-    return PROCESS_SIZE + footprint_state(&node->limits, filling) + log_size(node, filling);
+    uint64_t state = footprint_state(&node->limits, filling);
+    return PROCESS_SIZE + state + smaller(state, DIRTY_PAGES_SIZE) + log_size(node, filling);
 }
 
 uint64_t footprint_disk(const struct footprint *node, enum filling filling)

@@ -29,7 +29,7 @@ struct footprint {
 
 /* One copy of the state, with its indexes. */
 uint64_t footprint_state(const struct command_limits *limits, enum filling filling);
-/* The whole process. */
+/* The whole process, with the checkpoint's copy of changed records. */
 uint64_t footprint_memory(const struct footprint *node, enum filling filling);
 /* The data directory, and the space that must stay free. */
 uint64_t footprint_disk(const struct footprint *node, enum filling filling);

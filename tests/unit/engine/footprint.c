@@ -211,6 +211,20 @@ static void test_what_an_imported_sku_takes(void **state)
     engine_destroy(w.engine);
 }
 
+/* A checkpoint copies what has changed: all of a small state, and a bounded part of a large one. */
+static void test_memory_includes_the_copy_of_a_checkpoint(void **state)
+{
+    (void)state;
+    const struct footprint empty = {0}, small = {.limits = {.orders_max = 1000000}},
+                           large = {.limits = {.orders_max = 10000000}};
+    uint64_t process =
+        footprint_memory(&empty, FILLING_PLAIN) - 2 * footprint_state(&empty.limits, FILLING_PLAIN);
+    assert_int_equal(footprint_memory(&small, FILLING_PLAIN),
+                     process + 2 * footprint_state(&small.limits, FILLING_PLAIN));
+    assert_int_equal(footprint_memory(&large, FILLING_PLAIN),
+                     process + footprint_state(&large.limits, FILLING_PLAIN) + 512 * MIB);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +232,7 @@ int main(void)
         cmocka_unit_test(test_largest_is_a_close_upper_bound),
         cmocka_unit_test(test_plain_is_what_paid_orders_take),
         cmocka_unit_test(test_what_an_imported_sku_takes),
+        cmocka_unit_test(test_memory_includes_the_copy_of_a_checkpoint),
     };
     return cmocka_run_group_tests_name("footprint", tests, NULL, NULL);
 }

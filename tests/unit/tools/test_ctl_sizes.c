@@ -95,7 +95,7 @@ static void test_2_gb_hold_10000_units_for_100000_buyers(void **state)
     assert_true(l.orders_max >= 2 * 10000);
     assert_true(l.events_max >= 3 * 10000);
     assert_string_equal(
-        s.summary, "room for 50,000 orders and 150,000 users in memory, and 4,096 connections");
+        s.summary, "room for 20,000 orders and 110,000 users in memory, and 4,096 connections");
 }
 
 static uint64_t number_before(const char *text, const char *words)
