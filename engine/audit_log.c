@@ -6,6 +6,7 @@
 
 #include "engine/state/status.h"
 #include "engine/views.h"
+#include "proto/record/audit.h"
 #include "proto/record/person.h"
 
 static struct str *text_of(struct audit_texts *t, int i)
@@ -159,12 +160,13 @@ size_t engine_read_audit_log_after(const struct engine *e, uint64_t after, struc
 /* A stored text has a one-byte size, and can grow by a pseudonym with each erasure. */
 #define RENAMED_SIZE_MAX (UINT8_MAX + BY_SIZE_MAX)
 
-/* "warehouse/tom" is Tom's. Returns what takes its place, in memory. */
-static struct str rename_owner(struct str credential, const struct command *c,
-                               char memory[static RENAMED_SIZE_MAX])
+/* "warehouse/tom" is Tom's. Returns what takes its place, in memory. Format 4 does not ask who the owner is. */
+static struct str rename_owner(const struct engine *e, struct str credential, struct str owner,
+                               const struct command *c, char memory[static RENAMED_SIZE_MAX])
 {
     struct str person = c->author_erase.person, pseudonym = c->author_erase.pseudonym;
-    if (!person_format_4_renames(credential, person)) {
+    if (format_in_force(e, 5) ? !str_equal(owner, person)
+                              : !person_format_4_renames(credential, person)) {
         return credential;
     }
     uint32_t kind = credential.len - person.len;
@@ -181,8 +183,11 @@ static bool erase_in_entry(struct engine *e, uint32_t slot, const struct command
     const struct audit_texts before = read_texts(audit_entry_at(e, slot));
     struct audit_texts now = before;
     if ((c->author_erase.as & PERSON_STAFF) != 0) {
-        now.credential = rename_owner(before.credential, c, memory[0]);
-        now.about = rename_owner(before.about, c, memory[1]); /* that was revoked */
+        struct str action = str_from(audit_action_name(audit_entry_at(e, slot)->action));
+        now.credential = rename_owner(e, before.credential, person_of_credential(before.credential),
+                                      c, memory[0]);
+        now.about =
+            rename_owner(e, before.about, person_of_subject(action, before.about), c, memory[1]);
         now.person = str_equal(before.person, person) ? pseudonym : before.person;
     }
     if ((c->author_erase.as & PERSON_BUYER) != 0 && str_equal(before.user, person)) {

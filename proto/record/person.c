@@ -17,29 +17,27 @@ static bool is_of_group(struct str action, struct str prefix)
     return action.len > prefix.len && memcmp(action.ptr, prefix.ptr, prefix.len) == 0;
 }
 
-/* Whose credential or API key (ROLE/NAME) the entry is about. The subject of any other action is a SKU, a sale or the
- * like, even if it looks like a credential. */
-static struct str subject_owner(const struct person_entry *entry)
+struct str person_of_subject(struct str action, struct str about)
 {
-    struct str about = entry->about;
     const char *slash = about.len > 0 ? memchr(about.ptr, '/', about.len) : NULL;
-    if (slash != NULL && is_of_group(entry->action, STR_LITERAL("key."))) {
+    if (slash != NULL && is_of_group(action, STR_LITERAL("key."))) {
         return (struct str){slash + 1, about.len - (uint32_t)(slash + 1 - about.ptr)};
     }
-    return is_of_group(entry->action, STR_LITERAL("credential.")) ? person_of_credential(about)
-                                                                  : STR_LITERAL("");
+    return is_of_group(action, STR_LITERAL("credential.")) ? person_of_credential(about)
+                                                           : STR_LITERAL("");
 }
 
 bool person_is_staff_in(const struct person_entry *entry, struct str name)
 {
     return str_equal(entry->person, name) ||
            str_equal(person_of_credential(entry->credential), name) ||
-           str_equal(subject_owner(entry), name);
+           str_equal(person_of_subject(entry->action, entry->about), name);
 }
 
 bool person_format_4_harms(const struct person_entry *entry, struct str name)
 {
     return (person_format_4_renames(entry->credential, name) &&
             !str_equal(person_of_credential(entry->credential), name)) ||
-           (person_format_4_renames(entry->about, name) && !str_equal(subject_owner(entry), name));
+           (person_format_4_renames(entry->about, name) &&
+            !str_equal(person_of_subject(entry->action, entry->about), name));
 }

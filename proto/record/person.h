@@ -1,5 +1,8 @@
 /* person: whose credential a name is, and whether an audit entry is about a member of staff. This is the only definition
- * in C. holdfast.credential_owner and holdfast.subject_owner (erase.sql) are its counterparts in PostgreSQL. */
+ * in C. holdfast.credential_owner and holdfast.subject_owner (erase.sql) are its counterparts in PostgreSQL.
+ *
+ * Since data format 5, COMMAND_AUTHOR_ERASE decides by person_of_credential and person_of_subject. A further kind of
+ * credential that belongs to no person, or a further action "key.…" or "credential.…", therefore needs a new format. */
 #ifndef PROTO_PERSON_H
 #define PROTO_PERSON_H
 
@@ -7,6 +10,10 @@
 
 /* "tom" of "warehouse/tom". Empty for the credential of a gateway or a node, and for a text that names no credential. */
 struct str person_of_credential(struct str credential);
+
+/* Whose credential or API key (ROLE/NAME) an audit entry is about: the end of its subject, or empty. The subject of any other
+ * action is a SKU, a sale or the like, even if it looks like a credential. */
+struct str person_of_subject(struct str action, struct str about);
 
 /* The texts of an audit entry in which staff can appear. `action` is a name such as "credential.revoke". */
 struct person_entry {

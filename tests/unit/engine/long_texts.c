@@ -7,11 +7,13 @@
 
 #include <cmocka.h>
 
+#include "base/check.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/format.h"
 #include "proto/record/audit.h"
+#include "proto/record/person.h"
 #include "tests/unit/engine/apply.h"
 
 #define T(literal) STR_LITERAL(literal)
@@ -65,6 +67,49 @@ static void test_erasures_lengthen_a_text(void **state)
     erase.author_erase.pseudonym = T("erased-1");
     assert_true(command_is_admissible(&erase));
     engine_destroy(e);
+}
+
+/* Format 4 renames whatever ends in the name. Since format 5, only the person's credentials and API keys change. */
+static void test_whose_texts_an_erasure_renames(void **state)
+{
+    static const struct {
+        uint8_t action;
+        const char *credential, *about, *credential_after, *about_after;
+    } cases[] = {
+        {COMMAND_SKU_PUT, "warehouse/42", "shoe/42", "warehouse/erased-1", "shoe/42"},
+        {COMMAND_SKU_PUT, "gateway/42", "warehouse/42", "gateway/42", "warehouse/42"},
+        {COMMAND_CREDENTIAL_REVOKE, "node/42", "support/42", "node/42", "support/erased-1"},
+        {AUDIT_CREDENTIAL_CREATE, "admin/42", "gateway/42", "admin/erased-1", "gateway/42"},
+        {AUDIT_KEY_ADD, "admin/42", "support/42", "admin/erased-1", "support/erased-1"},
+        {AUDIT_KEY_REMOVE, "admin/42", "support/a/42", "admin/erased-1", "support/a/42"},
+    };
+    (void)state;
+    for (size_t i = 0; i < 2 * ARRAY_COUNT(cases); i++) {
+        struct engine *e = new_state(4 + i % 2);
+        apply(e,
+              &(struct command){
+                  .kind = COMMAND_NOTE,
+                  .author = {str_from(cases[i / 2].credential), T("ann"), T("::1")},
+                  .note = {.action = cases[i / 2].action, .about = str_from(cases[i / 2].about)}});
+        apply(e, &(struct command){.kind = COMMAND_AUTHOR_ERASE,
+                                   .author_erase = {T("42"), T("erased-1"), PERSON_STAFF}});
+        struct audit_texts t = newest_entry(e);
+        if (i % 2 == 0) {
+            assert_true(person_format_4_renames(t.credential, T("erased-1")));
+            assert_true(person_format_4_renames(t.about, T("erased-1")));
+        } else {
+            assert_true(str_equal(t.credential, str_from(cases[i / 2].credential_after)));
+            assert_true(str_equal(t.about, str_from(cases[i / 2].about_after)));
+        }
+        engine_destroy(e);
+    }
+    unsigned personal = 0; /* person.h: a further one needs a new format */
+    for (unsigned action = 0; action <= UINT8_MAX; action++) {
+        personal +=
+            person_of_subject(str_from(audit_action_name((uint8_t)action)), T("support/ann")).len >
+            0;
+    }
+    assert_int_equal(personal, 4);
 }
 
 /* The entry has room for 460 bytes, which here ends within a character of the reason. */
@@ -128,6 +173,7 @@ static void test_long_scope_names_who_changed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_erasures_lengthen_a_text),
+                                       cmocka_unit_test(test_whose_texts_an_erasure_renames),
                                        cmocka_unit_test(test_full_entry_is_read_as_utf8),
                                        cmocka_unit_test(test_long_scope_names_who_changed)};
     return cmocka_run_group_tests(tests, NULL, NULL);

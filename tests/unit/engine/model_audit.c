@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/record/audit.h"
 #include "tests/unit/engine/model_commands.h"
 
-static bool erase_in_entry(struct model_audit *x, const struct command *c);
+static bool erase_in_entry(const struct model *m, struct model_audit *x, const struct command *c);
 
 void model_audit_add(struct model *m, const struct command *c, const struct reply *r)
 {
@@ -31,7 +32,7 @@ void model_audit_add(struct model *m, const struct command *c, const struct repl
     CHECK(str_copy(x->credential, sizeof x->credential, c->author.credential));
     CHECK(str_copy(x->about, sizeof x->about, command_about(c)));
     if (c->kind == COMMAND_AUTHOR_ERASE) {
-        (void)erase_in_entry(x, c);
+        (void)erase_in_entry(m, x, c);
     }
 }
 
@@ -59,13 +60,30 @@ static bool rename_owner(char *text, size_t size, const struct command *c)
     return true;
 }
 
-static bool erase_in_entry(struct model_audit *x, const struct command *c)
+/* Gateways and nodes are not people. The generator's texts have one slash at most. */
+static bool is_personal(const char *credential)
+{
+    return strncmp(credential, "gateway/", 8) != 0 && strncmp(credential, "shop/", 5) != 0 &&
+           strncmp(credential, "node/", 5) != 0;
+}
+
+static bool is_about_a_person(const struct model_audit *x)
+{
+    bool of_credential =
+        x->action == COMMAND_CREDENTIAL_REVOKE || x->action == AUDIT_CREDENTIAL_CREATE;
+    return x->action == AUDIT_KEY_ADD || x->action == AUDIT_KEY_REMOVE ||
+           (of_credential && is_personal(x->about));
+}
+
+static bool erase_in_entry(const struct model *m, struct model_audit *x, const struct command *c)
 {
     struct str person = c->author_erase.person, pseudonym = c->author_erase.pseudonym;
     bool found = false;
     if ((c->author_erase.as & PERSON_STAFF) != 0) {
-        found = rename_owner(x->credential, sizeof x->credential, c);
-        found |= rename_owner(x->about, sizeof x->about, c);
+        found = (m->format < 5 || is_personal(x->credential)) &&
+                rename_owner(x->credential, sizeof x->credential, c);
+        found |=
+            (m->format < 5 || is_about_a_person(x)) && rename_owner(x->about, sizeof x->about, c);
         found |= str_equal(x->person, person);
         x->person = str_equal(x->person, person) ? pseudonym : x->person;
     }
@@ -80,7 +98,7 @@ static bool erase_in_entry(struct model_audit *x, const struct command *c)
 enum result model_author_erase(struct model *m, const struct command *c, struct reply *r)
 {
     for (int i = 0; i < m->audit_count; i++) {
-        r->amount += erase_in_entry(&m->audit[i], c);
+        r->amount += erase_in_entry(m, &m->audit[i], c);
     }
     return RESULT_OK;
 }

@@ -85,7 +85,15 @@ enum ctl_exit user_log_count(struct ctl *ctl, const char *user, unsigned as, siz
 enum ctl_exit user_log_forget(struct ctl *ctl, const char *user, const char *pseudonym, unsigned as)
 {
     struct findings found = {0};
-    enum ctl_exit rv = (as & PERSON_STAFF) != 0 ? scan(ctl, user, as, &found) : CTL_OK;
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    /* Format 4 also renames texts that are not about the person: see person_format_4_renames. */
+    bool can_harm = (as & PERSON_STAFF) != 0 && response->node_status->format < 5;
+    ctl_free(response);
+    rv = can_harm ? scan(ctl, user, as, &found) : CTL_OK;
     if (rv != CTL_OK) {
         return rv;
     }

@@ -206,7 +206,7 @@ void make_body(struct random_commands *r, struct command *c)
     case COMMAND_NOTE:
         c->note.action = (uint8_t)(1 + below(r, 200));
         c->note.outcome = (uint8_t)below(r, 256);
-        c->note.about = PICK(r, users);
+        c->note.about = one_in(r, 2) ? PICK(r, users) : PICK(r, credentials);
         c->note.reason = PICK(r, reasons);
         c->note.user = one_in(r, 2) ? PICK(r, users) : str_from("");
         c->note.order = one_in(r, 2) ? some_order(r) : 0;

@@ -25,7 +25,7 @@ static const char *const reasons[] = {
     longest_reason};
 static const char *const people[] = {
     "", "ann", "a name as long as it may be: sixty-four bytes, and not one more"};
-static const char *const credentials[] = {"gateway/g1", "warehouse/ann", "admin/u1"};
+static const char *const credentials[] = {"gateway/g1", "warehouse/ann", "admin/u1", "gateway/ann"};
 static const char *const references[] = {"", "cart 1", "R/2", "größer"};
 static const char *const values[] = {"drand 4711: 5f", "77", "größer"};
 static const char *const claims[] = {"captcha_at", "https://shop.example/phone.verified"};
