@@ -254,7 +254,8 @@ ctl_handler sale_prune, sale_clear_run, sale_put_run, sale_pause, sale_resume, s
 ctl_handler page_set_run;
 ctl_handler eligibility_grant_run, eligibility_revoke_run;
 ctl_handler order_list, order_place_run, order_pay_run, order_cancel_run, order_replace_run,
-    order_extend_run, order_set_run, order_refund_run, order_prune, order_payments;
+    order_exchange_run, order_extend_run, order_set_run, order_refund_run, order_prune,
+    order_payments;
 ctl_handler lease_acquire_run, lease_renew_run, lease_release_run;
 ctl_handler payment_returned_run;
 ctl_handler denylist_add, denylist_remove;

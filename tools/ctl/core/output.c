@@ -17,7 +17,7 @@
 
 #define FOLDED_ROWS_MAX 20 /* of a table that is wider than the terminal: its parts fit on a page */
 
-enum cell { CELL_PLAIN, CELL_MONEY, CELL_TIME, CELL_VERDICT };
+enum cell { CELL_PLAIN, CELL_MONEY, CELL_TIME, CELL_LIST, CELL_PARTS, CELL_VERDICT };
 
 struct column {
     char key[32]; /* of the record */
@@ -29,7 +29,7 @@ struct column {
 /* "key:cell=TITLE" */
 static void parse_column(struct str text, struct column *c)
 {
-    static const char *const cells[] = {"", ":money", ":time", ":verdict"};
+    static const char *const cells[] = {"", ":money", ":time", ":list", ":parts", ":verdict"};
     char copy[80];
     CHECK(str_copy(copy, sizeof copy, text));
     char *title = strchr(copy, '='), *colon;
@@ -137,6 +137,33 @@ static void append_money(struct text *t, json_int_t amount, const char *currency
     text_append(t, money, strcspn(money, " "));
 }
 
+/* A label that is more than one word is quoted. So it cannot pass for two extras, or for a formula in a spreadsheet. */
+static void append_extra(struct text *t, const char *label, json_int_t amount, const char *currency)
+{
+    bool is_word = true;
+    for (const unsigned char *c = (const unsigned char *)label; *c != '\0'; c++) {
+        is_word = is_word && (*c >= 0x80 || isalnum(*c));
+    }
+    text_appendf(t, "%s", is_word ? "" : "'");
+    output_append_harmless(t, label);
+    text_appendf(t, "%s=", is_word ? "" : "'");
+    append_money(t, amount, currency);
+}
+
+static void append_offers_with_parts(struct text *t, const json_t *offers)
+{
+    size_t i, count = 0;
+    json_t *offer;
+    json_array_foreach(offers, i, offer)
+    {
+        if (json_is_true(json_object_get(offer, "has_parts"))) {
+            text_appendf(t, "%s", count++ > 0 ? " " : "");
+            output_append_harmless(t, json_string_value(json_object_get(offer, "sku")));
+        }
+    }
+    text_appendf(t, "%s", count == 0 ? "-" : "");
+}
+
 static void append_lines(struct text *t, const json_t *lines, const char *currency)
 {
     size_t i;
@@ -145,8 +172,13 @@ static void append_lines(struct text *t, const json_t *lines, const char *curren
     {
         const char *sku = json_string_value(json_object_get(line, "sku"));
         const char *name = json_string_value(json_object_get(line, "name"));
+        const char *label = json_string_value(json_object_get(line, "label"));
         json_t *quantity = json_object_get(line, "quantity");
         text_appendf(t, "%s", i > 0 ? " " : "");
+        if (label != NULL) {
+            append_extra(t, label, json_integer_value(json_object_get(line, "amount")), currency);
+            continue;
+        }
         if (name != NULL) {
             append_claim(t, name, json_integer_value(json_object_get(line, "max_age_ms")));
             continue;
@@ -211,8 +243,11 @@ static void append_cell(struct text *t, const struct column *column, const json_
                         enum output_format format)
 {
     json_t *value = json_object_get(record, column->key);
-    if (value == NULL || json_is_null(value)) {
+    if (value == NULL || json_is_null(value) ||
+        (column->cell == CELL_LIST && json_array_size(value) == 0)) {
         text_appendf(t, "-");
+    } else if (column->cell == CELL_PARTS) {
+        append_offers_with_parts(t, value);
     } else if (json_is_boolean(value) && column->cell == CELL_VERDICT) {
         text_appendf(t, "%s", json_is_true(value) ? "ok" : "WRONG");
     } else if (json_is_boolean(value)) {

@@ -27,6 +27,8 @@ struct output {
  * lists by their items, {"unit_price": {"old": 100, "new": 90}} as "unit_price 100 -> 90". Only these must be told:
  *     money    minor units of the record's currency: 39.00 in a table, 3900 for programs
  *     time     a number of milliseconds: 250ms, 10s, 15m
+ *     list     a list that is often empty: "-" then
+ *     parts    offers: the SKUs of those that are made of parts
  *     verdict  true: ok, in green; false: WRONG, in red */
 #define OUTPUT_COLUMNS_MAX 48
 

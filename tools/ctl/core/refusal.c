@@ -67,7 +67,10 @@ static const char *record_of_done(const struct command *c)
         return "holdfastctl sku changes SKU: was it done before?";
     case COMMAND_ORDER_REFUND:
         return "holdfastctl order payments ORDER: was it done before?";
+    case COMMAND_ORDER_EXCHANGE:
+        return "holdfastctl order get ORDER: was it done before?";
     case COMMAND_PAYMENT_APPLY:
+    case COMMAND_PAYMENT_REPORT:
         return "holdfastctl payment list: it shows the money that is still here";
     default:
         return NULL;

@@ -345,6 +345,7 @@ static struct str *author_of(struct command *c)
            : c->kind == COMMAND_STOCK_COUNT     ? &c->stock_count.by
            : c->kind == COMMAND_STOCK_WRITE_OFF ? &c->stock_write_off.by
            : c->kind == COMMAND_ORDER_REFUND    ? &c->order_refund.by
+           : c->kind == COMMAND_ORDER_EXCHANGE  ? &c->order_exchange.by
                                                 : NULL;
 }
 

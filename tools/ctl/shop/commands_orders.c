@@ -6,6 +6,7 @@
 #define ORDER_COLUMNS                                                                              \
     "id=ORDER, sale, user, status, amount:money, currency, lines, created_at=CREATED, pay_by, "    \
     "version, reference, refunded_amount:money=REFUNDED"
+#define TOTAL_COLUMNS ", goods_amount:money=GOODS, extras:list, payment_pending, paid_with"
 /* Lists have no room for them. */
 #define TEXT_COLUMN(ID, name, size_max, format, by_buyers) ", " #name
 #define LEASE_COLUMNS                                      "name=LEASE, owner, token, expires_at=EXPIRES"
@@ -15,6 +16,7 @@
 #define LEASE_TOKEN \
     {"token", CTL_U64, "N", "fencing token from 'lease acquire'", .min = 1, .max = INT64_MAX, \
      .flags = CTL_REQUIRED}
+#define EXTRA_OPTION(about) {"extra", CTL_TEXT, "LABEL=AMOUNT", about, .flags = CTL_REPEATED}
 /* clang-format on */
 
 /* The lines of the texts stay as they are printed. */
@@ -22,10 +24,15 @@
 static const struct ctl_command rows[] = {
     {"order get", "show an order",
      "Prints one order. Older orders that are no longer in the nodes' memory are read from\n"
-     "PostgreSQL.",
+     "PostgreSQL.\n"
+     "\n"
+     "AMOUNT is the total: GOODS, the sum of the order lines, plus EXTRAS. A paid order with\n"
+     "REPLACED BY was exchanged and no longer holds its units. An order with PAID WITH was\n"
+     "created by an exchange; the order that it names has the payment.",
      "holdfastctl order get 00000G0008041\n",
      OPERANDS(ORDER_OPERAND),
-     READS(GET_ORDER, ORDER_COLUMNS ", replaces, replaced_by" ORDER_FURTHER_TEXTS(TEXT_COLUMN))},
+     READS(GET_ORDER, ORDER_COLUMNS ", replaces, replaced_by" ORDER_FURTHER_TEXTS(TEXT_COLUMN)
+                      TOTAL_COLUMNS)},
     {"order payments", "show the payments and refunds of an order",
      "Lists the payments that were reported for an order and its refunds, with time, amount,\n"
      "reason and author. They are read from PostgreSQL.",
@@ -51,12 +58,13 @@ static const struct ctl_command rows[] = {
        {"to", CTL_TIME, "TIME", "only orders placed before this time", .flags = CTL_PAST},
        LIST_OPTIONS),
      .role = CTL_READER, .run = order_list, .asks = HOLDFAST__REQUEST__BODY_LIST_ORDERS,
-     .columns = ORDER_COLUMNS},
+     .columns = ORDER_COLUMNS TOTAL_COLUMNS ", replaced_by"},
     {"order place", "place an order for a user",
      "Places an order and reserves its units until the payment deadline. Either all order\n"
      "lines are reserved or the order is refused.",
      "holdfastctl order place launch --user alice --line phone-x\n"
-     "holdfastctl order place launch --user alice --line phone-x=2 --idempotency-key cart-4711\n",
+     "holdfastctl order place launch --user alice --line phone-x=2 --idempotency-key cart-4711\n"
+     "holdfastctl order place launch --user alice --line phone-x --extra Delivery=490\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
        {"user", CTL_USER, "USER", "the buyer", .flags = CTL_REQUIRED},
        {"line", CTL_TEXT, "SKU[=UNITS]",
@@ -64,7 +72,8 @@ static const struct ctl_command rows[] = {
         .flags = CTL_REQUIRED | CTL_REPEATED},
        {"reference", CTL_ID, "TEXT",
         "the shop's own identifier for the order, such as a cart number"},
-       {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer"}),
+       {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer"},
+       EXTRA_OPTION("delivery, tax or a fee in minor units; negative for a discount; repeatable")),
      .role = CTL_WRITER, .run = order_place_run},
     {"order pay", "record a payment for an order",
      "Records a payment as if the payment platform had reported it. Pass the payment id as\n"
@@ -76,14 +85,19 @@ static const struct ctl_command rows[] = {
      "payment is recorded.\n"
      "\n"
      "A payment whose amount differs from the order total is refused and is not recorded. A\n"
-     "payment after the deadline is handled according to the sale's late payment policy.",
+     "payment after the deadline is handled according to the sale's late payment policy.\n"
+     "\n"
+     "If the payment includes delivery, tax or a discount that the order does not have, pass\n"
+     "all extras with --extra. They replace the extras of the order and change its total.",
      "holdfastctl order pay 00000G0008041 --idempotency-key evt-1\n"
-     "holdfastctl order pay 00000G0008041 --amount 79900 --currency EUR\n",
+     "holdfastctl order pay 00000G0008041 --amount 79900 --currency EUR\n"
+     "holdfastctl order pay 00000G0008041 --idempotency-key evt-2 --extra Delivery=490\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        {"amount", CTL_U64, "N", "amount paid, in minor units; default: the order total",
         .max = INT64_MAX},
        {"currency", CTL_TEXT, "CODE",
-        "ISO 4217 currency code, such as EUR; required with --amount"}),
+        "ISO 4217 currency code, such as EUR; required with --amount"},
+       EXTRA_OPTION("an extra that was paid, in minor units; repeatable; '' for none")),
      .role = CTL_WRITER, .run = order_pay_run},
     {"order cancel", "cancel an unpaid order",
      "Cancels an unpaid order and makes its units available again. With --line, only the\n"
@@ -107,6 +121,28 @@ static const struct ctl_command rows[] = {
        {"reference", CTL_ID, "TEXT", "reference of the new order; default: same as the old order"},
        {"note", CTL_TEXT, "TEXT", "note of the new order; default: same as the old order"}),
      .role = CTL_WRITER, .run = order_replace_run},
+    {"order exchange", "exchange the units of an order, or hand it to another user",
+     "Atomically moves a paid or unpaid order to other units, to another user, or both. This\n"
+     "creates a new order in the same sale, also after the sale has closed. If the new order\n"
+     "is refused, the old order is unchanged.\n"
+     "\n"
+     "An unpaid order is cancelled, and the new order keeps its payment deadline. A paid order\n"
+     "keeps its payment and gives up its units; the new order is paid and has the amount 0.\n"
+     "\n"
+     "If a paid order is exchanged for cheaper units, the difference is recorded as a refund.\n"
+     "This command does not transfer money. It prints the amount that you must return through\n"
+     "your payment platform. More expensive units require --waive-difference.",
+     "holdfastctl order exchange 00000G0008041 --line shirt-l\n"
+     "holdfastctl order exchange 00000G0008041 --user bob\n",
+     OPERANDS(ORDER_OPERAND), OPTIONS(
+       {"line", CTL_TEXT, "SKU[=UNITS]",
+        "a SKU of the new order and its quantity (default: 1); repeatable; also list the units "
+        "to keep", .flags = CTL_REPEATED},
+       {"user", CTL_USER, "USER", "hand the order to this user; default: its present owner"},
+       {"waive-difference", CTL_FLAG, NULL, "accept more expensive units at no extra charge"},
+       {"no-restock", CTL_FLAG, NULL,
+        "do not make the units that a paid order gives back available again"}),
+     .role = CTL_WRITER, .run = order_exchange_run},
     {"order extend", "extend the payment deadline of an order",
      "Moves the payment deadline of an unpaid order to a later time, at most one year from\n"
      "now. The units stay reserved until the new deadline. An expired order cannot be\n"
@@ -118,21 +154,27 @@ static const struct ctl_command rows[] = {
         .max = DURATION_MS_MAX},
        {"until", CTL_TIME, "TIME", "new deadline: RFC 3339, or relative to now, such as +2h"}),
      .role = CTL_WRITER, .run = order_extend_run},
-    {"order set", "change the reference or note of an order",
+    {"order set", "change the reference, note or extras of an order",
      "Changes the reference or the note of an order. The reference is the shop's own\n"
      "identifier for the order: 1 to 64 bytes of printable text. It does not have to be\n"
      "unique, and 'order list' can search for it. The note is free text that both the shop and\n"
-     "the buyer can see.",
+     "the buyer can see.\n"
+     "\n"
+     "--extra replaces all extras of an unpaid order, such as delivery, tax and discounts, and\n"
+     "changes its total. A discount has a negative amount.",
      "holdfastctl order set 00000G0008041 --reference R-4711\n"
-     "holdfastctl order set 00000G0008041 --note 'leave it with the neighbours'\n",
+     "holdfastctl order set 00000G0008041 --note 'leave it with the neighbours'\n"
+     "holdfastctl order set 00000G0008041 --extra Delivery=490 --extra 'Voucher=-500'\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        {"reference", CTL_TEXT, "TEXT", "the shop's own identifier for the order; '' removes it"},
-       {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer; '' removes it"}),
+       {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer; '' removes it"},
+       EXTRA_OPTION("an extra in minor units; repeatable; replaces the current list; '' removes all")),
      .role = CTL_WRITER, .run = order_set_run},
     {"order refund", "refund an order in full or in part",
      "Records a refund of everything that has not been refunded yet. For a partial refund,\n"
      "specify units with --line or an amount with --amount. The order keeps the status paid\n"
-     "until it is fully refunded.\n"
+     "until it is fully refunded. Units are refunded less their share of any discounts.\n"
+     "Delivery and other charges are refunded with the last unit.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform.",

@@ -35,7 +35,7 @@ static const char one_columns[] =
     "orders_cancelled, version, open_to_all_at=OPEN TO ALL, draft, rehearsal, figures_hidden, "
     "allocation, line_payment_timeout_ms:time=LINE PAYMENT TIMEOUT, waiting=WAITING IN LINE, "
     "draws_at=DRAWS, draw_source, token_claims, changed_at=CHANGED, changed_by, "
-    "eligibility_granted_by" SALE_LATER_OPTIONS(LATER_COLUMN);
+    "eligibility_granted_by, offers:parts=MADE OF PARTS" SALE_LATER_OPTIONS(LATER_COLUMN);
 
 static const char page_columns[] =
     "shop, description, picture_url, picture_text, logo_url, "

@@ -2,7 +2,8 @@
  * See table.h. In the order in which help and docs list them. */
 #include "tools/ctl/core/commands.h"
 
-#define SKU_COLUMNS "id=SKU, title, available, reserved, sold, received, version, missing"
+#define SKU_COLUMNS                                                                                \
+    "id=SKU, title, available, reserved, sold, received, version, missing, parts:list"
 #define MISSING_COLUMNS                                                                            \
     "order_id=ORDER, reference, sale_id=SALE, user_id=USER, status, created_at=CREATED, units, "   \
     "missing"
@@ -14,23 +15,34 @@
 static const struct ctl_command rows[] = {
     {"sku put", "create a SKU or change its settings",
      "Creates a SKU with no units. If the SKU exists, the command changes only the settings\n"
-     "that you pass. To add or remove units, use 'sku adjust'.",
+     "that you pass. To add or remove units, use 'sku adjust'.\n"
+     "\n"
+     "A SKU that is created with --part has no stock of its own: an order for it takes units\n"
+     "of its parts. Use it for a kit, a pack, or several prices on one pool of stock. The parts\n"
+     "must exist, cannot have parts themselves, and cannot be changed later.",
      "holdfastctl sku put phone-x --title 'Phone X, 256 GB'\n"
-     "holdfastctl sku put phone-x --low 20\n",
+     "holdfastctl sku put phone-x --low 20\n"
+     "holdfastctl sku put starter-kit --part phone-x --part case=2\n",
      OPERANDS(SKU_OPERAND), OPTIONS(
        {"title", CTL_TEXT, "TEXT", "display title", .initial = "",
         .max = TITLE_SIZE_MAX},
        {"low", CTL_U64, "N", "report low stock when available units fall to N; 0: never",
         .max = STOCK_MAX},
+       {"part", CTL_TEXT, "SKU[=UNITS]",
+        "a part of the SKU and its quantity (default: 1); repeatable", .flags = CTL_REPEATED},
        EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sku_put_run},
     {"sku get", "show a SKU",
      "Prints the quantities of a SKU. They always satisfy available + reserved + sold =\n"
-     "received + missing.",
+     "received + missing. For a SKU that is made of parts, they are what its scarcest part\n"
+     "allows.",
      "holdfastctl sku get phone-x\n"
      "holdfastctl sku get phone-x -o json\n",
      OPERANDS(SKU_OPERAND), READS(GET_SKU, SKU_COLUMNS)},
-    {"sku list", "list SKUs", "Prints all SKUs and their quantities.", "holdfastctl sku list\n",
+    {"sku list", "list SKUs",
+     "Prints all SKUs and their quantities. A SKU that is made of parts shows the units of\n"
+     "its parts again, so leave it out when you add up quantities.",
+     "holdfastctl sku list\n",
      OPTIONS(LIST_OPTIONS), READS(LIST_SKUS, SKU_COLUMNS)},
     {"sku adjust", "add or remove units",
      "Increases or decreases the available units of a SKU. Reserved and sold units cannot be\n"

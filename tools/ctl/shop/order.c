@@ -1,4 +1,4 @@
-/* order list|place|pay|cancel|replace|extend|set|refund. */
+/* order list|place|pay|cancel|replace|exchange|extend|set|refund. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +12,7 @@
 #include "proto/record/order_text.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
+#include "tools/ctl/shop/item_options.h"
 
 #define CHANGED "id=ORDER, status, amount:money, currency, pay_by, log_index, replayed"
 
@@ -99,40 +100,6 @@ enum ctl_exit order_list(struct ctl *ctl)
     return rv;
 }
 
-/* "SKU" or "SKU=QUANTITY"; the last equals sign counts. */
-static bool parse_line(const char *text, struct command_line *line)
-{
-    const char *equals = strrchr(text, '=');
-    uint64_t quantity = 1;
-    if (equals != NULL &&
-        (!str_to_u64(str_from(equals + 1), &quantity) || quantity < 1 || quantity > QUANTITY_MAX)) {
-        return false;
-    }
-    line->sku =
-        (struct str){text, equals != NULL ? (uint32_t)(equals - text) : (uint32_t)strlen(text)};
-    line->quantity = (uint32_t)quantity;
-    return str_is_name(line->sku, ID_SIZE_MAX);
-}
-
-/* The values of --line. */
-static enum ctl_exit read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
-{
-    const struct ctl_value *lines = ctl_value(ctl, "line");
-    if (lines->items_count > ORDER_LINES_MAX) {
-        ctl_say("an order has at most %d lines", ORDER_LINES_MAX);
-        ctl_hint("several orders");
-        return CTL_USAGE;
-    }
-    for (size_t i = 0; i < lines->items_count; i++) {
-        if (!parse_line(lines->items[i], &out[i])) {
-            return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, 1 to %d units",
-                             lines->items[i], QUANTITY_MAX);
-        }
-    }
-    *count = (uint8_t)lines->items_count;
-    return CTL_OK;
-}
-
 /* The options that are texts of an order. given: which are there, also empty. */
 static enum ctl_exit read_texts(struct ctl *ctl, struct str texts[static ORDER_TEXT_COUNT],
                                 uint32_t *given)
@@ -155,8 +122,10 @@ enum ctl_exit order_place_run(struct ctl *ctl)
     command.order_place.sale = ctl_str(ctl, "SALE");
     command.order_place.user = ctl_str(ctl, "user");
     uint32_t given = 0;
-    enum ctl_exit rv = read_lines(ctl, command.order_place.lines, &command.order_place.lines_count);
+    enum ctl_exit rv =
+        option_read_lines(ctl, command.order_place.lines, &command.order_place.lines_count);
     rv = rv == CTL_OK ? read_texts(ctl, command.order_place.texts, &given) : rv;
+    rv = rv == CTL_OK ? option_read_extras(ctl, &command.order_place.extras) : rv;
     return rv == CTL_OK ? submit(ctl, &command) : rv;
 }
 
@@ -232,6 +201,9 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
                 result_code(RESULT_AMOUNT_MISMATCH), id, money_format(p->amount, p->currency, paid),
                 money_format(o->amount, o->currency, price));
     }
+    if (same_currency && !fits && is_payable(o) && !ctl_given(ctl, "extra")) {
+        ctl_say("if the difference is delivery, tax or a discount, give it with --extra");
+    }
     if (same_currency && p->amount - p->refunded_amount >= o->amount) {
         order_id_format(o->id, order);
         ctl_hint("%sholdfastctl payment returned %s, then: holdfastctl order pay %s "
@@ -253,6 +225,26 @@ static void find_amount(const struct ctl *ctl, const Holdfast__Order *o, struct 
     }
     command->payment.amount = o->amount;
     str_copy(command->payment.currency, sizeof command->payment.currency, str_from(o->currency));
+}
+
+/* The extras of a payment replace those of an unpaid order. This changes *o to the total that it then has. */
+static enum ctl_exit apply_extras(struct ctl *ctl, Holdfast__Order *o,
+                                  const struct command *command)
+{
+    if (!command->payment.has_extras || !is_payable(o)) {
+        return CTL_OK;
+    }
+    for (size_t i = 0; i < o->n_extras; i++) {
+        o->amount -= o->extras[i]->amount;
+    }
+    o->amount += extras_sum(&command->payment.extras);
+    if (o->amount >= 0) {
+        return CTL_OK;
+    }
+    struct reply refusal = {.result = RESULT_TOTAL_BELOW_ZERO, .order = o->id, .amount = o->amount};
+    str_copy(refusal.currency, sizeof refusal.currency, str_from(o->currency));
+    ctl_refused(ctl, &refusal, command);
+    return CTL_REFUSED;
 }
 
 /* The order may be payable, and its money is gone: its refund was reported first. */
@@ -300,6 +292,10 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
         return ctl_usage(ctl, "'%s' for --currency must be a code of three letters such as EUR",
                          currency);
     }
+    if (ctl_given(ctl, "extra")) {
+        command.kind = COMMAND_PAYMENT_REPORT;
+        command.payment.has_extras = true;
+    }
     Holdfast__Response *response;
     const Holdfast__Payment *listed = NULL;
     bool has_list = false;
@@ -307,13 +303,15 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
     struct ctl_pages pages = {
         .question = {HOLDFAST__REQUEST__BODY_LIST_PAYMENTS, &list, CLIENT_TARGET_LEADER},
         .quiet = true};
-    enum ctl_exit rv = ctl_ask(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response);
+    enum ctl_exit rv = option_read_extras(ctl, &command.payment.extras);
+    rv = rv == CTL_OK ? ctl_ask(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response) : rv;
     if (rv != CTL_OK) {
         return rv;
     }
-    const Holdfast__Order *o = response->orders->items[0];
+    Holdfast__Order *o = response->orders->items[0];
+    rv = apply_extras(ctl, o, &command);
     find_amount(ctl, o, &command);
-    rv = id != NULL ? find_payment(ctl, id, &pages, &has_list, &listed) : CTL_OK;
+    rv = rv == CTL_OK && id != NULL ? find_payment(ctl, id, &pages, &has_list, &listed) : rv;
     rv = rv == CTL_OK && listed != NULL ? check_listed(ctl, o, id, listed) : rv;
     rv = rv == CTL_OK ? check_payment(ctl, o, &command) : rv;
     bool is_new = has_list && listed == NULL && is_payable(o);
@@ -328,7 +326,7 @@ enum ctl_exit order_cancel_run(struct ctl *ctl)
     command.order_cancel.order = ctl_value(ctl, "ORDER")->u64;
     command.order_cancel.user = ctl_str(ctl, "user");
     enum ctl_exit rv =
-        read_lines(ctl, command.order_cancel.lines, &command.order_cancel.lines_count);
+        option_read_lines(ctl, command.order_cancel.lines, &command.order_cancel.lines_count);
     return rv == CTL_OK ? submit(ctl, &command) : rv;
 }
 
@@ -339,9 +337,48 @@ enum ctl_exit order_replace_run(struct ctl *ctl)
     command.order_replace.user = ctl_str(ctl, "user");
     uint32_t given = 0;
     enum ctl_exit rv =
-        read_lines(ctl, command.order_replace.lines, &command.order_replace.lines_count);
+        option_read_lines(ctl, command.order_replace.lines, &command.order_replace.lines_count);
     rv = rv == CTL_OK ? read_texts(ctl, command.order_replace.texts, &given) : rv;
     return rv == CTL_OK ? submit(ctl, &command) : rv;
+}
+
+static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
+{
+    char money[MONEY_TEXT_SIZE], first[ORDER_ID_TEXT_SIZE], currency[CURRENCY_SIZE + 1] = "";
+    bool paid = r->order_status == ORDER_PAID;
+    json_t *record = record_of_reply(r);
+    json_object_set_new(record, "replaces", ctl_json_order(old));
+    json_object_set_new(record, "paid_with", paid ? ctl_json_order(r->token) : json_null());
+    json_object_set_new(record, "refunded_now", json_integer(paid ? r->refunded_amount : 0));
+    ctl_print_reply(ctl, CHANGED ", replaces, paid_with, refunded_now:money=TO RETURN", record, r);
+    if (paid && r->refunded_amount > 0) {
+        memcpy(currency, r->currency, CURRENCY_SIZE);
+        order_id_format(r->token, first);
+        ctl_say("the new units cost less: return %s to the buyer at your payment platform%s",
+                money_format(r->refunded_amount, currency, money),
+                (r->flags & REPLY_REPLAYED) != 0 ? ", unless you already have" : "");
+        ctl_hint("holdfastctl order payments %s shows the payment", first);
+    }
+}
+
+enum ctl_exit order_exchange_run(struct ctl *ctl)
+{
+    struct command command = {.kind = COMMAND_ORDER_EXCHANGE};
+    command.order_exchange.order = ctl_value(ctl, "ORDER")->u64;
+    command.order_exchange.user = ctl_str(ctl, "user");
+    command.order_exchange.waive_difference = ctl_given(ctl, "waive-difference");
+    command.order_exchange.restock = !ctl_given(ctl, "no-restock");
+    if (!ctl_given(ctl, "line") && !ctl_given(ctl, "user")) {
+        return ctl_usage(ctl, "give the new units with --line, the new owner with --user, or both");
+    }
+    struct reply reply;
+    enum ctl_exit rv =
+        option_read_lines(ctl, command.order_exchange.lines, &command.order_exchange.lines_count);
+    rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
+    if (rv == CTL_OK) {
+        print_exchange(ctl, command.order_exchange.order, &reply);
+    }
+    return rv;
 }
 
 enum ctl_exit order_extend_run(struct ctl *ctl)
@@ -380,10 +417,13 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     uint64_t order = ctl_value(ctl, "ORDER")->u64;
     struct command command = {.kind = COMMAND_ORDER_DESCRIBE, .order_describe = {.order = order}};
     enum ctl_exit rv = read_texts(ctl, command.order_describe.texts, &command.order_describe.given);
-    if (rv == CTL_OK && command.order_describe.given == 0) {
+    bool sets_extras = command.order_describe.sets_extras = ctl_given(ctl, "extra");
+    rv = rv == CTL_OK ? option_read_extras(ctl, &command.order_describe.extras) : rv;
+    if (rv == CTL_OK && command.order_describe.given == 0 && !sets_extras) {
         return ctl_usage(ctl, "nothing is to be changed");
     }
-    if (command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
+    if (!sets_extras &&
+        command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
         struct str reference = command.order_describe.reference;
         command = (struct command){.kind = COMMAND_ORDER_REFERENCE,
                                    .order_reference = {.order = order, .reference = reference}};
@@ -411,7 +451,7 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
         }
     }
     enum ctl_exit rv =
-        read_lines(ctl, command.order_refund.lines, &command.order_refund.lines_count);
+        option_read_lines(ctl, command.order_refund.lines, &command.order_refund.lines_count);
     struct reply reply;
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv == CTL_OK) {

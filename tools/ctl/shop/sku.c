@@ -7,6 +7,7 @@
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
+#include "tools/ctl/shop/item_options.h"
 #include "tools/ctl/shop/stock_confirm.h"
 
 void sku_print_reply(struct ctl *ctl, const char *id, const struct reply *r, json_t *more)
@@ -38,7 +39,7 @@ static enum ctl_exit put_with_present_title(struct ctl *ctl, const struct comman
     if (!chosen) {
         command.sku_put.expected_version = present != NULL ? present->version : 0;
     }
-    if (present != NULL && !chosen &&
+    if (present != NULL && !chosen && command.sku_put.parts.count == 0 &&
         (!command.sku_put.sets_low_units || command.sku_put.low_units == present->low_units)) {
         *reply = (struct reply){.available = present->available, /* as it shall be */
                                 .reserved = present->reserved,
@@ -65,7 +66,10 @@ enum ctl_exit sku_put_run(struct ctl *ctl)
     command.sku_put.sets_low_units = ctl_given(ctl, "low");
     command.sku_put.low_units = (int64_t)ctl_value(ctl, "low")->u64;
     struct reply reply;
-    enum ctl_exit rv = CTL_OK;
+    enum ctl_exit rv = option_read_parts(ctl, &command.sku_put.parts);
+    if (rv != CTL_OK) {
+        return rv;
+    }
     bool again = !ctl_value(ctl, "title")->explicit;
     if (!again) {
         rv = ctl_submit(ctl, &command, &reply);

@@ -1,0 +1,95 @@
+#include "tools/ctl/shop/item_options.h"
+
+#include <string.h>
+
+/* "SKU" or "SKU=QUANTITY". */
+static bool parse_units(const char *text, uint32_t quantity_max, struct str *sku, uint32_t *units)
+{
+    const char *equals = strrchr(text, '=');
+    uint64_t quantity = 1;
+    if (equals != NULL &&
+        (!str_to_u64(str_from(equals + 1), &quantity) || quantity < 1 || quantity > quantity_max)) {
+        return false;
+    }
+    *sku = (struct str){text, equals != NULL ? (uint32_t)(equals - text) : (uint32_t)strlen(text)};
+    *units = (uint32_t)quantity;
+    return str_is_name(*sku, ID_SIZE_MAX);
+}
+
+enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
+{
+    const struct ctl_value *lines = ctl_value(ctl, "line");
+    if (lines->items_count > ORDER_LINES_MAX) {
+        ctl_say("an order has at most %d lines", ORDER_LINES_MAX);
+        ctl_hint("several orders");
+        return CTL_USAGE;
+    }
+    for (size_t i = 0; i < lines->items_count; i++) {
+        if (!parse_units(lines->items[i], QUANTITY_MAX, &out[i].sku, &out[i].quantity)) {
+            return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, 1 to %d units",
+                             lines->items[i], QUANTITY_MAX);
+        }
+    }
+    *count = (uint8_t)lines->items_count;
+    return CTL_OK;
+}
+
+enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)
+{
+    const struct ctl_value *parts = ctl_value(ctl, "part");
+    if (parts->items_count > SKU_PARTS_MAX) {
+        return ctl_usage(ctl, "a SKU has at most %d parts", SKU_PARTS_MAX);
+    }
+    for (size_t i = 0; i < parts->items_count; i++) {
+        struct sku_part *part = &out->items[i];
+        if (!parse_units(parts->items[i], PART_QUANTITY_MAX, &part->sku, &part->quantity)) {
+            return ctl_usage(ctl, "'%s' for --part must be SKU or SKU=UNITS, 1 to %d units",
+                             parts->items[i], PART_QUANTITY_MAX);
+        }
+    }
+    out->count = (uint32_t)parts->items_count;
+    return CTL_OK;
+}
+
+static bool parse_extra(const char *text, struct extra *out)
+{
+    const char *equals = strrchr(text, '=');
+    uint64_t magnitude;
+    if (equals == NULL) {
+        return false;
+    }
+    bool negative = equals[1] == '-';
+    if (!str_to_u64(str_from(equals + (negative || equals[1] == '+' ? 2 : 1)), &magnitude) ||
+        magnitude > EXTRA_AMOUNT_MAX) {
+        return false;
+    }
+    out->label = (struct str){text, (uint32_t)(equals - text)};
+    out->amount = negative ? -(int64_t)magnitude : (int64_t)magnitude;
+    return true;
+}
+
+enum ctl_exit option_read_extras(struct ctl *ctl, struct extras *out)
+{
+    const struct ctl_value *extras = ctl_value(ctl, "extra");
+    bool none = extras->items_count == 1 && extras->items[0][0] == '\0';
+    size_t count = none ? 0 : extras->items_count;
+    if (count > EXTRAS_MAX) {
+        return ctl_usage(ctl, "an order has at most %d extras", EXTRAS_MAX);
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct extra *extra = &out->items[i];
+        if (!parse_extra(extras->items[i], extra)) {
+            return ctl_usage(
+                ctl,
+                "'%s' for --extra must be LABEL=AMOUNT, with at most %lld minor units: "
+                "Delivery=490 or Voucher=-500",
+                extras->items[i], (long long)EXTRA_AMOUNT_MAX);
+        }
+        if (extra->label.len == 0 || extra->label.len > EXTRA_LABEL_SIZE_MAX) {
+            return ctl_usage(ctl, "the label of '%s' for --extra must have 1 to %d bytes",
+                             extras->items[i], EXTRA_LABEL_SIZE_MAX);
+        }
+    }
+    out->count = (uint32_t)count;
+    return CTL_OK;
+}

@@ -1,0 +1,16 @@
+/* item_options: the repeatable options whose values have two parts: --line SKU=UNITS, --part SKU=UNITS and
+ * --extra LABEL=AMOUNT. The last equals sign separates them. Texts borrow from the command line.
+ *
+ * Each function returns CTL_USAGE after explaining what is wrong. */
+#ifndef TOOLS_CTL_ITEM_OPTIONS_H
+#define TOOLS_CTL_ITEM_OPTIONS_H
+
+#include "proto/command/command.h"
+#include "tools/ctl/core/ctl.h"
+
+enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count);
+enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out);
+/* A single empty value is the empty list. */
+enum ctl_exit option_read_extras(struct ctl *ctl, struct extras *out);
+
+#endif
