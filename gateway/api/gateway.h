@@ -49,6 +49,8 @@ enum payment_outcome {
     PAYMENT_UNMATCHED,  /* there is no such order: to be returned */
     PAYMENT_IGNORED,    /* it brings no money */
     PAYMENT_REFUNDED,   /* money went back */
+    PAYMENT_PENDING,    /* it is under way */
+    PAYMENT_FAILED,     /* it is not any more */
     PAYMENT_OUTCOMES
 };
 const char *payment_outcome_name(enum payment_outcome o); /* "refund_due" */

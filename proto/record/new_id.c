@@ -28,6 +28,7 @@ const char *new_id_find_bad(const struct command *c, bool any_is_new)
     case COMMAND_SALE_PUT:
         return check_put(c->sale_put.id, "sale", c->sale_put.expected_version, any_is_new);
     case COMMAND_ORDER_PLACE:
+    case COMMAND_ORDER_EXCHANGE:
     case COMMAND_ELIGIBILITY_GRANT:
     case COMMAND_LINE_ENTER:
     case COMMAND_DENY_PUT:

@@ -31,6 +31,8 @@ SKU: Fields = {
     "missing": field(INT, "written-off units that orders still hold: available + reserved + sold = received + missing"),
     "low_units": field(INT, "stock is low at or below this number of available units; absent if not set"),
     "oversell_allowance": INT,
+    "parts": field(list_of(record({"sku!": "Id", "quantity!": INT})),
+                   "what one unit is made of; the figures are then what the scarcest part allows. Absent without parts"),
 }
 MISSING_ORDER: Fields = {
     "id!": "OrderId",
@@ -56,6 +58,7 @@ OFFER: Fields = {
     **shown(OFFER_SETTINGS),
     **{count: INT for count in ("available", "reserved", "sold")},
     "sold_out": field(FLAG, "true if no unit is left, even when figures are hidden; absent otherwise"),
+    "has_parts": field(FLAG, "true if the SKU has parts, which other offers may share: do not add up its figures"),
 }
 TOKEN_CLAIM: Fields = {
     "name!": field(TEXT, "the name of a top-level claim in the token's payload", minLength=1, maxLength=96),
@@ -104,6 +107,19 @@ ORDER_TEXTS: Fields = {
     "reference": "Reference",
     "note": field(TEXT, "a note from the shop or the buyer: one line of up to 120 bytes", maxLength=120),
 }
+EXTRA: Fields = {
+    "label!": field(TEXT, "such as Delivery: 1 to 47 bytes of UTF-8", minLength=1, maxLength=47),
+    "amount!": field(INT, "minor units; a discount is negative", minimum=-PRICE_MAX, maximum=PRICE_MAX),
+}
+EXTRAS = field(list_of("ExtraPut"), "delivery, tax, fees and discounts; only the shop sets them", maxItems=8)
+GOODS_AMOUNT = field(INT, "the sum of the order lines")
+TOTAL: Fields = {
+    "amount!": field(INT, "the total: goods_amount plus the extras"),
+    "goods_amount!": GOODS_AMOUNT,
+    "extras": field(list_of("Extra"), "absent if there are none"),
+}
+CHECKOUT_URL = field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured or "
+                     "nothing is to be paid")
 ORDER_POST: Fields = {
     "sale_id!": "Id",
     "user_id": "UserName",
@@ -112,6 +128,7 @@ ORDER_POST: Fields = {
     "if_sold_out": field(one_of("refuse", "line"), "line: if sold out, the user enters the waiting line; only for orders with "
                          "one order line", default="refuse"),
     "amount_max": AMOUNT_MAX,
+    "extras": EXTRAS,
 }
 ORDER_CHANGED: Fields = {"order_id!": "OrderId", "status!": "OrderStatus"}
 MONEY: Fields = {"amount": INT, "currency": "Currency"}
@@ -149,6 +166,8 @@ PAYMENT_EVENT: Fields = {
     "currency": field(TEXT, "ISO 4217, in any case"),
     "paid_at": field(TEXT_OR_INT, "when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as "
                      "on time even if it is reported late", format="date-time"),
+    "extras": {"description": "for payment.succeeded: a list of up to 8 objects with label and amount. They replace the order's "
+               "extras if they add up to amount with its order lines. Anything else is ignored"},
     "refunded_amount": field(INT, "for payment.refunded: the total refunded from this payment so far, in minor units",
                              minimum=0),
     "as_of": field(TEXT_OR_INT, "for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in "
@@ -174,6 +193,9 @@ SCHEMAS: dict[str, Schema] = {
         "title": field(TEXT, maxLength=120),
         "low_units": field(UNITS,
                            "stock.low is emitted at or below this number of available units; 0: never; default: unchanged"),
+        "parts": field(list_of(body({"sku!": "Id", "quantity!": field(INT, minimum=1, maximum=1000)})),
+                       "the SKUs that one unit is made of; fixed when the SKU is created; default: unchanged", minItems=1,
+                       maxItems=8),
     }, answer=SKU),
     "Written": record({"id!": "Id", "title": TEXT, "version!": INT}),
     "Adjustment": body({
@@ -246,13 +268,15 @@ SCHEMAS: dict[str, Schema] = {
     "Eligibility": record({**WHOSE, "granted!": FLAG, "granted_at": TIME, "orders": INT, "units": INT, "use_by": USE_BY}),
 
     "OrderStatus": one_of("pending_payment", "paid", "cancelled", "expired", "refund_due", "refunded"),
+    "Extra": record(EXTRA),
+    "ExtraPut": body(EXTRA),
     "OrderPost": body(ORDER_POST),
     "OrderPlaced": record({
         "order_id!": "OrderId",
         **WHOSE,
         "status!": "OrderStatus",
         "lines!": list_of(record({"sku": "Id", "quantity": INT})),
-        "amount!": INT,
+        **TOTAL,
         "currency!": "Currency",
         "created_at!": TIME,
         "pay_by": TIME,
@@ -280,9 +304,9 @@ SCHEMAS: dict[str, Schema] = {
             "sku": "Id",
             "quantity": INT,
             "unit_price": INT,
-            "refunded": field(INT, "the number of refunded units"),
+            "refunded": field(INT, "the number of refunded or exchanged units"),
         })),
-        "amount!": INT,
+        **TOTAL,
         "refunded_amount!": field(INT, "the total of all refunds"),
         "currency!": "Currency",
         "created_at!": TIME,
@@ -293,13 +317,30 @@ SCHEMAS: dict[str, Schema] = {
         **ORDER_TEXTS,
         "rehearsal": field(FLAG, "true for an order of a rehearsal, which must not be shipped; absent otherwise"),
         "from_line": field(FLAG, "true if the order came from the waiting line; absent otherwise"),
-        "replaces": field("OrderId", "the replaced or partly cancelled order that this one succeeds, if any"),
-        "replaced_by": field("OrderId", "for a cancelled order: its replacement, if any"),
+        "replaces": field("OrderId", "the replaced, exchanged or partly cancelled order that this one succeeds, if any"),
+        "replaced_by": field("OrderId", "for a cancelled or exchanged order: the order that took its units, if any"),
+        "paid_with": field("OrderId", "for an order that the exchange of a paid order created: the order that has the payment"),
+        "payment_pending": field(FLAG, "true while a payment for the unpaid order is under way; absent otherwise"),
     }),
     "OrderChanged": record(ORDER_CHANGED),
     "OrderReplaced": record({**ORDER_CHANGED, "replaces": "OrderId", **MONEY, "pay_by": TIME}),
     "OrderCancel": body({"lines": field(LINES, "cancel only these units; the rest becomes a new order")}),
     "OrderReplace": body({"lines!": LINES, **ORDER_TEXTS, "amount_max": AMOUNT_MAX}),
+    "OrderExchange": body({
+        "lines": field(LINES, "all units of the new order; default: those that the order holds"),
+        "user_id": field("UserName", "the owner of the new order; default: the present one"),
+        "waive_difference": field(FLAG, "accept units that cost more, without a charge", default=False),
+        "restock": field(FLAG, "whether the units that a paid order gives back go on sale", default=True),
+    }, "send lines, user_id or both; a user can send only lines", anyOf=[{"required": ["lines"]}, {"required": ["user_id"]}]),
+    "OrderExchanged": record({
+        **ORDER_CHANGED,
+        "replaces!": "OrderId",
+        "amount!": field(INT, "the total of the new order; 0 if the old order was paid"),
+        "currency!": "Currency",
+        "pay_by": field(TIME, "if the old order was unpaid: its deadline"),
+        "paid_with": field("OrderId", "if the old order was paid: the order that has the payment"),
+        "refunded_now": field(INT, "if the old order was paid: the difference to return to the buyer"),
+    }, "the new order"),
     "OrderRefund": body({
         "lines": field(LINES, "refund these units only"),
         "amount": field(INT, "refund this much money only, in minor units; not together with lines or restock", minimum=1),
@@ -318,13 +359,16 @@ SCHEMAS: dict[str, Schema] = {
     }, "send exactly one of the two fields", minProperties=1, maxProperties=1),
     "OrderExtended": record({**ORDER_CHANGED, "pay_by!": TIME}),
     "OrderPatch": body({name: {"anyOf": [schema_of(kind), {"type": "null"}], "description": "null removes the value"}
-                        for name, kind in ORDER_TEXTS.items()}, minProperties=1),
-    "OrderPatched": record({"order_id!": "OrderId", "status": "OrderStatus", **ORDER_TEXTS}),
+                        for name, kind in [*ORDER_TEXTS.items(), ("extras", EXTRAS)]}, minProperties=1),
+    "OrderPatched": record({"order_id!": "OrderId", "status": "OrderStatus", **ORDER_TEXTS,
+                            **{name.rstrip("!"): kind for name, kind in TOTAL.items()}, "currency": "Currency",
+                            "checkout_url": CHECKOUT_URL}, "it has the amounts and checkout_url if the request set extras"),
     "OrderRequest": record({
         "key": TEXT,
         "state!": one_of("pending", "placed", "refused", "not_placed", "in_line"),
         "order_id": "OrderId",
         **MONEY,
+        "goods_amount": GOODS_AMOUNT,
         "created_at": TIME,
         "pay_by": TIME,
         "user_id": "Id",
@@ -335,19 +379,20 @@ SCHEMAS: dict[str, Schema] = {
     }),
 
     "PaymentEvent": record({
-        "type!": field(TEXT, "payment.succeeded: money was received; payment.refunded: some or all of it was refunded. Other "
-                       "types are ignored"),
+        "type!": field(TEXT, "payment.succeeded: money was received; payment.refunded: some or all of it was refunded; "
+                       "payment.pending: it is under way; payment.failed: it will not arrive. Other types are ignored"),
         **PAYMENT_EVENT,
         "data": record(PAYMENT_EVENT, additionalProperties=True),
     }, "The payment's fields can be at the top level or inside data. Unknown fields are ignored",
         additionalProperties=True),
     "PaymentOutcome": record({
-        "outcome!": one_of("paid", "refund_due", "rejected", "unmatched", "ignored", "refunded"),
+        "outcome!": one_of("paid", "refund_due", "rejected", "unmatched", "ignored", "refunded", "pending", "failed"),
         "reason": TEXT,
         "detail": TEXT,
         "order_id": "OrderId",
         "status": "OrderStatus",
         "replaced_by": field("OrderId", "the order that replaced this one; you can report the payment for it"),
+        "pay_by": field(TIME, "for pending and failed: the order's deadline now"),
         "order_amount": field(INT, "what the order costs, if the payment differs"),
         "order_currency": "Currency",
         "payment_id": TEXT,
@@ -422,8 +467,7 @@ SCHEMAS: dict[str, Schema] = {
         "order": "Order",
         "paid_order_id": field(TEXT, "a paid order of the buyer in this sale other than `order`, if any"),
         "payment_rejected_at": field(TIME, "when a payment for the unpaid `order` was rejected; absent once it is refunded"),
-        "checkout_url": field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is "
-                              "configured or nothing is to be paid"),
+        "checkout_url": CHECKOUT_URL,
         "denied": field(FLAG, "true: the buyer is on the denylist; absent otherwise"),
         "denied_until": field(TIME, "the buyer is on the denylist until then"),
         "sale!": "Sale",

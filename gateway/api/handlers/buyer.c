@@ -20,8 +20,7 @@
 
 #define RECHECK_MS 3000 /* until a buyer asks again whose answer may lack a rejected payment */
 
-/* Where the buyer pays this order, for as long as it can be paid. */
-static void write_checkout_url(struct exchange *x, struct json_writer *w, const Holdfast__Order *o)
+void buyers_put_checkout_url(struct exchange *x, struct json_writer *w, const Holdfast__Order *o)
 {
     const struct checkout *c = &x->gateway->checkout;
     const struct checkout_order order = {.id = o->id,
@@ -121,7 +120,7 @@ static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sa
         write_rejection(&w, g->rejections, b->order);
     }
     if (s.state == BUYER_PENDING || s.state == BUYER_TURN) {
-        write_checkout_url(x, &w, b->order);
+        buyers_put_checkout_url(x, &w, b->order);
     }
     json_key(&w, STR_LITERAL("sale"));
     if (copy != NULL && copy->phase == sale_document_phase(b->sale, now_ms)) {

@@ -5,6 +5,7 @@
 
 #include "gateway/api/definition/route_handlers.h"
 #include "gateway/api/exchange.h"
+#include "proto/record/extras.h"
 #include "proto/record/order_text.h"
 
 /* Who has no API key sees what is announced, unless the administration listener is asked. */
@@ -24,6 +25,12 @@ void entries_write(struct json_writer *w, const Holdfast__Sale *s, const Holdfas
 void orders_put_texts(struct json_writer *w, const struct str texts[static ORDER_TEXT_COUNT]);
 /* False after refusing a buyer who gives what only the shop does. */
 bool orders_may_write(struct exchange *x, const struct str texts[static ORDER_TEXT_COUNT]);
+/* The members that follow `amount`: goods_amount, and the extras if there are any. */
+void orders_put_extras(struct json_writer *w, int64_t amount, const struct extras *extras);
+/* False after refusing a caller whose role does not decide what an order costs. */
+bool orders_may_set_extras(struct exchange *x);
+/* Where the buyer pays this order, if the gateway has a checkout. */
+void buyers_put_checkout_url(struct exchange *x, struct json_writer *w, const Holdfast__Order *o);
 /* Of an order request that became an entry of the line: from what a replay gives again. */
 void orders_write_entered(struct json_writer *w, const struct command *c, const struct reply *r);
 /* What an order looks like in the answer to its placement: from the command and the parts of the

@@ -1,7 +1,8 @@
-/* Changes of orders: cancelling, replacing, extending, refunding, and what people write about them. */
+/* Changes of orders: cancelling, replacing, exchanging, extending, refunding, their extras, and what people write about them. */
 #include "gateway/api/handlers/handlers.h"
 
 #include "gateway/api/request/body.h"
+#include "gateway/api/request/json_lists.h"
 #include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
@@ -72,6 +73,45 @@ void orders_replace(struct exchange *x)
     }
 }
 
+/* ---- other units, or another user ---- */
+
+static void exchanged(struct exchange *x, const struct command *c, const struct reply *r)
+{
+    if (r->token == 0) { /* it was unpaid */
+        answer_replaced(x, c->order_exchange.order, r, 201);
+        return;
+    }
+    struct json_writer w = body_begin(x);
+    put_change(&w, r->order, r);
+    json_put(&w, "replaces", order_id, c->order_exchange.order);
+    json_put(&w, "amount", int, r->amount);
+    json_put(&w, "currency", text, str_from(r->currency));
+    json_put(&w, "paid_with", order_id, r->token);
+    json_put(&w, "refunded_now", int, r->refunded_amount);
+    response_location_order(x, r->order);
+    body_send(x, &w, 201);
+}
+
+void orders_exchange(struct exchange *x)
+{
+    struct json_fields f = body_read(x);
+    struct command c = {.kind = COMMAND_ORDER_EXCHANGE,
+                        .order_exchange = {.order = x->order_id, .restock = true}};
+    json_read_lines_or_none(&f, c.order_exchange.lines, &c.order_exchange.lines_count);
+    json_read_user(&f, "user_id", false, &c.order_exchange.user);
+    json_read_bool(&f, "waive_difference", false, &c.order_exchange.waive_difference);
+    json_read_bool(&f, "restock", false, &c.order_exchange.restock);
+    json_read_end(&f);
+    if (c.order_exchange.lines_count == 0 && c.order_exchange.user.len == 0) {
+        json_fault_set(
+            f.fault, "", "lines",
+            "Give `lines`, the units of the new order, or `user_id`, its owner, or both.");
+    }
+    if (body_is_good(x, &f)) {
+        upstream_submit(x, &c, exchanged);
+    }
+}
+
 /* ---- a later deadline ---- */
 
 static void extended(struct exchange *x, const struct command *c, const struct reply *r)
@@ -107,7 +147,18 @@ void orders_extend(struct exchange *x)
     }
 }
 
-/* ---- what people write about an order ---- */
+/* ---- extras, and what people write about an order ---- */
+
+/* Ends the answer. now: the order as it is; or no node has told. */
+static void send_with_checkout(struct exchange *x, const Holdfast__Response *now)
+{
+    struct json_writer w = {.out = &x->http.body, .comma = true};
+    const Holdfast__Order *o = upstream_is_there(now) ? now->orders->items[0] : NULL;
+    if (o != NULL && o->status == ORDER_PENDING_PAYMENT && !o->payment_pending) {
+        buyers_put_checkout_url(x, &w, o);
+    }
+    body_send(x, &w, 200);
+}
 
 static void patched(struct exchange *x, const struct command *c, const struct reply *r)
 {
@@ -116,7 +167,17 @@ static void patched(struct exchange *x, const struct command *c, const struct re
     struct json_writer w = body_begin(x);
     put_change(&w, x->order_id, r);
     orders_put_texts(&w, c->kind == COMMAND_ORDER_DESCRIBE ? c->order_describe.texts : texts);
-    body_send(x, &w, 200);
+    bool has_total = c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_extras;
+    if (has_total) {
+        json_put(&w, "amount", int, r->amount);
+        orders_put_extras(&w, r->amount, &c->order_describe.extras);
+        json_put(&w, "currency", text, str_from(r->currency));
+    }
+    if (has_total && x->gateway->checkout.url != NULL) { /* earlier tokens have the earlier total */
+        upstream_read_beside(x, x->order_id, send_with_checkout);
+    } else {
+        body_send(x, &w, 200);
+    }
 }
 
 void orders_patch(struct exchange *x)
@@ -124,6 +185,8 @@ void orders_patch(struct exchange *x)
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_DESCRIBE, .order_describe = {.order = x->order_id}};
     c.order_describe.given = json_read_order_texts(&f, c.order_describe.texts);
+    bool sets_extras = json_read_extras(&f, &c.order_describe.extras);
+    c.order_describe.sets_extras = sets_extras;
     if (json_object_get(f.object, "pay_by") != NULL) {
         json_fault_set(f.fault, "", "pay_by",
                        "POST /v1/orders/{order}/extend moves the payment deadline.");
@@ -133,12 +196,13 @@ void orders_patch(struct exchange *x)
         json_fault_set(f.fault, "", "reference",
                        "Name a text that shall change, such as this one; null takes it away.");
     }
-    if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
+    if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE &&
+        !sets_extras) { /* every format has that */
         struct str reference = c.order_describe.reference;
         c = (struct command){.kind = COMMAND_ORDER_REFERENCE,
                              .order_reference = {.order = x->order_id, .reference = reference}};
     }
-    if (body_is_good(x, &f)) {
+    if (body_is_good(x, &f) && (!sets_extras || orders_may_set_extras(x))) {
         upstream_submit(x, &c, patched);
     }
 }

@@ -47,6 +47,11 @@ static void answer_placed(struct exchange *x, const Holdfast__Response *now)
     json_put(&w, "pay_by", time, r.pay_by_ms);
     if (upstream_is_there(now)) {
         const Holdfast__Order *o = now->orders->items[0];
+        int64_t goods_amount = o->amount;
+        for (size_t i = 0; i < o->n_extras; i++) {
+            goods_amount -= o->extras[i]->amount;
+        }
+        json_put(&w, "goods_amount", int, goods_amount);
         json_put(&w, "user_id", text, str_from(o->user));
         json_put(&w, "status", text, str_from(order_status_name((enum order_status)o->status)));
     }

@@ -46,6 +46,33 @@ bool orders_may_write(struct exchange *x, const struct str texts[static ORDER_TE
     return true;
 }
 
+void orders_put_extras(struct json_writer *w, int64_t amount, const struct extras *extras)
+{
+    json_put(w, "goods_amount", int, amount - extras_sum(extras));
+    if (extras->count == 0) {
+        return;
+    }
+    json_key(w, STR_LITERAL("extras"));
+    json_array_begin(w);
+    for (uint32_t i = 0; i < extras->count; i++) {
+        json_object_begin(w);
+        json_put(w, "label", text, extras->items[i].label);
+        json_put(w, "amount", int, extras->items[i].amount);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+bool orders_may_set_extras(struct exchange *x)
+{
+    if (x->caller.role == ROLE_USER || x->caller.role == ROLE_MANAGER) {
+        problem_send(x, PROBLEM_FORBIDDEN, "/extras",
+                     "Only the shop's back end and its support set the extras of an order.");
+        return false;
+    }
+    return true;
+}
+
 void orders_write_placed(struct json_writer *w, const struct command *c, const struct reply *r)
 {
     json_object_begin(w);
@@ -75,6 +102,7 @@ void orders_write_placed(struct json_writer *w, const struct command *c, const s
     }
     json_array_end(w);
     json_put(w, "amount", int, r->amount);
+    orders_put_extras(w, r->amount, &c->order_place.extras);
     json_put(w, "currency", text, str_from(r->currency));
     json_put(w, "created_at", time, r->created_ms);
     json_put(w, "pay_by", time, r->pay_by_ms);
@@ -196,7 +224,8 @@ void orders_place(struct exchange *x)
     if (!body_settle_user(x, &o->user, "Users can only order for themselves.")) {
         return;
     }
-    if (!orders_may_write(x, o->texts) || refuse_early(x, o) || !admit_sale(x, o->sale)) {
+    if (!orders_may_write(x, o->texts) || (o->extras.count > 0 && !orders_may_set_extras(x)) ||
+        refuse_early(x, o) || !admit_sale(x, o->sale)) {
         return;
     }
     c.kind = COMMAND_ORDER_PLACE;

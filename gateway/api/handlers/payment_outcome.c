@@ -7,8 +7,8 @@
 
 const char *payment_outcome_name(enum payment_outcome o)
 {
-    static const char *const names[PAYMENT_OUTCOMES] = {"paid",      "refund_due", "rejected",
-                                                        "unmatched", "ignored",    "refunded"};
+    static const char *const names[PAYMENT_OUTCOMES] = {
+        "paid", "refund_due", "rejected", "unmatched", "ignored", "refunded", "pending", "failed"};
     return names[o];
 }
 
@@ -43,4 +43,21 @@ void payment_ignore(struct exchange *x, const char *reason, const char *detail)
 {
     struct json_writer w = payment_outcome_begin(x, PAYMENT_IGNORED, reason, detail);
     payment_outcome_end(x, &w);
+}
+
+bool payment_format_is_before_5(const struct exchange *x)
+{
+    uint32_t format = client_format(x->gateway->client);
+    return format != 0 && format < 5;
+}
+
+void payment_ignore_type(struct exchange *x)
+{
+    x->faults = 0;
+    payment_ignore(
+        x, "NO_PAYMENT",
+        client_format(x->gateway->client) < 5
+            ? "Only events of the types payment.succeeded and payment.refunded are recorded."
+            : "Only events of the types payment.succeeded, payment.refunded, payment.pending and "
+              "payment.failed are recorded.");
 }

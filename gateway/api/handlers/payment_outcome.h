@@ -7,7 +7,7 @@
 #include "gateway/api/request/json_payment.h"
 #include "proto/json/json_write.h"
 
-#define PAYMENT_DETAIL_SIZE 256
+#define PAYMENT_DETAIL_SIZE 640
 
 /* Begins the answer with outcome, reason (NULL: none) and detail: what is wrong with the event's
  * fields, and the given sentence (NULL: none). */
@@ -16,12 +16,24 @@ struct json_writer payment_outcome_begin(struct exchange *x, enum payment_outcom
 void payment_outcome_end(struct exchange *x, struct json_writer *w);
 /* The whole answer: nothing was recorded. */
 void payment_ignore(struct exchange *x, const char *reason, const char *detail);
+/* The same for an event of a type that this cluster does not record. */
+void payment_ignore_type(struct exchange *x);
+/* The cluster knows neither extras nor payments under way. False also if no node has told its format yet: then a command
+ * finds out. */
+bool payment_format_is_before_5(const struct exchange *x);
+/* What a command of format 5 then meets. A node of an earlier release cannot even decode it. */
+static inline bool payment_is_too_new(const struct exchange *x)
+{
+    return x->command.outcome == CLIENT_UNSUPPORTED || x->command.outcome == CLIENT_MALFORMED;
+}
 
 /* payment_report.c: money came, COMMAND_PAYMENT_REPORT. done is payment_applied, or calls it. */
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done);
 void payment_applied(struct exchange *x, const struct command *c, const struct reply *r);
 /* payment_refund.c: money went back at the platform, COMMAND_PAYMENT_REFUNDED. */
 void payment_submit_refund(struct exchange *x, struct command *c);
+/* payment_progress.c: a payment is under way, or has failed, COMMAND_PAYMENT_PROGRESS. */
+void payment_submit_progress(struct exchange *x, struct command *c);
 
 /* payment_reference.c. Puts the order into one of these commands, if exactly one has the reference, and submits it; else a
  * fault says why there is none. */

@@ -8,6 +8,8 @@
  * only one that was paid. Cancelled ones never do: another order may have replaced them. No order, or several: the
  * money is reported without one, so it is to be returned, and the list says for which reference it came.
  *
+ * An order that an exchange created stands for the order that has the payment, so together they count once.
+ *
  * The platform repeats what it has told, and meanwhile the buyer may have ordered more. Then the payment has paid another
  * order than the one that fits now: those with the reference that were paid are tried, newest first. */
 #include "gateway/api/handlers/payment_outcome.h"
@@ -22,9 +24,24 @@
 
 static bool is_preferred(enum command_kind kind, uint32_t status)
 {
-    return kind == COMMAND_PAYMENT_REPORT
+    return kind != COMMAND_PAYMENT_REFUNDED
                ? status == ORDER_PENDING_PAYMENT
                : status == ORDER_PAID || status == ORDER_REFUND_DUE || status == ORDER_REFUNDED;
+}
+
+static uint64_t paying_order(const Holdfast__Order *o)
+{
+    return o->paid_with != 0 ? o->paid_with : o->id;
+}
+
+static bool is_counted(const Holdfast__Orders *orders, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (paying_order(orders->items[i]) == paying_order(orders->items[at])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* 0: none, or several. *count: how many there are. */
@@ -35,13 +52,13 @@ static uint64_t choose(const Holdfast__Orders *orders, enum command_kind kind, s
     *count = 0;
     for (size_t i = 0; orders != NULL && i < orders->n_items; i++) {
         const Holdfast__Order *o = orders->items[i];
-        if (o->status == ORDER_CANCELLED) {
+        if (o->status == ORDER_CANCELLED || is_counted(orders, i)) {
             continue;
         }
-        only = o->id;
+        only = paying_order(o);
         (*count)++;
         if (is_preferred(kind, o->status)) {
-            best = o->id;
+            best = only;
             preferred++;
         }
     }
@@ -87,9 +104,10 @@ static void found_others(struct exchange *x, const Holdfast__Response *r)
     uint64_t next = 0;
     for (size_t i = 0; orders != NULL && i < orders->n_items; i++) {
         const Holdfast__Order *o = orders->items[i];
-        bool is_left = x->order_id == 0 || o->id < x->order_id;
-        if (is_left && o->id > next && is_preferred(COMMAND_PAYMENT_REFUNDED, o->status)) {
-            next = o->id;
+        uint64_t id = paying_order(o);
+        bool is_left = x->order_id == 0 || id < x->order_id;
+        if (is_left && id > next && is_preferred(COMMAND_PAYMENT_REFUNDED, o->status)) {
+            next = id;
         }
     }
     CHECK(command_decode(&c, x->command.bytes, x->command.size) == 0);
@@ -125,9 +143,16 @@ static void found(struct exchange *x, const Holdfast__Response *r)
         payment_submit_refund(x, &c);
         return;
     }
-    c.payment.order = order;
     if (order == 0) {
         x->faults |= count == 0 ? PAYMENT_REFERENCE_UNKNOWN : PAYMENT_REFERENCE_SHARED;
+    }
+    if (c.kind == COMMAND_PAYMENT_PROGRESS) {
+        c.payment_progress.order = order;
+        payment_submit_progress(x, &c);
+        return;
+    }
+    c.payment.order = order;
+    if (order == 0) {
         c.payment.unreadable = describe(c.payment.unreadable, x->refusal_memory, text);
     }
     payment_submit_report(x, &c, applied_or_other);

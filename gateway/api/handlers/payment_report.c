@@ -1,7 +1,7 @@
 /* Payment events of the type payment.succeeded: money came, and what became of it.
  *
  * Clusters under format 1 have an older command, which cannot record a payment without an order:
- * that one is answered with 404. */
+ * that one is answered with 404. Before format 5 a payment is reported without its extras. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include <stdio.h>
@@ -30,10 +30,32 @@ static void submit_old(struct exchange *x, const struct command *report, exchang
 {
     struct command c = *report;
     c.kind = COMMAND_PAYMENT_APPLY;
+    c.payment.has_extras = false;
     if (c.payment.order == 0) {
         refuse_unknown_order(x);
     } else {
         upstream_submit_how(x, &c, UPSTREAM_ALL, done);
+    }
+}
+
+/* The successor of an exchanged order is paid: only that of a cancelled one can take the money. */
+static bool is_replaced(const struct reply *r)
+{
+    return r->result == RESULT_ORDER_NOT_PAYABLE && r->token != 0 &&
+           r->order_status == ORDER_CANCELLED;
+}
+
+/* What became of the extras of a payment whose amount is not that of the order. x->fault: why they cannot be read. */
+static void explain_extras(const struct exchange *x, const struct command *c, char *out,
+                           size_t size)
+{
+    char sum[MONEY_TEXT_SIZE];
+    if (x->fault.set && client_format(x->gateway->client) >= 5) {
+        snprintf(out, size, " Its extras were ignored because of %s: %s", x->fault.field,
+                 x->fault.detail);
+    } else if (c->payment.has_extras) {
+        snprintf(out, size, " The order lines and its extras (%s) do not add up to it either.",
+                 money_format(extras_sum(&c->payment.extras), c->payment.currency, sum));
     }
 }
 
@@ -53,7 +75,7 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
                      ? "Report the payment again with the right order, or return the money."
                      : "No order has this id: return the money, or report the payment "
                        "with the right one.");
-    } else if (r->result == RESULT_ORDER_NOT_PAYABLE && r->token != 0) {
+    } else if (is_replaced(r)) {
         snprintf(out, PAYMENT_DETAIL_SIZE,
                  "Another order replaced this one: report the payment again with the order_id of "
                  "replaced_by, or return the money.");
@@ -71,6 +93,9 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
                  "The payment is %s, the order costs %s: return the money.",
                  money_format(c->payment.amount, c->payment.currency, paid),
                  money_format(r->amount, r->currency, owed));
+        if (strcmp(c->payment.currency, r->currency) == 0) {
+            explain_extras(x, c, out + strlen(out), PAYMENT_DETAIL_SIZE - strlen(out));
+        }
     }
 }
 
@@ -123,7 +148,7 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
     if (outcome != PAYMENT_UNMATCHED) {
         put_order(&w, c, r);
     }
-    if (r->result == RESULT_ORDER_NOT_PAYABLE && r->token != 0) {
+    if (is_replaced(r)) {
         json_put(&w, "replaced_by", order_id, r->token);
     }
     if (r->result == RESULT_AMOUNT_MISMATCH) {
@@ -136,6 +161,12 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
 /* Only what a repetition gives again: see response.h. */
 void payment_applied(struct exchange *x, const struct command *c, const struct reply *r)
 {
+    if (r == NULL && c->payment.has_extras && payment_is_too_new(x)) {
+        struct command plain = *c;
+        plain.payment.has_extras = false;
+        payment_submit_report(x, &plain, x->command.done);
+        return;
+    }
     if (r == NULL && x->command.outcome == CLIENT_UNSUPPORTED &&
         c->kind == COMMAND_PAYMENT_REPORT) { /* the cluster's format has no reports yet */
         x->gateway->reports_unsupported_ms = uv_now(x->gateway->http.loop) + OLD_FORMAT_MS;
@@ -181,6 +212,7 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
 
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done)
 {
+    c->payment.has_extras = c->payment.has_extras && !payment_format_is_before_5(x);
     if (uv_now(x->gateway->http.loop) < x->gateway->reports_unsupported_ms) {
         submit_old(x, c, done);
     } else {

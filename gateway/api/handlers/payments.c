@@ -68,6 +68,8 @@ static void make_report(struct command *c, const struct payment_body *body, stru
     c->payment.paid_ms = body->paid_ms;
     c->payment.event = body->id.len > 0 ? event : (struct str){"", 0};
     c->payment.unreadable = str_from(body->unreadable);
+    c->payment.has_extras = body->has_extras;
+    c->payment.extras = body->extras;
     if (body->unreadable[0] != '\0') {
         log_warn("payment %.*s has fields that cannot be read: %s", (int)c->key.len, c->key.ptr,
                  body->unreadable);
@@ -96,6 +98,7 @@ static void record(struct exchange *x, const struct payment_body *body, struct s
 {
     struct command c = {.scope = STR_LITERAL("pay")};
     x->faults = body->faults;
+    x->fault = body->extras_fault;
     if (!body->refunded) {
         make_report(&c, body, event);
     } else if (!make_refund(&c, body)) {
@@ -108,6 +111,24 @@ static void record(struct exchange *x, const struct payment_body *body, struct s
         payment_submit_refund(x, &c);
     } else {
         payment_submit_report(x, &c, payment_applied);
+    }
+}
+
+static void record_progress(struct exchange *x, const struct payment_body *body)
+{
+    struct command c = {.kind = COMMAND_PAYMENT_PROGRESS,
+                        .scope = STR_LITERAL("pay"),
+                        .payment_progress = {body->order, body->id, body->failed}};
+    x->faults = body->faults;
+    if (payment_format_is_before_5(x)) {
+        payment_ignore_type(x);
+    } else if (body->faults != 0) {
+        payment_ignore(x, "NO_PAYMENT", NULL);
+    } else if (body->reference.len > 0) {
+        c.payment_progress.order = UINT64_MAX; /* until it is found: the command needs one */
+        payment_find_order(x, &c, body->reference);
+    } else {
+        payment_submit_progress(x, &c);
     }
 }
 
@@ -124,14 +145,14 @@ void payments_event(struct exchange *x)
     FAILPOINT("gateway/payment", "a payment event came, signed well; nothing is done about it");
     if (!json_payment_read(x->http.request.body, &root, &body, &fault)) {
         problem_send_fault(x, &fault);
-    } else if (!body.refunded && !body.succeeded) {
-        payment_ignore(
-            x, "NO_PAYMENT",
-            body.type.ptr != NULL
-                ? "Only events of the types payment.succeeded and payment.refunded are recorded."
-                : "type is missing: payment.succeeded or payment.refunded.");
-    } else {
+    } else if (body.succeeded || body.refunded) {
         record(x, &body, event);
+    } else if (body.pending || body.failed) {
+        record_progress(x, &body);
+    } else if (body.type.ptr != NULL) {
+        payment_ignore_type(x);
+    } else {
+        payment_ignore(x, "NO_PAYMENT", "type is missing: payment.succeeded or payment.refunded.");
     }
     json_decref(root);
 }

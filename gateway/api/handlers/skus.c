@@ -2,6 +2,7 @@
 #include "gateway/api/handlers/handlers.h"
 
 #include "gateway/api/request/body.h"
+#include "gateway/api/request/json_lists.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
@@ -42,6 +43,7 @@ void skus_put(struct exchange *x)
     json_read_int(&f, "low_units", false, 0, STOCK_MAX, &low_units);
     c.sku_put.sets_low_units = low_units >= 0;
     c.sku_put.low_units = low_units >= 0 ? low_units : 0;
+    json_read_parts(&f, &c.sku_put.parts);
     json_read_own_id(&f, "id", x->params[0]);
     json_read_over(&f, "version");
     json_read_over(&f, "available");

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "gateway/api/request/json_lists.h"
 #include "proto/json/json_cursor.h"
 #include "proto/json/json_plain.h"
 
@@ -130,9 +131,9 @@ static bool take_order(struct cursor *c, struct command_order *out, struct str *
 {
     out->sale = out->user = (struct str){NULL, 0};
     memset(out->texts, 0, sizeof out->texts);
-    out->or_line = false; /* few ask for it: jansson reads those */
     out->price = (struct command_price){false, 0};
-    out->extras.count = 0;
+    out->or_line = false;  /* few ask for it: jansson reads those */
+    out->extras.count = 0; /* likewise */
     out->lines_count = 0;
     if (!take(c, '{')) {
         return false;
@@ -256,7 +257,12 @@ static void read_order(struct json_fields *f, struct command_order *out, bool ne
     json_read_lines(f, out->lines, &out->lines_count);
     read_if_sold_out(f, out);
     json_read_price(f, &out->price);
-    out->extras.count = 0;
+    json_read_extras(f, &out->extras);
+    if (out->or_line && out->extras.count > 0) {
+        json_fault_set(f->fault, f->path, "extras",
+                       "An entry of the waiting line has no extras. Add them to its order with "
+                       "PATCH /v1/orders/{order}.");
+    }
 }
 
 bool json_order_read(struct str body, json_t **root, struct command_order *out,

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "gateway/api/request/json_lists.h"
 #include "gateway/api/request/json_mend.h"
 #include "proto/record/currency.h"
 #include "proto/record/new_id.h"
@@ -206,21 +207,27 @@ void json_payment_explain(uint16_t faults, char out[static PAYMENT_FAULTS_SIZE])
     CHECK(size < PAYMENT_FAULTS_SIZE);
 }
 
+/* Of an event about a payment that another event reports: no other id stands for it. */
+static void read_needed_id(const json_t *fields, struct payment_body *out)
+{
+    read_id(fields, out);
+    if (out->id.len == 0) {
+        out->faults = (uint16_t)((out->faults & ~PAYMENT_ID_UNREADABLE) | PAYMENT_ID_MISSING);
+    }
+}
+
 /* What went back of a payment. The order may be missing: the payment tells it. */
 static void read_refund(const json_t *fields, struct payment_body *out)
 {
     struct str reason = text_of(json_object_get(fields, "reason"));
     read_order(fields, out);
     read_money(fields, "refunded_amount", PAYMENT_REFUND_UNREADABLE, out);
-    read_id(fields, out);
+    read_needed_id(fields, out);
     out->as_of_ms = read_time(fields, "as_of", PAYMENT_AS_OF_UNREADABLE, out);
     out->faults &= (uint16_t)~PAYMENT_ORDER_MISSING;
     bool nothing =
         out->amount == 0 && out->as_of_ms == 0 && strcmp(out->currency, CURRENCY_UNREADABLE) != 0;
     out->faults |= nothing ? PAYMENT_REFUND_UNREADABLE : 0;
-    if (out->id.len == 0) { /* no other id stands for it */
-        out->faults = (uint16_t)((out->faults & ~PAYMENT_ID_UNREADABLE) | PAYMENT_ID_MISSING);
-    }
     out->reason = reason.len > REASON_SIZE_MAX ? (struct str){reason.ptr, REASON_SIZE_MAX} : reason;
     while (out->reason.len > 0 && !str_is_utf8(out->reason)) { /* cut within a character */
         out->reason.len--;
@@ -256,12 +263,14 @@ bool json_payment_read(struct str body, json_t **root, struct payment_body *out,
     out->type = text_of(json_object_get(*root, "type"));
     out->succeeded = str_equal(out->type, STR_LITERAL("payment.succeeded"));
     out->refunded = str_equal(out->type, STR_LITERAL("payment.refunded"));
-    if (!out->succeeded && !out->refunded) {
+    out->pending = str_equal(out->type, STR_LITERAL("payment.pending"));
+    out->failed = str_equal(out->type, STR_LITERAL("payment.failed"));
+    if (!out->succeeded && !out->refunded && !out->pending && !out->failed) {
         return true;
     }
-    const json_t *fields = *root, *data = json_object_get(*root, "data");
+    json_t *fields = *root, *data = json_object_get(*root, "data");
     if (json_is_object(data) && json_object_get(fields, "order_id") == NULL &&
-        json_object_get(fields, out->refunded ? "payment_id" : "amount") == NULL) {
+        json_object_get(fields, out->succeeded ? "amount" : "payment_id") == NULL) {
         fields = data;
     }
     if (out->refunded) {
@@ -269,6 +278,11 @@ bool json_payment_read(struct str body, json_t **root, struct payment_body *out,
         return true;
     }
     read_order(fields, out);
+    if (!out->succeeded) {
+        read_needed_id(fields, out);
+        return true;
+    }
+    out->has_extras = json_read_reported_extras(fields, &out->extras, &out->extras_fault);
     read_money(fields, "amount", PAYMENT_AMOUNT_UNREADABLE, out);
     read_id(fields, out);
     out->paid_ms = read_time(fields, "paid_at", PAYMENT_TIME_UNREADABLE, out);

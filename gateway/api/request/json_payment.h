@@ -11,6 +11,7 @@
 
 #include "proto/json/json_read.h"
 #include "proto/limits.h"
+#include "proto/record/extras.h"
 
 enum payment_fault {
     PAYMENT_ORDER_MISSING = 1,
@@ -20,7 +21,7 @@ enum payment_fault {
     PAYMENT_ID_UNREADABLE = 16,
     PAYMENT_TIME_UNREADABLE = 32,
     PAYMENT_REFUND_UNREADABLE = 64,
-    PAYMENT_ID_MISSING = 128, /* of a refund: else the event's id stands for it */
+    PAYMENT_ID_MISSING = 128, /* of money that came, the event's id stands for it */
     PAYMENT_AS_OF_UNREADABLE = 256,
     PAYMENT_REFERENCE_UNKNOWN =
         512, /* no order has it, or several: json_payment_read does not know */
@@ -32,6 +33,7 @@ enum payment_fault {
 struct payment_body {
     bool succeeded;       /* money came */
     bool refunded;        /* money went back: amount is the payment's refunded_amount */
+    bool pending, failed; /* a payment is under way, or is not any more: it has no amount */
     struct str type;      /* ptr NULL: there is none */
     struct str id;        /* the payment's own; empty: the event's stands for it */
     uint64_t order;       /* 0: none that could be */
@@ -41,7 +43,10 @@ struct payment_body {
     int64_t paid_ms;   /* when the money was sent; 0: not known */
     int64_t as_of_ms;  /* of a refund: when its amount was true; 0: not known */
     struct str reason; /* of a refund; empty: none that can be kept */
-    uint16_t faults;   /* enum payment_fault, several */
+    bool has_extras;   /* of money that came: it names extras that can be used */
+    struct extras extras;
+    struct json_fault extras_fault; /* why those that it names cannot */
+    uint16_t faults;                /* enum payment_fault, several */
     /* The fields that nobody can read, as the platform wrote them: "amount 19.99, currency EUR". */
     char unreadable[KEY_SIZE_MAX + 1];
     char id_text[PAYMENT_ID_SIZE]; /* where the id stands */
@@ -51,7 +56,7 @@ struct payment_body {
  * ~ and two hexadecimal digits, and so are . and .. as a whole. What is too long then ends with a hash of the whole. */
 struct str json_payment_keep_id(struct str id, char out[static PAYMENT_ID_SIZE]);
 
-/* Reads {"type", "payment_id"?, "order_id" or "reference", "amount", "currency", "paid_at"?}, flat or within
+/* Reads {"type", "payment_id"?, "order_id" or "reference", "amount", "currency", "paid_at"?, "extras"?}, flat or within
  * "data" as Standard Webhooks recommends. Returns false with a fault when the body is not one JSON
  * object. Texts borrow from *root, which is the caller's: json_decref, also after a fault. */
 bool json_payment_read(struct str body, json_t **root, struct payment_body *out,

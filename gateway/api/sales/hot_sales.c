@@ -446,12 +446,16 @@ static bool changes_sale(enum command_kind k)
            k == COMMAND_SALE_CLOSE || k == COMMAND_SALE_CLEAR || k == COMMAND_SALE_DRAW;
 }
 
-/* Successful payments are frequent in a rush, and they return nothing. */
+/* Payments are frequent in a rush. One that succeeds or is under way returns nothing. Whoever leaves the line may free the
+ * units that were kept for them. */
 static bool may_return_units(const struct command *c, const struct reply *r)
 {
     bool is_payment = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
-    return command_kind_is(c->kind, KIND_MOVES_STOCK) &&
-           !(is_payment && r->order_status == ORDER_PAID);
+    if (c->kind == COMMAND_PAYMENT_PROGRESS) {
+        return r->order_status != ORDER_PENDING_PAYMENT;
+    }
+    return c->kind == COMMAND_LINE_LEAVE || (command_kind_is(c->kind, KIND_MOVES_STOCK) &&
+                                             !(is_payment && r->order_status == ORDER_PAID));
 }
 
 void hot_sales_note_write(struct hot_sales *h, const struct command *c, const struct reply *r)
