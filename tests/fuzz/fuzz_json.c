@@ -53,6 +53,11 @@ static void check_same(const struct command_order *quick, const struct command_o
     }
     CHECK(quick->or_line == slow->or_line && quick->price.agreed == slow->price.agreed);
     CHECK(quick->price.amount_max == slow->price.amount_max);
+    CHECK(quick->extras.count == slow->extras.count);
+    for (uint32_t i = 0; i < quick->extras.count; i++) {
+        CHECK(str_equal(quick->extras.items[i].label, slow->extras.items[i].label));
+        CHECK(quick->extras.items[i].amount == slow->extras.items[i].amount);
+    }
     CHECK(quick->lines_count == slow->lines_count);
     for (uint32_t i = 0; i < quick->lines_count; i++) {
         CHECK(str_equal(quick->lines[i].sku, slow->lines[i].sku));

@@ -95,7 +95,7 @@ ON_BOTH = [
     Route("POST /v1/orders/{order}/replace", "replaceOrder", "orders_replace", "user backend support",
           "Replace an unpaid order with a new one", {201: "OrderReplaced"}, body="OrderReplace", key="needed",
           subject="ORDER"),
-    Route("POST /v1/orders/{order}/exchange", "exchangeOrder", "orders_exchange", "user support",
+    Route("POST /v1/orders/{order}/exchange", "exchangeOrder", "orders_exchange", "user shop support",
           "Exchange the units of an order, or hand it over to another user", {201: "OrderExchanged"}, body="OrderExchange",
           key="needed", subject="ORDER"),
     Route("PATCH /v1/orders/{order}", "patchOrder", "orders_patch", "backend support manager",

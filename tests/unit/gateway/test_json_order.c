@@ -26,6 +26,8 @@ static const char *const seeds[] = {
     ("{\"sale_id\":\"s1\",\"note\":\"{\xF0\x9F\x8E\x81} "
      "x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}"),
     /* not plain */
+    ("{\"sale_id\":\"s1\",\"extras\":[{\"label\":\"Tax\",\"amount\":9}],"
+     "\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}"),
     "{\"sale_id\":\"s1\",\"note\":\" x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s1\",\"note\":\"\\\"}\\u00e9\\\\\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     "{\"sale_id\":\"s\xC3\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
@@ -54,6 +56,11 @@ static void expect_same(const struct command_order *plain, const struct command_
     assert_int_equal(plain->or_line, full->or_line);
     assert_int_equal(plain->price.agreed, full->price.agreed);
     assert_true(plain->price.amount_max == full->price.amount_max);
+    assert_int_equal(plain->extras.count, full->extras.count);
+    for (uint32_t i = 0; i < plain->extras.count; i++) {
+        assert_true(str_equal(plain->extras.items[i].label, full->extras.items[i].label));
+        assert_true(plain->extras.items[i].amount == full->extras.items[i].amount);
+    }
     assert_int_equal(plain->lines_count, full->lines_count);
     for (uint32_t i = 0; i < plain->lines_count; i++) {
         assert_true(str_equal(plain->lines[i].sku, full->lines[i].sku));

@@ -94,7 +94,11 @@ static const struct {
      PAYMENT_ORDER_UNREADABLE, "order_id 00000G00080411"},
     {"{\"type\":\"payment.succeeded\"}", true, false, "", 0, CURRENCY_UNREADABLE, 0,
      PAYMENT_ORDER_MISSING | PAYMENT_AMOUNT_UNREADABLE | PAYMENT_CURRENCY_UNREADABLE, ""},
-    {"{\"type\":\"payment.failed\"," ORDER "," MONEY "}", false, false, "", 0, "", 0, 0, ""},
+    {"{\"type\":\"payment.created\"," ORDER "," MONEY "}", false, false, "", 0, "", 0, 0, ""},
+    {"{\"type\":\"payment.failed\"," ORDER "," MONEY "}", false, true, "", 0, "", 0,
+     PAYMENT_ID_MISSING, ""},
+    {"{\"type\":\"payment.pending\",\"data\":{\"payment_id\":7," ORDER "}}", false, true, "7", 0,
+     "", 0, 0, ""},
     {"{\"type\":7}", false, false, "", 0, "", 0, 0, ""},
     {"{}", false, false, "", 0, "", 0, 0, ""},
 };
