@@ -52,6 +52,66 @@ static struct command_sale sale(void)
     return s;
 }
 
+/* A sale of its own, with a pack of two A. Its order gets extras, is paid after a delay, and is exchanged. */
+#define FORMAT_5_FIRST 47
+static bool format_5_example(unsigned i, struct command *c)
+{
+    const uint64_t order = order_id_make(FORMAT_5_FIRST + 4, 0, 1); /* in the shard of u3 */
+    const struct extras extras = {2, {{T("Delivery"), 490}, {T("Voucher"), -100}}};
+    switch (i - FORMAT_5_FIRST) {
+    case 0:
+        c->kind = COMMAND_STOCK_ADJUST;
+        c->key = T("k2");
+        c->stock_adjust.sku = T("A");
+        c->stock_adjust.delta = 20;
+        return true;
+    case 1:
+        c->kind = COMMAND_SKU_PUT;
+        c->sku_put.sku = T("pack");
+        c->sku_put.parts = (struct sku_parts){1, {{T("A"), 2}}};
+        return true;
+    case 2:
+        c->kind = COMMAND_SALE_PUT;
+        c->sale_put = sale();
+        c->sale_put.id = T("v");
+        c->sale_put.offers[1] = (struct command_offer){T("pack"), 3000, 2, 0};
+        c->sale_put.pending_payment_timeout_ms = 60000;
+        c->sale_put.line_hold_ms = 500;
+        c->sale_put.buyer_exchange = true;
+        return true;
+    case 3:
+        c->kind = COMMAND_ORDER_PLACE;
+        c->key = T("o2");
+        c->order_place =
+            (struct command_order){T("v"), T("u3"), 1, {{T("pack"), 1}}, .extras = extras};
+        return true;
+    case 4:
+        c->kind = COMMAND_ORDER_DESCRIBE;
+        c->order_describe.order = order;
+        c->order_describe.sets_extras = true;
+        c->order_describe.extras = (struct extras){1, {extras.items[0]}};
+        return true;
+    case 5:
+        c->kind = COMMAND_PAYMENT_PROGRESS;
+        c->scope = T("pay");
+        c->payment_progress.order = order;
+        c->payment_progress.payment = T("ch_2");
+        return true;
+    case 6:
+        *c =
+            (struct command){COMMAND_PAYMENT_REPORT, T("pay"), T("ch_2"),
+                             .payment = {order, 3390, "EUR", .has_extras = true, .extras = extras}};
+        return true;
+    case 7:
+        *c = (struct command){
+            COMMAND_ORDER_EXCHANGE, c->scope, T("x1"),
+            .order_exchange = {order, T("u1"), true, true, 1, {{T("A"), 1}}, T("ann")}};
+        return true;
+    default:
+        return false;
+    }
+}
+
 bool commands_example(unsigned i, struct command *c)
 {
     /* The first order below is placed by the first command of batch 7 in state.c. */
@@ -352,6 +412,6 @@ bool commands_example(unsigned i, struct command *c)
         c->page_set.page.terms_url = T("https://shop.example/terms");
         return true;
     default:
-        return false;
+        return format_5_example(i, c);
     }
 }

@@ -8,7 +8,8 @@
  * Asserted after every batch: no invariant is broken; every reply is one that the wire can carry; the audit log reads as
  * UTF-8; a twin that applied the same has the same digest; what a checkpoint gave loads to the same digest.
  *
- * Before the first input, fuzz_begin checks the generator: in every format, each kind of that format must succeed. */
+ * Before the first input, fuzz_begin checks the generator: in every format, each kind of that format must succeed.
+ * So must each older kind with the fields that format 5 gave it. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -31,14 +32,21 @@ static uint8_t batch_memory[BATCH_SIZE_MAX], encoded[COMMAND_SIZE_MAX];
 
 /* By format, the kinds that have succeeded, as bits. Only the check of the generator and fuzz_seeds read it. */
 static uint64_t succeeded[FORMAT_NEWEST + 1];
+/* The kinds that have succeeded in a form that needs format 5, and those that must. */
+static uint64_t succeeded_in_form_5;
+#define KINDS_WITH_FORM_5                                                                          \
+    (1ull << COMMAND_SKU_PUT | 1ull << COMMAND_SALE_PUT | 1ull << COMMAND_ORDER_PLACE |            \
+     1ull << COMMAND_ORDER_DESCRIBE | 1ull << COMMAND_PAYMENT_REPORT |                             \
+     1ull << COMMAND_ORDER_RECALL)
 
 struct run {
     struct engine *engine, *twin;
     struct script script;
     struct batch_builder batch;
     uint8_t kinds[BATCH_COMMANDS_MAX]; /* of the commands in the batch */
-    size_t last_size;                  /* of the command in `encoded`; 0: there is none */
-    uint64_t index, format;            /* format: in force before the batch */
+    bool in_form_5[BATCH_COMMANDS_MAX];
+    size_t last_size;       /* of the command in `encoded`; 0: there is none */
+    uint64_t index, format; /* format: in force before the batch */
     int64_t time_ms;
     uint32_t batches, replies;
 };
@@ -57,6 +65,7 @@ static void check_reply(void *ctx, uint32_t position, const struct reply *reply)
     CHECK(memcmp(out, out_again, sizeof out) == 0);
     if (reply->result == RESULT_OK) {
         succeeded[r->format] |= 1ull << r->kinds[position];
+        succeeded_in_form_5 |= (uint64_t)r->in_form_5[position] << r->kinds[position];
     }
 }
 
@@ -117,6 +126,9 @@ static void add(struct run *r, const void *data, size_t size)
         CHECK(batch_add(&r->batch, data, size));
     }
     r->kinds[r->batch.count - 1] = command_kind_of(data, size);
+    struct command c;
+    r->in_form_5[r->batch.count - 1] =
+        r->format >= 5 && command_decode(&c, data, size) == 0 && command_format(&c) == 5;
 }
 
 /* As a node does, which takes no command before its format is in force. command_is_admissible is not asked: the log may
@@ -143,7 +155,7 @@ static enum command_kind pick_kind(struct reader *in)
         COMMAND_ORDER_PLACE,   COMMAND_ORDER_PLACE,    COMMAND_ORDER_PLACE,
         COMMAND_PAYMENT_APPLY, COMMAND_PAYMENT_REPORT, COMMAND_PAYMENT_REFUNDED,
         COMMAND_PERSIST_ACK,   COMMAND_SALE_PUT,       COMMAND_ELIGIBILITY_GRANT,
-        COMMAND_LINE_ENTER,    COMMAND_LEASE_ACQUIRE};
+        COMMAND_LINE_ENTER,    COMMAND_LEASE_ACQUIRE,  COMMAND_ORDER_EXCHANGE};
     uint32_t n = fuzz_below(in, COMMAND_KIND_MAX + 2 * ARRAY_COUNT(frequent));
     return n < COMMAND_KIND_MAX ? (enum command_kind)(1 + n) : frequent[n % ARRAY_COUNT(frequent)];
 }
@@ -216,11 +228,17 @@ static void submit_generated(struct run *r, enum command_kind kind)
     end_batch(r);
 }
 
+/* Commands mostly name the first three SKUs. The second and third may have parts, so they follow the other offers. */
 static void stock_a_sale(struct run *r)
 {
     for (uint32_t i = 0; i < SCRIPT_SKUS; i++) {
-        struct str sku = script_sku_at(i);
-        submit(r, &(struct command){.kind = COMMAND_SKU_PUT, .sku_put = {.sku = sku}});
+        uint32_t number = i < ORDER_LINES_MAX + 1 ? (3 + i) % (ORDER_LINES_MAX + 1) : i;
+        struct str sku = script_sku_at(number);
+        struct command put = {.kind = COMMAND_SKU_PUT, .sku_put = {.sku = sku}};
+        if (number == 1 || number == 2) {
+            script_parts(&r->script, 3, &put.sku_put.parts);
+        }
+        submit(r, &put);
         submit(r, &(struct command){.kind = COMMAND_STOCK_ADJUST,
                                     .key = sku,
                                     .stock_adjust = {.sku = sku, .delta = 6}});
@@ -273,6 +291,7 @@ void fuzz_one(const uint8_t *data, size_t size)
 static uint32_t missing_kind(uint32_t format)
 {
     uint64_t kinds = succeeded[format] | (succeeded[0] & 1ull << COMMAND_INIT);
+    kinds &= format >= 5 ? succeeded_in_form_5 | ~KINDS_WITH_FORM_5 : UINT64_MAX;
     for (uint32_t kind = 1; kind <= COMMAND_KIND_MAX; kind++) {
         if (command_kind_format((enum command_kind)kind) <= format && (kinds >> kind & 1) == 0) {
             return kind;
@@ -309,6 +328,7 @@ static void cover_format(uint32_t format, bool write_seeds)
 static void cover_formats(bool write_seeds)
 {
     memset(succeeded, 0, sizeof succeeded);
+    succeeded_in_form_5 = 0;
     for (uint32_t format = FORMAT_OLDEST; format <= FORMAT_NEWEST; format++) {
         cover_format(format, write_seeds);
     }

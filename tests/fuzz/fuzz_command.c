@@ -27,12 +27,13 @@ void fuzz_begin(void)
     CHECK(memchr(known, false, sizeof known) == NULL);
 }
 
-static void run_command(const uint8_t *data, size_t size)
+/* Returns whether the bytes are a command. */
+static bool check_encoding(const uint8_t *data, size_t size)
 {
     static uint8_t out[COMMAND_SIZE_MAX];
-    struct command c, again;
+    struct command c;
     if (command_decode(&c, data, size) != 0) {
-        return;
+        return false;
     }
     CHECK(size <= COMMAND_SIZE_MAX);
     CHECK(c.body >= data && c.body + c.body_size <= data + size);
@@ -42,12 +43,21 @@ static void run_command(const uint8_t *data, size_t size)
     CHECK(written == size);
     CHECK(memcmp(out, data, size) == 0);
     CHECK(command_encode(&c, out, size - 1) == 0);
-    CHECK(command_decode(&again, data, size - 1) != 0);
+    return true;
+}
+
+/* An optional field at the end can have one byte, such as an empty list of extras. That is another command. */
+static void run_command(const uint8_t *data, size_t size)
+{
+    if (!check_encoding(data, size)) {
+        return;
+    }
+    (void)check_encoding(data, size - 1);
     uint8_t *longer = malloc(size + 1);
     CHECK(longer != NULL);
     memcpy(longer, data, size);
     longer[size] = 0;
-    CHECK(command_decode(&again, longer, size + 1) != 0);
+    (void)check_encoding(longer, size + 1);
     free(longer);
 }
 

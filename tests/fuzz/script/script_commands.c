@@ -37,6 +37,11 @@ void script_observe(struct script *s)
         }
         struct command c = {.kind = COMMAND_ORDER_RECALL, .order_recall = {1, v.order}};
         c.order_recall.order.payment = str_from(o->payment);
+        for (uint32_t i = 0; i < v.order.lines_count; i++) {
+            bool consumed =
+                v.kind == EVENT_ORDER_REFUNDED && !v.restocked && engine_format(s->engine) >= 5;
+            c.order_recall.order.lines[i].consumed = consumed ? (uint32_t)v.refund.quantity[i] : 0;
+        }
         o->recall_size = command_encode(&c, o->recall, sizeof o->recall); /* 0: it is unpaid */
     }
 }
@@ -118,6 +123,20 @@ static uint32_t pick_quantity(struct reader *in)
 
 /* ---- sales ---- */
 
+void script_parts(struct script *s, uint32_t first, struct sku_parts *parts)
+{
+    struct reader *in = &s->in;
+    if (engine_format(s->engine) < 5 || !script_one_in(in, 2)) {
+        return;
+    }
+    parts->count = (uint32_t)script_number(in, 1, 2, SKU_PARTS_MAX);
+    for (uint32_t i = 0; i < parts->count; i++) {
+        parts->items[i].sku =
+            script_one_in(in, 16) ? script_sku(in) : script_sku_at(i == 0 ? 0 : first + i - 1);
+        parts->items[i].quantity = (uint32_t)script_number(in, 1, 2, PART_QUANTITY_MAX);
+    }
+}
+
 static void make_offers(struct reader *in, struct command_sale *d)
 {
     int64_t price = script_one_in(in, 8) ? 0 : script_number(in, 100, 400, UNIT_PRICE_MAX);
@@ -141,7 +160,7 @@ static void make_later_sale_options(struct script *s, struct command_sale *d)
     d->by = pick_by(s);
     d->granted_by = uses(s, 3, 4) ? (uint8_t)(1 + fuzz_below(in, GRANTED_BY_MAX)) : 0;
 #define CHOOSE(kind, member, flag, heading, since, min, max, about)                                \
-    if (engine_format(s->engine) >= (since) && script_one_in(in, 4)) {                             \
+    if (engine_format(s->engine) >= (since) && script_one_in(in, 2)) {                             \
         d->member = (SALE_TYPE_##kind)script_number(in, min, min, max);                            \
     }
     SALE_LATER_OPTIONS(CHOOSE)
@@ -239,6 +258,23 @@ static struct command_price make_price(struct script *s)
     return (struct command_price){agreed, agreed ? script_number(&s->in, 0, 2000, INT64_MAX) : 0};
 }
 
+/* Charges and discounts; the list may be empty. */
+static void make_extras(struct reader *in, struct extras *x)
+{
+    x->count = (uint32_t)script_number(in, 0, 3, EXTRAS_MAX);
+    for (uint32_t i = 0; i < x->count; i++) {
+        int64_t amount = script_number(in, 0, 200, EXTRA_AMOUNT_MAX);
+        x->items[i].label = script_name(in, EXTRA_LABEL_SIZE_MAX);
+        x->items[i].amount = script_one_in(in, 2) ? -amount : amount;
+    }
+}
+
+/* Whether a command gets extras. Scripts of older formats spend no byte on it. */
+static bool uses_extras(struct script *s)
+{
+    return engine_format(s->engine) >= 5 && script_one_in(&s->in, 2);
+}
+
 static struct str pick_owner(struct reader *in, const struct order_view *o)
 {
     return script_one_in(in, 2) ? o->user : script_name_or_none(in, ID_SIZE_MAX);
@@ -252,6 +288,26 @@ static void make_order(struct script *s, struct command_order *o)
     o->or_line = uses(s, 2, 2) && o->lines_count == 1;
     o->price = make_price(s);
     make_texts(s, o->texts);
+    if (!o->or_line && uses_extras(s)) {
+        make_extras(&s->in, &o->extras);
+    }
+}
+
+static void make_exchange(struct script *s, struct command *c)
+{
+    struct reader *in = &s->in;
+    struct order_view o = pick_order(s);
+    bool hand_over = script_one_in(in, 3);
+    c->order_exchange.order = o.id;
+    c->order_exchange.user = hand_over ? script_name(in, ID_SIZE_MAX) : STR_LITERAL("");
+    c->order_exchange.waive_difference = script_one_in(in, 2);
+    c->order_exchange.restock = !script_one_in(in, 3);
+    c->order_exchange.by = pick_by(s);
+    if (!hand_over || script_one_in(in, 2)) {
+        c->order_exchange.lines_count = script_one_in(in, 2)
+                                            ? make_part(in, &o, c->order_exchange.lines)
+                                            : make_lines(in, c->order_exchange.lines);
+    }
 }
 
 static void make_refund(struct script *s, struct command *c)
@@ -295,6 +351,10 @@ static void make_order_change(struct script *s, struct command *c)
         c->order_describe.order = o.id;
         c->order_describe.given = 1 + fuzz_below(in, (1u << ORDER_TEXT_COUNT) - 1);
         make_texts(s, c->order_describe.texts);
+        c->order_describe.sets_extras = uses_extras(s);
+        if (c->order_describe.sets_extras) {
+            make_extras(in, &c->order_describe.extras);
+        }
     }
 }
 
@@ -337,7 +397,21 @@ static void make_payment(struct script *s, struct command *c)
         c->payment.paid_ms = script_one_in(in, 2) ? pick_time(s, -1000, 0) : 0;
         c->payment.event = script_one_in(in, 2) ? script_identifier(in) : STR_LITERAL("");
         c->payment.unreadable = script_prose(in, KEY_SIZE_MAX);
+        c->payment.has_extras = uses_extras(s);
     }
+    if (c->payment.has_extras) { /* which mostly add up */
+        make_extras(in, &c->payment.extras);
+        int64_t total = o.amount - extras_sum(&o.extras) + extras_sum(&c->payment.extras);
+        c->payment.amount = total < 0 || script_one_in(in, 6) ? c->payment.amount : total;
+    }
+}
+
+static void make_payment_progress(struct script *s, struct command *c)
+{
+    struct order_view o = pick_order(s);
+    c->payment_progress.order = o.id;
+    c->payment_progress.payment = pick_payment(&s->in, &o);
+    c->payment_progress.failed = script_one_in(&s->in, 3);
 }
 
 static void make_payment_refund(struct script *s, struct command *c)
@@ -427,6 +501,7 @@ static void make_body(struct script *s, struct command *c)
         c->sku_put.expected_version = pick_version(in);
         c->sku_put.sets_low_units = uses(s, 2, 2);
         c->sku_put.low_units = c->sku_put.sets_low_units ? script_number(in, 0, 9, STOCK_MAX) : 0;
+        script_parts(s, 3, &c->sku_put.parts);
         return;
     case COMMAND_STOCK_ADJUST:
     case COMMAND_STOCK_COUNT:
@@ -450,7 +525,10 @@ static void make_body(struct script *s, struct command *c)
         c->sale_draw.by = pick_by(s);
         return;
     case COMMAND_ORDER_EXCHANGE:
+        make_exchange(s, c);
+        return;
     case COMMAND_PAYMENT_PROGRESS:
+        make_payment_progress(s, c);
         return;
     case COMMAND_PAGE_SET:
         make_page(in, c);

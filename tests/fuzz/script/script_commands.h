@@ -19,7 +19,7 @@ struct script {
     struct script_order {
         uint64_t id;
         char payment[KEY_SIZE_MAX + 1];
-        uint8_t recall[2560]; /* an encoded COMMAND_ORDER_RECALL */
+        uint8_t recall[3328]; /* an encoded COMMAND_ORDER_RECALL */
         size_t recall_size;
     } orders[SCRIPT_ORDERS];
     uint32_t orders_count;
@@ -28,6 +28,9 @@ struct script {
 
 /* Reads the new events. Call it after each batch. */
 void script_observe(struct script *s);
+
+/* Parts for a new SKU, or none. They are mostly the SKUs from this number on, which the caller has created. */
+void script_parts(struct script *s, uint32_t first, struct sku_parts *parts);
 
 /* Makes a command of this kind that uses only fields of the format in force. Its texts are valid until the engine or the
  * script is used again. An unlucky combination of fields may not encode. */
