@@ -248,7 +248,9 @@ static void test_an_unusable_snapshot_is_replaced_by_the_log(void **state)
     assert_int_equal(reach(REPLAY_NEWEST, 0), LAST);
     assert_non_null(strstr(text_cstring(&warnings), path_of(BACKUP_SNAPSHOT, SECOND_SNAPSHOT)));
     /* The log seems to end early, but the damaged snapshot proves that there was more. */
-    assert_int_equal(unlink(path_of(BACKUP_SEGMENT, 76)), 0);
+    for (uint64_t first = 76; first <= LAST; first += SEGMENT_ENTRIES) {
+        assert_int_equal(unlink(path_of(BACKUP_SEGMENT, first)), 0);
+    }
     assert_int_equal(truncate(path_of(BACKUP_SEGMENT, 51), 50), 0);
     assert_int_equal(reach(REPLAY_NEWEST, -1), 50);
     assert_non_null(strstr(error, "entries 51 to 60 are missing"));
