@@ -18,7 +18,7 @@ from earlier_build import build_of
 from skips import skip_part
 
 OK, REFUSED = 0, 4
-NEWEST, NEEDED = 4, 31  # the newest format, and the last migration that it needs
+NEWEST, NEEDED = 5, 32  # the newest format, and the last migration that it needs
 RAISE = ("cluster", "format", "raise", "--to", str(NEWEST), "--yes")
 SKIPPED = 77
 
