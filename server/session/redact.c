@@ -95,6 +95,7 @@ static Holdfast__Sales *redact_sales(const Holdfast__Sales *from, struct arena *
 static Holdfast__OrderMoney *redact_money(const Holdfast__OrderMoney *from, struct arena *arena)
 {
     Holdfast__OrderMoney *to = new_message(arena, &holdfast__order_money__descriptor);
+    to->paid_with = from->paid_with;
     to->n_items = from->n_items;
     to->items = arena_alloc(arena, from->n_items * sizeof(void *));
     for (size_t i = 0; i < from->n_items; i++) {

@@ -417,6 +417,7 @@ SCHEMAS: dict[str, Schema] = {
     }),
     "OrderPayments": record({
         "order_id!": "OrderId",
+        "paid_with": field("OrderId", "for an order that an exchange created: the order that has the payment"),
         "payments!": list_of(record({
             "payment_id!": TEXT,
             "outcome!": one_of("paid", "refund_due", "rejected"),
@@ -436,7 +437,7 @@ SCHEMAS: dict[str, Schema] = {
             "currency_decimals": DECIMALS,
             "reason": TEXT,
             "lines!": field(list_of(record({"sku!": "Id", "quantity!": INT})),
-                            "the refunded units; empty if only money was refunded"),
+                            "the refunded units; empty if only money was refunded; negative if they count as sold again"),
             "restocked!": FLAG,
             "by": field(TEXT, "an API key's name, ctl for holdfastctl, platform for the payment platform"),
         })),

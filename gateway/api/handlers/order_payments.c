@@ -71,6 +71,9 @@ static void got(struct exchange *x, const Holdfast__Response *r)
 {
     struct json_writer w = body_begin(x);
     json_put(&w, "order_id", order_id, x->order_id);
+    if (r->order_money->paid_with != 0) {
+        json_put(&w, "paid_with", order_id, r->order_money->paid_with);
+    }
     json_key(&w, STR_LITERAL("payments"));
     put_all(&w, r->order_money, false);
     json_key(&w, STR_LITERAL("refunds"));

@@ -44,7 +44,8 @@ struct history {
     struct arena arena;
     struct recent *recent; /* in memory, oldest first */
     size_t count;
-    bool is_known; /* the order is in memory: it exists, whatever PostgreSQL has */
+    bool is_known;      /* the order is in memory: it exists, whatever PostgreSQL has */
+    uint64_t paid_with; /* of such an order */
 };
 
 void history_free(struct history *h)
@@ -258,6 +259,9 @@ static void respond(struct order_read *r, const struct archive_answer *rows)
         items[count - 1 - i] = newer;
     }
     views_put_list(&response, h->kind->response, items, count, arena);
+    if (h->question.kind == HISTORY_MONEY) {
+        response.order_money->paid_with = h->is_known ? h->paid_with : rows->paid_with;
+    }
     order_read_respond(r, &response);
     arena_reset(arena);
 }
@@ -334,6 +338,7 @@ static bool look_into_memory(struct history *h, const struct engine *e)
         return true;
     }
     h->is_known = engine_get_order(e, q->order, &order);
+    h->paid_with = h->is_known ? order.paid_with : 0;
     q->shard = q->kind == HISTORY_MONEY ? order_id_shard(q->order)
                                         : shard_of_user(str_from(q->of), q->shards);
     q->persisted = engine_events_acked(e, q->shard);

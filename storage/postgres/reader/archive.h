@@ -94,6 +94,7 @@ struct archive_answer {
     uint64_t complete_from;
     struct archive_entry *entries; /* of a history; then there are no orders */
     struct arena arena;            /* of the entries */
+    uint64_t paid_with;            /* of HISTORY_MONEY: see struct order_view */
     struct order_view orders[];
 };
 

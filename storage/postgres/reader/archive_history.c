@@ -10,7 +10,12 @@
 #include "storage/postgres/reader/archive_sql.h"
 
 /* The first row is there even if the list is empty: then the first column of an entry is NULL. */
-enum column { COLUMN_CLUSTER, COLUMN_PERSISTED, COLUMN_FOUND, COLUMN_ENTRY };
+enum column { COLUMN_CLUSTER, COLUMN_PERSISTED, COLUMN_FOUND, COLUMN_PAID_WITH, COLUMN_ENTRY };
+
+/* Not every schema has the column. */
+#define PAID_WITH_SQL                                                                              \
+    "SELECT to_jsonb(o) ->> 'paid_with' FROM holdfast.orders o WHERE id = $order AND shard = "     \
+    "$shard"
 
 /* $name stands for a value of the question: see archive_write_history_sql. */
 static const struct list {
@@ -95,6 +100,8 @@ void archive_write_history_sql(const struct archive_history *h, struct text *sql
                              : "SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = $shard",
         ") AS persisted, (",
         l->found,
+        "), (",
+        h->kind == HISTORY_MONEY ? PAID_WITH_SQL : "0",
         "), e.* FROM (SELECT 1) AS always LEFT JOIN (",
         l->sql,
         ") e ON true ORDER BY e.",
@@ -189,6 +196,7 @@ struct archive_answer *archive_read_history(const struct archive_history *h,
         a->outcome = ARCHIVE_ABSENT;
     }
     a->persisted = number(rows, 0, COLUMN_PERSISTED);
+    a->paid_with = number(rows, 0, COLUMN_PAID_WITH);
     for (; a->count < count; a->count++) {
         int row = (int)a->count;
         a->entries[row].message = read_entry(lists[h->kind].entry, rows, row, &a->arena);

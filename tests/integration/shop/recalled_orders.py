@@ -116,8 +116,8 @@ class RecalledOrders(unittest.TestCase):
         self.audit()
 
     def test_dispute_won_weeks_later(self):
-        """A chargeback after the order has left memory, and its end after it has left once more. Its row in PostgreSQL is that
-        of a paid order without a unit then."""
+        """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
+        then."""
         self.start(1, "--idempotency-retention", "2s")  # no restart: one process recalls the order several times
         self.short_sale(100)
         order = self.order("u", quantity=2)
@@ -138,7 +138,7 @@ class RecalledOrders(unittest.TestCase):
                                       (6, 1, "paid")):
             self.wait_until_forgotten()
             self.assertEqual(went_back(total, second), (status, total))
-            self.assertEqual(self.stock(), (98, 0, 0))
+            self.assertEqual(self.stock(), (98, 0, 2 if status == "paid" else 0))
             self.audit()
 
     def test_leader_killed_in_the_middle(self):
