@@ -35,13 +35,12 @@ class Description:
         if answer.json is not None:
             media_type = answer.headers["content-type"].partition(";")[0]
             assert media_type in content, f"openapi.json: {method} {path} has no {media_type}"
-            schema = content[media_type]["schema"]
-            if answer.status >= 400:  # each type has members of its own
-                schema = {"$ref": self.resolve(schema)["discriminator"]["mapping"][answer.json["code"]]}
-            self.check_value(schema, answer.json, "")
+            self.check_value(content[media_type]["schema"], answer.json, "")
 
     def check_value(self, schema, value, at):
         schema = self.resolve(schema)
+        if "discriminator" in schema:  # each type of problem has members of its own
+            schema = self.resolve({"$ref": schema["discriminator"]["mapping"][value["code"]]})
         if "allOf" in schema:
             parts = [self.resolve(part) for part in schema["allOf"]]
             schema = {"type": "object", "properties": {n: s for part in parts for n, s in part["properties"].items()},

@@ -205,6 +205,35 @@ def test_no_refusal_after_a_newer_response(stage):
     other.gateway.stop()
 
 
+def test_parts(stage):
+    """A kit is refused while one part is short, and the other offers of that part sell on."""
+    stage.put_sku("wheel", 3)
+    for sku, wheels in (("bike", 2), ("unicycle", 1)):
+        stage.expect(201, "PUT", f"/v1/skus/{sku}", {"parts": [{"sku": "wheel", "quantity": wheels}]}, who="admin",
+                     listener="admin", headers={"If-None-Match": "*"})
+    stage.put_sale("cycles", ["bike", "unicycle"], payment_timeout_ms=3600000)
+    order = press(stage, "cycles", "ann", sku="bike").json["order_id"]
+    press_refused_early(stage, "cycles", "SOLD_OUT", "bike")
+    assert press(stage, "cycles", "bob", sku="unicycle").status == 201
+    warm(stage, "cycles", "SOLD_OUT", "unicycle")
+    stage.expect(201, "POST", f"/v1/orders/{order}/exchange", {"lines": [{"sku": "unicycle", "quantity": 1}]}, who="shop",
+                 key="smaller")
+    assert press(stage, "cycles", "cy", sku="unicycle").status == 201
+
+
+def test_units_kept_for_the_line(stage):
+    stage.put_sku("seat", 2)
+    stage.put_sale("pair", ["seat"], allocation="line", line_hold_ms=3600000)
+    orders = [stage.place("pair", user, f"seat-{user}", "seat").json["order_id"] for user in ("ann", "bob")]
+    stage.expect(201, "POST", "/v1/sales/pair/entries", {"sku": "seat", "quantity": 2}, who="user:cy")
+    stage.expect(200, "POST", f"/v1/orders/{orders[0]}/cancel", {}, who="backend")
+    press_refused_early(stage, "pair", "SOLD_OUT", "seat")
+    assert press(stage, "pair", sku="seat", headers={}).code == "SOLD_OUT"
+    warm(stage, "pair", "SOLD_OUT", "seat")
+    stage.expect(204, "DELETE", "/v1/sales/pair/entries/cy", who="user:cy")
+    assert press(stage, "pair", "dee", sku="seat").status == 201
+
+
 def test_hidden_figures(stage):
     stage.put_sku("secret", 0)
     stage.put_sale("hidden", ["secret"], figures_hidden=True)
