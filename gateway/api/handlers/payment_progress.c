@@ -65,12 +65,19 @@ static void progress_applied(struct exchange *x, const struct command *c, const 
     }
 }
 
+void payment_ignore_progress(struct exchange *x, const char *reason)
+{
+    if (client_format(x->gateway->client) < 5) {
+        payment_ignore_type(x);
+    } else {
+        payment_ignore(x, reason, NULL);
+    }
+}
+
 void payment_submit_progress(struct exchange *x, struct command *c)
 {
-    if (payment_format_is_before_5(x)) {
-        payment_ignore_type(x);
-    } else if (c->payment_progress.order == 0) { /* x->faults says why */
-        payment_ignore(x, result_code(RESULT_NOT_FOUND), NULL);
+    if (payment_format_is_before_5(x) || c->payment_progress.order == 0) {
+        payment_ignore_progress(x, result_code(RESULT_NOT_FOUND));
     } else {
         upstream_submit_how(x, c, UPSTREAM_ALL, progress_applied);
     }

@@ -120,10 +120,8 @@ static void record_progress(struct exchange *x, const struct payment_body *body)
                         .scope = STR_LITERAL("pay"),
                         .payment_progress = {body->order, body->id, body->failed}};
     x->faults = body->faults;
-    if (payment_format_is_before_5(x)) {
-        payment_ignore_type(x);
-    } else if (body->faults != 0) {
-        payment_ignore(x, "NO_PAYMENT", NULL);
+    if (payment_format_is_before_5(x) || body->faults != 0) {
+        payment_ignore_progress(x, "NO_PAYMENT");
     } else if (body->reference.len > 0) {
         c.payment_progress.order = UINT64_MAX; /* until it is found: the command needs one */
         payment_find_order(x, &c, body->reference);

@@ -18,6 +18,7 @@
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/author.h"
 #include "proto/command/command.h"
+#include "proto/format.h"
 #include "proto/record/new_id.h"
 
 #define AGAIN_MS    20  /* between two attempts of a command idempotent by nature */
@@ -43,6 +44,14 @@ static const char *unsupported_detail(const uint8_t *command, size_t size, enum 
     }
     return "Nothing happened. The nodes run an older release, or the data format that this "
            "needs is not in force: `holdfastctl cluster format` shows which, and raises it.";
+}
+
+/* A node of an earlier release cannot tell a field that came later from damage. */
+static bool needs_newer_format(const struct gateway *g, const uint8_t *command, size_t size)
+{
+    struct command c;
+    return size > 0 && command_decode(&c, command, size) == 0 &&
+           command_format(&c) > format_max(client_format(g->client), FORMAT_INITIAL);
 }
 
 void upstream_answer_done(struct exchange *x, const struct command *c, const struct reply *r)
@@ -94,7 +103,8 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
                                       "Nothing happened. An administrator must restore the "
                                       "cluster's data. Try again later with the same key.",
                                       5000};
-    } else if (outcome == CLIENT_UNSUPPORTED) {
+    } else if (outcome == CLIENT_UNSUPPORTED ||
+               (outcome == CLIENT_MALFORMED && needs_newer_format(g, command, command_size))) {
         r.detail = unsupported_detail(command, command_size, &r.problem);
     } else if (retry_after_ms > 0 &&
                (outcome == CLIENT_QUEUE_FULL || outcome == CLIENT_LOW_SPACE)) {

@@ -27,7 +27,7 @@ endforeach
 # Extras, payments under way, exchanges and parts, with the examples of their guides.
 foreach name : ['order_totals', 'order_exchanges']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
+    suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
 test('gateway_https', find_program('python3'), args: [files('gateway_https.py'), holdfast_gateway, holdfastd],

@@ -6,6 +6,7 @@ import base64
 import datetime
 import json
 import pathlib
+import subprocess
 import sys
 
 import harness  # noqa: F401
@@ -228,33 +229,37 @@ def test_ignored_progress(stage):
 
 
 def test_an_older_format(stage):
-    old = gateway_harness.Stage(stage.gateway_path, first_format.program(pathlib.Path(stage.node_path).parents[1]))
+    build = pathlib.Path(stage.node_path).parents[1]
+    old = gateway_harness.Stage(stage.gateway_path, first_format.program(build))
     try:
         old.start_node()
         old.start_gateway()
         old.wait_ready()
-        check_older_format(Shop(old))
+        check_older_format(Shop(old), "one")
+        subprocess.run([build / "tools/ctl/holdfastctl", "cluster", "format", "raise", "--to", "4", "--yes"], check=True,
+                       env={"HOLDFAST_ENDPOINTS": f"127.0.0.1:{old.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": old.link_keys.admin()})
+        check_older_format(Shop(old), "four")
     finally:
         wrong = old.close()
     assert not wrong, wrong
 
 
-def check_older_format(shop):
-    shop.open_sale("spring", {"shirt": 1000})
-    order = shop.place("spring", "ann", "shirt")["order_id"]
+def check_older_format(shop, name):
+    shop.open_sale(name, {name: 1000})
+    order = shop.place(name, "ann", name)["order_id"]
     for kind in ("pending", "failed"):
         for fields in ({"order_id": order}, {"reference": "none"}, {}):
             assert shop.report(kind, "p", **fields) == {
                 "outcome": "ignored", "reason": "NO_PAYMENT",
                 "detail": "Only events of the types payment.succeeded and payment.refunded are recorded."}
     for payment, added in (("a", DELIVERY), ("b", "none")):
-        expect(shop.report("succeeded", payment, order_id=order, amount=1490, extras=added), outcome="rejected",
+        expect(shop.report("succeeded", name + payment, order_id=order, amount=1490, extras=added), outcome="rejected",
                detail="The payment is 14.90 EUR, the order costs 10.00 EUR: return the money.")
     shop.call(501, "POST", "/v1/orders", post("ann", extras=DELIVERY))
     shop.call(501, "PATCH", f"/v1/orders/{order}", {"extras": DELIVERY})
     shop.call(501, "POST", f"/v1/orders/{order}/exchange", {"user_id": "bob"})
     shop.call(501, "PUT", "/v1/skus/pack", {"parts": lines(shirt=2)}, "admin", If_None_Match="*")
-    expect(shop.report("succeeded", "c", order_id=order, amount=1000, extras=extras(Fee=1, Voucher=-1)), outcome="paid")
+    expect(shop.report("succeeded", name, order_id=order, amount=1000, extras=extras(Fee=1, Voucher=-1)), outcome="paid")
     expect(shop.order(order), amount=1000, goods_amount=1000, extras=None)
 
 

@@ -79,6 +79,7 @@ class Shop:
             "patch /v1/orders/{order}": (self.order, "", {"reference": "mine"}),
             "post /v1/orders/{order}/cancel": (self.order, "/cancel", {}),
             "post /v1/orders/{order}/replace": (self.order, "/replace", {"lines": lines}),
+            "post /v1/orders/{order}/exchange": (self.order, "/exchange", {"user_id": "bob"}),
             "post /v1/orders/{order}/extend": (self.order, "/extend", {"extend_ms": 60000}),
             "post /v1/orders/{order}/refund": (lambda: self.order(paid=True), "/refund", {}),
             "put /v1/skus/{sku}": (self.sku, "", {"title": "another"}),
@@ -137,16 +138,18 @@ def cluster(data_format):
 
 
 def test_every_route():
-    for data_format in (3, 2):
+    for data_format in (5, 3, 2):
         c = cluster(data_format)
         try:
-            check_all(Shop(c))
+            check_all(Shop(c), data_format)
         finally:
             c.__exit__(*sys.exc_info())
 
 
-def check_all(shop):
+def check_all(shop, data_format):
     for route, (make, tail, body) in shop.routes().items():
+        if tail == "/exchange" and data_format < 5:
+            continue
         path = make()
         tag = shop.stage.expect(200, "GET", path, who="admin").headers["etag"]
 
