@@ -6,7 +6,7 @@ import sys
 
 import harness  # noqa: F401
 import gateway_harness
-from shop_api import Shop, event, expect, lines
+from clients.shop_api import Shop, event, expect, lines
 
 ROUNDS = 10  # of a race: each request is sent first in half of them
 

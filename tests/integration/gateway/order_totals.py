@@ -12,8 +12,8 @@ import sys
 import harness  # noqa: F401
 import first_format
 import gateway_harness
+from clients.shop_api import Shop, event, expect, extras, lines
 from processes import wait_until
-from shop_api import Shop, event, expect, extras, lines
 from timing import attempts, in_time
 
 DAYS_5_MS = 5 * 86400000
@@ -237,7 +237,8 @@ def test_an_older_format(stage):
         old.wait_ready()
         check_older_format(Shop(old), "one")
         subprocess.run([build / "tools/ctl/holdfastctl", "cluster", "format", "raise", "--to", "4", "--yes"], check=True,
-                       env={"HOLDFAST_ENDPOINTS": f"127.0.0.1:{old.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": old.link_keys.admin()})
+                       env={"HOLDFAST_ENDPOINTS": f"127.0.0.1:{old.node_port}",
+                            "HOLDFAST_CLUSTER_KEY_FILE": old.link_keys.admin()})
         check_older_format(Shop(old), "four")
     finally:
         wrong = old.close()

@@ -204,11 +204,12 @@ def test_money_comes_again():
     assert older["refunded_amount"] == 0 and "detail" not in older, older
     before = stock()
     assert now(2000, 4, reason="chargeback")["status"] == "refunded"
+    assert stock() == (before[0], before[1] - 2)
     won = now(0, 5, reason="won")
     assert (won["status"], won["refunded_amount"]) == ("paid", 0), won
-    assert stock() == (before[0], before[1] - 2)
+    assert stock() == before
     got = shop.http("GET", f"/v1/orders/{lou}")
-    assert (got["status"], got["refunded_amount"], got["lines"][0]["refunded"]) == ("paid", 0, 2), got
+    assert (got["status"], got["refunded_amount"], got["lines"][0]["refunded"]) == ("paid", 0, 0), got
     shop.audit()
     refunds = shop.http("GET", f"/v1/orders/{lou}/payments")["refunds"]
     assert [(r["amount"], r.get("reason")) for r in refunds] == [

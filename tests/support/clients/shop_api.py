@@ -9,7 +9,7 @@ from typing import Any
 from gateway_harness import Answer, Stage
 from openapi_schema import Description
 
-GUIDES = pathlib.Path(__file__).resolve().parents[2] / "docs/guides"
+GUIDES = pathlib.Path(__file__).resolve().parents[3] / "docs/guides"
 EVENTS = "/v1/payments/events"
 ORDER_ID = re.compile(r"\b[0-9][0-9A-Z]{12}\b")
 NUMBERS = itertools.count()
@@ -70,8 +70,8 @@ class Shop:
             self.stage.put_sku(sku, units)
         self.stage.put_sale(sale, [], offers=[{"sku": sku, "unit_price": price} for sku, price in prices.items()], **options)
 
-    def place(self, sale: str, user: str, sku: str, quantity: int = 1, **fields: Any) -> Any:
-        return self.call(201, "POST", "/v1/orders", {"sale_id": sale, "user_id": user, "lines": lines(**{sku: quantity}), **fields})
+    def place(self, sale: str, user: str, sku: str, **fields: Any) -> Any:
+        return self.call(201, "POST", "/v1/orders", {"sale_id": sale, "user_id": user, "lines": lines(**{sku: 1}), **fields})
 
     def buy(self, sale: str, user: str, sku: str, **fields: Any) -> str:
         """Returns a paid order. Its payment has the id pay-ORDER."""
