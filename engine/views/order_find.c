@@ -225,7 +225,7 @@ enum fresh_orders engine_find_fresh_orders(const struct engine *e, const struct 
         next--;
         index = v->index;
         const struct order *o = v->order != 0 ? order_at(e, v->order) : NULL;
-        bool placed = v->kind == EVENT_ORDER_PLACED;
+        bool placed = v->kind == EVENT_ORDER_PLACED || v->kind == EVENT_ORDER_EXCHANGE_PLACED;
         if (placed && o->id < *complete_from) {
             *complete_from = o->id;
         }
