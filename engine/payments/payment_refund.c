@@ -129,20 +129,23 @@ enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total,
     return result;
 }
 
+/* The order that the event names; if an exchange created that one, the order that has the payment. */
+static uint64_t named_order(const struct engine *e, const struct command *c)
+{
+    uint64_t id = c->payment_refunded.order;
+    uint64_t paid_with = id != 0 ? order_paid_with(e, order_find(e, id)) : 0;
+    return paid_with != 0 ? paid_with : id;
+}
+
 /* The order that the payment paid. 0: none in memory; then id, if it is not 0, may have left it. */
 static uint32_t find_paid(struct engine *e, const struct command *c, struct hash128 key,
                           uint64_t *id)
 {
     if (!idempotency_order(e, key, id)) {
         uint64_t corrected = payment_corrected_order(e, key);
-        *id = corrected != 0 ? corrected : c->payment_refunded.order;
+        *id = corrected != 0 ? corrected : named_order(e, c);
     }
     uint32_t slot = *id != 0 ? order_settle(e, *id) : 0;
-    if (slot != 0 &&
-        order_paid_with(e, slot) != 0) { /* the event names an order that an exchange created */
-        *id = order_paid_with(e, slot);
-        slot = order_settle(e, *id);
-    }
     if (slot == 0) {
         return 0;
     }
@@ -163,7 +166,7 @@ static uint32_t find_paid_as(const struct engine *e, const struct command *c, st
 {
     struct str id = c->payment_refunded.payment;
     char text[KEY_SIZE_MAX];
-    uint64_t orders[2] = {c->payment_refunded.order, 0};
+    uint64_t orders[2] = {named_order(e, c), 0};
     if (id.len + ending.len > sizeof text) {
         return 0;
     }
@@ -336,7 +339,7 @@ enum result payment_find_refunded(struct engine *e, const struct command *c,
     if (order != 0 && order_at(e, order)->status != ORDER_REFUNDED) {
         return RESULT_OK;
     }
-    if (is_archived(e, c->payment_refunded.order, r)) {
+    if (is_archived(e, named_order(e, c), r)) {
         return RESULT_ARCHIVED; /* it may be the one that the money pays now */
     }
     out->anew = find_paid_anew(e, c, status);
