@@ -113,14 +113,15 @@ static const struct order_line *held_line(const struct order_request *q, uint32_
     return NULL;
 }
 
-/* A SKU that the order holds keeps its price, and needs no offer unless more of it is wanted. */
+/* A SKU that the order holds keeps its price, and needs no offer unless more of it is wanted. If the sale has changed its
+ * currency since, it offers nothing for this order. */
 static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
                             uint32_t quantity, uint32_t mention, struct reply *r)
 {
     const struct order_line *held = sku != 0 ? held_line(q, sku) : NULL;
     const struct offer *offer = sku != 0 ? sale_offer(e, q->sale, sku) : NULL;
     bool has_them = held != NULL && quantity <= held->quantity;
-    if (!has_them && offer == NULL) {
+    if (!has_them && (offer == NULL || !order_has_sale_currency(e, q->replaced))) {
         r->line = mention;
         return refuse_not_found(r, SUBJECT_SKU);
     }

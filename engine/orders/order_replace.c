@@ -90,7 +90,8 @@ void order_place_instead(struct engine *e, const struct command *c, struct order
         stock_reserve_again(e, d.item[i].sku, d.item[i].wanted, missing[i]);
     }
     order_extras_get(e, q->replaced, &extras);
-    q->extras = q->amount == order_goods_amount(e, q->replaced) ? &extras : NULL;
+    bool same_currency = q->rest_of != 0 || order_has_sale_currency(e, q->replaced);
+    q->extras = same_currency && q->amount == order_goods_amount(e, q->replaced) ? &extras : NULL;
     order_request_place(e, q, r);
     q->extras = NULL;
     if (!format_in_force(e, 3)) {

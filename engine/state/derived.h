@@ -64,6 +64,14 @@ static inline bool order_was_exchanged(const struct engine *e, uint32_t slot)
            (o->status == ORDER_PAID || o->status == ORDER_REFUNDED);
 }
 
+/* False if the sale has changed its currency since the order was placed. */
+static inline bool order_has_sale_currency(const struct engine *e, uint32_t slot)
+{
+    const struct order *o = order_at(e, slot);
+    return memcmp(o->currency, sale_at(e, member_at(e, o->member)->sale)->currency,
+                  sizeof o->currency) == 0;
+}
+
 static inline bool order_has_payment_pending(const struct order *o)
 {
     return (o->marks & ORDER_PAYMENT_PENDING) != 0 && o->status == ORDER_PENDING_PAYMENT;
