@@ -6,13 +6,15 @@ engine_test_dep = declare_dependency(link_with: engine_test_lib, dependencies: [
 # Also what the simulator compares replies with.
 engine_model_lib = static_library('engine_model', 'model.c', 'model_commands.c', 'model_stock.c', 'model_sales.c',
   'model_orders.c', 'model_payments.c', 'model_payment_refund.c', 'model_refunds.c', 'model_retire.c',
+  'model_order_changes.c', 'model_exchange.c', 'model_extras.c', 'model_kits.c', 'model_progress.c',
   'model_archive.c', 'model_locks.c', 'model_condition.c', 'model_line.c', 'model_audit.c', include_directories: root_inc,
   dependencies: [engine_dep])
 engine_model_dep = declare_dependency(link_with: engine_model_lib, dependencies: [engine_dep])
 
 property = executable('property', 'property.c',
-  'compare/checkpoints.c', 'compare/events.c', 'compare/orders.c', 'compare/run.c', 'compare/sales.c',
-  'random/body.c', 'random/commands.c', 'random/orders.c', 'random/payments.c', 'random/sales.c',
+  'compare/books.c', 'compare/checkpoints.c', 'compare/events.c', 'compare/orders.c', 'compare/run.c', 'compare/sales.c',
+  'random/body.c', 'random/commands.c', 'random/exchanges.c', 'random/kits.c', 'random/orders.c',
+  'random/payments.c', 'random/sales.c',
   dependencies: [engine_dep, engine_test_dep, engine_model_dep])
 test('engine-property', property, suite: 'unit', timeout: 120)
 test('engine-structures',

@@ -27,7 +27,8 @@ static int64_t units_with_status(const struct model *m, int sku, enum order_stat
     for (int i = 0; i < m->orders_count; i++) {
         const struct model_order *o = &m->orders[i];
         for (uint32_t l = 0; o->status == status && l < o->lines_count; l++) {
-            units += o->lines[l].sku == sku ? o->lines[l].quantity - o->lines[l].refunded : 0;
+            units += (int64_t)m->skus[o->lines[l].sku].takes[sku] *
+                     (o->lines[l].quantity - o->lines[l].refunded);
         }
     }
     return units;
@@ -53,9 +54,15 @@ int64_t model_shown_available(const struct model *m, int sku)
     return model_available(m, sku) + m->skus[sku].missing;
 }
 
+bool model_was_exchanged(const struct model_order *o)
+{
+    return o->replaced_by != 0 && (o->status == ORDER_PAID || o->status == ORDER_REFUNDED);
+}
+
 static bool counts(const struct model_order *o)
 {
-    return !o->gone && (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_PAID);
+    return !o->gone && !model_was_exchanged(o) &&
+           (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_PAID);
 }
 
 uint32_t model_order_units(const struct model_order *o)
@@ -103,6 +110,12 @@ uint64_t model_events_of(const struct model *m, int sale, enum event_kind kind)
         count += m->events[i - 1].sale == sale && m->events[i - 1].kind == kind ? 1 : 0;
     }
     return count;
+}
+
+uint64_t model_orders_placed(const struct model *m, int sale)
+{
+    return model_events_of(m, sale, EVENT_ORDER_PLACED) +
+           model_events_of(m, sale, EVENT_ORDER_EXCHANGE_PLACED);
 }
 
 static bool has_expired(const struct model *m, int order)
@@ -222,18 +235,6 @@ struct model_note *model_note_of(struct model *m, uint64_t order)
     return &m->notes[(uint32_t)((order >> 22) + (order >> 10)) % MODEL_NOTES];
 }
 
-int64_t model_sold_gone(const struct model *m, int sku)
-{
-    int64_t units = 0;
-    for (int i = 0; i < m->orders_count; i++) {
-        const struct model_order *o = &m->orders[i];
-        for (uint32_t l = 0; o->gone && o->status == ORDER_PAID && l < o->lines_count; l++) {
-            units += o->lines[l].sku == sku ? o->lines[l].quantity : 0;
-        }
-    }
-    return units;
-}
-
 int model_offer_of(const struct model *m, int sale, int sku)
 {
     const struct command_sale *d = &m->sales[sale].now;
@@ -330,6 +331,13 @@ struct model_event *model_add_order_event(struct model *m, enum event_kind kind,
     memcpy(v->texts, o->texts, sizeof v->texts);
     v->replaces = o->replaces;
     v->replaced_by = o->replaced_by;
+    v->total = o->amount;
+    v->had_extras = o->had_extras;
+    v->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
+    if (o->extras.count > 0) {
+        m->extras[m->extras_count++] = o->extras;
+        v->extras = m->extras_count;
+    }
     o->last_event = m->events_next - 1;
     return v;
 }
@@ -389,10 +397,18 @@ void model_watch_stock(struct model *m)
 {
     for (int i = 0; i < m->skus_count; i++) {
         struct model_sku *s = &m->skus[i];
-        int64_t available = model_available(m, i), more = available - s->available;
+        if (s->has_parts) {
+            continue;
+        }
+        int64_t unsold = s->received - model_sold(m, i);
+        int64_t available = unsold - model_reserved(m, i), more = available - s->available;
         int64_t beyond = -available - (int64_t)s->allowance;
-        if (more > 0) {
+        if (unsold < s->unsold && m->format >= 5) { /* to keep units may have become pointless */
             model_look(m, i);
+        }
+        s->unsold = unsold;
+        if (more > 0) {
+            model_units_returned(m, i);
             s->missing = s->missing > more ? s->missing - more : 0;
         }
         s->missing = s->missing < beyond ? beyond : s->missing;
@@ -487,7 +503,12 @@ void model_expire(struct model *m, int order)
     model_order_ended(m, order);
     model_watch_stock(m);
     model_add_order_event(m, EVENT_ORDER_EXPIRED, order);
-    if (d->strikes_max != 0 && !o->from_line) {
+    if (d->strikes_max == 0 || o->from_line) {
+        return;
+    }
+    if (o->held || o->spared) {
+        m->reached[PATH_STRIKE_SPARED]++;
+    } else {
         model_strike(m, order);
     }
 }

@@ -11,8 +11,9 @@
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
 #include "proto/credential.h"
+#include "tests/unit/engine/model_paths.h"
 
-#define MODEL_SKUS_MAX    8
+#define MODEL_SKUS_MAX    16
 #define MODEL_SALES_MAX   32
 #define MODEL_USERS_MAX   64
 #define MODEL_MEMBERS_MAX 1024
@@ -42,6 +43,11 @@ struct model_sku {
     int64_t report; /* when */
     bool has_turns; /* those who wait for it may have theirs then: */
     int64_t turns;
+    int64_t unsold; /* available or reserved, when it was looked at last */
+    bool has_parts; /* else it is its own only part */
+    uint32_t parts_count;
+    int parts[SKU_PARTS_MAX];
+    uint32_t takes[MODEL_SKUS_MAX]; /* units of each part in one unit of this SKU */
 };
 
 struct model_sale {
@@ -79,6 +85,8 @@ struct model_entry {
     uint32_t quantity;
     int64_t entered;
     bool ranked, in_draw;
+    enum { KEEP_NOT_BEGUN, KEEP_RUNS, KEEP_LAPSED } keep; /* of the free units, for this entry */
+    int64_t kept_since;
 };
 
 struct model_member {
@@ -98,6 +106,9 @@ struct model_note {
     uint64_t left, absent;
 };
 
+#define MODEL_ATTEMPTS                                                                             \
+    4 /* as the engine's: payments under way, or failed, that an order remembers */
+
 struct model_order {
     uint64_t id;
     int sale, user;
@@ -110,6 +121,7 @@ struct model_order {
     struct {
         int sku;
         uint32_t quantity, refunded;
+        uint32_t consumed; /* left the stock with the refund that ended the order */
         int64_t price;
     } lines[ORDER_LINES_MAX];
     int64_t amount, refunded, created, pay_by, changed, due;
@@ -118,7 +130,19 @@ struct model_order {
     uint64_t replaces, replaced_by;
     char currency[4];
     uint64_t last_event;
-    struct str payment; /* its id, since format 2; ptr NULL: none */
+    struct str payment;   /* its id, since format 2; ptr NULL: none */
+    struct extras extras; /* labels are constants of the generator's */
+    bool had_extras;
+    uint64_t paid_with;
+    bool restorable;    /* its consumed units count as sold again if the money comes back */
+    bool spared;        /* a payment was rejected for its amount */
+    bool held;          /* a payment is under way, or was when the reservation ended */
+    int64_t own_pay_by; /* while it is held: its deadline if the payments fail */
+    int attempts_count;
+    struct {
+        struct str payment;
+        bool failed;
+    } attempts[MODEL_ATTEMPTS];
 };
 
 struct model_answer {
@@ -216,6 +240,9 @@ struct model_event {
     char note[KEY_SIZE_MAX + 1];
     struct str unreadable; /* a constant of the generator's */
     uint64_t payment_order, reported;
+    int64_t total; /* of the order, then; likewise: */
+    int extras;    /* 1 + the index in model.extras; 0: none */
+    bool had_extras, payment_pending;
 };
 
 /* An entry of the audit log. */
@@ -275,6 +302,9 @@ struct model {
     struct model_slots order_slots, user_slots, member_slots, answer_slots, lease_slots;
     int about_sale, about_sku; /* of the command being applied */
     uint32_t position;
+    struct extras extras[MODEL_EVENTS_MAX]; /* of events */
+    int extras_count;
+    uint64_t reached[PATH_COUNT];
 };
 
 /* An initialized state machine; lend it zeroed memory. */
@@ -295,6 +325,15 @@ int64_t model_reserved(const struct model *m, int sku);
 int64_t model_sold(const struct model *m, int sku);
 int64_t model_available(const struct model *m, int sku); /* below zero by what is missing, too */
 int64_t model_shown_available(const struct model *m, int sku);
+/* As it is shown, also of a SKU with parts. */
+struct model_figures {
+    int64_t available, reserved, sold, received, missing;
+};
+struct model_figures model_figures(const struct model *m, int sku);
+/* Of an offer: the units that could be ordered, and whether they are kept for a waiting entry instead. */
+int64_t model_offer_free(const struct model *m, int sku, uint32_t allowance);
+bool model_is_kept(const struct model *m, int sku);
+uint64_t model_orders_placed(const struct model *m, int sale);
 uint32_t model_member_orders(const struct model *m, int sale, int user);
 uint32_t model_member_units(const struct model *m, int sale, int user);
 uint64_t model_granted(const struct model *m, int sale);

@@ -28,6 +28,12 @@ bool model_by_key(const struct model *m, const struct command *c)
     return m->format >= 2 && str_equal(c->scope, STR_LITERAL("k:test"));
 }
 
+struct str model_sender(const struct command *c)
+{
+    bool of_user = c->scope.len > 2 && c->scope.ptr[0] == 'u' && c->scope.ptr[1] == ':';
+    return of_user ? (struct str){c->scope.ptr + 2, c->scope.len - 2} : STR_LITERAL("");
+}
+
 /* The order a command is about; -1 when there is none. */
 int model_settle(struct model *m, uint64_t id)
 {
@@ -88,8 +94,38 @@ static enum result raise_format(struct model *m, uint32_t format)
     return RESULT_OK;
 }
 
+/* An earlier format ignores the extras of a payment. The options of a sale never reach it: the node refuses them. */
+static bool needs_format_5(const struct command *c)
+{
+    const struct order_view *q = &c->order_recall.order;
+    bool consumed = false;
+    switch ((int)c->kind) {
+    case COMMAND_ORDER_EXCHANGE:
+    case COMMAND_PAYMENT_PROGRESS:
+        return true;
+    case COMMAND_SKU_PUT:
+        return c->sku_put.parts.count > 0;
+    case COMMAND_ORDER_PLACE:
+        return c->order_place.extras.count > 0;
+    case COMMAND_ORDER_DESCRIBE:
+        return c->order_describe.sets_extras;
+    case COMMAND_ORDER_RECALL:
+        for (uint32_t i = 0; i < q->lines_count; i++) {
+            consumed = consumed || q->lines[i].consumed > 0;
+        }
+        return consumed;
+    default:
+        return false;
+    }
+}
+
 static enum result run(struct model *m, const struct command *c, struct reply *r)
 {
+    if (m->format < 5 && needs_format_5(c)) {
+        m->reached[PATH_FORMAT_REFUSED]++;
+        r->order = c->kind == COMMAND_ORDER_RECALL ? c->order_recall.order.id : 0;
+        return RESULT_INVALID;
+    }
     switch (c->kind) {
     case COMMAND_INIT:
         return RESULT_INVALID;
@@ -165,8 +201,9 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
     case COMMAND_NOTE:
         return RESULT_OK;
     case COMMAND_ORDER_EXCHANGE:
+        return model_order_exchange(m, c, r);
     case COMMAND_PAYMENT_PROGRESS:
-        break;
+        return model_payment_progress(m, c, r);
     case COMMAND_PAGE_SET:
         return model_page_set(m, c, r);
     case COMMAND_CREDENTIAL_REVOKE:
@@ -181,9 +218,10 @@ static void witness(const struct model *m, int sale, int sku, struct reply *r)
 {
     r->flags &= (uint8_t)~REPLY_STOCK_HIDDEN;
     if (sku >= 0) {
-        r->available = model_shown_available(m, sku);
-        r->reserved = model_reserved(m, sku);
-        r->sold = model_sold(m, sku);
+        struct model_figures f = model_figures(m, sku);
+        r->available = f.available;
+        r->reserved = f.reserved;
+        r->sold = f.sold;
         r->flags |= sale >= 0 && m->sales[sale].now.figures_hidden ? REPLY_STOCK_HIDDEN : 0;
     }
 }
@@ -238,6 +276,9 @@ static bool forget_author(struct command *c)
     case COMMAND_PAYMENT_RETURNED:
         c->payment_returned.by = nobody;
         return true;
+    case COMMAND_ORDER_EXCHANGE:
+        c->order_exchange.by = nobody;
+        return true;
     case COMMAND_ORDER_REFUND: /* of a whole order the encoding is another one then */
         c->order_refund.by = part || c->order_refund.by.len == 0 ? nobody : STR_LITERAL("-");
         return true;
@@ -256,6 +297,9 @@ static struct command_line *lines_of(struct command *c, uint8_t **count)
     case COMMAND_ORDER_REPLACE:
         *count = &c->order_replace.lines_count;
         return c->order_replace.lines;
+    case COMMAND_ORDER_EXCHANGE:
+        *count = &c->order_exchange.lines_count;
+        return c->order_exchange.lines;
     case COMMAND_ORDER_CANCEL:
         *count = &c->order_cancel.lines_count;
         return c->order_cancel.lines;

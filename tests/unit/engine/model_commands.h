@@ -27,15 +27,58 @@ enum result model_check_claims(const struct model *m, int sale, const struct com
 bool model_same_draw(const struct command_sale *a, const struct command_sale *b);
 /* model_orders.c */
 enum result model_order_place(struct model *m, const struct command *c, struct reply *r);
+enum result model_line_enter(struct model *m, const struct command *c, struct reply *r);
+/* The lines of an order, each SKU once. Returns the 1-based line that is not on offer, or 0. */
+uint32_t model_collect_lines(struct model *m, const struct command_line *lines, uint32_t count,
+                             int sale, struct model_order *o, uint32_t mention[ORDER_LINES_MAX]);
+/* All checks of a new order, and then its parts. replaced: NULL, or the order in whose place it comes. */
+enum result model_check_order(struct model *m, const struct model_order *o,
+                              const struct model_order *replaced,
+                              const uint32_t mention[ORDER_LINES_MAX], struct reply *r);
+enum result model_check_user(struct model *m, const struct model_order *o,
+                             const struct model_order *replaced, const uint32_t *mention,
+                             struct reply *r);
+enum result model_check_quantity(const struct model *m, const struct model_order *o, uint32_t line,
+                                 const uint32_t *mention, struct reply *r);
+enum result model_check_limits(const struct model *m, const struct model_order *o,
+                               const struct model_order *replaced, struct reply *r);
+enum result model_check_stock(struct model *m, const struct model_order *o,
+                              const struct model_order *replaced, const uint32_t *mention,
+                              struct reply *r);
+enum result model_check_room(const struct model *m, const struct model_order *o, struct reply *r);
+uint64_t model_next_id(const struct model *m, int user);
+/* Adds an order that passed all checks, unpaid and without an event; pay_by 0: as the sale says. Returns its index. */
+int model_store_order(struct model *m, struct model_order *o);
+void model_place(struct model *m, struct model_order *next, struct reply *r);
+/* The order of an entry that has its turn; 0: it may not order. */
+uint64_t model_place_turn(struct model *m, struct model_order *o);
+/* model_order_changes.c */
 enum result model_order_replace(struct model *m, const struct command *c, struct reply *r);
 enum result model_order_cancel(struct model *m, const struct command *c, struct reply *r);
 enum result model_order_extend(struct model *m, const struct command *c, struct reply *r);
 enum result model_order_describe(struct model *m, const struct command *c, struct reply *r);
-enum result model_line_enter(struct model *m, const struct command *c, struct reply *r);
-enum result model_check_user(struct model *m, const struct model_order *o, bool replaces,
-                             const uint32_t *mention, struct reply *r);
-/* The order of an entry that has its turn; 0: it may not order. */
-uint64_t model_place_turn(struct model *m, struct model_order *o);
+/* Puts an order in the place of this unpaid one, which is given up. */
+void model_place_instead(struct model *m, int old, struct model_order *o, const struct command *c,
+                         struct reply *r);
+/* Something but the status is another now. */
+void model_update(struct model *m, int order, const struct command *c);
+/* model_exchange.c */
+enum result model_order_exchange(struct model *m, const struct command *c, struct reply *r);
+/* The order that has the payment, and the order that holds the units. They differ only after an exchange. */
+struct model_pair {
+    int money, units;
+};
+enum result model_find_pair(struct model *m, int order, struct model_pair *out, struct reply *r);
+/* model_progress.c */
+enum result model_payment_progress(struct model *m, const struct command *c, struct reply *r);
+/* Refuses to change an order for which a payment is under way. */
+enum result model_check_not_held(const struct model_order *o, struct reply *r);
+/* model_kits.c */
+/* sku: the one that the command defines; -1: it is new. */
+enum result model_check_parts(const struct model *m, const struct command *c, int sku,
+                              struct reply *r);
+void model_set_parts(struct model *m, int sku, const struct sku_parts *named);
+enum result model_has_no_stock(struct reply *r);
 /* model_line.c */
 enum result model_enter(struct model *m, const struct model_order *o, const uint32_t *mention,
                         struct reply *r);
@@ -67,6 +110,16 @@ uint32_t model_parts(const struct model *m);
 void model_parts_tell(struct model *m);
 /* model_refunds.c */
 enum result model_order_refund(struct model *m, const struct command *c, struct reply *r);
+/* A paid order gives back so much money, or what it has left, and stays paid. Returns the amount. */
+int64_t model_refund_money(struct model *m, int order, int64_t amount, const struct command *c,
+                           struct str reason);
+/* Units that this order has just given back leave the stock. */
+void model_consume(struct model *m, const struct command *c, const struct model_units *units,
+                   uint64_t order, struct str by, struct str reason);
+/* If money of this order comes again: whose units count as sold again, and how many events tell of it all. */
+enum result model_plan_regain(struct model *m, int order, int *holder, int *events,
+                              struct reply *r);
+void model_regain(struct model *m, int order, int64_t amount, const struct command *c);
 /* model_condition.c */
 /* Whether the thing that the command is about is as it expects. */
 bool model_condition_holds(struct model *m, const struct command *c, struct reply *r);
@@ -75,7 +128,7 @@ bool model_condition_holds(struct model *m, const struct command *c, struct repl
 enum result model_payment_refund(struct model *m, const struct command *c, struct reply *r);
 /* What went back of the payment that the command reports, as far as that was said before. */
 int64_t model_refunded_before(struct model *m, const struct command *c);
-enum result model_refund_paid(struct model *m, int order, int64_t total);
+enum result model_refund_paid(struct model *m, int order, int64_t total, struct reply *r);
 /* Before the limit of what is remembered of refunds goes up. */
 void model_refunds_forget(struct model *m);
 /* model_archive.c */
@@ -104,6 +157,8 @@ bool model_payment_answer(const struct model *m, struct str payment, uint64_t *o
 bool model_version_differs(uint64_t expected, uint64_t is);
 /* Events of format 2 name the API key; the generator has one. */
 bool model_by_key(const struct model *m, const struct command *c);
+/* The user in whose scope the command runs; empty: it is the shop's. */
+struct str model_sender(const struct command *c);
 /* The order a command is about, expired if its time is over; -1 when there is none. */
 int model_settle(struct model *m, uint64_t id);
 void model_order_reply(const struct model_order *o, struct reply *r);

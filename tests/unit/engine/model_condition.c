@@ -11,6 +11,9 @@ static uint64_t order_of(const struct command *c, struct str *user)
     case COMMAND_ORDER_REPLACE:
         *user = c->order_replace.user;
         return c->order_replace.order;
+    case COMMAND_ORDER_EXCHANGE:
+        *user = model_sender(c);
+        return c->order_exchange.order;
     case COMMAND_ORDER_EXTEND:
         return c->order_extend.order;
     case COMMAND_ORDER_REFERENCE:
@@ -71,7 +74,7 @@ bool model_condition_holds(struct model *m, const struct command *c, struct repl
         version = m->orders[order].version;
     } else if (sku.len > 0) {
         m->about_sku = model_find_sku(m, sku);
-        if (m->about_sku < 0) {
+        if (m->about_sku < 0 || m->skus[m->about_sku].has_parts) {
             return true;
         }
         const struct model_sku *s = &m->skus[m->about_sku];

@@ -23,10 +23,25 @@ static bool has_rank(const struct model_member *x)
     return !x->gone && x->entry.state == ENTRY_WAITING && x->entry.ranked;
 }
 
+int model_entry_part(const struct model *m, const struct model_entry *x)
+{
+    return m->skus[x->sku].parts[0];
+}
+
+int64_t model_entry_units(const struct model *m, const struct model_entry *x)
+{
+    return (int64_t)x->quantity * m->skus[x->sku].takes[model_entry_part(m, x)];
+}
+
+static bool waits_for(const struct model *m, int member, int sku)
+{
+    return has_rank(&m->members[member]) && model_entry_part(m, &m->members[member].entry) == sku;
+}
+
 static bool is_waited_for(const struct model *m, int sku)
 {
     for (int i = 0; i < m->members_count; i++) {
-        if (has_rank(&m->members[i]) && m->members[i].entry.sku == sku) {
+        if (waits_for(m, i, sku)) {
             return true;
         }
     }
@@ -83,21 +98,36 @@ void model_look(struct model *m, int sku)
     }
 }
 
+void model_units_returned(struct model *m, int sku)
+{
+    model_look(m, sku);
+    for (int i = 0; i < m->members_count && m->skus[sku].has_turns; i++) {
+        if (waits_for(m, i, sku) && m->members[i].entry.keep == KEEP_LAPSED) {
+            m->members[i].entry.keep = KEEP_NOT_BEGUN;
+            m->reached[PATH_LINE_KEPT_AGAIN]++;
+        }
+    }
+}
+
 void model_look_at_sale(struct model *m, int sale)
 {
     for (int i = 0; i < m->sales[sale].now.offers_count; i++) {
-        wake(m, model_find_sku(m, m->sales[sale].now.offers[i].sku));
+        wake(m, m->skus[model_find_sku(m, m->sales[sale].now.offers[i].sku)].parts[0]);
     }
 }
 
 static void end_entry(struct model *m, int member, enum entry_state state)
 {
     struct model_member *x = &m->members[member];
+    int part = model_entry_part(m, &x->entry);
+    bool ranked = x->entry.ranked;
     x->entry.state = state;
     x->entry.ranked = false;
     x->entry.in_draw = x->entry.in_draw && is_closed_draw(m, x->sale);
-    if (!is_waited_for(m, x->entry.sku)) {
-        m->skus[x->entry.sku].has_turns = false;
+    if (!is_waited_for(m, part)) {
+        m->skus[part].has_turns = false;
+    } else if (ranked && m->sales[x->sale].now.line_hold_ms != 0) {
+        model_look(m, part); /* another entry may be the first now */
     }
 }
 
@@ -147,7 +177,11 @@ enum result model_enter(struct model *m, const struct model_order *o, const uint
         r->expires_ms = d->draws_ms;
         return RESULT_LINE_CLOSED;
     }
-    enum result refusal = model_check_user(m, o, false, mention, r);
+    if (m->skus[o->lines[0].sku].parts_count > 1) {
+        r->detail = HAS_PARTS_NO_LINE;
+        return RESULT_SKU_HAS_PARTS;
+    }
+    enum result refusal = model_check_user(m, o, NULL, mention, r);
     if (refusal != RESULT_OK) {
         return refusal;
     }
@@ -170,7 +204,7 @@ enum result model_enter(struct model *m, const struct model_order *o, const uint
                                                     .ranked = !draws,
                                                     .in_draw = draws};
     if (!draws) {
-        wake(m, o->lines[0].sku);
+        wake(m, model_entry_part(m, &m->members[member].entry));
     }
     r->token = m->members[member].entry.id;
     r->created_ms = m->time;
@@ -278,7 +312,7 @@ static void rank(struct model *m, int sale)
             x->entry.rank = x->entry.rank << 8 | hash[k];
         }
         x->entry.ranked = true;
-        wake(m, x->entry.sku);
+        wake(m, model_entry_part(m, &x->entry));
     }
     s->stage = DRAW_DONE;
     model_look_at_sale(m, sale);
@@ -301,42 +335,106 @@ static int first_draw(const struct model *m)
 
 /* ---- turns ---- */
 
-/* Whose turn it is for units of this SKU; -1: nobody's. */
-static int find_turn(const struct model *m, int sku, int64_t *next)
+/* The first entry of a sale that wants no more than so many units of this SKU; -1: none. */
+static int first_entry(const struct model *m, int sale, int sku, int64_t units)
 {
-    *next = INT64_MAX;
-    for (int sale = 0; sale < m->sales_count; sale++) {
+    int best = -1;
+    for (int i = 0; i < m->members_count; i++) {
+        const struct model_member *x = &m->members[i];
+        if (x->sale == sale && waits_for(m, i, sku) && model_entry_units(m, &x->entry) <= units &&
+            (best < 0 || model_is_ahead(m, i, best))) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+/* The units that a waiting line can get. Of the offers that share it, the smallest allowance counts. */
+static int64_t free_for_line(const struct model *m, int sale, int sku)
+{
+    const struct command_sale *d = &m->sales[sale].now;
+    int64_t allowance = -1;
+    for (int i = 0; i < d->offers_count; i++) {
+        const struct model_sku *s = &m->skus[model_find_sku(m, d->offers[i].sku)];
+        int64_t own = (int64_t)d->offers[i].oversell_allowance * s->takes[sku];
+        if (s->parts_count == 1 && s->parts[0] == sku && (allowance < 0 || own < allowance)) {
+            allowance = own;
+        }
+    }
+    return allowance < 0 ? 0 : model_available(m, sku) + allowance;
+}
+
+/* Until when the free units are kept for the first entry of a sale; 0: they are not. */
+static int64_t kept_until(const struct model *m, int first, int sku, int64_t free)
+{
+    const struct model_entry *x = &m->members[first].entry;
+    const struct command_sale *d = &m->sales[m->members[first].sale].now;
+    int64_t lacking = model_entry_units(m, x) - free;
+    int64_t until = (x->keep == KEEP_RUNS ? x->kept_since : m->time) + (int64_t)d->line_hold_ms;
+    bool worth_it = free > 0 && lacking > 0 && lacking <= model_reserved(m, sku);
+    return worth_it && x->keep != KEEP_LAPSED && m->time < until && until < d->closes_ms ? until
+                                                                                         : 0;
+}
+
+struct turn {
+    int member,
+        kept_for; /* whose turn it is, or else for whom the free units are kept; -1: nobody */
+    int64_t next; /* if it is nobody's turn: when that may change */
+};
+
+static struct turn find_turn(const struct model *m, int sku)
+{
+    struct turn t = {-1, -1, INT64_MAX};
+    for (int sale = 0; sale < m->sales_count && t.member < 0 && t.kept_for < 0; sale++) {
         const struct command_sale *d = &m->sales[sale].now;
         enum sale_phase phase = model_phase(m, sale);
-        int offer = model_offer_of(m, sale, sku), best = -1;
-        bool anybody = false;
-        int64_t free =
-            offer < 0 ? 0 : model_available(m, sku) + (int64_t)d->offers[offer].oversell_allowance;
-        for (int i = 0; i < m->members_count; i++) {
-            const struct model_member *x = &m->members[i];
-            if (x->sale == sale && has_rank(x) && x->entry.sku == sku) {
-                anybody = true;
-                bool fits = x->entry.quantity <= free;
-                best = fits && (best < 0 || model_is_ahead(m, i, best)) ? i : best;
-            }
-        }
-        bool draws = d->allocation == ALLOCATION_DRAW && m->sales[sale].stage != DRAW_DONE;
-        if (!anybody || phase == SALE_CLOSED) {
+        int first = first_entry(m, sale, sku, INT64_MAX);
+        if (first < 0 || phase == SALE_CLOSED) {
             continue;
         }
         int64_t change = m->time < d->opens_ms ? d->opens_ms : d->closes_ms;
-        *next = change < *next ? change : *next;
-        if (best >= 0 && phase == SALE_OPEN && !d->draft && !draws) {
-            return best;
+        bool draws = d->allocation == ALLOCATION_DRAW && m->sales[sale].stage != DRAW_DONE;
+        if (phase == SALE_OPEN && !d->draft && !draws) {
+            int64_t free = free_for_line(m, sale, sku), until = kept_until(m, first, sku, free);
+            t.kept_for = until != 0 ? first : -1;
+            t.member = until != 0 ? -1 : first_entry(m, sale, sku, free);
+            change = until != 0 ? until : change;
         }
+        t.next = change < t.next ? change : t.next;
     }
-    return -1;
+    return t;
 }
 
 bool model_others_first(const struct model *m, int sku)
 {
-    int64_t next;
-    return find_turn(m, sku, &next) >= 0;
+    struct turn t = find_turn(m, sku);
+    return t.member >= 0 || t.kept_for >= 0;
+}
+
+bool model_is_kept(const struct model *m, int sku)
+{
+    bool kept = false;
+    for (uint32_t i = 0; i < m->skus[sku].parts_count; i++) {
+        int part = m->skus[sku].parts[i];
+        kept = kept || (m->skus[part].has_turns && find_turn(m, part).kept_for >= 0);
+    }
+    return kept;
+}
+
+/* It is nobody's turn: the time for which units are kept begins, or is over. */
+static void note_keeping(struct model *m, int sku, int kept_for)
+{
+    for (int i = 0; i < m->members_count; i++) {
+        struct model_entry *x = &m->members[i].entry;
+        if (i == kept_for && x->keep == KEEP_NOT_BEGUN) {
+            x->keep = KEEP_RUNS;
+            x->kept_since = m->time;
+            m->reached[PATH_LINE_KEPT]++;
+        } else if (i != kept_for && waits_for(m, i, sku) && x->keep == KEEP_RUNS) {
+            x->keep = KEEP_LAPSED;
+            m->reached[PATH_LINE_LAPSED]++;
+        }
+    }
 }
 
 static int first_sku(const struct model *m)
@@ -363,6 +461,8 @@ static void take_turn(struct model *m, int member)
     uint64_t id = model_place_turn(m, &o);
     end_entry(m, member, id != 0 ? ENTRY_ORDERED : ENTRY_OVER);
     x->entry.order = id;
+    m->reached[PATH_PARTS_TURN] += id != 0 && m->skus[x->entry.sku].has_parts;
+    m->reached[PATH_LINE_SERVED] += id != 0 && x->entry.keep == KEEP_RUNS;
 }
 
 void model_end_batch(struct model *m, uint32_t commands)
@@ -374,14 +474,16 @@ void model_end_batch(struct model *m, uint32_t commands)
     CHECK(commands <= BATCH_COMMANDS_MAX - TURNS_MAX);
     m->position = BATCH_COMMANDS_MAX - TURNS_MAX;
     for (int sku; (sku = first_sku(m)) >= 0 && m->skus[sku].turns <= m->time;) {
-        int64_t next;
-        int member = find_turn(m, sku, &next);
-        if (member >= 0) {
-            take_turn(m, member);
+        struct turn t = find_turn(m, sku);
+        if (t.member >= 0) {
+            take_turn(m, t.member);
             m->position++;
-        } else {
-            m->skus[sku].has_turns = next != INT64_MAX;
-            m->skus[sku].turns = next;
+            continue;
+        }
+        m->skus[sku].has_turns = t.next != INT64_MAX;
+        m->skus[sku].turns = t.next;
+        if (m->skus[sku].has_turns) {
+            note_keeping(m, sku, t.kept_for);
         }
     }
 }

@@ -14,8 +14,6 @@ int model_find_user(struct model *m, struct str id);
 int model_find_member(const struct model *m, int sale, int user);
 int model_find_order(const struct model *m, uint64_t id);
 struct model_note *model_note_of(struct model *m, uint64_t order);
-/* Units of paid orders that are not in memory. */
-int64_t model_sold_gone(const struct model *m, int sku);
 int model_offer_of(const struct model *m, int sale, int sku);
 uint32_t model_live_members(const struct model *m);
 void model_user_sync(struct model *m, int user);
@@ -39,6 +37,43 @@ void model_order_ended(struct model *m, int order);
 /* It cost nothing and was paid at once, and nothing has happened to it since. */
 bool model_is_gift(const struct model *m, const struct model_order *o);
 
+/* It was paid, and gave its units to another order. */
+bool model_was_exchanged(const struct model_order *o);
+
+/* ---- model_kits.c ---- */
+
+/* Units by the SKUs that have stock of their own, which are listed as they were first named. */
+struct model_units {
+    int count, skus[MODEL_SKUS_MAX];
+    int64_t of[MODEL_SKUS_MAX];
+};
+void model_units_add(const struct model *m, struct model_units *sum, int sku, int64_t units);
+/* Adds what the order has not given back. */
+void model_units_add_order(const struct model *m, struct model_units *sum,
+                           const struct model_order *o);
+/* How many units of a SKU so many units of this part make. */
+int64_t model_makes(const struct model *m, int sku, int part, int64_t units);
+/* How far an order may oversell a part: as far as each of its offers with that part allows. */
+int64_t model_allowance(const struct model *m, const struct model_order *o, int part);
+/* What the eligibility ratio applies to. */
+int64_t model_sale_units(struct model *m, int sale);
+
+/* ---- model_extras.c ---- */
+
+int64_t model_goods(const struct model_order *o);
+int64_t model_extras_sum(const struct extras *x);
+bool model_same_extras(const struct extras *a, const struct extras *b);
+void model_set_extras(struct model_order *o, const struct extras *x);
+/* The payment brings extras that add up to its amount with the order lines. */
+bool model_brings_extras(const struct model *m, const struct model_order *o,
+                         const struct command *c);
+bool model_payment_fits(const struct model *m, const struct model_order *o,
+                        const struct command *c);
+/* What units of this price are worth in the order that has the payment: less, if a difference was waived. */
+int64_t model_credit_for(const struct model_order *o, int64_t price);
+/* The price less its share of the order's discounts. */
+int64_t model_paid_for(const struct model_order *o, int64_t price);
+
 /* ---- model_retire.c ---- */
 
 /* Returns false when nothing is due. */
@@ -49,9 +84,14 @@ int64_t model_retire_due(const struct model *m);
 
 /* Those who wait for it may have their turns. */
 void model_look(struct model *m, int sku);
+/* Units of it came free: they may be kept again for an entry whose time was up. */
+void model_units_returned(struct model *m, int sku);
+/* The SKU with stock of its own that an entry waits for, and how many units of that. */
+int model_entry_part(const struct model *m, const struct model_entry *x);
+int64_t model_entry_units(const struct model *m, const struct model_entry *x);
 void model_look_at_sale(struct model *m, int sale);
 void model_entry_forget(struct model *m, int member);
-/* A waiting entry wants no more of it than what is free. */
+/* A waiting entry wants no more of it than what is free, or the free units are kept for one. */
 bool model_others_first(const struct model *m, int sku);
 /* When draws and turns go on. */
 int64_t model_line_due(const struct model *m);

@@ -124,10 +124,12 @@ static enum result refund_order(struct model *m, int order, int64_t total, struc
     return result;
 }
 
-enum result model_refund_paid(struct model *m, int order, int64_t total)
+enum result model_refund_paid(struct model *m, int order, int64_t total, struct reply *r)
 {
-    struct reply unused = {0};
-    return refund_order(m, order, total, STR_LITERAL(""), &unused);
+    struct reply own = {0};
+    enum result result = refund_order(m, order, total, STR_LITERAL(""), &own);
+    r->order = result == RESULT_ARCHIVED ? own.order : r->order;
+    return result;
 }
 
 static enum result refund_listed_part(struct model *m, const struct command *c, int payment,
@@ -191,13 +193,21 @@ static enum result refund_listed(struct model *m, const struct command *c, int p
 
 /* ---- payments that were reported anew, under an id of their own ---- */
 
+/* The order that the platform names; if an exchange created that one, the order that has the payment. */
+static uint64_t named_order(const struct model *m, const struct command *c)
+{
+    int order = model_find_order(m, c->payment_refunded.order);
+    return order >= 0 && m->orders[order].paid_with != 0 ? m->orders[order].paid_with
+                                                         : c->payment_refunded.order;
+}
+
 static int find_paid_as(struct model *m, const struct command *c, const char *ending,
                         enum order_status or_status)
 {
     char text[2 * KEY_SIZE_MAX];
     struct str id = c->payment_refunded.payment;
     int size = snprintf(text, sizeof text, "%.*s%s", (int)id.len, id.ptr, ending);
-    uint64_t orders[2] = {c->payment_refunded.order, 0};
+    uint64_t orders[2] = {named_order(m, c), 0};
     if (size > KEY_SIZE_MAX) {
         return -1;
     }
@@ -261,7 +271,7 @@ static enum result find_money(struct model *m, const struct command *c, enum ord
     }
     int order = -1;
     if (listed < 0) {
-        uint64_t id = known >= 0 ? m->returns[known].order : c->payment_refunded.order;
+        uint64_t id = known >= 0 ? m->returns[known].order : named_order(m, c);
         (void)model_payment_answer(m, c->payment_refunded.payment, &id);
         order = id != 0 ? model_settle(m, id) : -1;
         if (order < 0 && id != 0 && model_unknown_order(m, id, r) == RESULT_ARCHIVED) {
@@ -277,7 +287,7 @@ static enum result find_money(struct model *m, const struct command *c, enum ord
     if (out->order >= 0 && o->status != ORDER_REFUNDED) {
         return RESULT_OK;
     }
-    if (is_archived(m, c->payment_refunded.order, r)) {
+    if (is_archived(m, named_order(m, c), r)) {
         return RESULT_ARCHIVED;
     }
     out->anew = find_paid_anew(m, c, or_status);
@@ -346,19 +356,18 @@ static enum result regain_order(struct model *m, const struct command *c, int or
         model_order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
     }
-    if (again > 0 && !model_room_beside_margin(m, 1)) {
-        return RESULT_BACKLOG_FULL;
-    }
     if (again > 0) {
-        o->refunded -= again;
-        model_set_status(m, order, o->status == ORDER_REFUNDED ? ORDER_PAID : o->status);
-        struct model_event *v = model_add_order_event(m, EVENT_ORDER_PARTIALLY_REFUNDED, order);
-        v->refund = (struct refund_view){.amount = -again, .total_amount = o->refunded};
-        for (uint32_t i = 0; i < o->lines_count; i++) {
-            v->refund.total_quantity[i] = o->lines[i].refunded;
+        int holder, events;
+        if (model_plan_regain(m, order, &holder, &events, r) == RESULT_ARCHIVED) {
+            return RESULT_ARCHIVED;
         }
-        v->by_platform = true;
-        str_copy(v->reason, sizeof v->reason, c->payment_refunded.reason);
+        if (!model_room_beside_margin(m, events)) {
+            return RESULT_BACKLOG_FULL;
+        }
+        model_regain(m, order, again, c);
+        if (holder != order) {
+            model_regain(m, holder, 0, c);
+        }
     }
     model_order_reply(o, r);
     r->amount = -again;
@@ -425,8 +434,12 @@ static enum result regain(struct model *m, const struct command *c, struct model
         const char *currency = m->orders[money.anew].currency;
         bool both = money.listed >= 0 && now < money.before && strcmp(currency, p->currency) == 0 &&
                     strcmp(currency, c->payment_refunded.currency) == 0;
+        int holder, events = 0;
         enum result first =
-            both ? regain_listed(m, c, money.listed, t, money.before, 1, r) : RESULT_OK;
+            both ? model_plan_regain(m, money.anew, &holder, &events, r) : RESULT_OK;
+        if (both && first == RESULT_OK) {
+            first = regain_listed(m, c, money.listed, t, money.before, events, r);
+        }
         if (first != RESULT_OK) {
             return first;
         }

@@ -277,7 +277,14 @@ bool model_payment_is_corrected(const struct model *m, const struct command *c)
     const struct model_return *p = &m->returns[known >= 0 ? known : 0];
     bool late = p->why == RESULT_OK,
          timed_anew = c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid;
-    return known >= 0 && (same_report(p, c) ? late && timed_anew : !late);
+    int order = known >= 0 && p->why == RESULT_AMOUNT_MISMATCH && m->format >= 5
+                    ? model_find_order(m, p->order)
+                    : -1;
+    const struct model_order *o = &m->orders[order >= 0 ? order : 0];
+    bool fits_now = order >= 0 &&
+                    (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_EXPIRED) &&
+                    model_payment_fits(m, o, c);
+    return known >= 0 && (same_report(p, c) ? (late && timed_anew) || fits_now : !late);
 }
 
 static void describe(struct model_event *v, const struct command *c, const char *reason)
@@ -360,10 +367,11 @@ bool model_returns_full(const struct model *m)
 
 static bool still_free(const struct model *m, const struct model_order *o)
 {
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        int offer = model_offer_of(m, o->sale, o->lines[i].sku);
-        int64_t allowance = offer >= 0 ? m->sales[o->sale].now.offers[offer].oversell_allowance : 0;
-        if (model_available(m, o->lines[i].sku) - (int64_t)o->lines[i].quantity < -allowance) {
+    struct model_units wanted = {0};
+    model_units_add_order(m, &wanted, o);
+    for (int i = 0; i < wanted.count; i++) {
+        int part = wanted.skus[i];
+        if (wanted.of[part] > model_available(m, part) + model_allowance(m, o, part)) {
             return false;
         }
     }
@@ -413,6 +421,17 @@ static enum result pay_reply(const struct model *m, const struct model_order *o,
     return why;
 }
 
+static void take_extras(struct model *m, struct model_order *o, const struct command *c)
+{
+    if (model_brings_extras(m, o, c)) {
+        m->reached[PATH_EXTRAS_PAID]++;
+        model_set_extras(o, &c->payment.extras);
+    } else {
+        m->reached[PATH_EXTRAS_IGNORED] +=
+            c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras;
+    }
+}
+
 enum result model_payment_apply(struct model *m, const struct command *c, struct reply *r)
 {
     int order = model_settle(m, c->payment.order);
@@ -448,8 +467,9 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         if (told_before > 0 && !model_room_beside_margin(m, 3)) {
             return RESULT_BACKLOG_FULL;
         }
-        if (model_refund_paid(m, order, told_before) == RESULT_BACKLOG_FULL) {
-            return RESULT_BACKLOG_FULL;
+        enum result told = model_refund_paid(m, order, told_before, r);
+        if (told == RESULT_BACKLOG_FULL || told == RESULT_ARCHIVED) {
+            return told;
         }
         model_order_reply(o, r);
         return RESULT_OK;
@@ -457,7 +477,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
     bool gift = model_is_gift(m, o);
     bool pending = o->status == ORDER_PENDING_PAYMENT || gift;
     bool expired = o->status == ORDER_EXPIRED || timed_anew;
-    bool matches = c->payment.amount == o->amount && strcmp(c->payment.currency, o->currency) == 0;
+    bool matches = model_payment_fits(m, o, c);
     enum result refusal = !pending && !expired ? RESULT_ORDER_NOT_PAYABLE
                           : !matches           ? RESULT_AMOUNT_MISMATCH
                                                : RESULT_OK;
@@ -488,6 +508,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         return model_full(r, LIMIT_RETURNS);
     }
     if (known >= 0) {
+        m->reached[PATH_EXTRAS_FIT_NOW] += !timed_anew && same_report(&m->returns[known], c);
         return_correct(m, known, accepted ? o->id : 0);
     }
     if (nothing) {
@@ -496,11 +517,12 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
     if (gift && refusal == RESULT_OK) { /* it was told of when it was placed */
         o->payment = c->key;
         if (refunded > 0) {
-            CHECK(model_refund_paid(m, order, refunded) == RESULT_OK);
+            CHECK(model_refund_paid(m, order, refunded, r) == RESULT_OK);
         }
         return pay_reply(m, o, refusal, r);
     }
     if (refusal == RESULT_OK) {
+        take_extras(m, o, c);
         model_set_status(m, order, accepted ? ORDER_PAID : ORDER_REFUND_DUE);
         o->payment = m->format >= 2 ? c->key : o->payment;
     }
@@ -509,7 +531,9 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
                                                 : EVENT_ORDER_REFUND_DUE;
     describe(model_add_order_event(m, kind, order), c,
              refusal != RESULT_OK ? result_code(refusal) : "");
-    if (refusal == RESULT_OK && expired && (accepted || sent_in_time)) {
+    bool spared = refusal == RESULT_AMOUNT_MISMATCH && m->format >= 5; /* the buyer did pay */
+    o->spared = o->spared || spared;
+    if (spared || (refusal == RESULT_OK && expired && (accepted || sent_in_time))) {
         model_forgive(m, order);
     }
     if (!accepted) {
@@ -517,7 +541,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         r->flags |= model_payment_flags(m, c);
     }
     if (refunded > 0 && refusal == RESULT_OK) {
-        CHECK(model_refund_paid(m, order, refunded) == RESULT_OK);
+        CHECK(model_refund_paid(m, order, refunded, r) == RESULT_OK);
     }
     return pay_reply(m, o, refusal, r);
 }

@@ -26,104 +26,271 @@ static enum result refund_lines(struct model *m, const struct command *c,
     return RESULT_OK;
 }
 
-/* Units of an order that was refunded do not come back. What is missing was written off before. */
-static void write_off(struct model *m, const struct command *c, int sku, int64_t units)
+void model_consume(struct model *m, const struct command *c, const struct model_units *units,
+                   uint64_t order, struct str by, struct str reason)
 {
-    int64_t missing = m->skus[sku].missing, now = units > missing ? units - missing : 0;
-    m->skus[sku].received -= now;
+    int64_t gone[MODEL_SKUS_MAX];
+    for (int i = 0; i < units->count; i++) { /* what is missing was written off before */
+        struct model_sku *s = &m->skus[units->skus[i]];
+        int64_t all = units->of[units->skus[i]];
+        gone[i] = all > s->missing ? all - s->missing : 0;
+        s->received -= gone[i];
+    }
     model_watch_stock(m);
-    if (now > 0 && m->format >= 2) {
-        model_add_entry(m, c, sku, STOCK_REFUND, -now, c->order_refund.by, c->order_refund.reason)
-            ->stock.order = c->order_refund.order;
+    for (int i = 0; i < units->count && m->format >= 2; i++) {
+        if (gone[i] > 0) {
+            model_add_entry(m, c, units->skus[i], STOCK_REFUND, -gone[i], by, reason)->stock.order =
+                order;
+        }
+    }
+}
+
+/* What goes back. */
+struct plan {
+    int64_t amount;
+    uint32_t units[ORDER_LINES_MAX];
+    bool whole; /* nothing is left afterwards */
+};
+
+static struct plan plan_rest(const struct model_order *money, const struct model_order *holder)
+{
+    struct plan p = {.amount = money->amount - money->refunded, .whole = true};
+    for (uint32_t i = 0; i < holder->lines_count; i++) {
+        p.units[i] = holder->lines[i].quantity - holder->lines[i].refunded;
+    }
+    return p;
+}
+
+static uint32_t plan_units(const struct plan *p)
+{
+    uint32_t units = 0;
+    for (uint32_t i = 0; i < ORDER_LINES_MAX; i++) {
+        units += p->units[i];
+    }
+    return units;
+}
+
+static enum result make_plan(struct model *m, const struct command *c, struct model_pair pair,
+                             struct plan *p, struct reply *r)
+{
+    const struct model_order *money = &m->orders[pair.money], *holder = &m->orders[pair.units];
+    const struct plan rest = plan_rest(money, holder);
+    *p = (struct plan){.amount = c->order_refund.amount};
+    enum result refusal = refund_lines(m, c, holder, p->units, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    if (p->amount > rest.amount) {
+        r->amount = rest.amount;
+        memcpy(r->currency, money->currency, 4);
+        return RESULT_REFUND_TOO_LARGE;
+    }
+    bool by_line = c->order_refund.lines_count > 0;
+    if (by_line ? plan_units(p) == plan_units(&rest) : p->amount == 0 || p->amount == rest.amount) {
+        *p = rest;
+    } else if (by_line) {
+        int64_t price = 0;
+        for (uint32_t i = 0; i < holder->lines_count; i++) {
+            price += p->units[i] * holder->lines[i].price;
+        }
+        int64_t paid = model_paid_for(money, model_credit_for(holder, price));
+        m->reached[PATH_DISCOUNT_SHARED] += paid < price;
+        p->amount = paid < rest.amount ? paid : rest.amount;
+    }
+    return RESULT_OK;
+}
+
+/* The units of the plan that leave the stock. */
+static struct model_units units_gone(const struct model *m, const struct model_order *o,
+                                     const struct plan *p, const struct command *c)
+{
+    struct model_units gone = {0};
+    for (uint32_t i = 0; i < o->lines_count && o->status == ORDER_PAID && !c->order_refund.restock;
+         i++) {
+        model_units_add(m, &gone, o->lines[i].sku, p->units[i]);
+    }
+    return gone;
+}
+
+static void give_back(struct model *m, int order, const struct plan *p, const struct command *c)
+{
+    struct model_order *o = &m->orders[order];
+    const struct model_units gone = units_gone(m, o, p, c);
+    bool paid = o->status == ORDER_PAID;
+    o->refunded += p->amount;
+    struct refund_view refund = {.amount = p->amount, .total_amount = o->refunded};
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        refund.quantity[i] =
+            paid || m->format < 2 ? (int32_t)p->units[i] : 0; /* else they are on sale already */
+        refund.total_quantity[i] = o->lines[i].refunded += p->units[i];
+        o->lines[i].consumed = p->whole && gone.count > 0 ? p->units[i] : 0;
+    }
+    o->restorable = m->format >= 5;
+    if (gone.count > 0) {
+        model_consume(m, c, &gone, o->id, c->order_refund.by, c->order_refund.reason);
+    }
+    model_set_status(m, order, p->whole ? ORDER_REFUNDED : ORDER_PAID);
+    if (paid && p->whole) {
+        model_order_ended(m, order);
+    }
+    struct model_event *v = model_add_order_event(
+        m, p->whole ? EVENT_ORDER_REFUNDED : EVENT_ORDER_PARTIALLY_REFUNDED, order);
+    v->restocked = paid && c->order_refund.restock;
+    v->refund = refund;
+    v->by_key = model_by_key(m, c);
+    str_copy(v->reason, sizeof v->reason, c->order_refund.reason);
+}
+
+/* After an exchange the money goes back on one order, and the units on the other. */
+static void give_back_pair(struct model *m, struct model_pair pair, const struct plan *p,
+                           const struct command *c)
+{
+    const struct plan money = {.amount = p->amount, .whole = p->whole};
+    struct plan units = *p;
+    units.amount = 0;
+    if (p->whole || p->amount > 0) {
+        give_back(m, pair.money, &money, c);
+    }
+    if (p->whole || plan_units(p) > 0) {
+        give_back(m, pair.units, &units, c);
+    }
+    bool by_platform = str_equal(c->order_refund.by, STR_LITERAL("platform"));
+    m->reached[by_platform ? PATH_EXCHANGE_CHARGEBACK : PATH_EXCHANGE_REFUNDED]++;
+}
+
+/* The payment of an order that waited for its refund has gone back with it. payment -1: there is none. */
+static void settle_return(struct model *m, int payment, const struct command *c)
+{
+    if (payment >= 0) {
+        bool by_platform = str_equal(c->order_refund.by, STR_LITERAL("platform"));
+        model_return_settle(m, payment,
+                            by_platform          ? "platform"
+                            : model_by_key(m, c) ? "test"
+                                                 : "",
+                            m->returns[payment].amount);
     }
 }
 
 enum result model_order_refund(struct model *m, const struct command *c, struct reply *r)
 {
-    if (c->key.len == 0 && (c->order_refund.lines_count > 0 || c->order_refund.amount > 0)) {
+    bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
+    if (c->key.len == 0 && part) {
         return RESULT_INVALID;
     }
     int order = model_settle(m, c->order_refund.order);
     if (order < 0) {
         return model_unknown_order(m, c->order_refund.order, r);
     }
-    struct model_order *o = &m->orders[order];
-    bool by_line = c->order_refund.lines_count > 0, by_amount = c->order_refund.amount > 0;
-    bool paid = o->status == ORDER_PAID;
-    if (!paid && (o->status != ORDER_REFUND_DUE || by_line || by_amount)) {
+    const struct model_order *o = &m->orders[order];
+    bool in_the_middle = o->paid_with != 0 && o->replaced_by != 0;
+    if (in_the_middle || (o->status != ORDER_PAID && (o->status != ORDER_REFUND_DUE || part))) {
         model_order_reply(o, r);
         r->token = o->replaced_by;
         return RESULT_ORDER_NOT_REFUNDABLE;
     }
-    uint32_t units[ORDER_LINES_MAX] = {0};
-    int64_t left = o->amount - o->refunded, amount = 0;
-    enum result refusal = refund_lines(m, c, o, units, r);
-    if (refusal != RESULT_OK) {
+    struct model_pair pair;
+    struct plan p;
+    enum result refusal = model_find_pair(m, order, &pair, r);
+    if (m->orders[pair.money].status !=
+        m->orders[pair.units].status) { /* the other has nothing left */
+        pair = (struct model_pair){order, order};
+    }
+    if (refusal != RESULT_OK || (refusal = make_plan(m, c, pair, &p, r)) != RESULT_OK) {
         return refusal;
     }
-    if (c->order_refund.amount > left) {
-        r->amount = left;
-        memcpy(r->currency, o->currency, 4);
-        return RESULT_REFUND_TOO_LARGE;
-    }
     int due = model_return_of(m, order);
-    bool everything = !by_line && (!by_amount || c->order_refund.amount == left);
-    bool gone = paid && !c->order_refund.restock;
-    uint32_t units_left = 0, entries = 0;
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        uint32_t held = o->lines[i].quantity - o->lines[i].refunded;
-        units[i] = everything ? held : units[i];
-        units_left += held - units[i];
-        amount += units[i] * o->lines[i].price;
-        entries += gone && m->format >= 2 && units[i] > 0 ? 1 : 0;
-    }
-    if (!model_room_beside_margin(m, (due >= 0 ? 2 : 1) + entries)) {
+    int entries = m->format >= 2 ? units_gone(m, &m->orders[pair.units], &p, c).count : 0;
+    if (!model_room_beside_margin(m, (due >= 0 || pair.money != pair.units ? 2 : 1) + entries)) {
         return RESULT_BACKLOG_FULL;
     }
-    bool whole = everything || (by_line && units_left == 0);
-    amount = whole ? left : by_amount ? c->order_refund.amount : amount < left ? amount : left;
-    struct refund_view refund = {.amount = amount, .total_amount = o->refunded += amount};
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        refund.quantity[i] =
-            paid || m->format < 2 ? (int32_t)units[i] : 0; /* else they are on sale already */
-        refund.total_quantity[i] = o->lines[i].refunded += units[i];
-        if (gone && units[i] > 0) {
-            write_off(m, c, o->lines[i].sku, units[i]);
-        }
+    if (pair.money == pair.units) {
+        give_back(m, order, &p, c);
+    } else {
+        give_back_pair(m, pair, &p, c);
     }
-    model_set_status(m, order, whole ? ORDER_REFUNDED : ORDER_PAID);
-    if (paid && whole) {
-        model_order_ended(m, order);
-    }
-    struct model_event *v = model_add_order_event(
-        m, whole ? EVENT_ORDER_REFUNDED : EVENT_ORDER_PARTIALLY_REFUNDED, order);
-    v->restocked = paid && c->order_refund.restock;
-    v->refund = refund;
-    v->by_key = model_by_key(m, c);
-    str_copy(v->reason, sizeof v->reason, c->order_refund.reason);
-    if (due >= 0) {
-        bool by_platform = str_equal(c->order_refund.by, STR_LITERAL("platform"));
-        model_return_settle(m, due,
-                            by_platform                                  ? "platform"
-                            : str_equal(c->scope, STR_LITERAL("k:test")) ? "test"
-                                                                         : "",
-                            m->returns[due].amount);
-    }
+    settle_return(m, due, c);
     model_order_reply(o, r);
-    r->amount = amount;
-    r->refunded_amount = m->format >= 2 ? o->refunded : 0;
+    r->amount = p.amount;
+    r->refunded_amount = m->format >= 2 ? m->orders[pair.money].refunded : 0;
     return RESULT_OK;
 }
 
 void model_refund_rest(struct model *m, int order, const struct command *c, struct str reason)
 {
-    struct reply unused = {0};
-    const struct command all = {
-        .kind = COMMAND_ORDER_REFUND,
-        .scope = c->scope,
-        .order_refund = {.order = m->orders[order].id, .restock = true, .reason = reason}};
-    int sale = m->about_sale, sku = m->about_sku;
-    CHECK(model_order_refund(m, &all, &unused) == RESULT_OK);
-    m->about_sale = sale;
-    m->about_sku = sku;
+    const struct command all = {.kind = COMMAND_ORDER_REFUND,
+                                .scope = c->scope,
+                                .order_refund = {.restock = true, .reason = reason}};
+    const struct plan rest = plan_rest(&m->orders[order], &m->orders[order]);
+    int due = model_return_of(m, order);
+    m->reached[PATH_EXCHANGE_CLEARED] += m->orders[order].paid_with != 0;
+    give_back(m, order, &rest, &all);
+    settle_return(m, due, &all);
+}
+
+int64_t model_refund_money(struct model *m, int order, int64_t amount, const struct command *c,
+                           struct str reason)
+{
+    const struct command part = {
+        .kind = COMMAND_ORDER_REFUND, .scope = c->scope, .order_refund = {.reason = reason}};
+    int64_t left = m->orders[order].amount - m->orders[order].refunded;
+    const struct plan p = {.amount = amount < left ? amount : left};
+    if (p.amount > 0) {
+        give_back(m, order, &p, &part);
+    }
+    return p.amount;
+}
+
+/* ---- money that comes again ---- */
+
+/* The units that count as sold again then. */
+static struct model_units units_restored(const struct model *m, const struct model_order *o)
+{
+    struct model_units units = {0};
+    for (uint32_t i = 0; i < o->lines_count && o->restorable; i++) {
+        model_units_add(m, &units, o->lines[i].sku, o->lines[i].consumed);
+    }
+    return units;
+}
+
+enum result model_plan_regain(struct model *m, int order, int *holder, int *events, struct reply *r)
+{
+    struct model_pair pair = {order, order};
+    if (m->orders[order].status == ORDER_REFUNDED &&
+        model_find_pair(m, order, &pair, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    int entries = units_restored(m, &m->orders[pair.units]).count;
+    *holder = entries > 0 ? pair.units : order;
+    *events = entries + (*holder != order ? 2 : 1);
+    return RESULT_OK;
+}
+
+void model_regain(struct model *m, int order, int64_t amount, const struct command *c)
+{
+    struct model_order *o = &m->orders[order];
+    const struct model_units units = units_restored(m, o);
+    o->refunded -= amount;
+    struct refund_view refund = {.amount = -amount, .total_amount = o->refunded};
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        uint32_t again = o->restorable ? o->lines[i].consumed : 0;
+        refund.quantity[i] = -(int32_t)again;
+        refund.total_quantity[i] = o->lines[i].refunded -= again;
+        o->lines[i].consumed = 0;
+    }
+    model_set_status(m, order, o->status == ORDER_REFUNDED ? ORDER_PAID : o->status);
+    for (int i = 0; i < units.count; i++) {
+        int part = units.skus[i];
+        m->skus[part].received += units.of[part];
+        model_add_entry(m, c, part, STOCK_REFUND, units.of[part], STR_LITERAL("platform"),
+                        c->payment_refunded.reason)
+            ->stock.order = o->id;
+    }
+    if (units.count > 0) {
+        m->reached[o->paid_with != 0 ? PATH_RESTORED_EXCHANGED : PATH_RESTORED]++;
+        m->reached[PATH_RESTORED_RECALLED] += o->last_event == 0;
+    }
+    struct model_event *v = model_add_order_event(m, EVENT_ORDER_PARTIALLY_REFUNDED, order);
+    v->refund = refund;
+    v->by_platform = true;
+    str_copy(v->reason, sizeof v->reason, c->payment_refunded.reason);
 }

@@ -39,7 +39,7 @@ static bool same_terms(const struct command_sale *a, const struct command_sale *
 
 static bool is_of_user(const struct command *c)
 {
-    return c->scope.len > 1 && c->scope.ptr[0] == 'u' && c->scope.ptr[1] == ':';
+    return model_sender(c).len > 0;
 }
 
 enum granted_by model_granted_by(const struct model *m, int sale)
@@ -172,6 +172,15 @@ static void begin_draw(struct model_sale *s)
     s->value = STR_LITERAL("");
 }
 
+/* A SKU remembers the largest allowance that an offer has given it, also as a part. */
+static void allow_overselling(struct model *m, int sku, uint32_t allowance)
+{
+    for (int i = 0; i < m->skus_count; i++) {
+        uint32_t units = allowance * (i == sku ? 1 : m->skus[sku].takes[i]);
+        m->skus[i].allowance = units > m->skus[i].allowance ? units : m->skus[i].allowance;
+    }
+}
+
 enum result model_sale_put(struct model *m, const struct command *c, struct reply *r)
 {
     const struct command_sale *d = &c->sale_put;
@@ -206,7 +215,7 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     const struct command_sale nothing = {.offers_count = 0};
     const struct command_sale old = sale >= 0 ? m->sales[sale].now : nothing;
     if (old.rehearsal != d->rehearsal && sale >= 0 &&
-        (model_granted(m, sale) > 0 || model_events_of(m, sale, EVENT_ORDER_PLACED) > 0)) {
+        (model_granted(m, sale) > 0 || model_orders_placed(m, sale) > 0)) {
         return RESULT_SALE_IN_USE;
     }
     if (sale >= 0 && model_spoils_draw(m, sale, d)) {
@@ -243,10 +252,7 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     }
     s->due = model_retention_end(m, sale, 0);
     for (int i = 0; i < d->offers_count; i++) {
-        struct model_sku *k = &m->skus[model_find_sku(m, d->offers[i].sku)];
-        k->allowance = d->offers[i].oversell_allowance > k->allowance
-                           ? d->offers[i].oversell_allowance
-                           : k->allowance;
+        allow_overselling(m, model_find_sku(m, d->offers[i].sku), d->offers[i].oversell_allowance);
     }
     m->about_sale = sale;
     sale_reply(m, sale, r);
@@ -408,15 +414,11 @@ static enum result check_grant_window(struct model *m, int sale, bool invited, s
     return RESULT_OK;
 }
 
-static bool exhausted(const struct model *m, int sale)
+static bool exhausted(struct model *m, int sale)
 {
     const struct command_sale *d = &m->sales[sale].now;
     uint64_t next = model_granted(m, sale) + 1;
-    int64_t units = 0;
-    for (int i = 0; i < d->offers_count; i++) {
-        int64_t received = m->skus[model_find_sku(m, d->offers[i].sku)].received;
-        units += received > 0 ? received : 0;
-    }
+    int64_t units = model_sale_units(m, sale);
     return (d->eligibility_limit != 0 && next > d->eligibility_limit) ||
            (d->eligibility_ratio_permille != 0 &&
             next * 1000 > (uint64_t)units * d->eligibility_ratio_permille);

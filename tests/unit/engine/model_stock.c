@@ -14,6 +14,10 @@ enum result model_sku_put(struct model *m, const struct command *c, struct reply
         r->version = m->skus[sku].version;
         return RESULT_STALE_VERSION;
     }
+    enum result refusal = model_check_parts(m, c, sku, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
     if (sku < 0 && (uint32_t)m->skus_count == m->limits.skus_max) {
         return model_full(r, LIMIT_SKUS);
     }
@@ -22,6 +26,7 @@ enum result model_sku_put(struct model *m, const struct command *c, struct reply
     if (sku < 0) {
         sku = m->skus_count++;
         m->skus[sku] = (struct model_sku){.id = c->sku_put.sku, .version = 1};
+        model_set_parts(m, sku, &c->sku_put.parts);
         m->skus[sku].level = m->format >= 2 ? 2 : 0;
         m->skus[sku].low_units = c->sku_put.low_units;
         strcpy(m->skus[sku].title, title);
@@ -90,6 +95,9 @@ enum result model_stock_adjust(struct model *m, const struct command *c, struct 
     }
     m->about_sku = sku;
     r->version = m->skus[sku].version;
+    if (m->skus[sku].has_parts) {
+        return model_has_no_stock(r);
+    }
     return change_stock(m, c, sku, STOCK_ADJUSTMENT, c->stock_adjust.delta, c->stock_adjust.by,
                         c->stock_adjust.reason, r);
 }
@@ -102,6 +110,9 @@ enum result model_stock_count(struct model *m, const struct command *c, struct r
     }
     m->about_sku = sku;
     r->version = m->skus[sku].version;
+    if (m->skus[sku].has_parts) {
+        return model_has_no_stock(r);
+    }
     bool all = c->stock_count.unshipped == -1;
     if (!all && c->stock_count.unshipped > model_sold(m, sku)) {
         return RESULT_INVALID;
@@ -127,6 +138,9 @@ enum result model_stock_write_off(struct model *m, const struct command *c, stru
     int64_t units = c->stock_write_off.units, free = model_available(m, sku);
     m->about_sku = sku;
     r->version = s->version;
+    if (m->skus[sku].has_parts) {
+        return model_has_no_stock(r);
+    }
     if (units > s->received) {
         r->detail = STOCK_WRITE_OFF;
         r->amount = s->received > 0 ? s->received : 0; /* below 0: oversold, and written off */

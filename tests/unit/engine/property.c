@@ -70,6 +70,7 @@ static void compare_state(struct run *r)
     for (int i = 0; i < m->orders_count; i++) {
         compare_order(r, i);
     }
+    check_stock_books(r, (uint32_t)m->orders_count == m->order_slots.live);
     compare_users(r);
     compare_events(r);
     compare_returns(r);
@@ -117,6 +118,7 @@ static void one_batch(struct run *r)
         EXPECT(r, size > 0, "the generator made what does not encode");
         EXPECT(r, batch_add(&b, encoded, size), "the batch is full");
         model_apply(r->model, i, &c[i], encoded, size, &r->wanted[i]);
+        random_commands_answered(&r->random, &c[i], &r->wanted[i]);
     }
     model_end_batch(r->model, count);
     size_t size = batch_end(&b, batch_time);
@@ -141,7 +143,7 @@ static void init(struct run *r)
         c.init.hash_seed[i] = (uint8_t)prng_next(&r->random.prng);
     }
     c.init.limits = (struct command_limits){
-        .skus_max = 4 + below(r, 2) - (one_in(r, 12) ? 1 : 0),
+        .skus_max = one_in(r, 12) ? 3 : 6 + below(r, 3),
         .sales_max = 2 + below(r, 3),
         .users_max = one_in(r, 4) ? 2 + below(r, 5) : 8,
         .eligibilities_max = 2 + below(r, 20),
@@ -152,6 +154,14 @@ static void init(struct run *r)
         .expiries_per_batch_max = 1 + below(r, one_in(r, 2) ? 3 : 50),
         .idempotency_retention_ms = retentions[below(r, 4)],
     };
+    if (r->random.theme != THEME_ALL && !one_in(r, 4)) { /* long stories need room */
+        struct command_limits *l = &c.init.limits;
+        l->skus_max = l->users_max = 8;
+        l->eligibilities_max += 12;
+        l->orders_max += 30;
+        l->idempotency_max = 300;
+        l->events_max += 60;
+    }
     r->index = 1;
     r->random.time_ms = 1000;
     EXPECT(r, apply_command(r->engine, r->index, r->random.time_ms, &c).result == RESULT_OK,
@@ -184,6 +194,9 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
     for (uint64_t i = 1; i < r->model->events_next; i++) {
         seen.events[r->model->events[i - 1].kind]++;
     }
+    for (int i = 0; i < PATH_COUNT; i++) {
+        seen.paths[i] += r->model->reached[i];
+    }
     if (r->checkpointing) {
         end_checkpoint(r);
     }
@@ -213,8 +226,7 @@ int main(int argc, char **argv)
     for (uint64_t i = 0; i < count; i++) {
         digests += run_seed(seed + i, steps);
     }
-    print_coverage(count >= 500);
-    fflush(stdout);
+    print_coverage(count >= 1000);
     CHECK(run_seed(seed, steps) == run_seed(seed, steps)); /* nothing but the seed decides */
     printf("%" PRIu64 " sequences of %" PRIu64 " batches from seed %" PRIu64 ", digests %016" PRIx64
            "\n",

@@ -28,6 +28,20 @@ static void compare_sale_change(struct run *r, const struct event_view *v,
            "change of a sale");
 }
 
+/* What the order cost at the time of the event. */
+static void compare_totals(struct run *r, const struct event_view *v, const struct model_event *x)
+{
+    const struct model *m = r->model;
+    const struct extras none = {0};
+    EXPECT(r, v->order.amount == x->total && v->has_extras == x->had_extras, "event");
+    EXPECT(r,
+           model_same_extras(&v->order.extras, x->extras > 0 ? &m->extras[x->extras - 1] : &none),
+           "event");
+    EXPECT(r, v->order.payment_pending == x->payment_pending, "event");
+    EXPECT(r, v->order.paid_with == m->orders[x->order].paid_with, "event");
+    check_event_books(r, v);
+}
+
 void compare_events(struct run *r)
 {
     const struct model *m = r->model;
@@ -62,6 +76,9 @@ void compare_events(struct run *r)
             EXPECT(r, str_equal(v->unreadable, x->unreadable), "event");
             EXPECT(r, v->payment_order == x->payment_order && v->reported == x->reported, "event");
             EXPECT(r, x->order < 0 || v->order.id == m->orders[x->order].id, "event");
+            if (x->order >= 0) {
+                compare_totals(r, v, x);
+            }
             EXPECT(r, v->status == x->status && v->version == x->version, "event");
             EXPECT(r, v->order.pay_by_ms == x->pay_by, "event");
             for (int text = 0; text < ORDER_TEXT_COUNT; text++) {

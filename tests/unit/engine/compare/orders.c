@@ -23,6 +23,9 @@ void compare_order(struct run *r, int i)
         EXPECT(r, str_equal(v.texts[text], o->texts[text]), "text of an order");
     }
     EXPECT(r, v.replaces == o->replaces && v.replaced_by == o->replaced_by, "order");
+    EXPECT(r, v.paid_with == o->paid_with && model_same_extras(&v.extras, &o->extras), "order");
+    EXPECT(r, v.payment_pending == (o->held && o->status == ORDER_PENDING_PAYMENT), "order");
+    check_order_books(r, &v);
     EXPECT(r, v.lines_count == o->lines_count, "order");
     for (uint32_t l = 0; l < v.lines_count; l++) {
         EXPECT(r, str_equal(v.lines[l].sku, m->skus[o->lines[l].sku].id), "order line");
@@ -109,7 +112,8 @@ static uint64_t placed_by(const struct model *m, int order)
 {
     for (uint64_t q = m->events_first; q < m->events_next; q++) {
         const struct model_event *v = &m->events[q - 1];
-        if (v->kind == EVENT_ORDER_PLACED && v->order == order) {
+        if ((v->kind == EVENT_ORDER_PLACED || v->kind == EVENT_ORDER_EXCHANGE_PLACED) &&
+            v->order == order) {
             return q;
         }
     }

@@ -21,15 +21,25 @@ _Noreturn void fail_of(const struct run *r, const char *check, const char *forma
 /* A long run that never meets one of the answers tests less than it seems to. */
 void print_coverage(bool demand)
 {
+#define NAME(name, text) text,
+    static const char *const paths[] = {MODEL_PATHS(NAME)};
+#undef NAME
+    bool all = true;
     for (int i = 0; i <= RESULT_MAX; i++) {
         printf("%-24s %" PRIu64 "\n", result_code((enum result)i), seen.results[i]);
-        CHECK(!demand || seen.results[i] > 0);
+        all = all && seen.results[i] > 0;
     }
     for (int i = EVENT_ORDER_PLACED; i <= EVENT_KIND_MAX; i++) {
         printf("%-24s %" PRIu64 "\n", event_kind_name((enum event_kind)i), seen.events[i]);
-        CHECK(!demand || seen.events[i] > 0);
+        all = all && seen.events[i] > 0;
+    }
+    for (int i = 0; i < PATH_COUNT; i++) {
+        printf("%-24s %" PRIu64 "\n", paths[i], seen.paths[i]);
+        all = all && seen.paths[i] > 0;
     }
     printf("%-24s %" PRIu64 "\n%-24s %" PRIu64 "\n%-24s %" PRIu64 "\n", "replays", seen.replays,
            "checkpoints", seen.checkpoints, "restarts", seen.restarts);
     printf("%-24s %" PRIu64 "\n", "longest audit log", seen.audited);
+    fflush(stdout);
+    CHECK(!demand || all);
 }

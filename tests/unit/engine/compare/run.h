@@ -19,6 +19,12 @@ struct staged {
     uint8_t data[ENGINE_BLOCK_SIZE_MAX];
 };
 
+/* What the engine has shown after a batch, by the model's numbers of the SKUs. */
+struct books {
+    struct sku_view skus[MODEL_SKUS_MAX];
+    int64_t reserved[MODEL_SKUS_MAX], sold[MODEL_SKUS_MAX]; /* by the orders in memory */
+};
+
 struct run {
     uint64_t seed;
     uint64_t step;
@@ -33,11 +39,12 @@ struct run {
     size_t staged_count, staged_max;
     bool checkpointing;
     uint64_t frozen_index, frozen_digest;
+    struct books books;
 };
 
 /* What all runs have reached. */
 extern struct seen {
-    uint64_t results[RESULT_MAX + 1], events[EVENT_KIND_MAX + 1];
+    uint64_t results[RESULT_MAX + 1], events[EVENT_KIND_MAX + 1], paths[PATH_COUNT];
     uint64_t audited, replays, checkpoints, restarts;
 } seen;
 
@@ -66,6 +73,12 @@ static inline bool one_in(struct run *r, uint32_t n)
 
 /* run.c */
 void print_coverage(bool demand);
+
+/* books.c */
+/* After compare_sku of all SKUs: each order, and then the units of all. */
+void check_order_books(struct run *r, const struct order_view *v);
+void check_stock_books(struct run *r, bool all_in_memory);
+void check_event_books(struct run *r, const struct event_view *v);
 
 /* sales.c */
 void compare_sku(struct run *r, int i);

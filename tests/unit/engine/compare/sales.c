@@ -8,14 +8,33 @@ void compare_sku(struct run *r, int i)
     EXPECT(r, engine_get_sku(r->engine, m->skus[i].id, &v), "SKU");
     EXPECT(r, v.version == m->skus[i].version, "SKU");
     EXPECT(r, str_equal(v.title, str_from(m->skus[i].title)), "SKU");
-    EXPECT(r, v.available == model_shown_available(m, i), "SKU");
-    EXPECT(r, v.missing == m->skus[i].missing && v.low_units == m->skus[i].low_units, "SKU");
+    const struct model_sku *s = &m->skus[i];
+    struct model_figures f = model_figures(m, i);
+    EXPECT(r, v.available == f.available && v.reserved == f.reserved && v.sold == f.sold, "SKU");
+    EXPECT(r, v.received == f.received && v.missing == f.missing, "SKU");
     EXPECT(r, v.available + v.reserved + v.sold == v.received + v.missing, "SKU");
-    EXPECT(r, v.reserved == model_reserved(m, i), "SKU");
-    EXPECT(r, v.sold == model_sold(m, i), "SKU");
-    EXPECT(r, v.received == m->skus[i].received, "SKU");
-    EXPECT(r, v.oversell_allowance == m->skus[i].allowance, "SKU");
-    EXPECT(r, v.available >= -v.oversell_allowance, "oversold");
+    EXPECT(r, v.low_units == s->low_units && v.oversell_allowance == s->allowance, "SKU");
+    EXPECT(r, s->has_parts || v.available >= -v.oversell_allowance, "oversold");
+    EXPECT(r, v.parts.count == (s->has_parts ? s->parts_count : 0), "parts");
+    for (uint32_t p = 0; p < v.parts.count; p++) {
+        EXPECT(r, str_equal(v.parts.items[p].sku, m->skus[s->parts[p]].id), "parts");
+        EXPECT(r, v.parts.items[p].quantity == s->takes[s->parts[p]], "parts");
+    }
+    r->books.skus[i] = v;
+}
+
+/* Units that are kept for a waiting entry are shown as reserved. */
+static void compare_offer(struct run *r, const struct command_offer *d, const struct offer_view *v)
+{
+    const struct model *m = r->model;
+    int sku = model_find_sku(m, d->sku);
+    const struct sku_view *f = &r->books.skus[sku]; /* as compare_sku has found it */
+    int64_t free = model_offer_free(m, sku, d->oversell_allowance);
+    int64_t kept = free > 0 && model_is_kept(m, sku) ? free : 0;
+    EXPECT(r, str_equal(v->sku, d->sku) && v->has_parts == m->skus[sku].has_parts, "offer");
+    EXPECT(r, v->available == f->available - kept && v->reserved == f->reserved + kept, "offer");
+    EXPECT(r, v->sold == f->sold && v->missing == f->missing, "offer");
+    EXPECT(r, v->sold_out == (free <= 0 || kept > 0), "offer");
 }
 
 static void compare_draw(struct run *r, int i, const struct sale_view *v)
@@ -54,8 +73,12 @@ void compare_sale(struct run *r, int i)
     EXPECT(r, str_equal(v.changed_by, m->sales[i].changed_by), "sale");
     EXPECT(r, v.eligibilities_granted == model_granted(m, i), "sale");
     compare_draw(r, i, &v);
-    EXPECT(r, v.orders_placed == model_events_of(m, i, EVENT_ORDER_PLACED), "sale");
-    EXPECT(r, v.orders_paid == model_events_of(m, i, EVENT_ORDER_PAID), "sale");
+    for (uint32_t k = 0; k < v.offers_count; k++) {
+        compare_offer(r, &d->offers[k], &v.offers[k]);
+    }
+    uint64_t exchanges = model_events_of(m, i, EVENT_ORDER_EXCHANGE_PLACED);
+    EXPECT(r, v.orders_placed == model_events_of(m, i, EVENT_ORDER_PLACED) + exchanges, "sale");
+    EXPECT(r, v.orders_paid == model_events_of(m, i, EVENT_ORDER_PAID) + exchanges, "sale");
     EXPECT(r, v.orders_expired == model_events_of(m, i, EVENT_ORDER_EXPIRED), "sale");
     EXPECT(r, v.orders_cancelled == model_cancelled(m, i), "sale");
 }
@@ -76,15 +99,17 @@ static void compare_entry(struct run *r, int member)
     EXPECT(r, v.quantity == x->entry.quantity && v.entered_ms == x->entry.entered, "entry");
     EXPECT(r, v.order == x->entry.order, "entry");
     EXPECT(r, v.ranked == (v.state == ENTRY_WAITING && x->entry.ranked), "entry");
-    uint64_t people = 0, units = 0;
+    int part = model_entry_part(m, &x->entry);
+    uint64_t people = 0, units = 0, each = m->skus[x->entry.sku].takes[part];
     for (int i = 0; i < m->members_count && v.ranked; i++) {
         const struct model_member *y = &m->members[i];
         bool ahead = !y->gone && y->sale == x->sale && y->entry.ranked && i != member &&
-                     y->entry.sku == x->entry.sku && model_is_ahead(m, i, member);
+                     model_entry_part(m, &y->entry) == part && model_is_ahead(m, i, member);
         people += ahead ? 1 : 0;
-        units += ahead ? y->entry.quantity : 0;
+        units += ahead ? (uint64_t)model_entry_units(m, &y->entry) : 0;
     }
-    EXPECT(r, v.ahead_people == people && v.ahead_units == units, "place in line");
+    EXPECT(r, v.ahead_people == people && v.ahead_units == (units + each - 1) / each,
+           "place in line");
 }
 
 /* A member that had gone may have come back with a recalled order: as another one. */
@@ -158,6 +183,15 @@ void compare_pages(struct run *r)
     }
 }
 
+static bool has_line(const struct model *m, int sale, int part)
+{
+    bool found = false;
+    for (int i = 0; i < m->skus_count; i++) {
+        found = found || (m->skus[i].parts[0] == part && model_offer_of(m, sale, i) >= 0);
+    }
+    return found;
+}
+
 /* All who wait, in the order of their turns. */
 void compare_lines(struct run *r)
 {
@@ -174,7 +208,8 @@ void compare_lines(struct run *r)
                     member++;
                 }
                 const struct model_entry *x = &m->members[member].entry;
-                bool same = last >= 0 && x->ranked && x->sku == m->members[last].entry.sku;
+                bool same = last >= 0 && x->ranked &&
+                            model_entry_part(m, x) == model_entry_part(m, &m->members[last].entry);
                 EXPECT(r, x->state == ENTRY_WAITING && m->members[member].sale == s, "line");
                 EXPECT(r, !same || model_is_ahead(m, last, member), "line");
                 last = member;
@@ -184,7 +219,7 @@ void compare_lines(struct run *r)
         for (int i = 0; i < m->members_count; i++) {
             const struct model_member *x = &m->members[i];
             wanted += !x->gone && x->sale == s && x->entry.state == ENTRY_WAITING &&
-                              (!x->entry.ranked || model_offer_of(m, s, x->entry.sku) >= 0)
+                              (!x->entry.ranked || has_line(m, s, model_entry_part(m, &x->entry)))
                           ? 1
                           : 0;
         }

@@ -54,14 +54,10 @@ void make_body(struct random_commands *r, struct command *c)
         c->init.limits = r->model->limits;
         return;
     case COMMAND_SKU_PUT:
-        c->sku_put.sku = str_from(skus[below(r, 4)]);
-        c->sku_put.title = PICK(r, titles);
-        c->sku_put.expected_version = some_version(r);
-        c->sku_put.sets_low_units = r->model->format >= 2 && one_in(r, 2);
-        c->sku_put.low_units = c->sku_put.sets_low_units ? below(r, 6) : 0;
+        make_sku(r, c);
         return;
     case COMMAND_STOCK_ADJUST:
-        c->stock_adjust.sku = str_from(skus[below(r, one_in(r, 20) ? 5 : 4)]);
+        c->stock_adjust.sku = some_stock(r);
         c->stock_adjust.delta = one_in(r, 3) ? -1 - (int64_t)below(r, 5) : 1 + (int64_t)below(r, 9);
         c->stock_adjust.reason = PICK(r, reasons);
         if (r->model->format >= 2) {
@@ -69,14 +65,14 @@ void make_body(struct random_commands *r, struct command *c)
         }
         return;
     case COMMAND_STOCK_COUNT:
-        c->stock_count.sku = str_from(skus[below(r, one_in(r, 20) ? 5 : 4)]);
+        c->stock_count.sku = some_stock(r);
         c->stock_count.counted = below(r, 60);
         c->stock_count.unshipped = one_in(r, 2) ? -1 : (int64_t)below(r, 6);
         c->stock_count.reason = PICK(r, reasons);
         c->stock_count.by = PICK(r, people);
         return;
     case COMMAND_STOCK_WRITE_OFF:
-        c->stock_write_off.sku = str_from(skus[below(r, one_in(r, 20) ? 5 : 4)]);
+        c->stock_write_off.sku = some_stock(r);
         c->stock_write_off.units = 1 + below(r, 5);
         for (int i = 0; i < r->model->skus_count; i++) { /* mostly some that orders hold, too */
             int64_t free = model_available(r->model, i);
@@ -114,7 +110,8 @@ void make_body(struct random_commands *r, struct command *c)
         make_order(r, c);
         return;
     case COMMAND_ORDER_CANCEL:
-        c->order_cancel.order = some_order(r);
+        c->order_cancel.order =
+            r->theme == THEME_ALL ? some_order(r) : some_order_that(r, ORDER_PENDING_PAYMENT);
         c->order_cancel.user = one_in(r, 2) ? PICK(r, users) : str_from("");
         if (r->model->format >= 2 && one_in(r, 2)) {
             c->order_cancel.lines_count =
@@ -132,14 +129,7 @@ void make_body(struct random_commands *r, struct command *c)
         c->order_reference.reference = PICK(r, references);
         return;
     case COMMAND_ORDER_DESCRIBE:
-        c->order_describe.order = some_order(r);
-        c->order_describe.given = 1 + below(r, (1u << ORDER_TEXT_COUNT) - 1);
-        make_texts(r, c->order_describe.texts);
-        for (uint32_t i = 0; i < ORDER_TEXT_COUNT; i++) {
-            if ((c->order_describe.given >> i & 1) == 0) {
-                c->order_describe.texts[i] = str_from("");
-            }
-        }
+        make_description(r, c);
         return;
     case COMMAND_PAYMENT_APPLY:
         make_payment(r, c);
@@ -153,9 +143,13 @@ void make_body(struct random_commands *r, struct command *c)
     case COMMAND_PAYMENT_REFUNDED:
         make_platform_refund(r, c);
         date_refund(r, c);
+        if (r->theme == THEME_AFTER_SALE && r->model->format >= 3 && !one_in(r, 3)) {
+            make_dispute(r, c);
+        }
         return;
     case COMMAND_ORDER_REFUND:
-        c->order_refund.order = some_order(r);
+        c->order_refund.order =
+            r->theme == THEME_ALL ? some_order(r) : some_order_that(r, ORDER_PAID);
         c->order_refund.restock = one_in(r, 2);
         c->order_refund.reason = PICK(r, reasons);
         c->order_refund.by = r->model->format >= 2 && one_in(r, 3) ? PICK(r, people) : str_from("");
@@ -182,13 +176,14 @@ void make_body(struct random_commands *r, struct command *c)
     case COMMAND_DIGEST_MARK:
         return;
     case COMMAND_FORMAT_RAISE:
-        c->format_raise.format = FORMAT_NEWEST;
+        c->format_raise.format =
+            r->model->format < r->format || !one_in(r, 3) ? r->format : FORMAT_NEWEST;
         return;
     case COMMAND_LIMITS_RAISE:
         make_limits(r, c);
         return;
     case COMMAND_ORDER_RECALL:
-        make_recall(r, c);
+        make_recall(r, c, 0);
         return;
     case COMMAND_DATABASE_SET:
         c->database_set.none = one_in(r, 2);
@@ -213,7 +208,10 @@ void make_body(struct random_commands *r, struct command *c)
         c->note.amount = (int64_t)below(r, 9) - 4;
         return;
     case COMMAND_ORDER_EXCHANGE:
+        make_exchange(r, c);
+        return;
     case COMMAND_PAYMENT_PROGRESS:
+        make_progress(r, c);
         return;
     case COMMAND_PAGE_SET:
         make_page(r, c);

@@ -9,6 +9,14 @@
 
 #define RANDOM_HISTORY_MAX 128
 
+/* What a run is mostly about. Chance alone hardly ever tells the longer stories. */
+enum theme {
+    THEME_ALL,
+    THEME_PAYING,     /* extras, and payments under way */
+    THEME_AFTER_SALE, /* exchanges, refunds and disputes */
+    THEME_WAITING,    /* few units, and a waiting line */
+};
+
 struct random_commands {
     struct prng prng;
     const struct model *model;
@@ -18,10 +26,19 @@ struct random_commands {
     uint32_t keys, made;
     uint32_t lone;      /* commands still to come that make it a cluster without a database */
     uint32_t reselling; /* commands still to come of resell() */
+    enum theme theme;
+    uint32_t format;   /* that the run raises to first */
+    uint32_t kits;     /* SKUs with parts still to come before the first sale */
+    uint64_t archived; /* 0, or the order to recall next */
+    bool retries;      /* and then this command comes again: */
+    struct command retry;
 };
 
 void random_commands_init(struct random_commands *r, uint64_t seed, const struct model *model);
 /* Its texts stay: they are constants, or the model's. */
 void random_command(struct random_commands *r, struct command *c);
+/* A command that needs an order from PostgreSQL is mostly sent again after a recall. */
+void random_commands_answered(struct random_commands *r, const struct command *c,
+                              const struct reply *reply);
 
 #endif

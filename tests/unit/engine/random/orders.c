@@ -13,6 +13,38 @@ uint64_t some_order(struct random_commands *r)
     return m->orders[m->orders_count - 1 - (int)below(r, (uint32_t)recent)].id;
 }
 
+uint64_t some_order_that(struct random_commands *r, enum order_status status)
+{
+    const struct model *m = r->model;
+    uint64_t id = some_order(r);
+    uint32_t found = 0;
+    for (int i = one_in(r, 8) ? m->orders_count : 0; i < m->orders_count; i++) {
+        id = m->orders[i].status == status && one_in(r, ++found) ? m->orders[i].id : id;
+    }
+    return id;
+}
+
+const struct model_order *order_with_id(const struct model *m, uint64_t id)
+{
+    for (int i = 0; i < m->orders_count; i++) {
+        if (m->orders[i].id == id) {
+            return &m->orders[i];
+        }
+    }
+    return NULL;
+}
+
+void make_extras(struct random_commands *r, struct extras *x)
+{
+    static const char *const labels[] = {"Delivery", "Gutschein für dich",
+                                         "a label of the largest size: forty-seven bytes."};
+    static const int64_t amounts[] = {5, 5, 19, 0, -3, -7, -10, -10, -20};
+    x->count = one_in(r, 10) ? EXTRAS_MAX : 1 + below(r, 2);
+    for (uint32_t i = 0; i < x->count; i++) {
+        x->items[i] = (struct extra){PICK(r, labels), amounts[below(r, ARRAY_COUNT(amounts))]};
+    }
+}
+
 /* Format 1 knows none. */
 static struct str some_reference(struct random_commands *r)
 {
@@ -53,6 +85,49 @@ void make_order(struct random_commands *r, struct command *c)
     make_texts(r, c->order_place.texts);
     c->order_place.or_line = count == 1 && m->format >= 2 && one_in(r, 3);
     c->order_place.price = some_price(r);
+    if (r->theme == THEME_WAITING && d != NULL && !one_in(r, 4)) { /* all want the same */
+        c->order_place.lines_count = 1;
+        c->order_place.lines[0].sku = one_in(r, 3) ? c->order_place.lines[0].sku : d->offers[0].sku;
+        c->order_place.lines[0].quantity = 1 + below(r, 3);
+    }
+    if (!c->order_place.or_line && uses_format_5(r, 3)) {
+        make_extras(r, &c->order_place.extras);
+    }
+}
+
+/* Mostly the extras that a rejected payment for the order included. */
+static void change_extras(struct random_commands *r, struct command *c)
+{
+    const struct model *m = r->model;
+    struct extras *x = &c->order_describe.extras;
+    c->order_describe.order = some_order_that(r, ORDER_PENDING_PAYMENT);
+    c->order_describe.sets_extras = true;
+    make_extras(r, x);
+    x->count = one_in(r, 6) ? 0 : x->count;
+    for (int i = 0; i < m->returns_count; i++) {
+        const struct model_order *o = order_with_id(m, m->returns[i].order);
+        if (o != NULL && o->status == ORDER_PENDING_PAYMENT && !one_in(r, 3)) {
+            c->order_describe.order = o->id;
+            x->count = 1;
+            x->items[0].amount = m->returns[i].amount - model_goods(o);
+        }
+    }
+}
+
+void make_description(struct random_commands *r, struct command *c)
+{
+    c->order_describe.order = some_order(r);
+    c->order_describe.given = 1 + below(r, (1u << ORDER_TEXT_COUNT) - 1);
+    if (uses_format_5(r, r->theme == THEME_PAYING ? 1 : 2)) {
+        change_extras(r, c);
+        c->order_describe.given = one_in(r, 2) ? 0 : c->order_describe.given;
+    }
+    make_texts(r, c->order_describe.texts);
+    for (uint32_t i = 0; i < ORDER_TEXT_COUNT; i++) {
+        if ((c->order_describe.given >> i & 1) == 0) {
+            c->order_describe.texts[i] = str_from("");
+        }
+    }
 }
 
 /* Lines of an order: mostly what it has, sometimes more than is left. Returns how many; 0: there is
@@ -60,9 +135,9 @@ void make_order(struct random_commands *r, struct command *c)
 uint8_t some_lines(struct random_commands *r, uint64_t order, struct command_line *lines)
 {
     const struct model *m = r->model;
-    const struct model_order *o = NULL;
-    for (int i = 0; i < m->orders_count; i++) {
-        o = m->orders[i].id == order ? &m->orders[i] : o;
+    const struct model_order *o = order_with_id(m, order);
+    if (o != NULL && model_was_exchanged(o) && !one_in(r, 6)) {
+        o = order_with_id(m, o->replaced_by);
     }
     uint32_t count = o == NULL ? 0 : 1 + below(r, one_in(r, 3) ? 4 : 1);
     for (uint32_t i = 0; i < count; i++) {
@@ -88,7 +163,8 @@ void make_replacement(struct random_commands *r, struct command *c)
 {
     struct command place = {.kind = COMMAND_ORDER_PLACE};
     make_order(r, &place);
-    c->order_replace.order = some_order(r);
+    c->order_replace.order =
+        r->theme == THEME_ALL ? some_order(r) : some_order_that(r, ORDER_PENDING_PAYMENT);
     c->order_replace.user = one_in(r, 6) ? PICK(r, users) : str_from("");
     c->order_replace.lines_count =
         one_in(r, 3) ? 0 : some_lines(r, c->order_replace.order, c->order_replace.lines);
@@ -127,10 +203,10 @@ static uint64_t some_unknown_order(struct random_commands *r)
 
 /* An order that left memory, as PostgreSQL has it; sometimes one that never was. Repeated later it may
  * be in memory again, or have changed and left once more. */
-void make_recall(struct random_commands *r, struct command *c)
+void make_recall(struct random_commands *r, struct command *c, uint64_t id)
 {
     const struct model *m = r->model;
-    const struct model_order *o = NULL;
+    const struct model_order *o = order_with_id(m, id);
     for (int tries = 0; tries < 20 && m->orders_count > 0 && (o == NULL || !o->gone); tries++) {
         o = &m->orders[below(r, (uint32_t)m->orders_count)];
     }
@@ -158,11 +234,15 @@ void make_recall(struct random_commands *r, struct command *c)
     q->replaces = o->replaces;
     q->replaced_by = o->replaced_by;
     q->rehearsal = o->rehearsed;
+    q->paid_with = o->paid_with;
+    q->extras = o->extras;
     q->lines_count = o->lines_count;
+    bool tells_consumed = m->format >= 5 || one_in(r, 10);
     for (uint32_t i = 0; i < o->lines_count; i++) {
         q->lines[i].sku = m->skus[o->lines[i].sku].id;
         q->lines[i].quantity = o->lines[i].quantity;
         q->lines[i].unit_price = o->lines[i].price;
         q->lines[i].refunded = o->status == ORDER_PAID ? o->lines[i].refunded : 0;
+        q->lines[i].consumed = tells_consumed ? o->lines[i].consumed : 0;
     }
 }

@@ -23,6 +23,34 @@ static void make_claims(struct random_commands *r, struct command_claims *c)
     }
 }
 
+/* A sale that refuses little, and has the options that the theme needs. */
+static void suit_theme(struct random_commands *r, struct command_sale *d)
+{
+    d->draft = d->eligibility_required = false;
+    d->expected_version = COMMAND_VERSION_ANY;
+    d->claims.count = 0;
+    d->orders_per_user_max += 3;
+    d->units_per_user_max *= 3;
+    d->payment_timeout_ms += 200;
+    d->closes_ms += r->theme == THEME_AFTER_SALE ? 500 : 9000;
+    d->buyer_exchange = !one_in(r, 4);
+    if (!one_in(r, 8)) {
+        memcpy(d->currency, "EUR", 4);
+        d->allocation = ALLOCATION_FIRST_COME;
+        d->draws_ms = 0;
+        d->draw_source = str_from("");
+    }
+    if (r->theme == THEME_PAYING) {
+        d->pending_payment_timeout_ms = 1000 + below(r, 400);
+    } else if (r->theme == THEME_WAITING) {
+        d->line_hold_ms = 1 + below(r, 400);
+    }
+    for (uint32_t i = 0; i < d->offers_count; i++) {
+        d->offers[i].units_per_order_max += 2;
+        d->offers[i].unit_price += one_in(r, 3) ? 7 : 0; /* shares are rounded */
+    }
+}
+
 void make_sale(struct random_commands *r, struct command_sale *d)
 {
     int64_t now = r->time_ms;
@@ -72,6 +100,10 @@ void make_sale(struct random_commands *r, struct command_sale *d)
         d->offers[d->offers_count++] = (struct command_offer){
             str_from(skus[one_in(r, 60) && i == 0 ? 4 : (first + i) % 4]), below(r, 5) * 10,
             1 + below(r, 6), one_in(r, 3) ? below(r, 4) : 0};
+    }
+    offer_kits(r, d);
+    if (r->theme != THEME_ALL && r->model->format >= 5 && !one_in(r, 6)) {
+        suit_theme(r, d);
     }
 }
 

@@ -1,0 +1,295 @@
+/* Exchanges and hand-overs. The first order keeps the payment, and the newest one holds the units. */
+#include "tests/unit/engine/model_commands.h"
+
+enum result model_find_pair(struct model *m, int order, struct model_pair *out, struct reply *r)
+{
+    const struct model_order *o = &m->orders[order];
+    uint64_t id = o->paid_with != 0        ? o->paid_with
+                  : model_was_exchanged(o) ? o->replaced_by
+                                           : o->id;
+    int other = model_find_order(m, id);
+    *out = (struct model_pair){order, order};
+    if (other >= 0) {
+        *(o->paid_with != 0 ? &out->money : &out->units) = other;
+        return RESULT_OK;
+    }
+    struct reply refusal = *r;
+    enum result result = model_unknown_order(m, id, &refusal);
+    m->reached[result == RESULT_ARCHIVED ? PATH_PAIR_ARCHIVED : PATH_PAIR_LOST]++;
+    if (result != RESULT_ARCHIVED && o->paid_with == 0) {
+        return RESULT_OK; /* money can go back without the units */
+    }
+    *r = refusal;
+    return result;
+}
+
+struct exchange {
+    const struct command *command;
+    int old, first; /* the order that is exchanged, and the one that has the payment */
+    bool by_buyer, paid, handed_over;
+    int64_t held_price;
+    struct model_order next;
+    uint32_t mention[ORDER_LINES_MAX];
+};
+
+static enum result refuse(const struct model_order *o, uint32_t why, struct reply *r)
+{
+    model_order_reply(o, r);
+    r->token = o->replaced_by;
+    r->detail = why;
+    return RESULT_ORDER_NOT_EXCHANGEABLE;
+}
+
+static enum result check_buyer(const struct model *m, const struct exchange *x, struct reply *r)
+{
+    const struct command *c = x->command;
+    const struct model_order *o = &m->orders[x->old];
+    const struct command_sale *d = &m->sales[o->sale].now;
+    if (!str_equal(model_sender(c), m->users[o->user].id)) {
+        return RESULT_FORBIDDEN;
+    }
+    bool only_lines = c->order_exchange.user.len == 0 && !c->order_exchange.waive_difference &&
+                      c->order_exchange.restock;
+    if (!d->buyer_exchange || d->draft || !only_lines) {
+        return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
+    if (model_phase(m, o->sale) == SALE_PAUSED) {
+        r->sale_phase = SALE_PAUSED;
+        return RESULT_SALE_PAUSED;
+    }
+    return RESULT_OK;
+}
+
+static enum result check_old_order(struct model *m, struct exchange *x, struct reply *r)
+{
+    const struct model_order *o = &m->orders[x->old];
+    if (o->status == ORDER_PENDING_PAYMENT) {
+        return model_check_not_held(o, r);
+    }
+    if (!x->paid || model_was_exchanged(o)) {
+        return refuse(o, 0, r);
+    }
+    struct model_pair pair;
+    enum result refusal = model_find_pair(m, x->old, &pair, r);
+    x->first = pair.money;
+    if (refusal == RESULT_OK &&
+        (model_order_units(o) == 0 || m->orders[x->first].status != ORDER_PAID)) {
+        return refuse(o, EXCHANGE_NO_UNITS, r);
+    }
+    return refusal;
+}
+
+/* The units of this SKU that the order holds, and if there are any, their price. */
+static uint32_t units_held(const struct model_order *o, int sku, int64_t *price)
+{
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        if (o->lines[i].sku == sku && o->lines[i].quantity > o->lines[i].refunded) {
+            *price = o->lines[i].price;
+            return o->lines[i].quantity - o->lines[i].refunded;
+        }
+    }
+    return 0;
+}
+
+/* What the order holds keeps its price. All else needs an offer, whose price must be in the order's currency. */
+static bool add_line(const struct model *m, struct exchange *x, int sku, uint32_t quantity,
+                     uint32_t mention)
+{
+    struct model_order *o = &x->next;
+    const struct command_sale *d = &m->sales[o->sale].now;
+    int offer = sku >= 0 ? model_offer_of(m, o->sale, sku) : -1;
+    int64_t price = offer >= 0 ? d->offers[offer].unit_price : 0;
+    uint32_t held = units_held(&m->orders[x->old], sku, &price);
+    if (quantity > held && (offer < 0 || strcmp(d->currency, o->currency) != 0)) {
+        return false;
+    }
+    x->mention[o->lines_count] = mention;
+    o->lines[o->lines_count].sku = sku;
+    o->lines[o->lines_count].quantity = quantity;
+    o->lines[o->lines_count++].price = price;
+    return true;
+}
+
+static enum result describe_next(struct model *m, struct exchange *x, struct reply *r)
+{
+    const struct command *c = x->command;
+    const struct model_order *old = &m->orders[x->old];
+    struct model_order *o = &x->next;
+    uint32_t count = c->order_exchange.lines_count;
+    *o = (struct model_order){
+        .sale = old->sale, .user = old->user, .from_line = old->from_line, .pay_by = old->pay_by};
+    memcpy(o->currency, old->currency, 4);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t units = model_line_units(c->order_exchange.lines, count, i);
+        if (units > 0 &&
+            !add_line(m, x, model_find_sku(m, c->order_exchange.lines[i].sku), units, i + 1)) {
+            r->line = i + 1;
+            return model_not_found(r, SUBJECT_SKU);
+        }
+    }
+    for (uint32_t i = 0; i < old->lines_count; i++) {
+        uint32_t units = old->lines[i].quantity - old->lines[i].refunded;
+        x->held_price += old->lines[i].price * units;
+        if (count == 0 && units > 0) {
+            (void)add_line(m, x, old->lines[i].sku, units, 0);
+        }
+    }
+    m->about_sku = o->lines[0].sku;
+    o->user =
+        c->order_exchange.user.len > 0 ? model_find_user(m, c->order_exchange.user) : old->user;
+    x->handed_over = o->user != old->user;
+    if (!x->handed_over || !x->paid) {
+        memcpy(o->texts, old->texts, sizeof o->texts);
+    }
+    return RESULT_OK;
+}
+
+/* Limits apply only to what the user gets in addition. */
+static enum result check_user(struct model *m, const struct exchange *x, struct reply *r)
+{
+    const struct model_order *old = &m->orders[x->old], *o = &x->next;
+    bool same = !x->handed_over && model_order_units(o) == model_order_units(old);
+    int64_t price;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        same = same && o->lines[i].quantity == units_held(old, o->lines[i].sku, &price);
+    }
+    if (same) {
+        return refuse(old, EXCHANGE_NO_CHANGE, r);
+    }
+    if ((x->by_buyer || x->handed_over) && model_user_denied(m, o->user)) {
+        r->expires_ms = m->users[o->user].until;
+        return RESULT_DENYLISTED;
+    }
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        if (o->lines[i].quantity > units_held(old, o->lines[i].sku, &price) &&
+            model_check_quantity(m, o, i, x->mention, r) != RESULT_OK) {
+            return RESULT_QUANTITY_LIMIT;
+        }
+    }
+    bool gets_more = x->handed_over || model_order_units(o) > model_order_units(old);
+    return gets_more ? model_check_limits(m, o, old, r) : RESULT_OK;
+}
+
+static enum result check_price(const struct exchange *x, struct reply *r)
+{
+    int64_t more = model_goods(&x->next) - x->held_price;
+    bool unpaid_part = x->paid && more > 0 && !x->command->order_exchange.waive_difference;
+    if (unpaid_part || (x->by_buyer && more != 0)) {
+        r->amount = more;
+        memcpy(r->currency, x->next.currency, 4);
+        return RESULT_PRICE_DIFFERS;
+    }
+    return RESULT_OK;
+}
+
+/* Units that the old order holds and the new one does not, if they leave the stock. Parts of the new order come first. */
+static struct model_units units_gone(const struct model *m, const struct exchange *x)
+{
+    struct model_units wanted = {0}, gone = {0};
+    model_units_add_order(m, &wanted, &x->next);
+    struct model_units both = wanted;
+    model_units_add_order(m, &both, &m->orders[x->old]);
+    for (int i = 0; i < both.count && !x->command->order_exchange.restock; i++) {
+        int part = both.skus[i];
+        int64_t held = both.of[part] - wanted.of[part];
+        model_units_add(m, &gone, part, held - wanted.of[part]);
+    }
+    return gone;
+}
+
+/* The new order costs nothing: the credit and the waived difference pay for it. */
+static int add_paid_order(struct model *m, struct exchange *x, int64_t credit)
+{
+    int64_t goods = model_goods(&x->next), used = credit < goods ? credit : goods;
+    const struct extras extras = {used < goods ? 2 : 1,
+                                  {{STR_LITERAL("Exchange credit"), -used},
+                                   {STR_LITERAL("Difference waived"), used - goods}}};
+    m->reached[PATH_EXCHANGE_WAIVED] += used < goods;
+    x->next.extras = extras;
+    x->next.pay_by = m->time;
+    x->next.replaces = m->orders[x->old].id;
+    x->next.paid_with = m->orders[x->first].id;
+    x->next.keyless = true;
+    int order = model_store_order(m, &x->next);
+    m->orders[order].status = ORDER_PAID;
+    m->orders[order].due = model_retention_end(m, x->next.sale, m->time);
+    return order;
+}
+
+static void exchange_paid(struct model *m, struct exchange *x, const struct model_units *gone,
+                          struct reply *r)
+{
+    const struct command *c = x->command;
+    struct model_order *old = &m->orders[x->old], *first = &m->orders[x->first];
+    int64_t credit = model_credit_for(old, x->held_price);
+    int order = add_paid_order(m, x, credit);
+    const struct model_order *o = &m->orders[order];
+    struct refund_view back = {.total_amount = old->refunded};
+    for (uint32_t i = 0; i < old->lines_count; i++) {
+        back.quantity[i] = (int32_t)(old->lines[i].quantity - old->lines[i].refunded);
+        back.total_quantity[i] = old->lines[i].refunded = old->lines[i].quantity;
+    }
+    old->replaced_by = first->replaced_by = o->id;
+    model_consume(m, c, gone, old->id, c->order_exchange.by, STR_LITERAL("exchange"));
+    model_set_status(m, x->old, ORDER_PAID);
+    struct model_event *v = model_add_order_event(m, EVENT_ORDER_EXCHANGED, x->old);
+    v->restocked = c->order_exchange.restock;
+    v->refund = back;
+    v->by_key = model_by_key(m, c);
+    if (x->handed_over) {
+        model_order_ended(m, x->old);
+    }
+    if (first != old) {
+        model_update(m, x->first, c);
+    }
+    model_add_order_event(m, EVENT_ORDER_EXCHANGE_PLACED, order)->by_key = model_by_key(m, c);
+    model_order_reply(o, r);
+    r->created_ms = r->pay_by_ms = m->time;
+    r->token = first->id;
+    if (credit > model_goods(o)) {
+        r->refunded_amount =
+            model_refund_money(m, x->first, model_paid_for(first, credit - model_goods(o)), c,
+                               STR_LITERAL("exchange"));
+    }
+    m->reached[PATH_EXCHANGE_HANDED_OVER] += x->handed_over;
+    m->reached[PATH_EXCHANGE_AGAIN] += first != old;
+    m->reached[PATH_EXCHANGE_CHEAPER] += r->refunded_amount > 0;
+    m->reached[PATH_EXCHANGE_NO_RESTOCK] += gone->count > 0;
+}
+
+enum result model_order_exchange(struct model *m, const struct command *c, struct reply *r)
+{
+    if (c->key.len == 0) {
+        return RESULT_INVALID;
+    }
+    int old = model_settle(m, c->order_exchange.order);
+    if (old < 0) {
+        return model_unknown_order(m, c->order_exchange.order, r);
+    }
+    struct exchange x = {.command = c,
+                         .old = old,
+                         .first = old,
+                         .by_buyer = model_sender(c).len > 0,
+                         .paid = m->orders[old].status == ORDER_PAID};
+    enum result refusal = x.by_buyer ? check_buyer(m, &x, r) : RESULT_OK;
+    if (refusal != RESULT_OK || (refusal = check_old_order(m, &x, r)) != RESULT_OK ||
+        (refusal = describe_next(m, &x, r)) != RESULT_OK ||
+        (refusal = check_user(m, &x, r)) != RESULT_OK ||
+        (refusal = model_check_stock(m, &x.next, &m->orders[old], x.mention, r)) != RESULT_OK ||
+        (refusal = check_price(&x, r)) != RESULT_OK ||
+        (refusal = model_check_room(m, &x.next, r)) != RESULT_OK) {
+        return refusal;
+    }
+    const struct model_units gone = units_gone(m, &x);
+    if (x.paid && !model_room_beside_margin(m, 4 + gone.count)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    m->reached[PATH_EXCHANGE_BY_BUYER] += x.by_buyer;
+    if (x.paid) {
+        exchange_paid(m, &x, &gone, r);
+    } else {
+        m->reached[PATH_EXCHANGE_UNPAID]++;
+        model_place_instead(m, old, &x.next, c, r);
+    }
+    return RESULT_OK;
+}

@@ -1,0 +1,50 @@
+/* Cases that no result or event kind tells apart. The model counts them, and a long run must reach each. */
+#ifndef TESTS_UNIT_ENGINE_MODEL_PATHS_H
+#define TESTS_UNIT_ENGINE_MODEL_PATHS_H
+
+#define MODEL_PATHS(X)                                                                             \
+    X(EXTRAS_PLACED, "extras: placed")                                                             \
+    X(EXTRAS_CHANGED, "extras: changed")                                                           \
+    X(EXTRAS_PAID, "extras: with a payment")                                                       \
+    X(EXTRAS_IGNORED, "extras: ignored")                                                           \
+    X(EXTRAS_KEPT, "extras: kept")                                                                 \
+    X(EXTRAS_DROPPED, "extras: dropped")                                                           \
+    X(EXTRAS_FIT_NOW, "extras: fit now")                                                           \
+    X(DISCOUNT_SHARED, "discount shared")                                                          \
+    X(STRIKE_SPARED, "strike spared")                                                              \
+    X(HOLD_BEGUN, "payment: under way")                                                            \
+    X(HOLD_ENDED, "payment: failed")                                                               \
+    X(HOLD_EXPIRED, "payment: failed late")                                                        \
+    X(HOLD_EXTENDED, "payment: extended")                                                          \
+    X(EXCHANGE_UNPAID, "exchange: unpaid")                                                         \
+    X(EXCHANGE_BY_BUYER, "exchange: by buyer")                                                     \
+    X(EXCHANGE_HANDED_OVER, "exchange: hand-over")                                                 \
+    X(EXCHANGE_AGAIN, "exchange: again")                                                           \
+    X(EXCHANGE_CHEAPER, "exchange: cheaper")                                                       \
+    X(EXCHANGE_WAIVED, "exchange: waived")                                                         \
+    X(EXCHANGE_NO_RESTOCK, "exchange: no restock")                                                 \
+    X(EXCHANGE_REFUNDED, "exchange: refunded")                                                     \
+    X(EXCHANGE_CHARGEBACK, "exchange: chargeback")                                                 \
+    X(EXCHANGE_CLEARED, "exchange: cleared")                                                       \
+    X(EXCHANGE_RECALLED, "exchange: recalled")                                                     \
+    X(PAIR_ARCHIVED, "other order: archived")                                                      \
+    X(PAIR_LOST, "other order: lost")                                                              \
+    X(RESTORED, "sold again")                                                                      \
+    X(RESTORED_EXCHANGED, "sold again: exchanged")                                                 \
+    X(RESTORED_RECALLED, "sold again: recalled")                                                   \
+    X(PARTS_SHARED, "parts: shared")                                                               \
+    X(PARTS_OVERSOLD, "parts: oversold")                                                           \
+    X(PARTS_MISSING, "parts: missing")                                                             \
+    X(PARTS_TURN, "parts: turn")                                                                   \
+    X(PARTS_COUNTED_ONCE, "parts: counted once")                                                   \
+    X(LINE_KEPT, "line: units kept")                                                               \
+    X(LINE_SERVED, "line: kept and served")                                                        \
+    X(LINE_LAPSED, "line: hold lapsed")                                                            \
+    X(LINE_KEPT_AGAIN, "line: may keep again")                                                     \
+    X(FORMAT_REFUSED, "needs format 5")
+
+#define MODEL_PATH(name, text) PATH_##name,
+enum model_path { MODEL_PATHS(MODEL_PATH) PATH_COUNT };
+#undef MODEL_PATH
+
+#endif

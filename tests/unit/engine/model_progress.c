@@ -1,0 +1,86 @@
+/* Payments that are under way. */
+#include "tests/unit/engine/model_commands.h"
+
+enum result model_check_not_held(const struct model_order *o, struct reply *r)
+{
+    if (!o->held || o->status != ORDER_PENDING_PAYMENT) {
+        return RESULT_OK;
+    }
+    model_order_reply(o, r);
+    r->pay_by_ms = o->pay_by;
+    return RESULT_PAYMENT_PENDING;
+}
+
+/* A payment that has failed stays so. When the list is full, the oldest failed one makes room. */
+static void note_attempt(struct model_order *o, struct str payment, bool failed)
+{
+    for (int i = 0; i < o->attempts_count; i++) {
+        if (str_equal(o->attempts[i].payment, payment)) {
+            o->attempts[i].failed = o->attempts[i].failed || failed;
+            return;
+        }
+    }
+    for (int i = 0; o->attempts_count == MODEL_ATTEMPTS && i < MODEL_ATTEMPTS; i++) {
+        if (o->attempts[i].failed) {
+            o->attempts_count--;
+            memmove(&o->attempts[i], &o->attempts[i + 1],
+                    (size_t)(o->attempts_count - i) * sizeof o->attempts[0]);
+        }
+    }
+    if (o->attempts_count < MODEL_ATTEMPTS) {
+        o->attempts[o->attempts_count].payment = payment;
+        o->attempts[o->attempts_count++].failed = failed;
+    }
+}
+
+static void begin_or_end_hold(struct model *m, int order, int64_t timeout, const struct command *c)
+{
+    struct model_order *o = &m->orders[order];
+    if (o->held) {
+        o->own_pay_by = o->pay_by;
+    }
+    int64_t earliest = o->held ? m->time + timeout : m->time;
+    o->pay_by = o->own_pay_by > earliest ? o->own_pay_by : earliest;
+    model_update(m, order, c);
+    m->reached[o->held               ? PATH_HOLD_BEGUN
+               : o->pay_by > m->time ? PATH_HOLD_ENDED
+                                     : PATH_HOLD_EXPIRED]++;
+    if (o->pay_by <= m->time) {
+        model_expire(m, order);
+    }
+}
+
+enum result model_payment_progress(struct model *m, const struct command *c, struct reply *r)
+{
+    int order = model_settle(m, c->payment_progress.order);
+    if (order < 0) {
+        return model_not_found(r, SUBJECT_ORDER);
+    }
+    struct model_order *o = &m->orders[order], next = *o;
+    int64_t timeout = (int64_t)m->sales[o->sale].now.pending_payment_timeout_ms;
+    if (timeout == 0 && !o->held) {
+        return RESULT_INVALID;
+    }
+    if (o->status != ORDER_PENDING_PAYMENT) {
+        model_order_reply(o, r);
+        r->token = o->replaced_by;
+        return RESULT_ORDER_NOT_PAYABLE;
+    }
+    note_attempt(&next, c->payment_progress.payment, c->payment_progress.failed);
+    next.held = false;
+    for (int i = 0; i < next.attempts_count; i++) {
+        next.held = next.held || !next.attempts[i].failed;
+    }
+    bool changes = next.held != o->held;
+    if (changes && !model_room_beside_margin(m, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    *o = next;
+    if (changes) {
+        begin_or_end_hold(m, order, timeout, c);
+    }
+    model_order_reply(o, r);
+    r->pay_by_ms = o->pay_by;
+    r->detail = o->held ? 1 : 0;
+    return RESULT_OK;
+}
