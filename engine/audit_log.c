@@ -4,6 +4,7 @@
  * for no command has long ones everywhere. Erasing a person leaves the entry. */
 #include "engine/audit_log.h"
 
+#include "engine/audit_details.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/record/audit.h"
@@ -51,12 +52,13 @@ static uint32_t slot_of(uint64_t number)
     return 1 + (uint32_t)((number - 1) % AUDIT_ENTRIES);
 }
 
-/* What came of it, where the answer tells: an order's amount, what a refund gave back, what a count changed. */
+/* What came of it, where the answer tells: an order's amount, what a refund or an exchange gave back, what a count changed. */
 static void set_amount(struct audit_entry *entry, const struct command *c, const struct reply *r)
 {
     bool told =
         r->result == RESULT_OK && (r->currency[0] != '\0' || c->kind == COMMAND_STOCK_COUNT);
-    entry->amount = told ? r->amount : command_number(c);
+    bool exchanged = c->kind == COMMAND_ORDER_EXCHANGE && r->order_status == ORDER_PAID;
+    entry->amount = !told ? command_number(c) : exchanged ? r->refunded_amount : r->amount;
     if (told) {
         memcpy(entry->currency, r->currency, CURRENCY_SIZE);
     }
@@ -74,6 +76,8 @@ void audit_log_add(struct engine *e, const struct command *c, const struct reply
                                 .about = command_about(c),
                                 .user = command_user(c),
                                 .reason = command_reason(c)};
+    struct audit_details details;
+    audit_details_describe(c, r, &details, &texts);
     uint64_t number = ++scalars_edit(e, 0)->audit_entries;
     struct audit_entry *entry = audit_entry_edit(e, slot_of(number));
     *entry = (struct audit_entry){

@@ -14,7 +14,7 @@ engine_sources = files(
   'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c',
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',
-  'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',
+  'audit_details.c', 'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',
   'lease.c', 'precondition.c')
 engine_lib = static_library('engine', engine_sources,
   include_directories: root_inc, dependencies: [base, proto, libxxhash.partial_dependency(compile_args: true, includes: true), libsodium])

@@ -1,0 +1,84 @@
+#include "engine/audit_details.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/command/reply.h"
+
+/* What does not fit is cut between two characters. */
+static void append(struct audit_details *d, struct str text)
+{
+    text = str_utf8_prefix(text, REASON_SIZE_MAX - d->reason_size);
+    memcpy(d->reason + d->reason_size, text.len > 0 ? text.ptr : "", text.len);
+    d->reason_size += text.len;
+}
+
+static void append_clause(struct audit_details *d, struct str text)
+{
+    append(d, str_from(d->reason_size > 0 && text.len > 0 ? "; " : ""));
+    append(d, text);
+}
+
+static void append_units(struct audit_details *d, struct str sku, uint32_t quantity)
+{
+    char units[16];
+    snprintf(units, sizeof units, "=%u", quantity);
+    append(d, STR_LITERAL(" "));
+    append(d, sku);
+    append(d, str_from(units));
+}
+
+/* "difference waived; for shirt-l=1" */
+static void describe_exchange(const struct command *c, struct audit_details *d)
+{
+    append_clause(d, str_from(c->order_exchange.waive_difference ? "difference waived" : ""));
+    append_clause(d, str_from(c->order_exchange.restock ? "" : "not restocked"));
+    append_clause(d, str_from(c->order_exchange.lines_count > 0 ? "for" : "hand-over"));
+    for (uint32_t i = 0; i < c->order_exchange.lines_count; i++) {
+        append_units(d, c->order_exchange.lines[i].sku, c->order_exchange.lines[i].quantity);
+    }
+}
+
+/* "parts cup=1 saucer=2; Tea set" */
+static void describe_parts(const struct command *c, struct audit_details *d)
+{
+    const struct sku_parts *parts = &c->sku_put.parts;
+    append(d, STR_LITERAL("parts"));
+    for (uint32_t i = 0; i < parts->count; i++) {
+        append_units(d, parts->items[i].sku, parts->items[i].quantity);
+    }
+    append_clause(d, command_reason(c));
+}
+
+/* NULL: the command sets no extras. */
+static const struct extras *extras_of(const struct command *c)
+{
+    if (c->kind == COMMAND_ORDER_PLACE && c->order_place.extras.count > 0) {
+        return &c->order_place.extras;
+    }
+    if (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_extras) {
+        return &c->order_describe.extras;
+    }
+    return c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras ? &c->payment.extras : NULL;
+}
+
+void audit_details_describe(const struct command *c, const struct reply *r,
+                            struct audit_details *memory, struct audit_texts *texts)
+{
+    const struct extras *extras = extras_of(c);
+    memory->reason_size = 0;
+    if (c->kind == COMMAND_ORDER_EXCHANGE) {
+        describe_exchange(c, memory);
+    } else if (c->kind == COMMAND_SKU_PUT && c->sku_put.parts.count > 0) {
+        describe_parts(c, memory);
+    } else if (extras != NULL) {
+        append(memory, str_from(extras->count > 0 ? "extras set" : "extras removed"));
+    } else {
+        return;
+    }
+    texts->reason = (struct str){memory->reason, memory->reason_size};
+    if (c->kind == COMMAND_ORDER_EXCHANGE && r->result == RESULT_OK) {
+        order_id_format(r->order, memory->about); /* the new order */
+        texts->about = str_from(memory->about);
+    }
+}

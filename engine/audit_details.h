@@ -1,0 +1,20 @@
+/* audit_details: what an audit entry says about an exchange, extras or parts, which no single field of the command tells.
+ * All of these commands need format 5. The texts name no buyer and no label, so an erasure has nothing to remove from them. */
+#ifndef ENGINE_AUDIT_DETAILS_H
+#define ENGINE_AUDIT_DETAILS_H
+
+#include "engine/views.h"
+#include "proto/command/command.h"
+#include "proto/record/order_id.h"
+
+struct audit_details {
+    char about[ORDER_ID_TEXT_SIZE];
+    char reason[REASON_SIZE_MAX];
+    uint32_t reason_size;
+};
+
+/* Sets texts->about and texts->reason for such a command, and leaves them for any other. They borrow from *memory. */
+void audit_details_describe(const struct command *c, const struct reply *r,
+                            struct audit_details *memory, struct audit_texts *texts);
+
+#endif
