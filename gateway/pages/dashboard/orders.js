@@ -1,8 +1,9 @@
 /* Support: one field for whatever a buyer has at hand. Each order that is found shows what can be done with it now, and why
  * nothing else can. */
 import { ask, askList, may, Refusal } from "./api.js"
+import { articleOf, exchange, heldLines, unitsOf } from "./exchange.js"
 import { $, count, duration, list, make, moment, money, now, put, sentence, show } from "./parts.js"
-import { change, confirm } from "./question.js"
+import { change, confirm, tell } from "./question.js"
 import { titleOf } from "./sales.js"
 
 const FOUND_MAX = 10, MORE_TIME_MS = 15 * 60000, ORDER_ID = /^[0-7][0-9A-HJKMNP-TV-Z]{12}$/i
@@ -38,11 +39,11 @@ function saleOf(order) {
     return sales.get(order.sale_id)
 }
 
-/* ---- to do: each gives what was done, "" after Go back, or null if it was refused ---- */
+/* ---- to do: each gives what was done (with `order_id` if that made a new order), "" after Go back, or null if it was refused ---- */
 
 const nameOf = order => order.reference || order.order_id
-const left = order => order.amount - order.refunded_amount
-const heldUnits = order => order.lines.reduce((sum, line) => sum + line.quantity - (line.refunded ?? 0), 0)
+const heldUnits = order => unitsOf(heldLines(order))
+const wasExchanged = order => Boolean(order.replaced_by) && order.status === "paid"
 const theUnits = n => n === 1 ? "The unit" : `The ${n} units`
 
 async function extend(order) {
@@ -57,42 +58,60 @@ async function cancel(order) {
     return sure && await change(`/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
 }
 
+/* After an exchange, the first order still has the payment. */
 async function refund(order, sum) {
-    const holds = order.status === "paid", units = theUnits(heldUnits(order)).toLowerCase()
-    const restock = await confirm(`Refund ${nameOf(order)}?`, `The order ends, and the buyer gets ${sum(left(order))} back. holdfast moves no money: return it with your payment platform.`
-        + (holds ? "" : " The order holds no units."), `Refund ${sum(left(order))}`,
+    const first = order.paid_with ? await ask(`/v1/orders/${order.paid_with}`).catch(() => null) : order
+    if (!first) return await tell("Nothing was changed", `Order ${order.paid_with}, which has the payment, cannot be read now. Try again.`) && ""
+    const holds = order.status === "paid", units = theUnits(heldUnits(order)).toLowerCase(), left = first.amount - first.refunded_amount
+    const restock = await confirm(`Refund ${nameOf(order)}?`, `The order ends, and the buyer gets ${sum(left)} back. holdfast moves no money: return it with your payment platform.`
+        + (holds ? "" : " The order holds no units."), `Refund ${sum(left)}`,
         holds ? { label: `What becomes of ${units}?`, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
     const done = restock && await change(`/v1/orders/${order.order_id}/refund`, { restock: restock === "yes" })
     return done && `${nameOf(order)} is refunded. Now return ${sum(done.refunded_now)} with your payment platform.`
 }
 
-const DEEDS = { extend: ["15 more minutes…", extend], cancel: ["Cancel order…", cancel], refund: ["Refund…", refund] }
+const DEEDS = { extend: ["15 more minutes…", extend], cancel: ["Cancel order…", cancel], refund: ["Refund…", refund],
+    exchange: ["Exchange…", (order, sum) => exchange(order, nameOf(order), sum)] }
 
 /* By status: in words, what can be done, and why not the rest. */
 const STATES = {
-    pending_payment: ["waits for payment", ["extend", "cancel"], "Nothing is paid, so there is nothing to refund."],
-    paid: ["paid", ["refund"], "A paid order cannot be cancelled: refund it."],
+    pending_payment: ["waits for payment", ["extend", "cancel", "exchange"], "Nothing is paid, so there is nothing to refund."],
+    paid: ["paid", ["refund", "exchange"], "A paid order cannot be cancelled: refund it."],
     refund_due: ["money must go back", ["refund"], "It was paid when its units were no longer held."],
     cancelled: ["cancelled", [], "Its units are free again. The buyer can place a new order."],
     expired: ["not paid in time", [], "Its units are free again. The buyer can place a new order."],
     refunded: ["refunded", [], "All its money was given back."],
 }
 
-/* One that costs nothing is paid at once, and can be taken back like an unpaid one. */
 function stateOf(order) {
-    const free = order.status === "paid" && order.amount === 0 && Date.parse(order.pay_by) > now()
-    return free ? ["free of charge", ["cancel"], "Nothing was paid, so there is nothing to refund."] : STATES[order.status] ?? [order.status, [], ""]
+    if (wasExchanged(order)) return ["exchanged", [], "It no longer holds its units. Refund or exchange the order that took them."]
+    if (order.replaced_by && order.status === "cancelled") return ["replaced", [], "Another order took its place."]
+    if (order.payment_pending) return ["payment under way", ["extend", "cancel"], "The payment platform has announced a payment. Until it succeeds or fails, the order cannot be exchanged."]
+    /* One that costs nothing is paid at once, and can be taken back like an unpaid one. */
+    const free = order.status === "paid" && order.amount === 0 && !order.paid_with && Date.parse(order.pay_by) > now()
+    return free ? ["free of charge", ["cancel", "exchange"], "Nothing was paid, so there is nothing to refund."] : STATES[order.status] ?? [order.status, [], ""]
 }
 
+function showOrder(id, done) {
+    $(".find input").value = id
+    return search(id, done)
+}
+
+const linkTo = id => id && make("a", { href: "#", textContent: id, onclick: event => {
+    event.preventDefault()
+    showOrder(id)
+} })
+
+/* Pairs, because an extra can have the label of another fact. */
 function factsOf(order, sale, sum) {
-    const titles = new Map(sale?.offers.map(o => [o.sku, o.title])), article = line => (line.quantity > 1 ? `${line.quantity} × ` : "") + (titles.get(line.sku) || line.sku)
-    const pay_by = Date.parse(order.pay_by), waits = order.status === "pending_payment"
-    const facts = { "Article": list(order.lines.map(article)), "Sale": sale ? titleOf(sale) : order.sale_id, "Amount": sum(order.amount),
+    const pay_by = Date.parse(order.pay_by), waits = order.status === "pending_payment", extras = order.extras ?? []
+    const amounts = extras.length ? [["Goods", sum(order.goods_amount)], ...extras.map(extra => [extra.label, sum(extra.amount)]), ["Total", sum(order.amount)]] : [["Amount", sum(order.amount)]]
+    const facts = [["Article", list(order.lines.map(line => articleOf(line, sale)))], ["Sale", sale ? titleOf(sale) : order.sale_id], ...amounts, ...Object.entries({
         "Refunded": order.refunded_amount > 0 && sum(order.refunded_amount), "Ordered": moment(Date.parse(order.created_at)),
         "Pay by": waits && `${moment(pay_by)}, in ${duration(pay_by - now())}`, "Buyer": order.user_id, "Order": nameOf(order) !== order.order_id && order.order_id,
-        "Replaced by": order.replaced_by, "Note": order.note, "Rehearsal": order.rehearsal && "do not ship" }
-    return make("dl", {}, ...Object.entries(facts).filter(([, text]) => text).flatMap(([name, text]) =>
-        [make("dt", { textContent: name }), make("dd", { dir: "auto", textContent: text })]))
+        [order.paid_with ? "Exchanged from" : "Replaces"]: linkTo(order.replaces), "Paid with": linkTo(order.paid_with),
+        [order.status === "cancelled" ? "Replaced by" : "Exchanged for"]: linkTo(order.replaced_by), "Note": order.note, "Rehearsal": order.rehearsal && "do not ship" })]
+    return make("dl", {}, ...facts.filter(([, value]) => value).flatMap(([name, value]) => [make("dt", { dir: "auto", textContent: name }), make("dd", { dir: "auto" }, value)]))
 }
 
 async function card(order) {
@@ -106,7 +125,7 @@ async function card(order) {
                 const done = await DEEDS[deed][1](order, sum)
                 if (done === "") return
                 buttons.replaceChildren() // what could be done may not be any more
-                await search(searched, done ?? "")
+                await (done?.order_id ? showOrder(done.order_id, done.text) : search(searched, done ?? ""))
             } }))),
         make("p", { className: "soft", textContent: deeds.length && !allowed.length ? "Your key may not change this order." : why }))
     return article

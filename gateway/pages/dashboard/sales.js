@@ -57,7 +57,9 @@ function button(sale, deed, renew) {
 
 /* ---- the open ones ---- */
 
-const sum = (sale, name) => sale.offers.reduce((all, o) => all + (o[name] ?? 0), 0)
+/* An offer that is made of parts shows the units of its parts again, so it is in no sum. */
+const withParts = sale => sale.offers.filter(o => o.has_parts)
+const sum = (sale, name) => sale.offers.reduce((all, o) => all + (o.has_parts ? 0 : o[name] ?? 0), 0)
 
 function phaseOf(s) {
     const opens = Date.parse(s.opens_at), closes = Date.parse(s.closes_at), when = t => moment(t) + (date(t) === date(now()) ? `, in ${duration(t - now())}` : "")
@@ -76,6 +78,14 @@ function stockBar(sale) {
     return make("div", {}, bar, make("p", { className: "parts" }, ...parts.length ? parts.map(([name, n]) => make("span", {}, make("i", { className: name }), `${number(n)} ${name}`)) : ["no units"]))
 }
 
+function stockOf(sale) {
+    const kits = withParts(sale), hasBar = kits.length < sale.offers.length
+    if (!kits.length) return stockBar(sale)
+    return make("div", {}, ...hasBar ? [stockBar(sale)] : [],
+        make("p", { className: "parts" }, make("span", { className: "soft", textContent: `${hasBar ? "Besides these, made" : "Made"} of parts that offers can share:` }),
+            ...kits.map(o => make("span", {}, make("bdi", { textContent: o.title || o.sku }), `: ${number(Math.max(0, o.available ?? 0))} left`))))
+}
+
 function factsOf(s) {
     const facts = [s.waiting || s.allocation !== "first_come" ? ["in line", s.waiting] : s.eligibility_required ? ["with right", s.eligibilities_granted] : null,
         ["paid", s.orders_paid], ["expired", s.orders_expired]]
@@ -86,7 +96,7 @@ function saleRow(sale, renew) {
     const [phase, when] = phaseOf(sale), article = make("article", { className: "sale" }), deeds = [sale.phase === "paused" ? "resume" : "pause", "close"]
     article.dataset.key = sale.id
     article.append(make("div", {}, make("h2", { dir: "auto", textContent: titleOf(sale) }), make("p", { textContent: phase }), make("p", { className: "soft", textContent: when })),
-        stockBar(sale), factsOf(sale),
+        stockOf(sale), factsOf(sale),
         make("div", { className: "do" }, ...deeds.filter(deed => may(`POST /v1/sales/{sale}/${deed}`)).map(deed => button(sale, deed, renew))))
     return article
 }
@@ -96,12 +106,15 @@ function saleRow(sale, renew) {
 /* Closed by hand, it was over when it was changed, not when it would have been. */
 const closedAt = s => Math.min(Date.parse(s.closes_at), Date.parse(s.closes_at) > now() ? Date.parse(s.changed_at ?? s.opens_at) : Infinity)
 
+const totalsOf = s => withParts(s).length ? ["made of parts", count(s.orders_paid ?? 0, "paid order")]
+    : [number(sum(s, "sold") + sum(s, "reserved") + sum(s, "available")), number(sum(s, "sold"))]
+
 function closedSales(sales) {
     const newest = sales.map(s => [closedAt(s), s]).sort(([a], [b]) => b - a), shown = newest.slice(0, CLOSED_MAX)
     const more = newest.length - shown.length
     return make("details", { className: "closed" }, make("summary", { textContent: count(sales.length, "closed sale") }),
         make("table", {}, make("thead", {}, make("tr", {}, ...["Sale", "Closed", "For sale", "Sold"].map(name => make("th", { scope: "col", textContent: name })))),
-            make("tbody", {}, ...shown.map(([t, s]) => row([titleOf(s), moment(t), number(sum(s, "sold") + sum(s, "reserved") + sum(s, "available")), number(sum(s, "sold"))])))),
+            make("tbody", {}, ...shown.map(([t, s]) => row([titleOf(s), moment(t), ...totalsOf(s)])))),
         ...more ? [make("p", { className: "soft", textContent: `and ${count(more, "older one")}: holdfastctl sale list` })] : [])
 }
 

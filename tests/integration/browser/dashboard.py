@@ -497,7 +497,7 @@ def test_roles(driver):
     waits = [order(1, "pending_payment"), order(2, "paid")]
     for role, parts, buttons in (
             ("viewer", {"find", "charts", "nodes", "sales"}, set()),
-            ("support", {"find", "sales"}, {"15 more minutes…", "Cancel order…", "Refund…"}),
+            ("support", {"find", "sales"}, {"15 more minutes…", "Cancel order…", "Refund…", "Exchange…"}),
             ("finance", {"find", "sales"}, {"Refund…"}),
             ("manager", {"charts", "nodes", "sales"}, {"Pause…", "Close…"}),
             ("operator", {"charts", "nodes"}, {"Move leader…"}),

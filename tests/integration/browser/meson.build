@@ -9,6 +9,8 @@ foreach name : ['page', 'looks', 'brand', 'return']
     suite: 'browser', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 test('dashboard', needs, args: [in_browser, files('dashboard.py')], suite: 'main', priority: 1, timeout: 300)
+test('dashboard-orders', needs, args: [in_browser, files('dashboard_orders.py'), meson.project_build_root()],
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
   timeout: 300)
 test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],

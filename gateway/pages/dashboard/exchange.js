@@ -1,0 +1,64 @@
+/* Exchange and hand-over: asks for the new articles or the new buyer, then confirms what happens to the units and the money. */
+import { ask } from "./api.js"
+import { $, list, make, put } from "./parts.js"
+import { change, confirm, tell } from "./question.js"
+
+const SINGLE_UNITS_MAX = 10 /* with more units, one choice stands for a whole order line */
+
+export const heldLines = order => order.lines.map(line => ({ ...line, quantity: line.quantity - (line.refunded ?? 0) })).filter(line => line.quantity > 0)
+export const unitsOf = lines => lines.reduce((sum, line) => sum + line.quantity, 0)
+export const articleOf = (line, sale) => (line.quantity > 1 ? `${line.quantity} × ` : "") + (sale?.offers.find(o => o.sku === line.sku)?.title || line.sku)
+
+function merge(lines) {
+    const units = new Map()
+    for (const { sku, quantity } of lines) units.set(sku, (units.get(sku) ?? 0) + quantity)
+    return [...units].map(([sku, quantity]) => ({ sku, quantity }))
+}
+
+/* Gives {lines, user}, or null after Go back. prices: by SKU. */
+async function choose(name, held, sale, prices, sum) {
+    const d = $(".exchange"), user = d.querySelector("input")
+    const rows = unitsOf(held) > SINGLE_UNITS_MAX ? held : held.flatMap(line => Array(line.quantity).fill({ ...line, quantity: 1 }))
+    const soldOut = sku => !held.some(line => line.sku === sku) && sale.offers.find(o => o.sku === sku).sold_out
+    const selects = rows.map(row => make("select", {}, ...[...prices].map(([sku, price]) =>
+        make("option", { value: sku, selected: sku === row.sku, textContent: `${articleOf({ sku }, sale)}, ${sum(price)}${soldOut(sku) ? ", sold out" : ""}` }))))
+    put(d.querySelector("h2"), `Exchange ${name}`)
+    d.querySelector("p").replaceChildren(...rows.map((row, i) => make("label", {}, make("span", { textContent: `Instead of ${articleOf(row, sale)}` }), selects[i])))
+    user.value = d.returnValue = ""
+    d.querySelector("[type=button]").onclick = () => d.close() /* Enter in the field continues */
+    d.showModal()
+    await new Promise(done => d.addEventListener("close", done, { once: true }))
+    return d.returnValue ? { lines: merge(rows.map((row, i) => ({ sku: selects[i].value, quantity: row.quantity }))), user: user.value.trim() } : null
+}
+
+function aboutMoney(order, difference, sum) {
+    if (order.status !== "paid") {
+        return "The payment deadline stays." + (difference ? ` The articles cost ${sum(Math.abs(difference))} ${difference > 0 ? "more" : "less"}.` : "")
+            + (difference && order.extras?.length ? " Its extras, such as delivery and discounts, are removed." : "")
+    }
+    return difference > 0 ? `The new articles cost ${sum(difference)} more. The buyer does not pay for that.`
+        : difference < 0 ? `The new articles cost ${sum(-difference)} less. You return that, less its share of any discount, with your payment platform.`
+        : "No money changes hands."
+}
+
+/* Gives what was done and the new order, "" after Go back, or null if it was refused. */
+export async function exchange(order, name, sum) {
+    const sale = await ask(`/v1/sales/${encodeURIComponent(order.sale_id)}`).catch(() => null)
+    if (!sale) return await tell("Nothing was changed", "The articles of the sale cannot be read now. Try again.") && ""
+    /* An article that the order holds keeps its price. */
+    const held = heldLines(order), prices = new Map([...sale.offers, ...held].map(item => [item.sku, item.unit_price]))
+    const chosen = await choose(name, held, sale, prices, sum)
+    if (!chosen) return ""
+    const { lines, user } = chosen, paid = order.status === "paid", handsOver = user !== "" && user !== order.user_id
+    const givesBack = held.some(h => (lines.find(line => line.sku === h.sku)?.quantity ?? 0) < h.quantity)
+    if (!givesBack && !handsOver) return await tell("Nothing was changed", "Choose another article or another buyer.") && ""
+    const priceOf = all => all.reduce((total, line) => total + prices.get(line.sku) * line.quantity, 0)
+    const difference = priceOf(lines) - priceOf(held), waives = paid && difference > 0
+    const restock = await confirm(`Exchange ${name}?`, `${handsOver ? user : "The buyer"} gets a new order for ${list(lines.map(line => articleOf(line, sale)))}. ${aboutMoney(order, difference, sum)}`,
+        waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over",
+        paid && givesBack ? { label: "What becomes of the units that come back?", options: [["yes", "On sale again"], ["no", "Not for sale again"]] } : undefined)
+    const done = restock && await change(`/v1/orders/${order.order_id}/exchange`,
+        { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false } })
+    return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
+        + (done.refunded_now > 0 ? ` Now return ${sum(done.refunded_now)} with your payment platform.` : "") }
+}
