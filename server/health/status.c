@@ -283,6 +283,9 @@ static void write_stock(const struct group *g, struct text *t)
     do {
         size_t count = engine_list_skus(g->engine, &cursor, views, ARRAY_COUNT(views));
         for (size_t i = 0; i < count && total < METRIC_SKUS_MAX; i++, total++) {
+            if (views[i].parts.count > 0) { /* a sum over SKUs would count its parts twice */
+                continue;
+            }
             char sku[2 * ID_SIZE_MAX + 4], labels[2 * ID_SIZE_MAX + 64];
             metrics_escape_label(views[i].id, sku, sizeof sku);
             const int64_t units[] = {views[i].available, views[i].reserved, views[i].sold};

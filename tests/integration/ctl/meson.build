@@ -42,3 +42,7 @@ test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.p
 # holdfastctl serve with the real programs. One test: tests/integration/ctl/serve.py build test_second_signal
 test('ctl-serve', find_program('python3'), args: [files('serve.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultclock, faultio], suite: 'cluster', timeout: 300)
+
+# Extras, exchanges and SKUs made of parts.
+test('ctl-orders', find_program('python3'), args: [files('ctl_orders.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)

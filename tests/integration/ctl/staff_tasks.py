@@ -65,6 +65,9 @@ finance support viewer: order payments $paid
 finance viewer: payment list
 finance: payment returned ch_twice
 support: order set $paid --note secret-note
+admin: order place launch --user dan --line mug=1 --extra Delivery=490 =guest
+support: order exchange $guest --user eve =guest
+support: order cancel $guest
 warehouse manager: sku import $dir/count.csv --shipped-until $before
 manager: sale draw lots 8d61d9100567de44 --yes
 operator viewer warehouse: status
@@ -167,6 +170,11 @@ def main(build):
             # The two paid units are still on the shelf, so they are among the 100 that were counted.
             mug = json.loads(c.ctl("sku", "get", "mug", "-o", "json").stdout)
             assert (mug["received"], mug["available"]) == (100, 98), mug
+
+            # An order that an exchange created has no payment, and says where it is.
+            gift = json.loads(c.ctl("order", "exchange", values["paid"], "--user", "fay", "-o", "json").stdout)["id"]
+            asked = ("order", "payments", gift, "--cluster-key-file", c.link_keys.credential("support/staff"))
+            c.wait("the payment is found", lambda: f"order payments {values['paid']}" in c.ctl(*asked, check=False).stderr)
 
             # Entries about denied requests are written in order, so the last one shows that there were no others.
             check_redacted(c)

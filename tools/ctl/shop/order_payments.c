@@ -1,5 +1,6 @@
 /* order payments: what was paid for an order, and what went back of it. */
 #include "base/check.h"
+#include "proto/record/order_id.h"
 #include "tools/ctl/core/ctl.h"
 
 /* The fields of the HTTP API, and what the columns show of payments and refunds alike. */
@@ -27,6 +28,27 @@ static json_t *record_of(const Holdfast__Money *m)
     return record;
 }
 
+/* Explains why an order has no payment of its own, or not yet. */
+static void explain_payment(struct ctl *ctl)
+{
+    Holdfast__Response *response = NULL;
+    const char *wrong;
+    char first[ORDER_ID_TEXT_SIZE];
+    if (ctl_ask_quietly(ctl, ASK(GET_ORDER, NULL, CTL_TARGET_CHOSEN), &response, &wrong) ==
+        CTL_OK) {
+        const Holdfast__Order *o = response->orders->items[0];
+        if (o->paid_with != 0) {
+            order_id_format(o->paid_with, first);
+            ctl_say("an exchange created this order: its payment and refunds are on order %s",
+                    first);
+            ctl_hint("holdfastctl order payments %s", first);
+        } else if (o->payment_pending) {
+            ctl_say("a payment is under way: it is listed when it has arrived");
+        }
+    }
+    ctl_free(response);
+}
+
 enum ctl_exit order_payments(struct ctl *ctl)
 {
     Holdfast__Response *response;
@@ -40,6 +62,7 @@ enum ctl_exit order_payments(struct ctl *ctl)
                   "at=WHEN, what, amount:money, currency, payment_id=PAYMENT, by, reason, "
                   "returned_at=RETURNED, refunded_amount:money=BACK",
                   records);
+        explain_payment(ctl);
     }
     ctl_free(response);
     return rv;

@@ -45,4 +45,7 @@ struct top_view {
 /* Draws lines that end with "\n", none wider and not more than fit. */
 void top_draw(const json_t *sample, const struct top_view *view, struct text *out);
 
+/* Adds available, reserved and sold of a sale to its record; null if the parts of an offer cannot be read. (top_units.c) */
+void top_put_units(struct ctl *ctl, uint64_t target, const Holdfast__Sale *sale, json_t *record);
+
 #endif

@@ -197,19 +197,11 @@ static void search_sales(struct top_sampler *s, uint64_t target)
 }
 
 static json_t *sale_record(const struct top_sampler *s, const Holdfast__Sale *sale,
-                           const struct sale_before *before)
+                           const struct sale_before *before, uint64_t target)
 {
-    int64_t left = 0, reserved = 0, sold = 0;
-    for (size_t i = 0; i < sale->n_offers; i++) {
-        left += sale->offers[i]->available;
-        reserved += sale->offers[i]->reserved;
-        sold += sale->offers[i]->sold;
-    }
     json_t *record = ctl_fields(sale, "id, title, orders_placed, orders_paid, waiting");
     json_object_set_new(record, "closes_at", ctl_json_time(sale->closes_ms));
-    json_object_set_new(record, "available", json_integer(left));
-    json_object_set_new(record, "reserved", json_integer(reserved));
-    json_object_set_new(record, "sold", json_integer(sold));
+    top_put_units(s->ctl, target, sale, record);
     json_object_set_new(record, "orders_per_second",
                         rate(s, (double)sale->orders_placed - (double)before->placed));
     return record;
@@ -255,7 +247,7 @@ static void put_sales(struct top_sampler *s, json_t *sample, uint64_t target)
         enum ctl_exit rv = ctl_ask_quietly(s->ctl, ASK(GET_SALE, &body, target), &response, &wrong);
         const Holdfast__Sale *sale = rv == CTL_OK ? response->sales->items[0] : NULL;
         if (sale != NULL && sale->phase == SALE_OPEN) {
-            top_put_sale(sales, sale_record(s, sale, before));
+            top_put_sale(sales, sale_record(s, sale, before, target));
             placed += (double)sale->orders_placed - (double)before->placed;
             paid += (double)sale->orders_paid - (double)before->paid;
             before->placed = sale->orders_placed;

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""Extras, exchanges and SKUs made of parts in holdfastctl, each command with the least privileged credential.
+
+Usage: ctl_orders.py BUILD
+"""
+import json
+import pathlib
+import re
+import shlex
+import sys
+
+import harness
+from cluster import Cluster
+
+USAGE, REFUSED = 2, 4
+GUIDE = harness.ROOT / "docs/guides/kits.md"
+OPEN = "--currency EUR --opens now --closes +2h"
+
+
+class Staff:
+    def __init__(self, cluster):
+        self.cluster = cluster
+
+    def run(self, kind, text, status=0):
+        done = self.cluster.ctl(*shlex.split(text), "--cluster-key-file", self.cluster.link_keys.credential(f"{kind}/sam"),
+                                check=False)
+        assert done.returncode == status, (text, done.returncode, done.stdout, done.stderr)
+        return done
+
+    def json(self, kind, text, status=0):
+        return json.loads(self.run(kind, text + " -o json", status).stdout)
+
+    def place(self, user, options):
+        return self.json("gateway", f"order place shirts --user {user} {options}")["id"]
+
+    def paid(self, user, options):
+        order = self.place(user, options)
+        self.run("finance", f"order pay {order}")
+        return order
+
+    def shown(self, text):
+        """The table of one record, by its headings."""
+        rows = (line.partition("  ") for line in self.run("viewer", text).stdout.splitlines())
+        return {heading: value.strip() for heading, _, value in rows}
+
+
+def guide(s):
+    """The commands of the guide as they are written, the output that it shows, and its limits."""
+    printed = None
+    for language, text in re.findall(r"^```(\w+)\n(.*?)^```$", GUIDE.read_text(), re.M | re.S):
+        if language == "text":
+            assert text.splitlines() == [line.rstrip() for line in printed.splitlines()], printed
+            continue
+        for line in text.replace("\\\n", "").splitlines():
+            command = line.removeprefix("holdfastctl ")
+            printed = s.run({"sku": "warehouse", "sale": "manager", "order": "gateway"}[command.split()[0]], command).stdout
+
+    s.run("manager", "sale put tea --allocation line --offer tea-set=3900,oversell=2")
+    assert s.json("gateway", "line enter tea dan tea-set", REFUSED)["code"] == "SKU_HAS_PARTS"
+    s.run("gateway", "order place tea --user dan --line tea-set=6")
+    assert s.json("warehouse", "sku get saucer")["available"] == -4
+    assert s.json("gateway", "order place tea --user eve --line tea-set", REFUSED)["code"] == "SOLD_OUT"
+
+
+def extras(s):
+    order = s.place("ann", "--line m --extra Delivery=490 --extra 'Code A=B=-500'")
+    shown = s.shown(f"order get {order}")
+    assert (shown["AMOUNT"], shown["GOODS"], shown["EXTRAS"]) == ("19.90", "20.00", "Delivery=4.90 'Code A=B'=-5.00"), shown
+    assert s.json("support", f"order set {order} --reference R-1 --extra Tax=380")["amount"] == 2380
+    assert s.json("support", f"order set {order} --extra Voucher=-2001", REFUSED)["code"] == "TOTAL_BELOW_ZERO"
+    for bad in ("Delivery", "Delivery=4.90", "=1", "Tax=--1", "Tax=100000000001", "x" * 48 + "=1", "'' --extra Tax=1",
+                "a=1" + " --extra a=1" * 8):
+        s.run("support", f"order set {order} --extra {bad}", USAGE)
+
+    s.run("support", f"order set {order} --extra '=1+1\t\x1b[2J=7'")
+    row = s.run("viewer", "order list --sale shirts -o plain").stdout.rstrip("\n").split("\t")
+    assert row[12:] == ["2000", r"'=1+1\t\x1b[2J'=7", "no", "-", "-"], row
+    assert s.json("support", f"order set {order} --extra ''")["amount"] == 2000
+    assert s.shown(f"order get {order}")["EXTRAS"] == "-"
+
+    # A typo is no money that must go back.
+    assert s.json("finance", f"order pay {order} --extra Tax=1 --amount 2000 --currency EUR", REFUSED)["code"] == "AMOUNT_MISMATCH"
+    assert s.json("finance", f"order pay {order} --extra Voucher=-2001", REFUSED)["code"] == "TOTAL_BELOW_ZERO"
+    assert s.json("finance", "payment list") == []
+
+    # The platform added delivery without saying so, and finance repairs that.
+    s.cluster.stage.pay(order, "ch_1", 2490)
+    assert "--extra" in s.run("finance", f"order pay {order} --idempotency-key ch_1", REFUSED).stderr
+    for _ in range(2):
+        paid = s.json("finance", f"order pay {order} --idempotency-key ch_1 --extra Delivery=490")
+        assert (paid["status"], paid["amount"]) == ("paid", 2490), paid
+    assert s.json("finance", "payment list") == []
+    assert s.json("support", f"order set {order} --extra ''", REFUSED)["code"] == "EXTRAS_FINAL"
+
+
+def exchanges(s):
+    first = s.paid("bob", "--line m")
+    s.run("support", f"order exchange {first}", USAGE)
+    assert "--waive-difference" in s.run("support", f"order exchange {first} --line silk", REFUSED).stderr
+    second = s.json("support", f"order exchange {first} --line silk --waive-difference --no-restock")
+    assert (second["status"], second["amount"], second["replaces"], second["paid_with"]) == ("paid", 0, first, first), second
+    assert s.json("warehouse", "sku get m")["received"] == 99
+    shown = s.shown(f"order get {first}")
+    assert (shown["REPLACED BY"], shown["REFUNDED"]) == (second["id"], "0.00"), shown
+    assert s.shown(f"order get {second['id']}")["PAID WITH"] == first
+    assert second["id"] in s.run("support", f"order exchange {first} --line kids", REFUSED).stderr
+
+    first = s.paid("cat", "--line m")
+    for replayed in (False, True):
+        done = s.run("support", f"order exchange {first} --line kids --user dan --idempotency-key gift -o json")
+        assert "return 5.00 EUR" in done.stderr and first in done.stderr, done.stderr
+        second = json.loads(done.stdout)
+        assert (second["refunded_now"], second["replayed"]) == (500, replayed), second
+    assert s.json("support", f"order get {second['id']}")["user"] == "dan"
+
+    unpaid = s.place("guest-7", "--line m")
+    moved = s.json("support", f"order exchange {unpaid} --user eve")
+    assert (moved["status"], moved["amount"], moved["paid_with"]) == ("pending_payment", 2000, None) and moved["pay_by"], moved
+
+
+def parts(s):
+    s.run("warehouse", "sku put chair")
+    s.run("warehouse", "sku adjust chair +100")
+    for _ in range(2):
+        s.run("warehouse", "sku put single --part chair")
+        s.run("warehouse", "sku put family --title Family --part chair=4")
+    for sku, bad in (("single", "chair=2"), ("chair", "m"), ("new", "single"), ("new", "new"), ("new", "nothing")):
+        assert s.json("warehouse", f"sku put {sku} --part {bad}", REFUSED)["code"] == "INVALID_PARTS", (sku, bad)
+    for bad in ("chair=0", "chair=1001", "''", "chair" + " --part chair" * 8):
+        s.run("warehouse", f"sku put new --part {bad}", USAGE)
+    assert s.json("warehouse", "sku adjust single +1", REFUSED)["code"] == "SKU_HAS_PARTS"
+    assert s.shown("sku get family")["PARTS"] == "chair=4" and s.shown("sku get chair")["PARTS"] == "-"
+
+    s.run("manager", f"sale put gala {OPEN} --offer single=3000 --offer family=9000 --offer programme=500")
+    assert s.shown("sale get gala")["MADE OF PARTS"] == "single family"
+    pathlib.Path(s.cluster.path("gala.json")).write_text(s.run("manager", "sale get gala -o json").stdout)
+    s.run("manager", f"sale put gala --file {s.cluster.path('gala.json')}")
+    s.run("gateway", "order place gala --user fay --line single --line family")
+
+    # 100 chairs and 100 programmes, however many offers show them.
+    def units(kind, command):
+        sale, = (sale for sale in s.json(kind, command)["sales"] if sale["id"] == "gala")
+        return sale["available"], sale["reserved"], sale["sold"]
+    assert units("viewer", "top --once") == (195, 5, 0)
+    metrics = s.run("operator", "node metrics 1").stdout
+    assert 'holdfast_stock_units{sku="chair",state="reserved"} 5' in metrics and 'sku="family"' not in metrics
+
+
+def audit_log(s):
+    def entries(action):
+        return [e for e in reversed(s.json("viewer", "audit-log --all")) if e["action"] == action and e["outcome"] == "OK"]
+
+    waived, cheaper, *_, unpaid = entries("order.exchange")
+    assert (waived["who"], waived["amount"], waived["reason"]) == ("sam", None, "difference waived; not restocked; for silk=1"), waived
+    assert (cheaper["user_id"], cheaper["amount"], cheaper["reason"]) == ("dan", 500, "for kids=1"), cheaper
+    assert s.json("support", f"order get {cheaper['order_id']}")["replaced_by"] == cheaper["about"], cheaper
+    assert (unpaid["user_id"], unpaid["amount"], unpaid["reason"]) == ("eve", 2000, "hand-over"), unpaid
+    assert [(e["amount"], e["reason"]) for e in entries("order.describe")] == [(2380, "extras set"), (2007, "extras set"), (2000, "extras removed")]
+    assert [e["reason"] for e in entries("sku.put") if e["about"] == "family"][0] == "parts chair=4; Family"
+
+    # An erasure replaces user_id. So no other field may name who received the order, and none who gave it.
+    others = " ".join(str(value) for name, value in cheaper.items() if name not in ("user_id", "user", "subject"))
+    assert not {"cat", "dan"} & set(re.findall(r"\w+", others)), cheaper
+
+
+def main(build):
+    with Cluster(build, nodes=1) as c:
+        c.stage.wait_ready()
+        c.ctl("cluster", "database", "none", "--yes")  # the nodes have the whole audit log
+        s = Staff(c)
+        guide(s)
+        for sku in ("m", "silk", "kids", "programme"):
+            c.stage.put_sku(sku, 100)
+        s.run("manager", f"sale put shirts {OPEN} --offer m=2000 --offer silk=3000 --offer kids=1500")
+        for check in (extras, exchanges, parts, audit_log):
+            check(s)
+    print("ok")
+
+
+if __name__ == "__main__":
+    main(pathlib.Path(sys.argv[1]).resolve())
