@@ -1,6 +1,5 @@
 #include "engine/audit_details.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "proto/command/reply.h"
@@ -21,11 +20,16 @@ static void append_clause(struct audit_details *d, struct str text)
 
 static void append_units(struct audit_details *d, struct str sku, uint32_t quantity)
 {
-    char units[16];
-    snprintf(units, sizeof units, "=%u", quantity);
+    char units[11]; /* filled from its end */
+    uint32_t at = sizeof units;
+    do {
+        units[--at] = (char)('0' + quantity % 10);
+        quantity /= 10;
+    } while (quantity > 0);
+    units[--at] = '=';
     append(d, STR_LITERAL(" "));
     append(d, sku);
-    append(d, str_from(units));
+    append(d, (struct str){units + at, (uint32_t)sizeof units - at});
 }
 
 /* "difference waived; for shirt-l=1" */

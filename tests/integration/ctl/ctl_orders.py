@@ -79,7 +79,8 @@ def extras(s):
     assert s.shown(f"order get {order}")["EXTRAS"] == "-"
 
     # A typo is no money that must go back.
-    assert s.json("finance", f"order pay {order} --extra Tax=1 --amount 2000 --currency EUR", REFUSED)["code"] == "AMOUNT_MISMATCH"
+    typo = s.json("finance", f"order pay {order} --extra Tax=1 --amount 2000 --currency EUR", REFUSED)
+    assert typo["code"] == "AMOUNT_MISMATCH", typo
     assert s.json("finance", f"order pay {order} --extra Voucher=-2001", REFUSED)["code"] == "TOTAL_BELOW_ZERO"
     assert s.json("finance", "payment list") == []
 
@@ -151,11 +152,13 @@ def audit_log(s):
         return [e for e in reversed(s.json("viewer", "audit-log --all")) if e["action"] == action and e["outcome"] == "OK"]
 
     waived, cheaper, *_, unpaid = entries("order.exchange")
-    assert (waived["who"], waived["amount"], waived["reason"]) == ("sam", None, "difference waived; not restocked; for silk=1"), waived
+    assert (waived["who"], waived["amount"]) == ("sam", None), waived
+    assert waived["reason"] == "difference waived; not restocked; for silk=1", waived
     assert (cheaper["user_id"], cheaper["amount"], cheaper["reason"]) == ("dan", 500, "for kids=1"), cheaper
     assert s.json("support", f"order get {cheaper['order_id']}")["replaced_by"] == cheaper["about"], cheaper
     assert (unpaid["user_id"], unpaid["amount"], unpaid["reason"]) == ("eve", 2000, "hand-over"), unpaid
-    assert [(e["amount"], e["reason"]) for e in entries("order.describe")] == [(2380, "extras set"), (2007, "extras set"), (2000, "extras removed")]
+    totals = [(e["amount"], e["reason"]) for e in entries("order.describe")]
+    assert totals == [(2380, "extras set"), (2007, "extras set"), (2000, "extras removed")]
     assert [e["reason"] for e in entries("sku.put") if e["about"] == "family"][0] == "parts chair=4; Family"
 
     # An erasure replaces user_id. So no other field may name who received the order, and none who gave it.

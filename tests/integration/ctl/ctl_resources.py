@@ -492,7 +492,7 @@ class Resources(Case):
         e(REFUSED, "order", "refund", other["id"], says="ORDER_NOT_REFUNDABLE")
         e(OK, "order", "refund", order["id"], "--restock", "--reason", "returned", says="refunded")
         self.assertRegex(e(OK, "order", "get", order["id"])[0], r"\nREFUNDED +2\.00\n")
-        self.assertRegex(e(OK, "order", "list", "--sale", "o-1")[0], r"^ORDER .* REFUNDED\n(.*\n)*.* 2\.00\n")
+        self.assertRegex(e(OK, "order", "list", "--sale", "o-1")[0], r"^ORDER .* REFUNDED  GOODS .*\n(.*\n)*.* - +2\.00 +2\.00 ")
         self.assertEqual(CLUSTER.json("sku", "get", "o-sku")["available"], 5)
         listed = CLUSTER.json("order", "list", "--sale", "o-1", "--status", "refunded")
         self.assertEqual([o["id"] for o in listed], [order["id"]])
