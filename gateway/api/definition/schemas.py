@@ -118,8 +118,8 @@ TOTAL: Fields = {
     "goods_amount!": GOODS_AMOUNT,
     "extras": field(list_of("Extra"), "absent if there are none"),
 }
-CHECKOUT_URL = field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured or "
-                     "nothing is to be paid")
+CHECKOUT_URL = field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured, "
+                     "nothing is to be paid, or a payment is under way")
 ORDER_POST: Fields = {
     "sale_id!": "Id",
     "user_id": "UserName",
@@ -465,8 +465,8 @@ SCHEMAS: dict[str, Schema] = {
         "claim_needed": field(TEXT, "a claim that the user's token needs for the next step, or null; only for user tokens",
                               type=["string", "null"]),
         "eligibility": "Eligibility",
-        "order": "Order",
-        "paid_order_id": field(TEXT, "a paid order of the buyer in this sale other than `order`, if any"),
+        "order": field("Order", "the most relevant order; with `replaced_by`, unless a refund is due, it went to another user"),
+        "paid_order_id": field(TEXT, "a paid order of the buyer in this sale other than `order`, and not exchanged"),
         "payment_rejected_at": field(TIME, "when a payment for the unpaid `order` was rejected; absent once it is refunded"),
         "checkout_url": CHECKOUT_URL,
         "denied": field(FLAG, "true: the buyer is on the denylist; absent otherwise"),

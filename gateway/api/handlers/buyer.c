@@ -119,7 +119,7 @@ static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sa
     if (is_unpaid(b->order)) {
         write_rejection(&w, g->rejections, b->order);
     }
-    if (s.state == BUYER_PENDING || s.state == BUYER_TURN) {
+    if ((s.state == BUYER_PENDING || s.state == BUYER_TURN) && !s.payment_pending) {
         buyers_put_checkout_url(x, &w, b->order);
     }
     json_key(&w, STR_LITERAL("sale"));

@@ -14,6 +14,7 @@
 #define LAST_MINUTE_MS 60000
 #define CALM_MS        60000
 #define SOONEST_MS     2000
+#define UNDER_WAY_MS   15000 /* between polls while a payment is under way, which can last for days */
 #define EXPIRED_MS     (5 * 60000) /* how long a buyer is told that the time to pay is over */
 
 const char *buyer_state_name(enum buyer_state s)
@@ -40,7 +41,7 @@ static int64_t max_ms(int64_t a, int64_t b)
 
 static struct buyer_status status(enum buyer_state state, int64_t until_ms)
 {
-    return (struct buyer_status){state, until_ms};
+    return (struct buyer_status){.state = state, .until_ms = until_ms};
 }
 
 /* Nothing but time is missing until opens_ms. */
@@ -154,9 +155,11 @@ struct buyer_status buyer_status_at(const Holdfast__Buyer *b, int64_t now_ms)
     const Holdfast__Order *o = b->order;
     enum order_status ordered = o != NULL ? (enum order_status)o->status : ORDER_CANCELLED;
     if (ordered == ORDER_PENDING_PAYMENT && now_ms < o->pay_by_ms) {
-        return status(o->from_line ? BUYER_TURN : BUYER_PENDING, o->pay_by_ms);
+        return (struct buyer_status){o->from_line ? BUYER_TURN : BUYER_PENDING, o->pay_by_ms,
+                                     o->payment_pending};
     }
-    if (ordered == ORDER_PAID) {
+    /* An order that was handed over stays paid, but another user has its units. */
+    if (ordered == ORDER_PAID && o->replaced_by == 0) {
         return status(BUYER_PAID, 0);
     }
     if (ordered == ORDER_REFUND_DUE) {
@@ -235,7 +238,9 @@ uint64_t buyer_interval_ms(const Holdfast__Sale *sale, struct buyer_status s, in
     bool calm = ((s.state == BUYER_OPEN || s.state == BUYER_LINE) && now_ms < sale->opens_ms) ||
                 (s.state == BUYER_SOON && s.until_ms == 0);
     bool waits = s.state == BUYER_LINE || s.state == BUYER_DRAW || s.state == BUYER_NOT_DRAWN;
-    uint64_t interval_ms = calm ? CALM_MS : intervals_ms[s.state];
+    uint64_t interval_ms = calm                ? CALM_MS
+                           : s.payment_pending ? UNDER_WAY_MS
+                                               : intervals_ms[s.state];
     if (waits && turn_interval_ms(sale, now_ms) < interval_ms) {
         interval_ms = turn_interval_ms(sale, now_ms);
     }

@@ -32,7 +32,8 @@ const char *buyer_state_name(enum buyer_state s); /* "sold_out" */
 
 struct buyer_status {
     enum buyer_state state;
-    int64_t until_ms; /* when it changes by itself; 0: that is not known */
+    int64_t until_ms;     /* when it changes by itself; 0: that is not known */
+    bool payment_pending; /* of BUYER_PENDING and BUYER_TURN: the buyer must not pay again */
 };
 
 /* b->sale is there. */

@@ -277,6 +277,12 @@ void order_reads_tick(struct order_reads *reads, uint64_t now_ms)
 
 /* ---- a buyer whose order may have left memory ---- */
 
+/* As in engine_find_buyer_order, an order that was exchanged matters no more than one that was cancelled. */
+static unsigned weight_for_buyer(const Holdfast__Order *o)
+{
+    return o->status == ORDER_PAID && o->replaced_by != 0 ? 0 : order_weight(o->status);
+}
+
 static void answer_buyer(struct order_read *r, enum order_list_source source,
                          const struct archive_answer *rows)
 {
@@ -288,7 +294,7 @@ static void answer_buyer(struct order_read *r, enum order_list_source source,
     CHECK(order_list_answer(&r->list, e, source, rows, &response, arena));
     for (size_t i = 0; i < response.orders->n_items; i++) {
         Holdfast__Order *o = response.orders->items[i];
-        if (best == NULL || order_weight(o->status) > order_weight(best->status)) {
+        if (best == NULL || weight_for_buyer(o) > weight_for_buyer(best)) {
             best = o;
         }
     }

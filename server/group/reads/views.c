@@ -333,7 +333,8 @@ static void answer_check(struct answer *a)
 
 /* ---- one buyer ---- */
 
-/* Another order of the buyer than this one that is paid, the newest; 0: none. Who pays one order late may have placed a
+/* Another order of the buyer than this one that is paid and was not exchanged, the newest; 0: none.
+ * Who pays one order late may have placed a
  * second one meanwhile, and must hear that the first is paid before paying again. */
 static uint64_t find_other_paid(const struct engine *e, const struct buyer_request *b,
                                 uint64_t order)
@@ -342,7 +343,8 @@ static uint64_t find_other_paid(const struct engine *e, const struct buyer_reque
     uint64_t ids[BUYER_PAID_MAX];
     size_t count = engine_find_user_orders(e, &paid, ids, BUYER_PAID_MAX);
     for (size_t i = 0; count != SIZE_MAX && i < count; i++) {
-        if (ids[i] != order) {
+        struct order_view v;
+        if (ids[i] != order && engine_get_order(e, ids[i], &v) && v.replaced_by == 0) {
             return ids[i];
         }
     }

@@ -54,6 +54,23 @@ class OldOrders(unittest.TestCase):
         TimeJump(BUILD, self.cluster).forward(2 * DAY_MS)
         self.cluster.wait("the orders of the short sale have left memory", lambda: self.in_memory() == orders_left, PATIENCE_S)
 
+    def test_buyer_who_handed_over_an_order(self):
+        """The buyer's status shows the order that they still have, from memory and from PostgreSQL."""
+        self.start()
+        self.short_sale("old", "A")
+        first, second, given = (self.order("old", "ann") for _ in range(3))
+        for order in (first, second, given):
+            self.assertEqual(self.stage.pay(order, f"evt-{order}", 250).status, 200)
+        self.stage.expect(201, "POST", f"/v1/orders/{given}/exchange", {"user_id": "bob"}, who="admin", key="x", listener="admin")
+
+        def status():
+            return self.stage.expect(200, "GET", "/v1/sales/old/me?consistency=strong", who="user:ann").json
+        me = status()
+        self.assertEqual((me["state"], me["order"]["order_id"], me["paid_order_id"]), ("paid", second, first))
+        self.forget(orders_left=0)
+        me = status()
+        self.assertEqual((me["state"], me["order"]["order_id"]), ("paid", second))
+
     def test_one_order(self):
         self.start(nodes=3)
         self.short_sale("old", "A")

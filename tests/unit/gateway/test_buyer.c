@@ -168,6 +168,19 @@ static void test_orders_come_first(void **state)
     expect(p, 110, "closed", 0);
 }
 
+static void test_handed_over(void **state)
+{
+    (void)state;
+    struct parts *p = begin();
+    p->buyer.order = &p->order;
+    p->order.status = ORDER_PAID;
+    p->order.paid_with = p->order.replaces = 7;
+    expect(p, 110, "paid", 0);
+    p->order.replaced_by = 9;
+    expect(p, 110, "open", 200);
+    expect(p, 200, "closed", 0);
+}
+
 static void test_expired(void **state)
 {
     (void)state;
@@ -475,6 +488,21 @@ static uint64_t next_ms(const struct parts *p, double minute)
     return buyer_interval_ms(&p->sale, buyer_status_at(&p->buyer, now_ms), now_ms);
 }
 
+static void test_payment_under_way(void **state)
+{
+    (void)state;
+    struct parts *p = begin();
+    p->buyer.order = &p->order;
+    p->order.status = ORDER_PENDING_PAYMENT;
+    p->order.pay_by_ms = 5000 * MINUTE_MS;
+    uint64_t before_ms = next_ms(p, 300);
+    p->order.payment_pending = true;
+    expect(p, 300, "pending", 5000);
+    assert_true(next_ms(p, 300) > before_ms);
+    assert_true(buyer_status_at(&p->buyer, 300 * MINUTE_MS).payment_pending);
+    assert_false(buyer_status_at(&p->buyer, p->order.pay_by_ms).payment_pending);
+}
+
 /* Who waits hears of the turn while there is time to pay. */
 static void test_a_turn_is_not_missed(void **state)
 {
@@ -556,6 +584,8 @@ int main(void)
         cmocka_unit_test(test_never_open_to_all),
         cmocka_unit_test(test_invitations),
         cmocka_unit_test(test_orders_come_first),
+        cmocka_unit_test(test_handed_over),
+        cmocka_unit_test(test_payment_under_way),
         cmocka_unit_test(test_expired),
         cmocka_unit_test(test_denied),
         cmocka_unit_test(test_line),
