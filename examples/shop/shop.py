@@ -102,6 +102,10 @@ def find_unpaid(token: str) -> dict[str, Any]:
         "Authorization": "Bearer " + setting("HOLDFAST_BACKEND_KEY_FILE")})
     if present["status"] != "pending_payment":
         raise ValueError("this order is " + present["status"].replace("_", " "))
+    if present.get("payment_pending"):
+        raise ValueError("a payment for this order is under way")
+    if present["amount"] != order["amount"]:  # its extras have changed, and the sale page has a new token
+        raise ValueError("the total of this order has changed")
     return order
 
 

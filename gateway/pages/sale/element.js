@@ -4,13 +4,14 @@
  * checkout. The gateway says when to ask again; the shop's clock alone turns the button on at the opening.
  *
  * Failure modes: no answer to a question → what was there stays, and the question is asked again, less and less often.
- * No answer to a write → the same write again, until its outcome is known (intent.js). */
+ * No answer to a write → the same write again, until its outcome is known (writes.js). */
 /* The order of the modules is that in the file that is sent: the style sheet first makes it smallest. */
 import { build, CHOOSING, ENTERING, isToPay, paint } from "./paint.js"
 import { Clock } from "./clock.js"
-import { call, listen, outcome } from "./gateway.js"
+import { call, listen } from "./gateway.js"
 import { Intent, userOf } from "./intent.js"
 import { endOf, stateAt } from "./view.js"
+import { drop, go, ORDERS, want } from "./writes.js"
 
 const LANGUAGE_NAME = "holdfast-language"
 const TOKEN_MS = 8000 /* so long a shop may take to hand out a token before a visitor is told that one is missing */
@@ -18,15 +19,8 @@ const TOKEN_MS = 8000 /* so long a shop may take to hand out a token before a vi
 const CLAIM_STATES = [...CHOOSING, "soon", "eligibility", "outside"]
 const UNPAID = ["pending_payment", "expired", "cancelled"]
 const SLOW_MS = 1500 /* without an answer: then the page says that it is asking */
-const SEEN_MS = 300 /* in which other tabs see what one has stored */
-const ORDERS = "v1/orders"
 
-function pause(ms) {
-    return new Promise(resolve => {
-        setTimeout(resolve, ms)
-        addEventListener("online", resolve, { once: true })
-    })
-}
+const mustPayAgain = order => order?.rejected_at || order?.payment_failed
 
 class HoldfastSale extends HTMLElement {
     static get observedAttributes() { /* a static field takes more bytes when it is packed */
@@ -241,14 +235,17 @@ class HoldfastSale extends HTMLElement {
         run.failed = 0
         run.index = index
         run.data = { checkout_url: null, ...body }
-        if (UNPAID.includes(body.order?.status)) body.order.rejected_at = intent.rejectedAt(body.order.order_id, body.payment_rejected_at)
+        if (UNPAID.includes(body.order?.status)) {
+            body.order.rejected_at = intent.rejectedAt(body.order.order_id, body.payment_rejected_at)
+            body.order.payment_failed = intent.hasFailed(body.order)
+        }
         if (!run.busy) {
             run.over = null
             const now = clock.now(), wanted = intent.open(now), refused = wanted?.refused
             /* What the page does not offer any more has happened, or is over. Only an order of which nothing is known is
              * asked for under its key. */
             if (wanted && (refused || wanted.path !== ORDERS) && wanted.state !== this.offered()) intent.end(index, now)
-            else if (wanted && !(refused && (body.claim_needed || refused === this.mark))) this.go()
+            else if (wanted && !(refused && (body.claim_needed || refused === this.mark))) go(this)
         }
         this.paint()
         return body.next_ms
@@ -274,130 +271,26 @@ class HoldfastSale extends HTMLElement {
     keptFor({ data, lapsed }, sale) {
         const { order, entry } = data ?? {}
         const held = order?.status === "pending_payment" && this.clock.now() < Date.parse(order.pay_by)
-        if (order?.status !== "paid" && /^\w{13}$/.test(this.getAttribute("paying")) && !order?.rejected_at) return { kept: "returned" }
-        if (held || order?.status === "paid") return { kept: "owing", order }
+        const returned = order?.status !== "paid" && /^\w{13}$/.test(this.getAttribute("paying")) && !mustPayAgain(order)
+        if (returned || held && order.payment_pending) return { kept: "returned" }
+        if (held || order?.status === "paid" && !order.replaced_by) return { kept: "owing", order }
         if (entry?.state === "waiting" && sale.phase !== "closed") return { kept: "queued", entry }
         return { kept: lapsed && "lapsed" }
-    }
-
-    /* ---- writing ---- */
-
-    /* Sends a write until its outcome is known, and gives the answer; null: this sale or user is not shown any more. The
-     * key is the same each time, so it happens once. run.busy stays set until the caller has dealt with the answer:
-     * until then no other write begins. */
-    async settle(method, path, options) {
-        const { run } = this
-        run.busy = true
-        run.note = null
-        this.paint()
-        for (let tries = 1, sent = false; ; tries++, options.first = false) {
-            const answer = await call(method, path, { ...options, token: this.user }), what = outcome(answer)
-            if (run !== this.run) return null
-            if (answer.status === 401) {
-                this.reject() /* goes on with the next token of this user */
-                return null
-            }
-            if (what === "done" || what === "refused") return answer
-            sent ||= what === "unknown" && navigator.onLine
-            const wait_ms = Math.max(answer.body?.retry_after_ms ?? 0, Math.min(250 * 2 ** tries, 8000)) * (1 + Math.random() / 4)
-            /* A leader is replaced within a second: nobody needs to hear of that. */
-            if (!navigator.onLine) run.over = { state: "offline" }
-            else if (tries > 1) run.over = { state: sent ? "unknown" : "busy", until: this.clock.now() + wait_ms }
-            this.paint()
-            await pause(wait_ms)
-            if (run !== this.run) return null
-        }
-    }
-
-    /* The outcome is known: from now on, what is read must reflect it. */
-    finish({ index, code, body }) {
-        const { run, clock } = this
-        if (code && !this.words.notes[code]) console.error(body.detail) /* for who made the page */
-        /* Also where the shop hides what is left. */
-        if (code === "SOLD_OUT") this.refused = run.intent.kept?.body?.lines?.[(body.line ?? 1) - 1]?.sku
-        run.intent.end(index, clock.now(), body.retry_same_key)
-        run.note = code
-        run.notedIn = null
-        run.busy = false
-        this.ask()
-    }
-
-    /* What this tab shows is older than the last write of any. */
-    isBehind() {
-        return this.run.index < this.indexNeeded(this.run)
-    }
-
-    want(path, body) {
-        const { run, clock, dismissed, state } = this, { intent } = run
-        run.busy = true
-        run.over = { state, waits: true }
-        this.paint()
-        return intent.alone(async () => {
-            if (this.isBehind()) await this.ask()
-            if (this.run?.intent.name !== intent.name) return /* another sale or buyer; a new token changes nothing */
-            const wanted = intent.open(clock.now())
-            if (!wanted && (this.isBehind() || this.offered() !== state)) { /* another tab has done it */
-                this.run.busy = false
-                this.ask()
-                return
-            }
-            const shown = run.data.order?.order_id
-            if (!wanted || wanted.refused) intent.begin({ path, body, state, dismissed, shown }, clock.now())
-            this.go(true)
-            await pause(SEEN_MS)
-        })
-    }
-
-    /* Does what the buyer wants: now (first: right after the press), or after a reload, or with a new token. */
-    async go(first) {
-        const { run, clock } = this, { intent } = run, wanted = intent.open(clock.now()), ordering = wanted.path === ORDERS
-        run.over = ordering ? { state: "placing" } : { state: wanted.state, waits: true }
-        const answer = await this.settle("POST", wanted.path, { ...wanted, first })
-        if (!answer) return
-        if (answer.code === "CLAIM_REQUIRED") { /* wanted all the same, once the buyer has a token with this claim */
-            intent.write({ ...wanted, refused: this.mark })
-            run.busy = false
-            run.over = null
-            run.data.claim_needed = answer.body.claim
-            this.paint()
-            return
-        }
-        const early_ms = answer.code === "SALE_NOT_OPEN" ? Date.parse(answer.body.opens_at) - clock.now() : Infinity
-        if (early_ms < 5000) { /* wanted all the same */
-            /* A stored refusal needs a new key, which another tab may have made already. */
-            if (!answer.body.retry_same_key && intent.kept.key === wanted.key) intent.begin(wanted, clock.now())
-            await pause(Math.max(early_ms, 100))
-            if (run === this.run) this.go()
-            return
-        }
-        if (!answer.code && ordering) {
-            run.over = null
-            run.data = { ...run.data, state: answer.body.status === "paid" ? "paid" : "pending", order: answer.body, checkout_url: undefined }
-            this.paint()
-        }
-        this.finish(answer)
-    }
-
-    /* Gives something up: not kept over a reload. */
-    async drop(method, path, key) {
-        this.run.over = { state: this.state, waits: true }
-        const answer = await this.settle(method, path, { key })
-        if (answer) this.finish(answer)
     }
 
     /* ---- what the buttons do ---- */
 
     press() {
         const { run, state, choice } = this, { lines, amount, gone } = choice
-        if (ENTERING.includes(state) || state === "open" && gone) this.want(`${run.path}/entries`, lines[0])
+        if (ENTERING.includes(state) || state === "open" && gone) want(this, `${run.path}/entries`, lines[0])
         /* The price on the button, and not another one that has just come. */
-        else if (state === "open") this.want(ORDERS, { sale_id: run.sale, lines, amount_max: amount })
-        if (state === "eligibility") this.want(`${run.path}/eligibilities`)
+        else if (state === "open") want(this, ORDERS, { sale_id: run.sale, lines, amount_max: amount })
+        if (state === "eligibility") want(this, `${run.path}/eligibilities`)
         if (state === "signin" || state === "claim") this.needToken(true)
-        if (state === "expired" || state === "refunded") this.dismiss()
+        if (["expired", "refunded", "handed_over"].includes(state)) this.dismiss()
         if (isToPay(state)) {
             const { order, checkout_url: url } = run.data, { order_id } = order
-            if (order.rejected_at) { /* the next `paying` is about a new payment */
+            if (mustPayAgain(order)) { /* the next `paying` is about a new payment */
                 run.intent.retryPayment(order)
                 this.removeAttribute("paying")
             }
@@ -416,10 +309,11 @@ class HoldfastSale extends HTMLElement {
     giveUp() {
         const { run, state } = this
         if (isToPay(state)) {
-            const { order_id } = run.data.order
-            this.drop("POST", `v1/orders/${order_id}/cancel`, `cancel-${order_id}`)
+            /* A refusal while a payment was under way is not the answer for a later version. */
+            const { order_id, version = 1 } = run.data.order
+            drop(this, "POST", `v1/orders/${order_id}/cancel`, `cancel-${order_id}-${version}`)
         } else {
-            this.drop("DELETE", `${run.path}/entries/${encodeURIComponent(run.buyer)}`)
+            drop(this, "DELETE", `${run.path}/entries/${encodeURIComponent(run.buyer)}`)
         }
     }
 
@@ -458,7 +352,8 @@ class HoldfastSale extends HTMLElement {
         const { run } = this
         if (run.over?.state) return run.over.state
         const state = this.offered(), wanted = run.intent.open(this.clock.now()), { order } = run.data
-        if (isToPay(state) && order.order_id === this.getAttribute("paying") && !order.rejected_at) return "paying"
+        if (isToPay(state) && order.payment_pending) return "payment_pending"
+        if (isToPay(state) && order.order_id === this.getAttribute("paying") && !mustPayAgain(order)) return "paying"
         return run.data.claim_needed && [...CLAIM_STATES, wanted?.refused && wanted.state].includes(state) ? "claim" : state
     }
 }

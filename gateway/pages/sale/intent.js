@@ -1,4 +1,4 @@
-/* What a buyer wants (an order, a place in the line, a right to buy), from the press of the button until it is known
+/* What a buyer wants (an order, an exchange, a place in the line, a right to buy), from the press of the button until it is known
  * what became of it.
  *
  * It is written down, with its Idempotency-Key, before the first request leaves. After a reload, a lost network, an
@@ -71,8 +71,18 @@ export class Intent {
         return reported
     }
 
+    /* Whether a payment that this browser saw under way has failed, unless the buyer has gone to pay again since. An order
+     * does not report a failure: it is unpaid again, or it has expired before the deadline that the payment gave it. */
+    hasFailed({ order_id, status, pay_by, payment_pending }) {
+        const name = `holdfast-pending ${this.name}`
+        if (payment_pending) keep(name, { order_id, pay_by })
+        const seen = JSON.parse(store[name] ?? null)
+        return !payment_pending && seen?.order_id === order_id && (status === "pending_payment" || status === "expired" && pay_by < seen.pay_by)
+    }
+
     retryPayment({ order_id, rejected_at }) {
-        keep(`holdfast-rejected ${this.name}`, { order_id, at: rejected_at, retried: true })
+        if (rejected_at) keep(`holdfast-rejected ${this.name}`, { order_id, at: rejected_at, retried: true })
+        keep(`holdfast-pending ${this.name}`, null)
     }
 
     /* decide: finds out whether to begin, and begins. One tab at a time does this, where the browser has locks. */

@@ -3,10 +3,11 @@
  * Nodes are filled, never replaced, and only if something changed, so that the focus and the thumb stay where they are.
  * Texts of the shop and of users get in as text, never as HTML. */
 import { choose, nameOf } from "./choice.js"
+import { buildExchange, paintExchange } from "./exchange.js"
 import { hasPicture, homeOf, paintFace } from "./face.js"
 import { HTML, SHEET } from "./form.js"
 import { node, setText } from "./node.js"
-import { formatter, viewOf } from "./view.js"
+import { formatter, priceOfOrder, viewOf } from "./view.js"
 
 const UNITS = [86400, 3600, 60, 1] /* in seconds */
 const SPOKEN = [600, 300, 60, 10] /* seconds left that are worth a word */
@@ -16,7 +17,7 @@ export const ENTERING = ["enter_line", "enter_draw", "sold_out"] /* the button l
 const ENDED = ["paid", "closed"] /* the button leads back to the shop */
 const VISITING = ["visitor", "signin"] /* a choice can be made, and is kept for the time after the sign-in */
 const WAITING = ["line", "draw", "drawing"]
-const ORDERED = ["pending", "turn", "paying", "paid", "expired", "refunded", "signin"] /* in all others an order is an earlier one */
+const ORDERED = ["pending", "turn", "paying", "payment_pending", "paid", "expired", "refunded", "handed_over", "signin"] /* in all others an order is an earlier one */
 
 export const isToPay = state => state === "pending" || state === "turn"
 
@@ -61,6 +62,7 @@ export function build(element) {
         dialog.close()
         element.giveUp()
     }
+    buildExchange(element, $)
     return $
 }
 
@@ -102,14 +104,16 @@ function titleOf(element) {
 function priceOf(element, { sale, choice, order, entry }, state, f) {
     const { offers } = element, sku = order ? order.lines?.[0].sku : WAITING.includes(state) && entry?.sku
     const name = sku && offers.length > 1 && !order?.lines?.[1] && nameOf(element, sku)
-    const amount = order?.amount ?? (offers.find(o => o.sku === sku) ?? choice.offer)?.unit_price, prices = offers.map(o => o.unit_price)
+    const amount = (order && priceOfOrder(order)) ?? (offers.find(o => o.sku === sku) ?? choice.offer)?.unit_price, prices = offers.map(o => o.unit_price)
     const range = amount === undefined ? [Math.min(...prices), Math.max(...prices)] : [amount]
     return offers.length || amount ? (name ? name + " · " : "") + [...new Set(range)].map(x => f.money(x, sale)).join(" – ") : ""
 }
 
-/* What can be ordered of all offers together, as long as none is chosen. */
+/* What can be ordered of all offers together, as long as none is chosen. Offers with parts may count the same units: the
+ * sums then overlap, and tell only whether there are any. */
 const sumOf = offers => offers.reduce((all, o) => ({
     available: all.available + o.available, reserved: all.reserved + o.reserved, sold: all.sold + o.sold,
+    overlaps: all.overlaps || all.has_parts || o.has_parts,
 }))
 
 const hidden = e => {
@@ -152,19 +156,34 @@ function paintFigure(element, figure, fresh, now) {
     fill(element, ".figure", figure ? [figure] : [], makeFigure)
 }
 
+/* [name, price] of each order line and extra; one unit without extras needs no price. An order that an exchange created
+ * lists only the units that it holds: its extras are bookkeeping, and nothing was paid for it. */
+function rowsOf(element, { lines = [], extras = [], paid_with }, sale, f) {
+    const itemized = lines[1] || lines[0]?.quantity > 1 || !paid_with && extras[0]
+    const rows = lines.map(({ sku, quantity, unit_price, refunded = 0 }) => {
+        const name = nameOf(element, sku), times = n => `${f.number(n)} × ${name}`
+        if (!itemized) return [element.offers.length > 1 || paid_with ? name : ""]
+        return paid_with ? [quantity > refunded && times(quantity - refunded)] : [times(quantity), f.money(quantity * unit_price, sale)]
+    })
+    return [...rows.filter(([text]) => text), ...paid_with ? [] : extras.map(({ label, amount }) => [label, f.money(amount, sale)])]
+}
+
 /* What was bought, for whoever keeps or prints the page; and before it is paid, if it is more than the heading says. */
 function paintReceipt(element, { order, sale }, state, f) {
-    const { $, words } = element, paid = state === "paid", lines = order?.lines ?? [], several = lines[1] || lines[0]?.quantity > 1
-    const rows = lines.map(({ sku, quantity, unit_price }) => {
-        const name = element.offers.length > 1 || several ? nameOf(element, sku) : ""
-        return several ? [`${f.number(quantity)} × ${name}`, f.money(quantity * unit_price, sale)] : [name]
-    }).filter(([text]) => text)
-    const listed = paid || several && isToPay(state)
+    const { $, words } = element, paid = state === "paid", rows = order ? rowsOf(element, order, sale, f) : []
+    const listed = paid || rows[0]?.[1] && (isToPay(state) || state === "payment_pending")
     fill(element, ".receipt", listed ? [[titleOf(element)], ...rows] : [],
         (texts, i) => node(i ? "p" : "b", "", ...texts.map(text => node("span", "", text))))
     $(".now").classList.toggle("listed", !!listed)
     $(".now").classList.toggle("bought", paid)
     setText($(".print"), paid && words.receipt.print)
+}
+
+/* Why the last press was refused, if the page does not show that otherwise. */
+function noteOf({ run, words }, state) {
+    if (!run.note) return ""
+    if (run.wantedIn === "paid") return state === "paid" && (words.exchange.notes[run.note] ?? words.exchange.notes.other)
+    return CHOOSING.includes(state) && !run.lost && run.note !== "SKU_HAS_PARTS" && (words.notes[run.note] ?? words.notes.other)
 }
 
 /* On a wide screen the button stands below the text. It must not jump up when the countdown goes. */
@@ -176,8 +195,9 @@ function holdHeight(panel) {
 function speak(element, view, state, fresh, now) {
     const { $, words, run } = element, place = state === "line" ? run.data.entry.people_ahead : undefined
     const moved = place !== element.place && (place < 4 || now - element.spokeAt > NEWS_MS)
-    if (!fresh && element.said === view.head && !moved) return
-    Object.assign(element, { said: view.head, place, spokeAt: now })
+    const said = view.head + (state === "paid" ? run.data.order.order_id + $(".lead").textContent : "") + view.noLine
+    if (!fresh && element.said === said && !moved) return
+    Object.assign(element, { said, place, spokeAt: now })
     const figure = $("[role=timer]")?.ariaLabel ?? $(".key, .number")?.innerText.replace(/\s+/g, " ")
     say($, [view.head, figure, moved && !fresh ? "" : $(".lead").textContent].filter(Boolean).join(". ").replace("..", "."), view.loud)
     if (fresh || !moved) element.emit("state", { state, headline: view.head, title: titleOf(element), lang: words.lang })
@@ -203,14 +223,17 @@ export function paint(element) {
     /* What became of the last press is said until the state changes. */
     if (run.note && !run.over && (run.notedIn ??= state) !== state) run.note = null
     const view = viewOf(state, d, words, f)
+    /* A SKU with several parts cannot be waited for, which the page learns from a refusal. */
+    view.noLine = (enters || choice.gone) && !!run.noLine?.includes(choice.offer?.sku)
+    if (!ask[0]) $("dialog").close()
     const waits = view.off || d.waits || toPay && d.checkout_url === undefined, main = $(".main"), mustPick = !view.off && mustChoose(element)
     $(".sale").lang = words.lang
     $(".sale").classList.remove("early")
     paintFace(element)
     const texts = {
         h1: titleOf(element), "slot p": sale && priceOf(element, d, state, f), h2: view.head,
-        ".lead": CHOOSING.includes(state) && run.note && !run.lost ? words.notes[run.note] ?? words.notes.other : view.lead,
-        ".main": homeOf(element) && ENDED.includes(state) ? words.receipt.home : homeOf(element) && state === "signin" && !d.leads ? words.visit
+        ".lead": view.noLine ? words.notes.SKU_HAS_PARTS : noteOf(element, state) || view.lead,
+        ".main": view.noLine ? "" : homeOf(element) && ENDED.includes(state) ? words.receipt.home : homeOf(element) && state === "signin" && !d.leads ? words.visit
             : state === "paid" ? words.receipt.copy : mustPick && !run.lost ? words.pick
             : state === "sold_out" && choice.name ? f.fill(words.wait_for, choice) : view.main,
         ".more": !d.waits && view.more, summary: words.proof.question, "dialog h2": ask[0], "dialog p": ask[1], "dialog .link": ask[2], "dialog .main": ask[3],
@@ -234,6 +257,7 @@ export function paint(element) {
     fill(element, "dl", view.facts, ([name, value]) => node("div", "", node("dt", "", name), node("dd", "", value)))
     $("details").hidden = sale?.allocation !== "draw"
     paintReceipt(element, d, state, f)
+    paintExchange(element, d, f)
     paintFigure(element, view.figure, fresh, now)
     tick(element)
     if (!$("details").open) holdHeight($(".panel"))

@@ -18,6 +18,12 @@ const DAY_MS = 86400000 /* so long a buyer is told first that their money was se
 /* An order as a buyer knows it who has seen its end: money that arrives later is news. */
 export const endOf = order => order && order.order_id + order.status.replace("pending_payment", "expired") + (order.rejected_at ?? "")
 
+/* The buyer's status shows the newest of their orders, so one that has a successor went to another user. */
+const isHandedOver = order => order?.replaced_by && order.status !== "refund_due"
+
+/* The amount of an order that an exchange created is 0, because an earlier order has the payment. */
+export const priceOfOrder = order => order.paid_with ? order.goods_amount : order.amount
+
 /* How many units the limits of the sale leave this buyer; none: it sets no limit, or the buyer has had as many orders. */
 const unitsLeft = ({ sale, eligibility }) => sale.units_per_user_max ? sale.units_per_user_max - (eligibility?.units ?? 0) : undefined
 const mayBuyMore = d => d.eligibility?.orders < d.sale.orders_per_user_max && unitsLeft(d) !== 0
@@ -31,8 +37,9 @@ export function stateAt(d, now, dismissed) {
     const { sale, order } = d, seen = endOf(order) === dismissed
     let { state } = d
     if (!sale) return state
+    if (isHandedOver(order) && !seen && !["line", "draw", "not_drawn"].includes(state)) return "handed_over"
     if (order?.status === "refunded" && !seen && now - ms(order.changed_at) < DAY_MS && ["open", "sold_out", "closed"].includes(state)) return "refunded"
-    if (!seen && now - ms(order?.rejected_at) < DAY_MS && ["open", "sold_out", "closed"].includes(state)) return "expired"
+    if (!seen && now - ms(order?.rejected_at ?? (order?.payment_failed ? order.pay_by : "")) < DAY_MS && ["open", "sold_out", "closed"].includes(state)) return "expired"
     if ((state === "expired" || state === "paid" && mayBuyMore(d)) && order && seen) state = saleState(d)
     const answered = ms(d.time), drawn = sale.allocation === "draw", drawsAt = drawn ? ms(sale.draws_at) : NaN
     const rightsAt = sale.eligibility_required && !invites(sale) ? ms(sale.eligibility_opens_at) : NaN
@@ -59,7 +66,7 @@ const ahead = ({ entry: { people_ahead: n }, first_ahead: first }, words, f) => 
 }
 const place = ({ entry }, words, f) => ({ number: f.number(entry.people_ahead + 1), words: words.place, large: 1 })
 const bar = (f, ...parts) => ({ bar: parts.filter(part => part[1] > 0).map(([kind, n, text]) => [kind, n, f.fill(text, { n: f.number(n) })]) })
-const stock = ({ offer, chooses }, words, f) => !chooses && offer?.available >= 0 && /* the buttons say what is left of each */
+const stock = ({ offer, chooses }, words, f) => !chooses && !offer?.overlaps && offer?.available >= 0 && /* the buttons say what is left of each */
     bar(f, ["sold", offer.sold, words.sold], ["held", offer.reserved, words.held], ["free", offer.available, words.left])
 const noStock = (d, ...more) => !d.offer?.available && stock(d, ...more) /* what is left may be for those who were drawn */
 const rights = ({ sale: { eligibility_limit: limit, eligibilities_granted: given } }, words, f) => limit > 0 && given >= 0 &&
@@ -104,8 +111,13 @@ const VIEWS = {
     held: PAY, /* and nothing here leads to the checkout */
     again: ["pay", toPay, , LOUD], /* and another order is paid */
     retry: PAY, /* and a payment for it was rejected */
+    pay_again: PAY, /* and a payment that was under way has failed */
+    payment_pending: ["pay", , "amount keeps order"],
+    payment_rejected: ["pay", , "amount keeps order"], /* and a payment for it was rejected, which does not end the hold */
     paying: ["pay", , "order"], /* so the shop says, and nobody has reported it yet */
-    paid: ["end", , "amount order paid first"],
+    paid: ["end", , "amount back order paid placed first"],
+    exchanged: ["end", , "order payer first"], /* and an earlier order has the payment */
+    handed_over: [, , "order"],
     sold_out: ["order", noStock, "waiting"],
     wait_list: ["order", noStock, "waiting"], /* the same, and there is a line */
     given_out: ["order", noStock, "waiting"], /* the same, to those who were drawn */
@@ -114,7 +126,9 @@ const VIEWS = {
     expired: ["pay", , "since order"],
     late: ["pay", , "order"], /* and the money has come */
     declined: ["pay", , "order"], /* and a payment for it was rejected */
+    payment_failed: ["pay", , "order"], /* and a payment that was under way has failed */
     refunded: [, , "order"],
+    taken_back: [, , "order payer"], /* the same, and an earlier order had the payment */
     denied: [, , "denied"],
     paused: [, , "right", OFF],
     closed: [, , "over"],
@@ -134,13 +148,17 @@ const VIEWS = {
 /* What a state looks like for this buyer. leads: to the checkout, or to the sign-in. */
 function lookOf(state, { sale, order, entry, offer, eligibility, can_enter, leads, lost, choice, kept, paid_order_id: other }) {
     const allocation = sale?.allocation, drawn = allocation === "draw", rejected = order?.rejected_at
+    const again = order?.payment_failed ? "pay_again" : rejected && "retry"
     return {
         before: sale && opensAt({ sale, eligibility }) > ms(sale.opens_at) && "members",
         exhausted: sale && invites(sale) && "invited",
         open: choice?.gone ? "wish" : lost && (choice.lines.length ? "lost_part" : can_enter ? "lost_line" : "lost"),
-        pending: rejected ? "retry" : other ? "again" : !leads && "held",
-        turn: rejected ? "retry" : other ? "again" : leads ? drawn && "won" : "held",
-        expired: order?.status === "refund_due" ? "late" : rejected && "declined",
+        pending: again || (other ? "again" : !leads && "held"),
+        turn: again || (other ? "again" : leads ? drawn && "won" : "held"),
+        payment_pending: rejected && "payment_rejected",
+        paid: order?.paid_with && "exchanged",
+        refunded: order?.paid_with && "taken_back",
+        expired: order?.status === "refund_due" ? "late" : rejected ? "declined" : order?.payment_failed && "payment_failed",
         closed: entry && "over",
         sold_out: offer?.reserved === 0 && !offer.available ? offer.sold ? "gone" : "empty" : can_enter ? "wait_list" : drawn && "given_out",
         line: drawn ? entry?.outlook === "likely" ? "drawn" : "not_drawn" : allocation !== "line" && "listed",
@@ -207,19 +225,22 @@ export function formatter(words, now) {
 function termsOf(d, words, f) {
     const { sale, order, entry, offer = {}, choice, now } = d, opens = opensAt(d), left = unitsLeft(d)
     const granted = sale.eligibility_opens_at, running = ["open", "paused", "closed"].includes(sale.phase), hopeful = entry?.outlook !== "unlikely"
+    const changedAgain = order?.version > 2 /* then changed_at may be the time of a refund or a dispute, not of the payment */
     return {
         strike: sale.strikes_max > 0 && f.fill(words.strike, { t: sale.denial_ms && f.fill(words.strike_for, { t: f.span(sale.denial_ms) }) }),
         open: f.when(opens), begins: now < opens && f.fill(words.begins, { open: f.when(opens) }),
         opens: !running && f.date(sale.opens_at), all: now < toAllAt(sale) && f.date(toAllAt(sale)),
         ended: sale.phase !== "closed" && f.date(sale.closes_at), over: ms(sale.closes_at) <= now && f.date(sale.closes_at),
         grant: f.when(granted), grants: now < ms(sale.eligibility_closes_at) && !invites(sale) && `${f.date(granted)} – ${f.time(sale.eligibility_closes_at)}`,
-        price: f.money(order?.amount ?? (choice?.amount || offer.unit_price * d.quantity), sale), amount: order && f.money(order.amount, sale),
+        price: f.money((order && priceOfOrder(order)) ?? (choice?.amount || offer.unit_price * d.quantity), sale), amount: order && f.money(order.amount, sale),
         each: f.number(sale.orders_per_user_max), most: f.number(sale.units_per_user_max || null), yet: left > 0 && left < sale.units_per_user_max && f.number(left),
         topay: f.span(sale.payment_timeout_ms), turn: f.fill(words.turn, { t: f.span(sale.line_payment_timeout_ms || sale.payment_timeout_ms) }),
         /* Entries are counted for the whole sale. */
-        units: !(sale.allocation === "draw" && sale.offers.length > 1 && choice?.offer) && f.number(offer.available + offer.reserved + offer.sold || null),
+        units: !offer.overlaps && !(sale.allocation === "draw" && sale.offers.length > 1 && choice?.offer) && f.number(offer.available + offer.reserved + offer.sold || null),
         right: d.eligibility?.granted && words.safe, order: order?.reference || order?.order_id, first: d.paid_order_id,
-        by: order?.status === "pending_payment" && f.deadline(order.pay_by), paid: f.stamp(order?.changed_at), since: f.date(order?.pay_by),
+        by: order?.status === "pending_payment" && f.deadline(order.pay_by), since: f.date(order?.pay_by), keeps: f.date(order?.pay_by),
+        paid: !changedAgain && f.stamp(order?.changed_at), placed: changedAgain && f.stamp(order.created_at),
+        back: order?.refunded_amount > 0 && f.money(order.refunded_amount, sale), payer: order?.paid_with,
         denied: f.date(d.denied_until), draw: f.date(sale.draws_at), entry: entry?.entry_id, waiting: f.number(sale.waiting || null), entries: f.number(sale.waiting || null),
         free: hopeful && f.number(entry?.units_left || null), wait: running && hopeful && entry?.wait_ms && f.range(entry.wait_ms), news: entry && f.second(d.time),
         name: d.lost && !choice?.gone ? d.lost : choice?.name,
@@ -244,7 +265,7 @@ const sells = d => saleState(d) === "open" && !(d.offer?.available <= 0)
 export function viewOf(state, d, words, f) {
     const look = lookOf(state, d), [step, figure, facts = "", mood] = VIEWS[look], terms = d.sale ? termsOf(d, words, f) : {}
     /* A gateway of another release may not have the words of this look. */
-    const [head, lead, main = "", more = ""] = (words.states[look] ?? words.states[state]).map((text, i) => f.fill(text || i ? text : headOf(d, words, f), terms))
+    const [head, lead, main = "", more = ""] = (words.states[look] ?? words.states[state] ?? words.states.asking).map((text, i) => f.fill(text || i ? text : headOf(d, words, f), terms))
     const waits = ["line", "listed", "not_drawn"].includes(look), hopeless = waits && d.entry.units_left === 0
     const buys = ["open", "lost_part"].includes(look) && d.choice.what
     const outlook = d.entry?.outlook === "unlikely" && !d.entry.people_ahead ? "possible" : d.entry?.outlook /* who is next has a chance */
@@ -253,11 +274,11 @@ export function viewOf(state, d, words, f) {
         more: state === "paid" && !(sells(d) && d.sale.allocation !== "draw" && mayBuyMore(d)) ? "" : more,
         lead: f.fill(hopeless ? words.outlook.none : look !== "not_drawn" && waits && words.outlook[outlook] || lead, terms)
             + (d.chooses && mood === OFF ? words.early : look === "listed" && d.others ? words.others : ""),
-        main: (state === "sold_out" || look === "expired" && !sells(d)) && !d.can_enter || (d.kept || ["claim", "again", "retry"].includes(look)) && !d.leads ? ""
+        main: (state === "sold_out" || look === "expired" && !sells(d)) && !d.can_enter || (d.kept || ["claim", "again", "retry", "pay_again"].includes(look)) && !d.leads ? ""
             : buys ? f.fill(words.buy, { ...terms, what: buys }) : main,
         off: mood <= BUSY, busy: mood === BUSY, loud: mood === LOUD,
         steps: stepsOf(step, d, words),
         figure: d.sale && !hopeless && figure?.(d, words, f),
-        facts: facts.split(" ").filter(name => terms[name]).slice(0, look === "paid" ? 4 : 3).map(name => [words.facts[name], terms[name]]),
+        facts: facts.split(" ").filter(name => terms[name]).slice(0, state === "paid" ? 5 : 3).map(name => [words.facts[name], terms[name]]),
     }
 }

@@ -334,8 +334,8 @@ static void answer_check(struct answer *a)
 /* ---- one buyer ---- */
 
 /* Another order of the buyer than this one that is paid and was not exchanged, the newest; 0: none.
- * Who pays one order late may have placed a
- * second one meanwhile, and must hear that the first is paid before paying again. */
+ * Who pays one order late may have placed a second one meanwhile, and must hear that the first
+ * is paid before paying again. */
 static uint64_t find_other_paid(const struct engine *e, const struct buyer_request *b,
                                 uint64_t order)
 {

@@ -21,6 +21,10 @@ BOTH_GONE = {"offers": [{"sku": "A", "unit_price": 24900, "available": 0, "reser
                         {"sku": "B", "unit_price": 13900, "available": 0, "reserved": 3, "sold": 5, "title": "Red"}]}
 REJECTED = {"payment_rejected_at": at(-5), "order": {"order_id": "0C4M7A1C00R08"}}  # the page remembers it for this order
 
+UNDER_WAY = {"order_id": "0C4M7A1C00R09", "status": "pending_payment"}  # and that a payment was under way for this one
+EXCHANGED = {"amount": 0, "goods_amount": 24900, "paid_with": "0000009Y40003", "lines": [{"sku": "A", "quantity": 1}],
+             "extras": [{"label": "Exchange credit", "amount": -24900}]}
+
 
 def opening_day(answer):
     return datetime.datetime.fromisoformat(answer["sale"]["opens_at"]).astimezone().strftime("Opens on %A %-d %B")
@@ -81,11 +85,23 @@ TRUTHS = (
     ("pending", {"paid_order_id": "0000009Y40003"}, "A second order. Pay within",
      "You have paid order 0000009Y40003 already. If you do not want another one, cancel"),
     ("paid", {"paid_order_id": "0000009Y40003"}, "Paid. It is yours.", "0000009Y40003"),
+    ("turn", {"order": {**UNDER_WAY, "payment_pending": True}}, "Your payment is under way", "Kept for you until"),
+    ("turn", {"order": UNDER_WAY}, "Your payment failed. Pay within", "Pay €249.00"),
+    ("closed", {"order": {**UNDER_WAY, "status": "expired", "pay_by": at(0)}}, "Your payment failed", "You owe nothing"),
+    ("pending", {**REJECTED, "order": {**REJECTED["order"], "payment_pending": True}}, "Your payment was not accepted",
+     "Ask the shop how to pay"),
+    ("paid", {"order": EXCHANGED}, "Paid. It is yours.", "was paid with the first order"),
+    ("closed", {"order": {**EXCHANGED, "status": "refunded"}}, "This order was refunded", "whoever paid the first order"),
+    ("closed", {"order": {"status": "paid", "replaced_by": "0000009Y40004"}}, "Your order was handed over", "another account"),
+    ("open", {"order": {"status": "cancelled", "replaced_by": "0000009Y40004"}}, "Your order was handed over", "another account"),
 )
 NOT_SAID = (  # what would contradict the rest of the page
     ("line", {"entry": {"outlook": "unlikely"}}, "Left for the line"),
     ("line", {"entry": {"people_ahead": 0}}, "people ahead"),
     ("closed", {}, "312 left"),
+    ("paid", {"order": EXCHANGED}, "Exchange credit"),
+    ("sold_out", {"sale": {"offers": [{**offer, "has_parts": True} for offer in BOTH_GONE["offers"]]}, "can_enter": False},
+     "10 sold"),
 )
 NO_RIGHT = {"sale": {"open_to_all_at": 47}}
 # The same, and which steps are ticked, and what the button says.
