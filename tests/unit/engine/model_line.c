@@ -311,6 +311,7 @@ static void rank(struct model *m, int sale)
         for (int k = 0; k < 8; k++) {
             x->entry.rank = x->entry.rank << 8 | hash[k];
         }
+        m->reached[PATH_DRAW_CONTESTED] += is_waited_for(m, model_entry_part(m, &x->entry));
         x->entry.ranked = true;
         wake(m, model_entry_part(m, &x->entry));
     }

@@ -41,6 +41,7 @@
     X(LINE_SERVED, "line: kept and served")                                                        \
     X(LINE_LAPSED, "line: hold lapsed")                                                            \
     X(LINE_KEPT_AGAIN, "line: may keep again")                                                     \
+    X(DRAW_CONTESTED, "draw: contested")                                                           \
     X(FORMAT_REFUSED, "needs format 5")
 
 #define MODEL_PATH(name, text) PATH_##name,

@@ -46,6 +46,32 @@ static void make_limits(struct random_commands *r, struct command *c)
     }
 }
 
+/* Mostly one in which an order was exchanged, if there is one. */
+static struct str some_rehearsal(struct random_commands *r)
+{
+    const struct model *m = r->model;
+    for (int i = 0; i < m->orders_count; i++) {
+        const struct model_order *o = &m->orders[i];
+        if (o->rehearsed && o->paid_with != 0 && o->status == ORDER_PAID && one_in(r, 2)) {
+            return m->sales[o->sale].now.id;
+        }
+    }
+    return some_sale(r);
+}
+
+/* Mostly of old orders, so that others still come back; or just of the one that has the payment for a later order. */
+static void make_pruning(struct random_commands *r, struct command *c)
+{
+    const struct model *m = r->model;
+    c->orders_prune.before_index = 1 + below(r, (uint32_t)m->index / (one_in(r, 8) ? 1 : 8) + 2);
+    for (int i = m->orders_count; i-- > 0;) {
+        const struct model_order *o = &m->orders[i];
+        if (o->gone && model_was_exchanged(o) && one_in(r, 2)) {
+            c->orders_prune.before_index = order_id_index(o->id) + 1;
+        }
+    }
+}
+
 void make_body(struct random_commands *r, struct command *c)
 {
     switch (c->kind) {
@@ -93,7 +119,7 @@ void make_body(struct random_commands *r, struct command *c)
         c->sale_control.by = r->model->format >= 2 && one_in(r, 3) ? PICK(r, users) : str_from("");
         return;
     case COMMAND_SALE_CLEAR:
-        c->sale_control.sale = some_sale(r);
+        c->sale_control.sale = some_rehearsal(r);
         c->sale_control.by = one_in(r, 3) ? PICK(r, users) : str_from("");
         return;
     case COMMAND_ELIGIBILITY_GRANT:
@@ -225,8 +251,7 @@ void make_body(struct random_commands *r, struct command *c)
         c->author_erase.as = (uint8_t)(1 + below(r, 3));
         return;
     case COMMAND_ORDERS_PRUNE:
-        c->orders_prune.before_index = /* mostly old ones, so that others still come back */
-            1 + below(r, (uint32_t)r->model->index / (one_in(r, 8) ? 1 : 8) + 2);
+        make_pruning(r, c);
         return;
     }
     CHECK_UNREACHABLE();

@@ -84,7 +84,8 @@ static const uint8_t weights[][COMMAND_KIND_MAX + 1] = {
             [COMMAND_ORDER_REFUND] = 8,
             [COMMAND_PAYMENT_REFUNDED] = 12,
             [COMMAND_PERSIST_ACK] = 10,
-            [COMMAND_SALE_CLEAR] = 1,
+            [COMMAND_SALE_CLEAR] = 3,
+            [COMMAND_ORDERS_PRUNE] = 2,
         },
     [THEME_WAITING] =
         {
@@ -200,6 +201,15 @@ static bool set_the_scene(struct random_commands *r, struct command *c)
     return false;
 }
 
+static bool is_all_over(const struct model *m)
+{
+    bool over = true;
+    for (int i = 0; i < m->sales_count; i++) {
+        over = over && model_phase(m, i) == SALE_CLOSED;
+    }
+    return over;
+}
+
 static enum command_kind choose_kind(struct random_commands *r)
 {
     const struct model *m = r->model;
@@ -215,6 +225,10 @@ static enum command_kind choose_kind(struct random_commands *r)
                                         COMMAND_ORDER_PLACE};
         r->reselling = r->reselling > 0 ? r->reselling : ARRAY_COUNT(kinds);
         kind = (enum command_kind)kinds[r->reselling - 1];
+    }
+    if (r->theme != THEME_ALL && r->reselling == 0 && kind == COMMAND_ORDER_PLACE &&
+        is_all_over(m)) {
+        kind = COMMAND_SALE_PUT;
     }
     for (int i = 0; i < m->sales_count; i++) { /* somebody has waited for the value */
         kind = m->sales[i].stage == DRAW_SEALED && one_in(r, 4) ? COMMAND_SALE_DRAW : kind;
@@ -252,7 +266,7 @@ static void choose_sender(struct random_commands *r, struct command *c)
         c->author = (struct command_author){one_in(r, 3) ? str_from("") : PICK(r, credentials),
                                             PICK(r, people), STR_LITERAL("192.0.2.7")};
     }
-    if (c->kind == COMMAND_PAYMENT_REPORT && one_in(r, 4)) {
+    if (c->kind == COMMAND_PAYMENT_REPORT && one_in(r, r->theme == THEME_PAYING ? 2 : 4)) {
         c->key = some_payment(r); /* somebody corrects a report */
         if (one_in(r, 2)) {
             report_again(r, c);
