@@ -253,6 +253,7 @@ struct model_audit {
     uint8_t action, outcome;
     char credential[CREDENTIAL_NAME_SIZE], about[KEY_SIZE_MAX + BY_SIZE_MAX];
     struct str person, from, user, reason;
+    char details[REASON_SIZE_MAX + 1]; /* the reason, if no field of the command is */
 };
 
 struct model {

@@ -4,9 +4,59 @@
 
 #include "base/check.h"
 #include "proto/record/audit.h"
+#include "proto/record/order_id.h"
 #include "tests/unit/engine/model_commands.h"
 
 static bool erase_in_entry(const struct model *m, struct model_audit *x, const struct command *c);
+
+/* What the entry says about an exchange, parts or extras; nothing for other commands. */
+static void describe(const struct command *c, FILE *text)
+{
+    const struct extras *extras = NULL;
+    if (c->kind == COMMAND_ORDER_EXCHANGE) {
+        fprintf(text, "%s%s%s", c->order_exchange.waive_difference ? "difference waived; " : "",
+                c->order_exchange.restock ? "" : "not restocked; ",
+                c->order_exchange.lines_count > 0 ? "for" : "hand-over");
+        for (uint32_t i = 0; i < c->order_exchange.lines_count; i++) {
+            const struct command_line *l = &c->order_exchange.lines[i];
+            fprintf(text, " %.*s=%u", (int)l->sku.len, l->sku.ptr, l->quantity);
+        }
+    } else if (c->kind == COMMAND_SKU_PUT && c->sku_put.parts.count > 0) {
+        struct str title = c->sku_put.title;
+        fputs("parts", text);
+        for (uint32_t i = 0; i < c->sku_put.parts.count; i++) {
+            const struct sku_part *p = &c->sku_put.parts.items[i];
+            fprintf(text, " %.*s=%u", (int)p->sku.len, p->sku.ptr, p->quantity);
+        }
+        if (title.len > 0) {
+            fprintf(text, "; %.*s", (int)title.len, title.ptr);
+        }
+    } else if (c->kind == COMMAND_ORDER_PLACE && c->order_place.extras.count > 0) {
+        extras = &c->order_place.extras;
+    } else if (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_extras) {
+        extras = &c->order_describe.extras;
+    } else if (c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras) {
+        extras = &c->payment.extras;
+    }
+    if (extras != NULL) {
+        fputs(extras->count > 0 ? "extras set" : "extras removed", text);
+    }
+}
+
+static void add_details(struct model_audit *x, const struct command *c, const struct reply *r)
+{
+    char all[COMMAND_SIZE_MAX] = "";
+    FILE *text = fmemopen(all, sizeof all, "w");
+    CHECK(text != NULL);
+    describe(c, text);
+    fclose(text);
+    CHECK(str_copy(x->details, sizeof x->details, str_utf8_prefix(str_from(all), REASON_SIZE_MAX)));
+    x->reason = all[0] != '\0' ? str_from(x->details) : x->reason;
+    if (c->kind == COMMAND_ORDER_EXCHANGE && r->result == RESULT_OK) {
+        order_id_format(r->order, x->about);
+        x->amount = r->order_status == ORDER_PAID ? r->refunded_amount : r->amount;
+    }
+}
 
 void model_audit_add(struct model *m, const struct command *c, const struct reply *r)
 {
@@ -31,6 +81,7 @@ void model_audit_add(struct model *m, const struct command *c, const struct repl
     }
     CHECK(str_copy(x->credential, sizeof x->credential, c->author.credential));
     CHECK(str_copy(x->about, sizeof x->about, command_about(c)));
+    add_details(x, c, r);
     if (c->kind == COMMAND_AUTHOR_ERASE) {
         (void)erase_in_entry(m, x, c);
     }
