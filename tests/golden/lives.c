@@ -6,7 +6,7 @@
  * Each sale is lived through in stories, one a rule; time jumps from deadline to deadline. At the
  * end what is due leaves memory, step by step, and all invariants must hold.
  *
- *     lives [FORMAT]      the data format that is in force: 1 to 4 */
+ *     lives [FORMAT]      the data format that is in force: 1 to 5 */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +25,11 @@
 #endif
 #if FORMAT_NEWEST >= 4
 #include "tests/golden/stories_format_4.h"
+#endif
+#if FORMAT_NEWEST >= 5
+#include "tests/golden/stories_format_5.h"
+#else
+#define STORIES_FORMAT_5_SKUS 0
 #endif
 #include "tests/unit/engine/apply.h"
 
@@ -368,6 +373,12 @@ static void live_sale(struct life *l)
             stories_format_4[l->told % STORIES_FORMAT_4](l);
         }
 #endif
+#if FORMAT_NEWEST >= 5
+        if (l->format >= 5 && !is_closed(l)) {
+            admit(l, l->user);
+            stories_format_5[below(l, STORIES_FORMAT_5)](l);
+        }
+#endif
     }
     l->left[0] = life_place_order(l, str_from(users[0]), 1);
     l->left[1] = life_place_order(l, str_from(users[1]), 1);
@@ -392,6 +403,7 @@ static void begin(struct life *l, uint32_t seed, uint32_t format)
                                             .events_max = 200,
                                             .expiries_per_batch_max = expiries[seed % 3],
                                             .idempotency_retention_ms = retentions[seed % 4]};
+    c.init.limits.skus_max += format >= 5 ? STORIES_FORMAT_5_SKUS : 0;
     (void)apply_command(l->engine, ++l->index, l->now_ms, &c);
     if (format > FORMAT_INITIAL) {
         struct command raise = {.kind = COMMAND_FORMAT_RAISE, .format_raise.format = format};
