@@ -127,18 +127,35 @@ class OneHost(Case):
         self.finish("--dir", "d", "--yes")
         self.assertEqual(self.tree(), whole)
 
-    def test_five_questions(self):
+    def test_questions(self):
         terminal = Terminal([CTL, "setup", "--dir", self.dir], ENVIRONMENT)
         for prompt, answer in (("hosts [", "a,b"), ("needs 1, 3, 5 or 7 hosts", "localhost"),
                                ("domain [127.0.0.1]: ", " shop.example:9443 "), ("certificate [self-signed]: ", "selfsigned"),
                                ("No such file", ""), ("postgres: ", "postgresql://a:b@localhost:1/c"),
                                ("cannot connect", "none"), ("backup-dir [", f"{CTL}/backup"), ("is not a directory", ""),
-                               ("Type setup to go on: ", "setup")):
+                               ("shop-system [no]: ", "maybe"), ("neither yes nor no", "Y"), ("Type setup to go on: ", "setup")):
             seen = terminal.wait_for(prompt)
             self.assertEqual(self.tree(), {})
             terminal.type(answer + "\n")
         self.assertIn("Plan:", seen)
         self.assertIn("https://shop.example:9443", terminal.finish()[1])
+        self.assertTrue((self.dir / "gateway.credential").read_text().startswith("shop/host-1 "))
+
+    def test_a_shop_system_is_added_later(self):
+        self.finish(*ONE)
+        record = json.loads((self.dir / "setup.json").read_text())
+        del record["answers"]["shop-system"]  # as an earlier release wrote it
+        (self.dir / "setup.json").write_text(json.dumps(record))
+        before = self.tree()
+        self.assertIn("set up already", self.finish(*ONE).stderr)
+        self.assertIn("key add NAME shop", self.finish(*ONE, "--shop-system", "yes").stderr)
+        after = self.tree()
+        self.assertEqual({name for name in after if after[name] != before.get(name)}, {"d/gateway.credential", "d/setup.json"})
+        self.assertTrue(after["d/gateway.credential"].startswith(b"shop/host-1 "))
+        self.assertEqual((self.dir / "gateway.credential").stat().st_mode & 0o077, 0)
+        self.assertIn("set up already", self.finish(*ONE, "--shop-system", "yes").stderr)
+        self.assertEqual(self.tree(), after)
+        self.refuses("gateway/NAME", *ONE, "--shop-system", "no")
 
     def test_wrong_answers(self):
         for message, words in (

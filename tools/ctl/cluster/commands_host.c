@@ -16,11 +16,12 @@ static const struct ctl_command rows[] = {
     {"setup", "set up this host, or write bundles for several hosts",
      "Sets up a node, an HTTPS gateway, an administration gateway, a relay, PostgreSQL and the\n"
      "continuous backup, with their secrets, credentials and units. Run it as root. At a\n"
-     "terminal, it asks for each of the first five options that you omit.\n"
+     "terminal, it asks for each of the first six options that you omit.\n"
      "\n"
      "The command checks the answers before it changes anything, and shows its plan. You can\n"
      "repeat it after any interruption. It never overwrites a secret or a configuration file,\n"
-     "except that a later --certificate replaces its own self-signed certificate.\n"
+     "except that a later --certificate replaces its own self-signed certificate, and a later\n"
+     "--shop-system yes replaces the gateway's credential.\n"
      "\n"
      "With several --hosts, it only writes one bundle for each host into the current directory.\n"
      "Each host then runs setup with its bundle. See docs/operations/deploy.md.",
@@ -40,6 +41,8 @@ static const struct ctl_command rows[] = {
         "local (the default on one host), none, or a URL with the password in PGPASSWORD"},
        {"backup-dir", CTL_DIRECTORY, "DIR",
         "directory of the backup; default: /var/lib/holdfast-backup"},
+       {"shop-system", CTL_TEXT, "yes|no",
+        "let API keys with the role shop pay and refund orders; default: no"},
        {"listen-admin", CTL_TEXT, "ADDR",
         "address of the dashboard and the administration API; default: 127.0.0.1:8081"},
        {"dir", CTL_DIRECTORY, "DIR",

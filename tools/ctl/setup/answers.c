@@ -222,7 +222,24 @@ static bool parse_listen_admin(struct setup *s, const char *text, struct text *n
     return true;
 }
 
+static bool parse_shop_system(struct setup *s, const char *text, struct text *normal)
+{
+    s->has_shop_system = strcasecmp(text, "yes") == 0 || strcasecmp(text, "y") == 0;
+    if (!s->has_shop_system && strcasecmp(text, "no") != 0 && strcasecmp(text, "n") != 0) {
+        ctl_say("--shop-system: '%s' is neither yes nor no", text);
+        return false;
+    }
+    text_appendf(normal, s->has_shop_system ? "yes" : "no");
+    return true;
+}
+
 /* ---- defaults ---- */
+
+static void default_shop_system(const struct setup *s, struct text *t)
+{
+    (void)s;
+    text_appendf(t, "no");
+}
 
 static void default_hosts(const struct setup *s, struct text *t)
 {
@@ -285,6 +302,10 @@ static const struct answer {
      "node.ini", default_postgres, parse_postgres},
     {"backup-dir", "Which directory holds the backup? Choose one on another disk if you can.",
      "backup.conf", default_backup_dir, parse_backup_dir},
+    {"shop-system",
+     "Will a shop system confirm and refund orders with an API key over the public address?\n"
+     "'yes' permits the public gateway to refund orders. You can enable this later.",
+     "gateway.credential", default_shop_system, parse_shop_system},
     {"listen-admin", NULL, "admin.ini", default_listen_admin, parse_listen_admin},
 };
 
@@ -312,6 +333,9 @@ bool answers_load(struct setup *s, const json_t *given)
 {
     for (size_t i = 0; i < ARRAY_COUNT(answers); i++) {
         const char *text = json_string_value(json_object_get(given, answers[i].name));
+        if (text == NULL && strcmp(answers[i].name, "shop-system") == 0) {
+            text = "no"; /* release 0.2.0 did not ask */
+        }
         if (text == NULL || !answers_set(s, answers[i].name, text)) {
             return false;
         }
@@ -393,7 +417,7 @@ enum ctl_exit answers_collect(struct setup *s)
     return good ? CTL_OK : CTL_USAGE;
 }
 
-/* A host that is set up accepts more hosts, and a real certificate in place of the self-signed one. */
+/* A host that is set up accepts more hosts, a shop system, and a real certificate in place of the self-signed one. */
 static bool may_change(struct setup *s, const char *name, const char *before)
 {
     if (s->progress < PROGRESS_CONFIGURED || ctl_given(s->ctl, "BUNDLE")) {
@@ -402,6 +426,10 @@ static bool may_change(struct setup *s, const char *name, const char *before)
     if (strcmp(name, "certificate") == 0) {
         s->has_new_certificate = certificate_is_self_signed(s);
         return s->has_new_certificate;
+    }
+    if (strcmp(name, "shop-system") == 0) {
+        s->has_new_shop_system = s->has_shop_system;
+        return s->has_new_shop_system;
     }
     size_t size = strlen(before);
     const char *now = answers_get(s, name);
@@ -419,6 +447,8 @@ static void refuse_change(const struct setup *s, const struct answer *a, const c
                  a->name, s->dir, s->data_dir);
     } else if (strcmp(a->name, "hosts") == 0) {
         ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME", before);
+    } else if (strcmp(a->name, "shop-system") == 0) {
+        ctl_hint("give the gateway a credential gateway/NAME: see docs/operations/credentials.md");
     } else if (strcmp(a->name, "backup-dir") == 0) {
         ctl_hint("change DIRECTORY in %s, run setup without --backup-dir, and restart the backup",
                  files_path(s, a->file).text);

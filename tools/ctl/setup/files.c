@@ -106,7 +106,8 @@ static bool generate_credential(struct setup *s, const struct file *f, struct te
         ctl_say("root.key does not begin with %zu hexadecimal digits", sizeof hex - 1);
         return false;
     }
-    snprintf(name, sizeof name, "%s-%zu", f->credential, s->node_id);
+    bool is_shop = f->service == SERVICE_GATEWAY && s->has_shop_system;
+    snprintf(name, sizeof name, "%s-%zu", is_shop ? "shop/host" : f->credential, s->node_id);
     credential_derive(&c, &roots, str_from(name));
     text_appendf(t, "%s %s %s\n", c.name, c.root,
                  sodium_bin2hex(hex, sizeof hex, c.key, sizeof c.key));
@@ -370,6 +371,15 @@ bool files_replace(struct setup *s, const char *name, const char *content)
         a.mode = 0640;
     }
     return write_file(files_path(s, name).text, content, a);
+}
+
+bool files_renew_credential(struct setup *s, const char *name)
+{
+    struct text content = TEXT_INIT;
+    bool good = generate_credential(s, find_file(name), &content) &&
+                files_replace(s, name, text_cstring(&content));
+    text_close(&content);
+    return good;
 }
 
 bool files_write_missing(struct setup *s)

@@ -230,6 +230,9 @@ static void print_summary(const struct setup *s, enum setup_progress before)
                 files_path(s, SETUP_SELF_SIGNED).text,
                 s->uses_systemd && s->hosts_count == 1 ? " or --certificate certbot" : "");
     }
+    if (s->has_shop_system) {
+        fprintf(stderr, "\nTo create a key for the shop system: holdfastctl key add NAME shop\n");
+    }
     if (s->uses_systemd) {
         explain_cluster(s, before);
     } else {

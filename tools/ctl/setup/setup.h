@@ -1,4 +1,4 @@
-/* setup: turns five answers into a running host. docs/internals/adr/0073-setup.md
+/* setup: turns six answers into a running host. docs/internals/adr/0073-setup.md
  *
  * Happy path: collect the answers (answers.c) → check everything that can be wrong, without changing anything
  * (preflight.c, certificate.c, database.c) → print the steps that are not done yet → confirm → run them (steps.c) → check.
@@ -68,6 +68,7 @@ struct setup {
         [SETUP_URL_SIZE]; /* without password and passfile; for DATABASE_LOCAL, once the server runs */
     char backup_dir[SETUP_PATH_SIZE];
     char listen_admin[ADDRESS_HOST_SIZE + 8];
+    bool has_shop_system; /* the public gateway gets a shop/ credential */
 
     /* The rest of the record, which a bundle has too. */
     size_t node_id;     /* hosts[node_id - 1] is this host */
@@ -78,7 +79,7 @@ struct setup {
 
     json_t *files; /* contents by name: from a bundle, or generated and not written yet */
     char password[SETUP_PASSWORD_SIZE];
-    bool has_new_certificate; /* this run has changed that answer */
+    bool has_new_certificate, has_new_shop_system; /* this run has changed that answer */
     bool
         has_history; /* the database or the backup has belonged to this cluster before: never found it again */
 };
@@ -126,6 +127,8 @@ json_t *files_pack_shared(struct setup *s);
 bool files_write_missing(struct setup *s);
 /* Replaces one of setup's files. */
 bool files_replace(struct setup *s, const char *name, const char *content);
+/* Replaces a credential by the one that the answers ask for now. */
+bool files_renew_credential(struct setup *s, const char *name);
 /* Writes any file atomically, for the current user. */
 bool files_write(const char *path, const char *content, mode_t mode);
 /* Removes what an interrupted write has left in a directory. */

@@ -414,6 +414,40 @@ static void describe_certificate(struct setup *s, struct text *t)
 }
 
 /* PostgreSQL comes first: if it cannot be installed, no answer is fixed yet. */
+/* Only on request, because an administrator may have put a gateway/ credential back. */
+static bool needs_shop_credential(struct setup *s)
+{
+    const char *name = "gateway.credential";
+    bool is_asked = s->has_shop_system && ctl_given(s->ctl, "shop-system");
+    const char *content = is_asked && files_exist(s, name) ? files_content(s, name) : NULL;
+    return content != NULL && credential_kind_of(content) == CREDENTIAL_GATEWAY;
+}
+
+static void describe_shop_system(struct setup *s, struct text *t)
+{
+    if (needs_shop_credential(s)) {
+        text_appendf(t, "replace the gateway's credential by shop/host-%zu%s", s->node_id,
+                     s->uses_systemd ? ", and reload the gateway" : "");
+    } else if (s->has_new_shop_system) {
+        text_appendf(t, "keep the gateway's credential, and record the answer");
+    }
+}
+
+/* The record comes last, so that a setup that was interrupted before the reload repeats it. */
+static bool enable_shop_system(struct setup *s)
+{
+    if (needs_shop_credential(s) && !files_renew_credential(s, "gateway.credential")) {
+        return false;
+    }
+    if (!s->uses_systemd) {
+        ctl_say("if holdfastctl serve is running, send it SIGHUP");
+    } else if (!host_must(HOST_WORDS("systemctl", "try-reload-or-restart",
+                                     services[SERVICE_GATEWAY].unit))) {
+        return false;
+    }
+    return state_write(s, s->progress);
+}
+
 const struct setup_step setup_steps[] = {
     {describe_server, local_postgres_start},
     {describe_files, write_files},
@@ -423,6 +457,7 @@ const struct setup_step setup_steps[] = {
     {describe_node, create_node},
     {describe_services, start_services},
     {describe_cluster, await_cluster},
+    {describe_shop_system, enable_shop_system},
     {describe_certificate, certificate_install},
 };
 const size_t setup_steps_count = ARRAY_COUNT(setup_steps);
