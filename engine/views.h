@@ -60,6 +60,12 @@ size_t engine_list_returns(const struct engine *e, uint64_t *cursor, struct retu
  * may find none and still have a cursor to go on with. */
 size_t engine_list_entries(const struct engine *e, struct str sale, uint64_t *cursor,
                            struct entry_view *out, size_t max);
+/* Whether the draw of a sale is made and its turns were given. If not, *refusal says why. */
+bool engine_draw_is_settled(const struct engine *e, struct str sale, struct reply *refusal);
+/* Who took part in such a draw, got no order from it and did not leave, by entry id. The cursor is an id, so no entry is
+ * skipped when others change. A call may find none and still have a cursor. */
+size_t engine_list_not_drawn(const struct engine *e, struct str sale, uint64_t *cursor,
+                             struct entry_view *out, size_t max);
 /* Ids of all who take part in the draw of a sale, ascending: once it is sealed, those of the seal. */
 size_t engine_list_draw(const struct engine *e, struct str sale, uint64_t *cursor, uint64_t *ids,
                         size_t max);

@@ -203,3 +203,17 @@ bool turns_come_first(const struct engine *e, uint32_t sku)
     struct turn t = turns_find(e, sku);
     return t.member != 0 || t.kept_for != 0;
 }
+
+bool turns_are_owed(const struct engine *e, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        uint32_t sku = sku_part(e, s->offer_skus[i], 0).sku;
+        int64_t free = free_for_sale(e, sku, sale);
+        if (free > 0 && first_of_sale(e, sku, sale, free) != 0 &&
+            turns_find(e, sku).kept_for == 0) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -12,6 +12,8 @@ void turns_wake(struct engine *e, uint32_t sku);
 void turns_forget(struct engine *e, uint32_t sku);
 /* Whether a waiting entry wants no more of it than what is free, or the free units are kept for one: nobody else is served before. */
 bool turns_come_first(const struct engine *e, uint32_t sku);
+/* Whether free units are enough for an entry of this sale and are not kept for another, whatever the sale's phase. */
+bool turns_are_owed(const struct engine *e, uint32_t sale);
 /* When the next can have theirs; INT64_MAX: nobody, or there is no room for orders. */
 int64_t turns_next_ms(const struct engine *e);
 /* Entries that wait for its SKUs may have their turns. */

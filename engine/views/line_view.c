@@ -1,10 +1,36 @@
 /* Reading the line of a sale: one entry, all by rank, the list of a draw. */
+#include "engine/sales/draw.h"
 #include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/turns.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
+
+#define SMALLER_COUNTED_MAX 16 /* entries */
+
+/* The units that smaller entries behind this one want. Beyond the first few, all entries count, whatever their size. */
+static uint64_t smaller_units_behind(const struct rank_tree *turns, uint32_t member)
+{
+    const struct rank_node *own = &turns->nodes[member];
+    struct rank_key from = own->key;
+    uint64_t units = 0;
+    for (int counted = 0; own->quantity > 1; counted++) {
+        uint32_t slot = rank_tree_first(turns, from, own->quantity - 1);
+        from = turns->nodes[slot].key;
+        if (slot == 0 || from.sku != own->key.sku || from.sale != own->key.sale) {
+            break;
+        }
+        if (counted == SMALLER_COUNTED_MAX) {
+            struct rank_key end = {.sku = from.sku, .sale = from.sale + 1};
+            return units + rank_tree_before(turns, end).units - rank_tree_before(turns, from).units;
+        }
+        units += turns->nodes[slot].quantity;
+        from.slot++;
+    }
+    return units;
+}
 
 static void view_entry(const struct engine *e, uint32_t member, struct entry_view *out)
 {
@@ -29,6 +55,8 @@ static void view_entry(const struct engine *e, uint32_t member, struct entry_vie
         out->ahead_people = ahead.count - line.count;
         out->ahead_units =
             (ahead.units - line.units + p.quantity - 1) / p.quantity; /* of its own SKU */
+        out->smaller_units =
+            (smaller_units_behind(&e->turns, member) + p.quantity - 1) / p.quantity;
     }
 }
 
@@ -103,6 +131,56 @@ size_t engine_list_entries(const struct engine *e, struct str sale, uint64_t *cu
             } else {
                 passed++;
             }
+        }
+    }
+    return count;
+}
+
+bool engine_draw_is_settled(const struct engine *e, struct str sale, struct reply *refusal)
+{
+    uint32_t slot = engine_initialized(e) ? sale_find(e, sale) : 0;
+    *refusal = (struct reply){.result = RESULT_NOT_FOUND, .detail = SUBJECT_SALE};
+    if (slot == 0) {
+        return false;
+    }
+    const struct sale *s = sale_at(e, slot);
+    const struct sale_line *l = sale_line_at(e, slot);
+    if (s->allocation != ALLOCATION_DRAW) {
+        refusal->detail = SUBJECT_DRAW;
+        return false;
+    }
+    if (draw_size(e, slot) <
+        l->entries) { /* they are leaving memory: the list would be incomplete */
+        refusal->detail = SUBJECT_ENTRY;
+        return false;
+    }
+    *refusal = (struct reply){.result = RESULT_NOT_DRAWN, .opens_ms = l->draws_ms};
+    return draw_is_done(e, slot) && (sale_phase_at(s, e->root->time_ms) == SALE_CLOSED ||
+                                     (e->root->time_ms >= s->opens_ms && !turns_are_owed(e, slot)));
+}
+
+size_t engine_list_not_drawn(const struct engine *e, struct str sale, uint64_t *cursor,
+                             struct entry_view *out, size_t max)
+{
+    uint32_t slot = sale_find(e, sale);
+    struct rank_key from = {.sale = slot, .rank = *cursor};
+    size_t count = 0, passed = 0;
+    *cursor = 0;
+    for (uint32_t member; (member = rank_tree_first(&e->draws, from, UINT32_MAX)) != 0;
+         from.slot++) {
+        const struct line_entry *x = line_entry_at(e, member);
+        from = e->draws.nodes[member].key;
+        if (from.sale != slot) {
+            break;
+        }
+        if (count == max || passed == PASSED_OVER_MAX) {
+            *cursor = x->id;
+            break;
+        }
+        if (x->state == ENTRY_WAITING || x->state == ENTRY_OVER) {
+            view_entry(e, member, &out[count++]);
+        } else {
+            passed++;
         }
     }
     return count;

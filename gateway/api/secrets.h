@@ -7,7 +7,8 @@
 #include "net/link/link.h"
 
 #define SECRETS_SHOP_CURE                                                                          \
-    "Give the gateway a credential shop/NAME: run `holdfastctl setup --shop-system` on its host, " \
+    "Give the gateway a credential shop/NAME: run `holdfastctl setup --shop-system yes` on its "   \
+    "host, "                                                                                       \
     "or `holdfastctl credential create`"
 
 /* Paths and texts of the options; NULL: not given. */

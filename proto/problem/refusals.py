@@ -46,6 +46,7 @@ ORDER_STATUS = Field("order_status", "string", "order_status_name((enum order_st
 REPLACED_BY = Field("replaced_by", "order_id", "r->token", about="the order that took its place")
 # The order of this user that waits for payment.
 UNPAID = (Field("order_id", "order_id", "r->order"), Field("pay_by", "date-time", "r->pay_by_ms", "r->order != 0"))
+PAYMENT_STATE = Field("payment_state", "string", about="when confirming a payment: to_return, returned or not_recorded")
 RETRY = Field("retry_after_ms", "integer", "PROBLEM_RETRY_MS")
 RETRY_BY_HAND = Field("retry_after_ms", "integer")
 
@@ -85,7 +86,7 @@ REQUEST = (
     Problem("STALE_TIMESTAMP", 401, "The signed time is too far from now"),
     Problem("FORBIDDEN", 403, "This caller may not do that", Says("The order belongs to another user."), result=4),
     Problem("NOT_FOUND", 404, "There is no such thing", Says("What the request names does not exist."), result=3,
-            fields=(Field("subject", "string", "reply_subject_name(r->detail)"), LINE), cases={
+            fields=(Field("subject", "string", "reply_subject_name(r->detail)"), LINE, PAYMENT_STATE), cases={
                 "r->detail == SUBJECT_FORGOTTEN_ORDER":
                     Says("No such order is in memory, and it may have been: this cluster has no database, and forgets "
                          "finished orders when newer ones need their room."),
@@ -124,7 +125,8 @@ STATE = (
     Problem("IDEMPOTENCY_KEY_REUSED", 422, "The key was used for another request",
             Says("This Idempotency-Key came with another request before.",
                  "Make a new key for a new request. To repeat an order, first ask what became of it: "
-                 "GET /v1/order-requests/KEY.", "look whether it was done before you use another key"), result=2),
+                 "GET /v1/order-requests/KEY.", "look whether it was done before you use another key"),
+            fields=(PAYMENT_STATE,), result=2),
     Problem("STALE_VERSION", 412, "It is not the expected version",
             Says("", "Get the resource again and repeat the change on what it is now.",
                  "read it again, then --expected-version {version}"),
@@ -169,7 +171,8 @@ STATE = (
             fields=(Field("draws_at", "date-time", "r->expires_ms"),), result=32),
     Problem("NOT_DRAWN", 409, "The draw has not come that far",
             Says("The units are given out by a draw. Its entries close at `draws_at`; then their list is sealed, and the "
-                 "public value makes the draw."), fields=(Field("draws_at", "date-time", "r->opens_ms"),), result=33),
+                 "public value makes the draw. The winners get their orders while the sale is open."),
+            fields=(Field("draws_at", "date-time", "r->opens_ms"),), result=33),
     Problem("DRAWN", 409, "The draw was made with another value", Says("A draw is made once, and nobody can repeat it."),
             result=34),
     Problem("DENYLISTED", 403, "This user may not order now",
@@ -230,9 +233,9 @@ STATE = (
                     Says("There are not so many: only {units} units of this SKU, with those that are reserved or sold.",
                          ctl="holdfastctl sku get SKU")}, result=15),
     Problem("ORDER_NOT_PAYABLE", 409, "The order cannot be paid any more", Says(ctl=SHOW_ORDER),
-            fields=(ORDER_STATUS, REPLACED_BY), result=16),
+            fields=(ORDER_STATUS, REPLACED_BY, PAYMENT_STATE), result=16),
     Problem("AMOUNT_MISMATCH", 422, "The amount is not that of the order",
-            Says("", "`amount` and `currency` are what the order costs."), fields=MONEY, result=17),
+            Says("", "`amount` and `currency` are what the order costs."), fields=(*MONEY, PAYMENT_STATE), result=17),
     Problem("ORDER_NOT_CANCELLABLE", 409, "The order cannot be cancelled any more", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY),
             cases=BY_STATUS | {"r->order_status == ORDER_PAID": Says("It is paid. Refund it instead.")}, result=18),

@@ -71,7 +71,9 @@ struct entry_view {
     /* Of a waiting one with a rank (in a draw: once it is ranked): who has a turn before. */
     bool ranked;
     uint64_t ahead_people, ahead_units;
-    uint64_t order; /* that it became; 0: none */
+    uint64_t
+        smaller_units; /* that smaller entries behind it want; an upper bound if there are many */
+    uint64_t order;    /* that it became; 0: none */
 };
 
 struct lease_view {

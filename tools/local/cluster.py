@@ -78,14 +78,18 @@ class Node:
 
 class Cluster:
     def __init__(self, build, nodes=3, node_options=(), gateway=True, gateway_options=(), folder=None, secrets=None,
-                 cluster_key=False, https=False):
-        """folder, secrets, cluster_key: as Stage's. https: the gateway has a certificate of stage.authority."""
+                 cluster_key=False, https=False, shop_key=False):
+        """folder, secrets, cluster_key: as Stage's. https: the gateway has a certificate of stage.authority.
+        shop_key: there is an API key with the role shop, which gateways of earlier releases reject."""
         build = pathlib.Path(build).resolve()
         self.holdfastd = programs.path(build, "holdfastd")
         self.holdfastctl = programs.path(build, "holdfastctl")
         # Secrets and HTTP calls are those of the gateway's own tests.
         self.stage = gateway_harness.Stage(str(programs.path(build, "holdfast-gateway")), str(self.holdfastd), gateway_options,
                                            folder, secrets, cluster_key)
+        if secrets is None and not shop_key:
+            del self.stage.keys["shop"]
+            self.stage.write_secrets()
         if https:
             self.stage.use_https()
         self.link_keys = self.stage.link_keys

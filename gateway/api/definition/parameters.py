@@ -27,6 +27,7 @@ PARAMETERS: dict[str, Fields] = {
         "reference": field("Reference",
                            "filter by reference; an unencoded + is read as a space if no order matches the value with the +"),
         "status": field(list_of("OrderStatus"), "filter by status", minItems=1),
+        "outcome": field(one_of("not_drawn"), "list the participants of a finished draw who got no order and did not leave"),
         "from": field(TIME, "only orders created at or after this time"),
         "to": field(TIME, "only orders created before this time"),
         "wait": field(INT, "seconds to wait for the outcome (long poll)", minimum=0),

@@ -265,6 +265,16 @@ SCHEMAS: dict[str, Schema] = {
         "use_by": field(TIME, "back ends only: the deadline for ordering"),
     }),
     "EligibilityGranted": record({**WHOSE, "granted!": {"const": True}, "use_by": USE_BY}),
+    "EligibilitiesPost": body({
+        "user_ids!": field(list_of("UserName"), minItems=1, maxItems=1000),
+        "use_by": field(TIME, "the deadline for ordering"),
+    }),
+    "EligibilitiesGranted": record({"results!": field(list_of(record({
+        "user_id!": "Id",
+        "status!": field(INT, "201: granted; 200: the user was eligible already; otherwise the status of `problem`"),
+        "use_by": USE_BY,
+        "problem": "Problem",
+    })), "in the order of the request")}),
     "Eligibility": record({**WHOSE, "granted!": FLAG, "granted_at": TIME, "orders": INT, "units": INT, "use_by": USE_BY}),
 
     "OrderStatus": one_of("pending_payment", "paid", "cancelled", "expired", "refund_due", "refunded"),
@@ -385,6 +395,15 @@ SCHEMAS: dict[str, Schema] = {
         "data": record(PAYMENT_EVENT, additionalProperties=True),
     }, "The payment's fields can be at the top level or inside data. Unknown fields are ignored",
         additionalProperties=True),
+    "OrderPay": body({
+        "payment_id!": field(TEXT, "the payment's id at the payment platform", minLength=1, maxLength=255),
+        "amount!": field(INT, "what the buyer paid", minimum=0),
+        "currency!": "Currency",
+        "extras": EXTRAS,
+        "paid_at": field(TIME, "when the money was sent"),
+    }),
+    "OrderPaid": record({"order_id!": "OrderId", "status!": "OrderStatus", "payment_id!": TEXT, "amount!": INT,
+                         "currency!": "Currency"}),
     "PaymentOutcome": record({
         "outcome!": one_of("paid", "refund_due", "rejected", "unmatched", "ignored", "refunded", "pending", "failed"),
         "reason": TEXT,
@@ -486,8 +505,9 @@ SCHEMAS: dict[str, Schema] = {
         "sku!": "Id",
         "quantity!": INT,
         "entered_at": TIME,
-        "people_ahead": field(INT, "absent before the draw"),
+        "people_ahead": field(INT, "entries with an earlier rank; absent before the draw"),
         "units_ahead": INT,
+        "can_be_passed": field({"const": True}, "smaller requests behind this entry are served first if too few units are free"),
         "units_left": field(INT, "units that the waiting line can still get: available, or in unpaid orders"),
         "outlook": field(one_of("likely", "possible", "unlikely"),
                          "likely: enough units are available; possible: enough may return from unpaid orders; unlikely: neither"),

@@ -2,11 +2,18 @@
  * nature: the second time the right is there already. */
 #include "gateway/api/handlers/handlers.h"
 
+#include <stdio.h>
+
 #include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/command_batch.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
+#include "proto/record/new_id.h"
+#include "proto/record/user_id.h"
+
+#define GRANTS_BATCH_MAX 1000
 
 /* The window is over, the sale is not. */
 static void answer_window_over(struct exchange *x, const Holdfast__Response *r)
@@ -66,6 +73,66 @@ void eligibilities_grant(struct exchange *x)
         body_settle_user(x, &c.eligibility.user, "Users can only request their own eligibility.")) {
         claims_submit(x, &c, UPSTREAM_ALL, granted);
     }
+}
+
+static void write_user(struct json_writer *w, const struct command *c)
+{
+    json_put(w, "user_id", text, c->eligibility.user);
+}
+
+static void write_grant(struct json_writer *w, const struct command *c, const struct reply *r)
+{
+    (void)c;
+    json_put(w, "status", uint, (r->flags & REPLY_EXISTED) != 0 ? 200 : 201);
+    if (r->expires_ms != 0) {
+        json_put(w, "use_by", time, r->expires_ms);
+    }
+}
+
+static const char *explain_grant(const struct reply *r)
+{
+    return r->result == RESULT_INVALID ? "The time in use_by has passed." : NULL;
+}
+
+/* Writes the id of element i, or sets a fault. */
+static void read_user(struct json_fields *f, const json_t *users, size_t i,
+                      char id[static ID_SIZE_MAX + 1])
+{
+    const json_t *value = json_array_get(users, i);
+    struct str name = {json_string_value(value), (uint32_t)json_string_length(value)};
+    bool is_id = name.ptr != NULL && user_id_make(name, id);
+    if (!is_id || !new_id_is_good(str_from(id))) {
+        char position[24];
+        snprintf(position, sizeof position, "%zu", i);
+        json_fault_set(f->fault, "/user_ids", position,
+                       is_id ? "Choose another id: " NEW_ID_RULE "." : USER_RULE);
+    }
+}
+
+void eligibilities_batch(struct exchange *x)
+{
+    static const struct command_batch_format format = {write_user, write_grant, explain_grant};
+    char id[ID_SIZE_MAX + 1] = "";
+    struct json_fields f = body_read(x);
+    struct command c = {.kind = COMMAND_ELIGIBILITY_GRANT,
+                        .scope = x->scope,
+                        .eligibility = {.sale = x->params[0]}};
+    const json_t *users = json_read_objects(&f, "user_ids", 1, GRANTS_BATCH_MAX);
+    size_t count = json_array_size(users);
+    json_read_time(&f, "use_by", false, &c.eligibility.use_by_ms);
+    for (size_t i = 0; i < count; i++) {
+        read_user(&f, users, i, id);
+    }
+    if (!body_is_good(x, &f)) {
+        return;
+    }
+    struct command_batch *b = command_batch_create(x, count, &format);
+    for (size_t i = 0; i < count; i++) {
+        read_user(&f, users, i, id);
+        c.eligibility.user = str_from(id);
+        command_batch_add(b, &c);
+    }
+    command_batch_submit(b);
 }
 
 void eligibilities_get(struct exchange *x)

@@ -19,6 +19,9 @@ static void put_estimate(struct json_writer *w, const Holdfast__Sale *s, const H
     if (!public || !s->figures_hidden) {
         json_put(w, "units_left", uint, estimate.units_left);
     }
+    if (estimate.can_be_passed) {
+        json_put(w, "can_be_passed", bool, true);
+    }
     json_put(w, "outlook", text, str_from(line_outlook_name(estimate.outlook)));
     if (estimate.outlook != OUTLOOK_UNLIKELY) {
         json_key(w, STR_LITERAL("wait_ms"));
@@ -164,7 +167,29 @@ static void listed(struct exchange *x, const Holdfast__Response *r)
     reads_page_end(x, &w, r);
 }
 
+static void listed_not_drawn(struct exchange *x, const Holdfast__Response *r)
+{
+    struct reply refusal;
+    if (!r->entries->not_drawn) {
+        upstream_answer_outcome(x, CLIENT_UNSUPPORTED, 0);
+    } else if (reply_decode(&refusal, r->entries->refusal.data, r->entries->refusal.len) == 0) {
+        problem_send_reply(x, &refusal);
+    } else {
+        listed(x, r);
+    }
+}
+
 void entries_list(struct exchange *x)
 {
-    reads_list(x, 0, listed);
+    struct str outcome = exchange_query(x, "outcome");
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    if (outcome.ptr == NULL) {
+        reads_list(x, 0, listed);
+    } else if (!str_equal(outcome, STR_LITERAL("not_drawn"))) {
+        problem_send(x, PROBLEM_INVALID_REQUEST, "query:outcome", "outcome must be not_drawn.");
+    } else if (reads_page(x, &list)) {
+        list.sale = (char *)(uintptr_t)x->params[0].ptr;
+        list.not_drawn = true;
+        upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_ENTRIES, &list, 0, listed_not_drawn);
+    }
 }

@@ -120,8 +120,15 @@ static const char *identify(const struct exchange *x, struct caller *caller)
 bool route_is_open_to_caller(const struct exchange *x, const struct route *r)
 {
     struct caller caller;
-    return r->public_roles != 0 && x->http.listener->number == LISTENER_PUBLIC &&
-           (identify(x, &caller) != NULL || route_is_served(r, LISTENER_PUBLIC, caller.role));
+    if (r->public_roles == 0 || x->http.listener->number != LISTENER_PUBLIC) {
+        return false;
+    }
+    if (identify(x, &caller) != NULL) {
+        return true;
+    }
+    /* A browser's preflight for a buyer has no token. */
+    return route_is_served(r, LISTENER_PUBLIC,
+                           caller.role == ROLE_ANYONE ? ROLE_USER : caller.role);
 }
 
 /* What a shop key may do beyond a back end needs a shop/ credential. The nodes would accept a payment from any gateway,

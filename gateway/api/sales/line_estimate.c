@@ -118,6 +118,13 @@ static void expect_return(const Holdfast__Sale *s, const Holdfast__Entry *e, int
     }
 }
 
+/* If the entries were there before the first turn, their orders are placed together and expire together. */
+static bool units_return_together(const Holdfast__Sale *s, const Holdfast__Entry *e)
+{
+    return s->allocation == ALLOCATION_DRAW ||
+           (s->allocation == ALLOCATION_LINE && e->entered_ms < s->opens_ms);
+}
+
 struct line_estimate line_estimate_at(const Holdfast__Sale *s, const Holdfast__Entry *e,
                                       int64_t now_ms)
 {
@@ -134,6 +141,8 @@ struct line_estimate line_estimate_at(const Holdfast__Sale *s, const Holdfast__E
         estimate.from_ms = until(s->opens_ms, now_ms);
         estimate.to_ms = estimate.from_ms + 1000 + e->ahead_people * TURN_MS;
     } else {
+        estimate.can_be_passed = e->smaller_units > 0 && s->line_hold_ms == 0;
+        needed += estimate.can_be_passed && !units_return_together(s, e) ? e->smaller_units : 0;
         expect_return(s, e, now_ms, (double)(needed - free), &estimate);
     }
     return estimate;

@@ -7,6 +7,8 @@
 #ifndef GATEWAY_LINE_ESTIMATE_H
 #define GATEWAY_LINE_ESTIMATE_H
 
+#include <stdbool.h>
+
 #include "proto/node.pb-c.h"
 
 enum line_outlook {
@@ -20,6 +22,7 @@ struct line_estimate {
     enum line_outlook outlook;
     uint64_t units_left;     /* free, or ordered and not paid, and not missing */
     uint64_t from_ms, to_ms; /* until the turn; both 0 if it is unlikely */
+    bool can_be_passed;      /* smaller entries behind it get units that come back one by one */
 };
 
 /* Units of the offer that somebody can have at once, those that may be oversold included. */

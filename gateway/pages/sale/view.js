@@ -61,8 +61,8 @@ const toNextTry = ({ until }) => ({ until })
 const drawTime = ({ sale }, words, f) => ({ number: f.time(sale.draws_at), words: f.fill(words.draw, { t: f.day(sale.draws_at) }), large: 1 })
 
 /* The bar is the way from the place at which this buyer was first seen in the line. */
-const ahead = ({ entry: { people_ahead: n }, first_ahead: first }, words, f) => n >= 0 && {
-    ...n ? { number: f.number(n), words: f.plural(words.ahead, n) } : { number: words.next, words: "" }, large: 1, way: first > 0 ? 1 - n / first : undefined,
+const ahead = ({ entry: { people_ahead: n, can_be_passed }, first_ahead: first }, words, f) => n >= 0 && {
+    ...n || can_be_passed ? { number: f.number(n), words: f.plural(words.ahead, n) } : { number: words.next, words: "" }, large: 1, way: first > 0 ? 1 - n / first : undefined,
 }
 const place = ({ entry }, words, f) => ({ number: f.number(entry.people_ahead + 1), words: words.place, large: 1 })
 const bar = (f, ...parts) => ({ bar: parts.filter(part => part[1] > 0).map(([kind, n, text]) => [kind, n, f.fill(text, { n: f.number(n) })]) })
@@ -268,7 +268,7 @@ export function viewOf(state, d, words, f) {
     const [head, lead, main = "", more = ""] = (words.states[look] ?? words.states[state] ?? words.states.asking).map((text, i) => f.fill(text || i ? text : headOf(d, words, f), terms))
     const waits = ["line", "listed", "not_drawn"].includes(look), hopeless = waits && d.entry.units_left === 0
     const buys = ["open", "lost_part"].includes(look) && d.choice.what
-    const outlook = d.entry?.outlook === "unlikely" && !d.entry.people_ahead ? "possible" : d.entry?.outlook /* who is next has a chance */
+    const outlook = d.entry?.can_be_passed ? "passed" : d.entry?.outlook === "unlikely" && !d.entry.people_ahead ? "possible" : d.entry?.outlook /* who is next has a chance */
     return {
         head: hopeless && look !== "not_drawn" && !d.others ? words.states.gone[0] : head,
         more: state === "paid" && !(sells(d) && d.sale.allocation !== "draw" && mayBuyMore(d)) ? "" : more,

@@ -180,7 +180,8 @@ static bool get_next(const struct engine *e, const Holdfast__Request *r, uint64_
     case HOLDFAST__REQUEST__BODY_LIST_ELIGIBILITIES:
         return engine_list_eligibilities(e, str_from(list->sale), cursor, &v->eligibility, 1) == 1;
     case HOLDFAST__REQUEST__BODY_LIST_ENTRIES:
-        return engine_list_entries(e, str_from(list->sale), cursor, &v->entry, 1) == 1;
+        return (list->not_drawn ? engine_list_not_drawn : engine_list_entries)(
+                   e, str_from(list->sale), cursor, &v->entry, 1) == 1;
     case HOLDFAST__REQUEST__BODY_LIST_LEASES:
         return engine_list_leases(e, cursor, &v->lease, 1) == 1;
     case HOLDFAST__REQUEST__BODY_LIST_DENIALS:
@@ -283,6 +284,22 @@ static void answer_list(struct answer *a, const struct resource *r)
     }
     page_close(a, &page);
     views_put_list(a->response, r->body_case, items, page.count, a->arena);
+}
+
+static void answer_not_drawn(struct answer *a, const struct resource *r)
+{
+    struct reply refusal;
+    if (engine_draw_is_settled(a->engine, str_from(a->request->list_entries->sale), &refusal)) {
+        answer_list(a, r);
+    } else {
+        uint8_t *bytes = arena_alloc(a->arena, REPLY_SIZE);
+        reply_encode(&refusal, bytes);
+        views_put_list(a->response, r->body_case, NULL, 0, a->arena);
+        a->response->entries->refusal = (ProtobufCBinaryData){REPLY_SIZE, bytes};
+    }
+    if (a->response->body_case == r->body_case) {
+        a->response->entries->not_drawn = true;
+    }
 }
 
 static void answer_placed(struct answer *a)
@@ -419,7 +436,9 @@ static bool answer(struct answer *a)
             return true;
         }
         if (a->request->body_case == resources[i].list_case) {
-            answer_list(a, &resources[i]);
+            bool not_drawn =
+                resources[i].record == &record_entry && a->request->list_entries->not_drawn;
+            (not_drawn ? answer_not_drawn : answer_list)(a, &resources[i]);
             return true;
         }
     }

@@ -55,6 +55,7 @@ TRUTHS = (
     ("line", {"entry": {"people_ahead": 1}}, "You are in line", "1\nperson ahead of you"),
     ("line", {"entry": {"people_ahead": 0, "units_left": 0}}, "Sold out", "If one is returned"),
     ("line", {"entry": {"people_ahead": 0, "outlook": "likely"}}, "You are in line", "You are next"),
+    ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "can_be_passed": True}}, "You are in line", "Smaller requests"),
     ("line", {"entry": {"outlook": "unlikely"}}, "You are in line", "none for you"),
     ("line", {"entry": {"wait_ms": {"from": 900000, "to": 14400000}}}, "You are in line", "15 minutes–4 hours"),
     ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", opening_day),
@@ -98,6 +99,7 @@ TRUTHS = (
 NOT_SAID = (  # what would contradict the rest of the page
     ("line", {"entry": {"outlook": "unlikely"}}, "Left for the line"),
     ("line", {"entry": {"people_ahead": 0}}, "people ahead"),
+    ("line", {"entry": {"people_ahead": 0, "can_be_passed": True}}, "You are next"),
     ("closed", {}, "312 left"),
     ("paid", {"order": EXCHANGED}, "Exchange credit"),
     ("sold_out", {"sale": {"offers": [{**offer, "has_parts": True} for offer in BOTH_GONE["offers"]]}, "can_enter": False},

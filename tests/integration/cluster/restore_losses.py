@@ -90,7 +90,7 @@ class Losses(unittest.TestCase):
     def restore(self, nodes=1, options=None):
         """Loses all nodes, and starts new ones from the backup."""
         self.cluster.node(1).kill()
-        new = Cluster(BUILD, nodes=nodes, node_options=self.options if options is None else options)
+        new = Cluster(BUILD, nodes=nodes, node_options=self.options if options is None else options, shop_key=True)
         self.addCleanup(lambda: self.assertEqual(new.close(), []))
         members = [word for node in new.nodes for word in ("--member", node.member())]
         for node in new.nodes:
@@ -353,6 +353,20 @@ class Losses(unittest.TestCase):
         pathlib.Path(self.cluster.path("stock.csv")).write_text("sku,stock\nA,6\n")
         self.ctl("sku", "import", self.cluster.path("stock.csv"))
         self.assertEqual(self.available(), 6)
+
+    def test_neither_an_exchange_nor_a_shop_system_takes_units(self):
+        self.cluster.shop("S", "A", units=2, payment_timeout_ms=3600000)
+        order = self.cluster.stage.place("S", "ann", "ann").json["order_id"]
+        self.save()
+        self.restore()
+        self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "bob").stderr)
+        stage = self.cluster.stage
+        stage.gateway.stop()
+        stage.link_keys.gateway = lambda _: stage.link_keys.credential("shop/one")
+        self.cluster.start_gateway()
+        for action, body in (("pay", {"payment_id": "p", "amount": 250, "currency": "EUR"}), ("cancel", {})):
+            answer = stage.call("POST", f"/v1/orders/{order}/{action}", body, who="shop")
+            self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), answer.body)
 
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)

@@ -41,6 +41,7 @@ manager: sale changes launch
 manager: sale pause launch
 manager: sale resume launch
 manager: sale put queue --currency EUR --offer none=1 --allocation line {OPEN}
+admin: eligibility grant launch member
 admin: line enter queue waiter none
 manager support viewer: line list queue
 support: line show queue waiter

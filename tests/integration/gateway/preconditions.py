@@ -182,7 +182,7 @@ def check_all(shop, data_format):
         assert [shop.ask("put", path, body, If_None_Match='"99.dead"').status for _ in range(2)] == [201, 200], path
 
     for route in other_routes(shop):
-        path = route.split()[1].replace("{sale}", "S").replace("{payment}", "p")
+        path = route.split()[1].replace("{sale}", "S").replace("{payment}", "p").replace("{order}", "0000000000001")
         for headers in ({"If_Match": '"z"'}, {"If_None_Match": "*"}):
             answer = shop.ask(route, path, {}, **headers)
             assert answer.status == 412, (route, headers, answer.status, answer.body)

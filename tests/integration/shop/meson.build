@@ -51,3 +51,6 @@ test('bench-https', find_program('python3'), args: [files('bench_https.py'), mes
 # The commands of README.md and docs/start.md, as they are written.
 test('tutorial', find_program('python3'), args: [files('tutorial.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', timeout: 180)
+
+test('shop-system', find_program('python3'), args: [files('shop_system.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

@@ -45,9 +45,14 @@ class Shop:
         own = self.stage.signature(key, content) if path == EVENTS else {} if method == "GET" else {"Idempotency-Key": key}
         return bytes(self.stage.request_bytes(method, path, content, {**self.stage.authorization(who), **own, **headers}))
 
+    def _listener(self, request: Request) -> str:
+        _, path, _, who = request
+        is_other_key = who in self.stage.keys and who != "shop"
+        return "admin" if who == "admin" or is_other_key and path.endswith("/exchange") else "public"
+
     def race(self, *requests: Request, headers: dict[str, str] | None = None) -> list[Answer]:
         """Sends all requests, each on a connection of its own, before it reads an answer."""
-        wires = [self.stage.connect("admin" if request[3] == "admin" else "public") for request in requests]
+        wires = [self.stage.connect(self._listener(request)) for request in requests]
         for wire, data in [(wire, self._bytes(request, headers or {})) for wire, request in zip(wires, requests)]:
             wire.send(data)
         answers = [wire.read() for wire in wires]

@@ -365,6 +365,27 @@ static void test_what_to_expect(void **state)
     expect_outlook(p, 200, OUTLOOK_UNLIKELY);
 }
 
+static void test_smaller_requests_can_pass(void **state)
+{
+    (void)state;
+    struct parts *p = begin();
+    p->sale.payment_timeout_ms = 10 * MINUTE_MS;
+    p->offer.available = 0;
+    p->offer.reserved = 4;
+    p->entry.ahead_units = 0;
+    p->entry.quantity = 2;
+    assert_false(expect_outlook(p, 100, OUTLOOK_POSSIBLE).can_be_passed);
+    p->entry.smaller_units = 1; /* three of four must come back */
+    assert_true(expect_outlook(p, 100, OUTLOOK_POSSIBLE).can_be_passed);
+    p->entry.smaller_units = 4;
+    assert_true(expect_outlook(p, 100, OUTLOOK_UNLIKELY).can_be_passed);
+    p->sale.allocation = ALLOCATION_DRAW; /* the winners' orders expire together */
+    assert_true(expect_outlook(p, 100, OUTLOOK_POSSIBLE).can_be_passed);
+    p->sale.allocation = ALLOCATION_FIRST_COME;
+    p->sale.line_hold_ms = MINUTE_MS;
+    assert_false(expect_outlook(p, 100, OUTLOOK_POSSIBLE).can_be_passed);
+}
+
 /* Units were written off that orders hold: what comes back serves those orders first. */
 static void test_missing_units_do_not_come_back(void **state)
 {
@@ -593,6 +614,7 @@ int main(void)
         cmocka_unit_test(test_left_by_a_draw),
         cmocka_unit_test(test_who_can_enter),
         cmocka_unit_test(test_what_to_expect),
+        cmocka_unit_test(test_smaller_requests_can_pass),
         cmocka_unit_test(test_missing_units_do_not_come_back),
         cmocka_unit_test(test_expecting_the_last_unit),
         cmocka_unit_test(test_when_units_come_back),

@@ -252,7 +252,9 @@ ctl_handler sku_put_run, sku_adjust, sku_count, sku_write_off, sku_import, sku_e
 ctl_handler sale_prune, sale_clear_run, sale_put_run, sale_pause, sale_resume, sale_close,
     sale_reopen, sale_draw_run, sale_verify_draw;
 ctl_handler page_set_run;
-ctl_handler eligibility_grant_run, eligibility_revoke_run;
+ctl_handler eligibility_grant_run, eligibility_revoke_run, line_list;
+/* Sends the grant for each user of --file. */
+enum ctl_exit eligibility_grant_file(struct ctl *ctl, struct command *grant);
 ctl_handler order_list, order_place_run, order_pay_run, order_cancel_run, order_replace_run,
     order_exchange_run, order_extend_run, order_set_run, order_refund_run, order_prune,
     order_payments;

@@ -288,19 +288,35 @@ static const struct ctl_command rows[] = {
      OPERANDS(SALE_OPERAND, USER_OPERAND), .role = CTL_READER, .run = line_show,
      .columns = ENTRY_COLUMNS},
     {"line list", "list the entries of the waiting line",
-     "Lists the waiting line for each SKU of the sale, in rank order.",
-     "holdfastctl line list launch --limit 20\n",
-     OPERANDS(SALE_OPERAND), OPTIONS(LIST_OPTIONS), READS(LIST_ENTRIES, ENTRY_COLUMNS)},
+     "Lists the waiting line for each SKU of the sale, in rank order.\n"
+     "\n"
+     "With --not-drawn, it lists the participants of a draw who got no order and did not leave,\n"
+     "even after the sale has closed. This is refused until the winners have their orders.",
+     "holdfastctl line list launch --limit 20\n"
+     "holdfastctl line list launch --not-drawn --all -o json\n",
+     OPERANDS(SALE_OPERAND), OPTIONS(
+       {"not-drawn", CTL_FLAG, NULL, "list those whom the draw gave no order"},
+       LIST_OPTIONS),
+     .role = CTL_READER, .run = line_list, .asks = HOLDFAST__REQUEST__BODY_LIST_ENTRIES,
+     .columns = ENTRY_COLUMNS},
 
     {"eligibility grant", "make a user eligible to order in a sale",
      "Grants a user an eligibility for a sale. A user can have one eligibility per sale. If\n"
      "the user already has one, the command reports this and updates only --use-by.\n"
      "\n"
      "An eligibility that is not used by the --use-by time is revoked and can be granted to\n"
-     "another user.",
+     "another user.\n"
+     "\n"
+     "With --file, the command grants an eligibility to every user in FILE: a text file with\n"
+     "one user id per line, or a spreadsheet's single column saved as CSV, with or without the\n"
+     "heading user_id. If a line is invalid, nothing is granted. Users whom the sale refuses\n"
+     "are named, and the others are granted. You can safely repeat the command.",
      "holdfastctl eligibility grant launch alice\n"
+     "holdfastctl eligibility grant launch --file members.csv\n"
      "holdfastctl eligibility grant launch bob --use-by +24h\n",
-     OPERANDS(SALE_OPERAND, USER_OPERAND), OPTIONS(
+     OPERANDS(SALE_OPERAND, {"USER", CTL_USER, NULL, "user id; required without --file"}), OPTIONS(
+       {"file", CTL_FILE, "FILE", "file with one user id per line; - means standard input"},
+       {"encoding", CTL_TEXT, "NAME", "encoding of the file if it is not UTF-8 or UTF-16, such as windows-1252"},
        {"use-by", CTL_TIME, "TIME",
         "time by which the user must order: RFC 3339 or +24h; default: no deadline"}),
      .role = CTL_WRITER, .run = eligibility_grant_run},

@@ -23,9 +23,19 @@ static enum ctl_exit change(struct ctl *ctl, struct command *command)
 enum ctl_exit eligibility_grant_run(struct ctl *ctl)
 {
     struct command command = {.kind = COMMAND_ELIGIBILITY_GRANT};
+    bool has_file = ctl_given(ctl, "file");
+    if (has_file == ctl_given(ctl, "USER")) {
+        return ctl_usage(ctl, has_file ? "give either USER or --file, not both"
+                                       : "USER is missing; or give --file");
+    }
+    if (ctl_given(ctl, has_file ? "idempotency-key" : "encoding")) {
+        return ctl_usage(
+            ctl, has_file ? "--file takes no --idempotency-key: it is safe to repeat without one"
+                          : "--encoding needs --file");
+    }
     enum ctl_exit rv =
         ctl_resolve_time(ctl, ctl_value(ctl, "use-by"), &command.eligibility.use_by_ms);
-    return rv == CTL_OK ? change(ctl, &command) : rv;
+    return rv == CTL_OK ? (has_file ? eligibility_grant_file : change)(ctl, &command) : rv;
 }
 
 enum ctl_exit eligibility_revoke_run(struct ctl *ctl)

@@ -1,4 +1,4 @@
-/* line enter|leave|show: who waits for units of a sale. */
+/* line enter|leave|show|list: who waits for units of a sale. */
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
 
@@ -46,4 +46,12 @@ enum ctl_exit line_leave_run(struct ctl *ctl)
                                 json_pack("{s:s, s:s, s:s}", "sale_id", ctl_text(ctl, "SALE"),
                                           "user_id", ctl_text(ctl, "USER"), "state",
                                           entry_state_name(ENTRY_LEFT)));
+}
+
+enum ctl_exit line_list(struct ctl *ctl)
+{
+    Holdfast__List body = HOLDFAST__LIST__INIT;
+    body.sale = ctl_lend(ctl_text(ctl, "SALE"));
+    body.not_drawn = ctl_given(ctl, "not-drawn");
+    return ctl_print_list(ctl, &body, NULL);
 }
