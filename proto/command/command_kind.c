@@ -152,6 +152,9 @@ struct str command_reason(const struct command *c)
 
 int64_t command_number(const struct command *c)
 {
+    if (c->kind == COMMAND_SKU_PUT) { /* by it a restore knows that a lost SKU had parts */
+        return c->sku_put.parts.count;
+    }
     uint16_t at = kinds[c->kind].number;
     return at != 0 ? (int64_t)load_u64((const uint8_t *)c + at) : 0;
 }
