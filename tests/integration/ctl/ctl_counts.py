@@ -56,6 +56,31 @@ class Counts(Case):
         done = CLUSTER.json("sku", "import", path, *options)
         return done["units_added"], done["units_taken"]
 
+    def test_kits_and_exchanges(self):
+        self.add(write("parts.csv", "sku,stock\ncup,10\nsaucer,10\n"))
+        self.expect(OK, "sku", "put", "tea-set", "--part", "cup", "--part", "saucer=2")
+        self.expect(OK, "sale", "put", "tea", "--currency", "EUR", "--offer", "tea-set=100", "--offer", "cup=100",
+                    "--opens", "now", "--closes", "+1h")
+        self.sell("tea", "tea-set", ["tea-1", "tea-2"])
+        shelf = write("shelf.csv", "sku,stock\ncup,10\ntea-set,3\nsaucer,10\n")
+        self.expect(OK, "sku", "import", shelf, "--shipped-until", "-1h", says="left out 1 row whose SKU is made of parts")
+        self.assertEqual([self.figures(sku) for sku in ("cup", "saucer")], [(10, 8, 2), (10, 6, 4)])
+
+        # Both kits were shipped. One comes back, and the cup that replaces it is shipped later, whatever else changes.
+        paid_at = CLUSTER.json("order", "get", self.order)["changed_at"]
+        new = CLUSTER.json("order", "get", CLUSTER.json("order", "exchange", self.order, "--line", "cup")["id"])
+        self.expect(OK, "order", "set", new["id"], "--note", "fragile")
+        for cups, until in ((9, paid_at), (8, new["created_at"])):
+            self.assertEqual(self.add(write("shelf.csv", f"sku,stock\ncup,{cups}\nsaucer,8\n"), "--shipped-until", until), (0, 0))
+
+        for text in ("sku,received\ntea-set,4\n", "sku,received,add\ntea-set,0,4\n"):
+            self.expect(REFUSED, "sku", "import", write("kit.csv", text), says="'tea-set' is made of parts")
+        self.assertEqual(self.add(write("kit.csv", "sku,title,received\ntea-set,Tea set,\n")), (0, 0))
+        self.assertEqual(CLUSTER.json("sku", "get", "tea-set")["title"], "Tea set")
+        status, exported, said = CLUSTER.run("sku", "export")
+        self.assertEqual((status, "tea-set" in exported, "saucer" in exported), (OK, False, True))
+        self.assertIn("left out 1 SKU with parts", said)
+
     def test_shopify(self):
         def shop(on_hand, committed):  # of lamp-0 in Vienna; 5 are in Graz
             there = [(on_hand, committed)] + 4999 * [(20, 0)]

@@ -14,6 +14,10 @@ void known_skus_clear(struct known_skus *c)
     for (size_t i = 0; i < c->count; i++) {
         free(c->skus[i].id);
         free(c->skus[i].title);
+        for (size_t p = 0; p < c->skus[i].parts_count; p++) {
+            free(c->skus[i].parts[p].sku);
+        }
+        free(c->skus[i].parts);
     }
     free(c->skus);
     free(c->by_plain);
@@ -23,6 +27,15 @@ void known_skus_clear(struct known_skus *c)
 static int by_id(const void *a, const void *b)
 {
     return strcmp(((const struct known_sku *)a)->id, ((const struct known_sku *)b)->id);
+}
+
+static void copy_parts(struct known_sku *to, const Holdfast__Sku *s)
+{
+    to->parts_count = s->n_parts < SKU_PARTS_MAX ? s->n_parts : SKU_PARTS_MAX;
+    to->parts = to->parts_count > 0 ? check_calloc(to->parts_count, sizeof to->parts[0]) : NULL;
+    for (size_t i = 0; i < to->parts_count; i++) {
+        to->parts[i] = (struct known_part){check_strdup(s->parts[i]->sku), s->parts[i]->quantity};
+    }
 }
 
 enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_index,
@@ -48,6 +61,7 @@ enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_ind
                                      .missing = s->missing,
                                      .version = s->version,
                                      .index = pages.page->index};
+            copy_parts(to, s);
         }
     }
     if (c->count > 0) {
@@ -64,6 +78,43 @@ const struct known_sku *known_skus_find(const struct known_skus *c, struct str i
         return NULL;
     }
     return bsearch(&wanted, c->skus, c->count, sizeof c->skus[0], by_id);
+}
+
+size_t known_skus_expand(const struct known_skus *c, struct str id,
+                         struct known_share out[static SKU_PARTS_MAX])
+{
+    const struct known_sku *s = known_skus_find(c, id);
+    if (s == NULL || s->parts_count == 0) {
+        out[0] = (struct known_share){s, 1};
+        return s != NULL ? 1 : 0;
+    }
+    size_t count = 0;
+    for (const struct known_part *p = s->parts; p < s->parts + s->parts_count; p++) {
+        out[count] = (struct known_share){known_skus_find(c, str_from(p->sku)), p->quantity};
+        count += out[count].sku != NULL ? 1 : 0;
+    }
+    return count;
+}
+
+void known_skus_add_new(struct known_skus *c, struct known_skus *later)
+{
+    size_t count = c->count;
+    c->skus = check_realloc(c->skus, (count + later->count + 1) * sizeof c->skus[0]);
+    for (size_t i = 0; i < later->count; i++) {
+        struct known_sku *s = &later->skus[i];
+        if (known_skus_find(c, str_from(s->id)) == NULL) {
+            c->skus[count++] = (struct known_sku){.id = s->id,
+                                                  .title = s->title,
+                                                  .parts = s->parts,
+                                                  .parts_count = s->parts_count,
+                                                  .index = c->index};
+            *s = (struct known_sku){.id = NULL};
+        }
+    }
+    c->count = count;
+    qsort(c->skus, c->count, sizeof c->skus[0], by_id);
+    free(c->by_plain);
+    c->by_plain = NULL;
 }
 
 static int by_plain(const void *a, const void *b)
@@ -101,13 +152,22 @@ enum ctl_exit sku_export(struct ctl *ctl)
         struct text out = TEXT_INIT;
         char export_id[STOCK_EXPORT_ID_SIZE];
         uint8_t random[8];
+        size_t with_parts = 0;
         randombytes_buf(random, sizeof random);
         stock_export_id_make(export_id, (int64_t)time(NULL), random);
         stock_file_write_head(&out, separator);
         for (size_t i = 0; i < cluster.count; i++) {
             const struct known_sku *s = &cluster.skus[i];
-            stock_file_write_row(&out, separator, str_from(s->id), str_from(s->title), s->received,
-                                 export_id);
+            if (s->parts_count == 0) {
+                stock_file_write_row(&out, separator, str_from(s->id), str_from(s->title),
+                                     s->received, export_id);
+            } else {
+                with_parts++;
+            }
+        }
+        if (with_parts > 0) {
+            ctl_say("left out %zu %s with parts: the file has the units of the parts",
+                    COUNTED(with_parts, "SKU"));
         }
         fwrite(out.data, 1, out.len, ctl->output.file);
         text_close(&out);

@@ -1,12 +1,20 @@
-/* known_skus: all SKUs of the cluster at once, for import, export and audit. */
+/* known_skus: all SKUs of the cluster at once, for import, export, audit and restore. */
 #ifndef TOOLS_CTL_KNOWN_SKUS_H
 #define TOOLS_CTL_KNOWN_SKUS_H
 
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/import/sku_alike.h"
 
+struct known_part {
+    char *sku;
+    int64_t quantity;
+};
+
+/* The figures of a SKU with parts repeat those of its parts: leave it out of every sum. */
 struct known_sku {
     char *id, *title;
+    struct known_part *parts; /* NULL: it has stock of its own */
+    size_t parts_count;
     int64_t available, reserved, sold, received, missing;
     uint64_t version;
     uint64_t index; /* of the log, that these figures reflect */
@@ -31,6 +39,16 @@ enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_ind
 void known_skus_clear(struct known_skus *c);
 /* NULL: there is no such SKU. */
 const struct known_sku *known_skus_find(const struct known_skus *c, struct str id);
+/* The stock that one unit of a SKU takes: its parts, or the SKU itself. */
+struct known_share {
+    const struct known_sku *sku;
+    int64_t quantity;
+};
+/* Returns the number of shares; 0 if there is no such SKU. */
+size_t known_skus_expand(const struct known_skus *c, struct str id,
+                         struct known_share out[static SKU_PARTS_MAX]);
+/* Adds the SKUs of `later` that c lacks, without units, as they were at c->index. `later` can then only be cleared. */
+void known_skus_add_new(struct known_skus *c, struct known_skus *later);
 /* One that looks like this SKU, and may be meant. */
 const struct known_sku *known_skus_find_alike(struct known_skus *c, struct str id);
 

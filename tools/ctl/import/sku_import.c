@@ -233,6 +233,16 @@ static void say_overlapping(const struct import *m, const char *path)
     }
 }
 
+static void say_with_parts(const struct import *m, const char *path)
+{
+    if (m->with_parts > 0) {
+        const struct stock_row *row = m->with_parts_row;
+        ctl_say("%s: left out %zu %s whose SKU is made of parts, beginning with '%.*s' on line %u: "
+                "only the rows of the parts count",
+                path, COUNTED(m->with_parts, "row"), (int)row->sku.len, row->sku.ptr, row->line);
+    }
+}
+
 static enum ctl_exit apply(struct import *m, const char *path)
 {
     enum ctl_exit rv = ctl_find_author(m->ctl);
@@ -331,6 +341,7 @@ static enum ctl_exit import_data(struct import *m, const char *path)
                 path, COUNTED(m->assumed, "row"));
         ctl_hint("for another delivery, export again and enter it there");
     }
+    say_with_parts(m, path);
     say_held_back(m, path);
     say_overlapping(m, path);
     bool may_lower = may_lower_totals(m, path);

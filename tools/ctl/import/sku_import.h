@@ -37,9 +37,11 @@ struct import {
     size_t unnamed, outdated;    /* rows that need a name; that came in before and changed since */
     json_int_t again_rows, again_added, again_taken; /* planned, but they had come in before */
     size_t asked;                                    /* changes that `asks` */
-    size_t assumed;     /* rows taken for imported before, because their total is reached */
-    size_t differing;   /* rows without `add` whose total is another one */
-    size_t unknown;     /* rows of new SKUs that --known-only leaves out */
+    size_t assumed;    /* rows taken for imported before, because their total is reached */
+    size_t differing;  /* rows without `add` whose total is another one */
+    size_t unknown;    /* rows of new SKUs that --known-only leaves out */
+    size_t with_parts; /* rows of a count that are left out, because their SKUs have parts */
+    const struct stock_row *with_parts_row; /* the first */
     size_t unanchored;  /* rows that add to units of which the file does not know */
     int64_t written_ms; /* when the file was; 0: not known */
     size_t overtaken;   /* rows of a count that lost units since then */

@@ -11,6 +11,9 @@
  * holdfast knows nothing of shipping. The user says until when what was paid has left the count (--shipped-until), and
  * the orders say what was paid since. Without sold units, as before the first sale, nothing needs to be said.
  *
+ * An order for a SKU with parts holds units of the parts. An order that an exchange created has no payment, and its units are
+ * shipped anew: they count as paid at the time of the exchange.
+ *
  * Units that are held back for lost orders count as paid at the time of the restore. They are not part of `received`, so
  * those that are still in the count are subtracted.
  *
@@ -77,7 +80,7 @@ static int64_t find_payment(struct ctl *ctl, const Holdfast__Order *order)
 /* Whether a paid order became so after this time. */
 static bool is_paid_after(const struct import *m, const Holdfast__Order *order, int64_t until_ms)
 {
-    if (order->created_ms > until_ms || order->changed_ms <= until_ms) {
+    if (order->created_ms > until_ms || order->changed_ms <= until_ms || order->paid_with != 0) {
         return order->created_ms > until_ms;
     }
     return order->version <= PAID_VERSION || find_payment(m->ctl, order) > until_ms;
@@ -88,12 +91,17 @@ static void add_order(struct import *m, const Holdfast__Order *order)
     bool is_after_file = m->written_ms != 0 && is_paid_after(m, order, m->written_ms);
     for (size_t i = 0; i < order->n_lines; i++) {
         const Holdfast__OrderLine *line = order->lines[i];
-        const struct known_sku *sku = known_skus_find(&m->known, str_from(line->sku));
-        /* The figures of the SKU may be older than the payment: then they have not sold these units. */
-        if (sku != NULL && (order->changed_index <= sku->index || order->version > PAID_VERSION)) {
-            int64_t units = (int64_t)line->quantity - line->refunded;
-            m->unshipped[sku - m->known.skus] += units;
-            m->paid_after_file[sku - m->known.skus] += is_after_file ? units : 0;
+        struct known_share shares[SKU_PARTS_MAX];
+        size_t count = known_skus_expand(&m->known, str_from(line->sku), shares);
+        for (const struct known_share *s = shares; s < shares + count; s++) {
+            /* The figures of the SKU may be older than the payment: then they have not sold these units. They may have
+             * sold those of an exchange to the order before it. */
+            if (order->changed_index <= s->sku->index || order->version > PAID_VERSION ||
+                order->paid_with != 0) {
+                int64_t units = ((int64_t)line->quantity - line->refunded) * s->quantity;
+                m->unshipped[s->sku - m->known.skus] += units;
+                m->paid_after_file[s->sku - m->known.skus] += is_after_file ? units : 0;
+            }
         }
     }
 }
@@ -129,7 +137,7 @@ enum ctl_exit import_read_unshipped(struct import *m)
     bool sold = false;
     for (size_t i = 0; i < m->file.count && !sold; i++) {
         const struct known_sku *sku = known_skus_find(&m->known, m->file.rows[i].sku);
-        sold = sku != NULL && sku->sold > 0;
+        sold = sku != NULL && sku->parts_count == 0 && sku->sold > 0;
     }
     free(m->unshipped);
     free(m->paid_after_file);

@@ -53,7 +53,7 @@ static void ask_next_row(struct question *q)
     while (!r->failed && r->next_row < m->file.count) {
         const struct stock_row *row = &m->file.rows[r->next_row++];
         q->sku = known_skus_find(&m->known, row->sku);
-        if (q->sku != NULL && row->state == STOCK_ROW_GOOD &&
+        if (q->sku != NULL && q->sku->parts_count == 0 && row->state == STOCK_ROW_GOOD &&
             (m->file.counts || (row->received.given && row->received.value > q->sku->received))) {
             q->held = (struct held_back){.after_ms = m->shipped_until_ms};
             ask_page(q, "");

@@ -228,11 +228,32 @@ static void refuse_shortfall(struct import *m, const struct change *c)
     text_close(&cure);
 }
 
+/* A SKU with parts has no stock. Shops list such SKUs in every count, with what the parts allow, so a count leaves the row
+ * out. In another file a person has entered the units, and must learn that they did not come in. */
+static void plan_row_with_parts(struct import *m, struct stock_row *row,
+                                const struct known_sku *now)
+{
+    if (m->file.counts) {
+        m->with_parts_row = m->with_parts++ == 0 ? row : m->with_parts_row;
+    } else if (m->file.adds ? row->add.value != 0 : row->received.given) {
+        stock_row_fault(&m->file, row,
+                        "'%s' is made of parts and has no stock of its own: enter the units in "
+                        "the rows of its parts, such as '%s'",
+                        now->id, now->parts[0].sku);
+    } else if (row->title.len > 0 && !str_equal(row->title, str_from(now->title))) {
+        m->changes[m->count++] = (struct change){.row = row, .now = now, .put = true};
+    }
+}
+
 static void plan_row(struct import *m, struct stock_row *row)
 {
     const struct known_sku *now = known_skus_find(&m->known, row->sku);
     int64_t before = now != NULL ? now->received : 0;
     struct change c = {.row = row, .now = now, .before = before};
+    if (now != NULL && now->parts_count > 0) {
+        plan_row_with_parts(m, row, now);
+        return;
+    }
     if (now == NULL && m->format < 2 && !str_is_identifier(row->sku, ID_SIZE_MAX)) {
         stock_row_fault(
             &m->file, row,
@@ -408,6 +429,7 @@ enum ctl_exit import_plan(struct import *m)
     }
     m->count = m->next = m->done = m->differing = m->unanchored = m->unnamed = m->outdated = 0;
     m->assumed = m->asked = m->unclear = m->unknown = m->overtaken = m->overlapping = 0;
+    m->with_parts = 0;
     if (m->attempt == 0) {
         recognise_skus(m);
         refuse_alike_rows(m);

@@ -150,7 +150,7 @@ static const struct ctl_command rows[] = {
     {"sku export", "export all SKUs as CSV",
      "Prints all SKUs as CSV with the columns sku, title, received, add and export. To record\n"
      "a delivery, redirect the output to a file, enter the delivered units in the empty add\n"
-     "column, and pass the file to 'sku import'.\n"
+     "column, and pass the file to 'sku import'. SKUs that are made of parts are left out.\n"
      "\n"
      "Values that a spreadsheet would evaluate as a formula or convert to a number are\n"
      "prefixed with an apostrophe. The import removes it.",
