@@ -170,6 +170,8 @@ def test_more_is_lost_than_memory_has():
             backup = Backup(server, "shop", "saved")
             lost = [place(cluster, f"lost-{i}") for i in range(6)]
             pay(cluster, lost[0])
+            cluster.ctl("order", "exchange", lost[0], "--user", "lost-friend")
+            cluster.ctl("order", "set", lost[3], "--extra", "Delivery=490")
             cluster.ctl("order", "cancel", lost[1])
             cluster.ctl("order", "pay", lost[1], "--idempotency-key", "too-late", check=False)
             cluster.ctl("eligibility", "grant", "launch", "lost-0")
@@ -188,11 +190,11 @@ def test_more_is_lost_than_memory_has():
             assert not persister(cluster)["connected"]
             done, said = accept(cluster, databases, "--confirm", "loss")
             assert done["accepted"] and 0 < done["lost_from"] < done["lost_to"], done
-            assert (done["orders"], done["eligibilities"], done["payments"]) == (6, 1, 1), done
+            assert (done["orders"], done["eligibilities"], done["payments"]) == (7, 1, 1), done
             assert "1 of these orders were paid, and their payments are lost" in said, said
             assert SUSPECT in said, said
             cluster.wait("the warning about webhooks", lambda: warns_of_webhooks(cluster))
-            assert server.sql("SELECT count(*) FROM holdfast.orders", url) == "8"
+            assert server.sql("SELECT count(*) FROM holdfast.orders", url) == "9"
             check_rows(cluster, databases)
 
             # Whatever happens to them now is written like anything else.

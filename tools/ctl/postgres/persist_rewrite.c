@@ -43,6 +43,25 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
 
 /* ---- what the leader has in memory, with the names of the columns ---- */
 
+/* The columns of data format 5 are left out where they are NULL. */
+static void put_total(json_t *record, const Holdfast__Order *o)
+{
+    json_t *extras = o->n_extras > 0 ? json_array() : NULL;
+    for (size_t i = 0; i < o->n_extras; i++) {
+        json_array_append_new(extras, json_pack("{s:s, s:I}", "label", o->extras[i]->label,
+                                                "amount", (json_int_t)o->extras[i]->amount));
+    }
+    if (extras != NULL) {
+        json_object_set_new(record, "extras", extras);
+    }
+    if (o->paid_with != 0) {
+        json_object_set_new(record, "paid_with", json_integer((json_int_t)o->paid_with));
+    }
+    if (o->payment_pending) {
+        json_object_set_new(record, "payment_pending", json_true());
+    }
+}
+
 #define TEXT_COLUMN(ID, name, size_max, format, by_buyers) #name ", "
 static json_t *order_record(const void *item, uint32_t shards)
 {
@@ -67,6 +86,7 @@ static json_t *order_record(const void *item, uint32_t shards)
     json_object_set_new(x, "shard", json_integer(order_id_shard(o->id)));
     json_object_set_new(x, "status", json_string(order_status_name(o->status)));
     json_object_set_new(x, "lines", lines);
+    put_total(x, o);
     return x;
 }
 
@@ -271,6 +291,15 @@ static const char put_lines[] =
     " ON CONFLICT (order_id, line, shard) DO UPDATE SET refunded = excluded.refunded"
     " RETURNING 1 AS n";
 
+/* The same for what changes with the extras, and the other columns that a schema before data format 5 lacks. */
+static const char put_totals[] =
+    "UPDATE holdfast.orders o SET amount = x.amount, extras = x.extras, paid_with = x.paid_with,"
+    "  payment_pending = x.payment_pending"
+    " FROM jsonb_populate_recordset(NULL::holdfast.orders, $1::jsonb) x"
+    " WHERE o.id = x.id AND o.shard = x.shard AND o.version = x.version RETURNING 1 AS n";
+static const char has_totals[] =
+    "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass($1) AND attname = 'extras'";
+
 /* Runs a statement with a part of `missing`, in the caller's transaction. *rows: how many were written. */
 static enum ctl_exit put(struct ctl *ctl, PGconn *c, const char *sql, const char *const values[2],
                          json_int_t *rows, json_int_t *unpaid)
@@ -299,6 +328,10 @@ static enum ctl_exit put_some(struct ctl *ctl, PGconn *c, const char *const stat
     enum ctl_exit rv = put(ctl, c, statements[0], values, rows, unpaid);
     if (rv == CTL_OK && statements[1] != NULL) {
         rv = put(ctl, c, statements[1], values, &ignored, &ignored);
+    }
+    if (rv == CTL_OK && statements[0] == put_orders &&
+        postgres_value(c, has_totals, "holdfast.orders", NULL, 0) != 0) {
+        rv = put(ctl, c, put_totals, values, &ignored, &ignored);
     }
     PGresult *end = PQexec(c, rv == CTL_OK ? "COMMIT" : "ROLLBACK");
     if (rv == CTL_OK && strcmp(PQcmdStatus(end), "COMMIT") != 0) {
