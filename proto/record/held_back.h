@@ -21,6 +21,9 @@
 #define HELD_BACK_PAGE_ITEMS 500
 #define HELD_BACK_RELEASE    "lost order " /* and the order's id */
 
+/* How the idempotency keys of the commands that settle the losses of a restore begin. */
+#define HELD_BACK_KEY_PREFIX "restore-"
+
 /* Sums over the ledger of one SKU. Begin with zeros, and set after_ms if it is needed. */
 struct held_back {
     int64_t after_ms;

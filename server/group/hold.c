@@ -3,8 +3,17 @@
 
 #include "base/check.h"
 #include "engine/state/status.h"
+#include "proto/record/held_back.h"
 
 #define FILLED_IDLE_BATCH_MS 20000 /* a filled batch takes 45 kB of the log and the backup */
+
+/* A lost exchange is repeated with the units that were held back for it. During the hold, no buyer can take them first. */
+static bool is_from_list_of_losses(const struct command *c)
+{
+    const struct str prefix = STR_LITERAL(HELD_BACK_KEY_PREFIX);
+    return str_equal(c->scope, STR_LITERAL("k:ctl")) && c->key.len > prefix.len &&
+           memcmp(c->key.ptr, prefix.ptr, prefix.len) == 0;
+}
 
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
 {
@@ -12,7 +21,8 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
         return true;
     }
     bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||
-                    c->kind == COMMAND_ORDER_EXCHANGE || c->kind == COMMAND_LINE_ENTER;
+                    (c->kind == COMMAND_ORDER_EXCHANGE && !is_from_list_of_losses(c)) ||
+                    c->kind == COMMAND_LINE_ENTER;
     /* A new lease takes a token, and the last token is part of the mark of the hold. */
     return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
 }

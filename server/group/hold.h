@@ -3,7 +3,7 @@
  * What it owns: what the leader of a cluster that is on hold (engine_is_on_hold) may put into the log. What it refuses:
  * to change any rule of the state machine, so that the hold works in every data format.
  *
- *     commands   only those of staff, and none that reserves a unit
+ *     commands   only those of staff, and none that reserves a unit; no exchange, unless it repeats a lost one
  *     time       every batch carries the time of the backup, so nothing expires and no sale opens
  *     turns      batches are filled up, which leaves no order ids for a waiting line
  *

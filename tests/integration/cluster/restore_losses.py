@@ -247,6 +247,174 @@ class Losses(unittest.TestCase):
         self.resume()
         self.assertEqual(self.sellable(), 0)
 
+    def sale(self, units, kits=(), *options):
+        """The sale S offers SKUs with these units, and kits. `cheap` costs 200, and everything else 250."""
+        for sku, number in units.items():
+            self.cluster.stage.put_sku(sku, number)
+        for kit, *parts in kits:
+            self.ctl("sku", "put", kit, *(f"--part={part}" for part in parts))
+        offers = [f"--offer={sku}={200 if sku == 'cheap' else 250},max=9" for sku in (*units, *(kit[0] for kit in kits))]
+        self.ctl("sale", "put", "S", "--currency", "EUR", "--opens=-1h", "--closes", "+1d", *offers, *options)
+
+    def bought(self, user, sku, quantity=1):
+        order = self.order(user, sku=sku, quantity=quantity)
+        self.pay(order, 250 * quantity)
+        return order
+
+    def exchange(self, order, *options):
+        return self.ctl("order", "exchange", order, *options)["id"]
+
+    def report(self, kind, order, **members):
+        stage = self.cluster.stage
+        body = json.dumps({"type": f"payment.{kind}", "order_id": order, "payment_id": f"pay-{order}", "currency": "EUR",
+                           **members}).encode()
+        answer = stage.call("POST", "/v1/payments/events", body, headers=stage.signature(f"event-{time.time_ns()}", body))
+        self.assertNotIn(answer.json["outcome"], ("ignored", "rejected"), answer.body)
+
+    def lose(self):
+        """Returns the available units of each SKU as they were lost, and the list of losses."""
+        stock = self.stock()
+        self.wait_persisted()
+        self.wait_audit_log()
+        self.restore()
+        return stock, self.adopt()["losses"]
+
+    def stock(self):
+        return {sku["id"]: sku["available"] for sku in self.ctl("sku", "list")}
+
+    def repeat(self, losses):
+        self.shell("\n".join(row["command"] for row in losses if row["command"] is not None))
+
+    def test_lost_kits_hold_back_their_parts(self):
+        self.sale({"cup": 10, "saucer": 10}, [("set", "cup", "saucer=2")])
+        returned = self.bought("returned", "set")
+        self.save()
+        self.ctl("order", "refund", returned, "--restock")
+        self.bought("a", "set", 2)
+        self.ctl("order", "refund", self.bought("b", "set", 2), "--line", "set", "--restock")
+        self.order("c", sku="cup")
+        for kit in ("pair", "unsold"):
+            self.ctl("sku", "put", kit, "--part", "cup=2", "--title", "A kit")
+        self.ctl("sale", "put", "S", "--offer", "pair=250")
+        self.bought("d", "pair")
+        stock, losses = self.lose()
+        self.assertEqual((stock["cup"], stock.pop("unsold"), stock["saucer"]), (4, 2, 4))
+
+        self.assertEqual([(row["kind"], row["id"], row["command"]) for row in losses],
+                         [("sku", "pair", None), ("sku", "unsold", None)])
+        self.assertIn("--part", self.run_ctl(REFUSED, "cluster", "resume", "--yes", *self.postgres).stderr)
+        self.assertEqual(self.cluster.stage.place("S", "e", "e", "cup").code, "ON_HOLD")
+        self.ctl("sku", "put", "pair", "--part", "cup=2")
+        losses = self.resume()
+        self.assertEqual(self.stock(), stock)
+        self.repeat(losses)  # this must not create the other kit without parts
+        self.assertEqual(self.stock(), stock)
+        self.release(losses, "a")
+        self.assertEqual(self.stock(), {"cup": 6, "saucer": 8, "set": 4, "pair": 3})
+        self.run_ctl(OK, "audit", *self.postgres)
+
+    def test_a_short_part_pauses_the_sales_of_its_kits(self):
+        self.cluster.stage.put_sku("cup", 1)
+        self.ctl("sku", "put", "pair", "--part", "cup=2")
+        self.cluster.stage.put_sale("S", ["pair"], offers=[{"sku": "pair", "unit_price": 250, "oversell_allowance": 3}])
+        self.save()
+        self.bought("a", "pair")
+        self.lose()
+        self.resume()
+        self.assertEqual(self.cluster.stage.place("S", "b", "b", "pair").code, "SALE_PAUSED")
+
+    def test_lost_exchanges(self):
+        self.sale({"M": 9, "L": 2, "cheap": 5, "cap": 5}, [("outfit", "M", "cap")])
+        firsts = resized, given, twice, dressed, early = [self.bought(user, "M", 2 if user == "c" else 1) for user in "abcde"]
+        holder = self.exchange(early, "--line", "cap")
+        self.save()
+        self.exchange(resized, "--line", "L")
+        self.exchange(given, "--user", ODD)
+        self.ctl("order", "refund", twice, "--amount", "10")
+        self.exchange(self.exchange(twice, "--line", "cheap=2"), "--line", "M", "--line", "cheap", "--user", "friend",
+                      "--waive-difference")
+        self.ctl("order", "refund", twice, "--line", "cheap", "--restock")
+        self.exchange(dressed, "--line", "outfit")
+        self.ctl("sku", "put", "XL")
+        self.ctl("sku", "adjust", "XL", "+1")
+        self.ctl("sale", "put", "S", "--offer", "XL=250")
+        self.exchange(holder, "--line", "XL", "--no-restock")
+        self.exchange(self.exchange(self.bought("lost", "M"), "--line", "outfit", "--no-restock"), "--line", "L", "--no-restock")
+        self.bought("next", "M", self.available("M"))  # with those that the exchanges gave back
+
+        def orders():
+            found = [self.ctl("order", "get", first) for first in firsts]
+            return [(o["status"], o["refunded_amount"], o["user_id"], o["lines"])
+                    for o in found + [self.ctl("order", "get", first["replaced_by"]) for first in found]]
+        before = orders()
+        stock, losses = self.lose()
+        self.assertEqual(stock, {"M": 0, "L": 0, "XL": 0, "cheap": 5, "cap": 2, "outfit": 0})
+        self.assertEqual(self.stock(), stock)  # before any command
+        self.assertEqual([row["kind"] for row in losses if row["kind"] in ("exchange", "refund")],
+                         ["exchange", "exchange", "refund", "exchange", "exchange", "refund", "exchange", "exchange"])
+        for _ in range(2):
+            self.repeat(losses)
+            self.assertEqual((self.stock(), orders()), (stock, before))
+            self.resume()
+        self.run_ctl(OK, "audit", *self.postgres)
+
+    def test_a_refused_exchange_keeps_its_units_off_sale(self):
+        self.sale({"M": 1, "L": 1})
+        order = self.bought("a", "M")
+        self.save()
+        self.exchange(order, "--line", "L")
+        _, losses = self.lose()
+        self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "b").stderr)  # it is not listed
+        self.ctl("order", "refund", order)
+        with self.assertRaisesRegex(AssertionError, "ORDER_NOT_EXCHANGEABLE"):
+            self.repeat(losses)
+        self.assertEqual(self.stock(), {"M": 1, "L": 0})
+
+    def test_lost_extras_holds_and_disputes(self):
+        self.sale({"A": 9, "B": 9}, (), "--pending-payment-timeout", "3d")
+        paid, waived, changed, cleared, debit, failed = orders = [self.order(user) for user in "abcdef"]
+        disputed = self.bought("g", "A")
+        self.exchange(disputed, "--line", "B")
+        self.report("refunded", disputed, refunded_amount=250, as_of=1795363200)
+        for order in (waived, cleared):
+            self.ctl("order", "set", order, "--extra", "Delivery=90")
+        self.report("pending", failed)
+        self.save()
+        self.report("succeeded", paid, amount=300, extras=[{"label": "Tax", "amount": 50}])
+        self.report("succeeded", waived, amount=250, extras=[])
+        self.ctl("order", "set", changed, f"--extra={ODD}=-20", "--extra", "a=b=5")
+        self.ctl("order", "set", cleared, "--extra", "")
+        self.report("pending", debit)
+        self.report("failed", failed)
+        self.report("refunded", disputed, refunded_amount=0, as_of=1795363201)
+        lost = self.ctl("order", "place", "S", "--user", "h", "--line", "A", "--extra", "Delivery=90")["id"]
+        self.report("pending", lost)
+
+        def state():
+            found = [self.ctl("order", "get", order) for order in (*orders, disputed)]
+            return [(o["status"], o["amount"], o["extras"], o["payment_pending"], o["pay_by"]) for o in found], \
+                self.ctl("sku", "get", "B")["sold"]
+        before = state()
+        stock, losses = self.lose()
+        rows = {row["id"]: row for row in losses}
+        self.assertEqual([rows[order]["action"] for order in (*orders, disputed, lost)],
+                         ["replayed", "replayed", "manual", "manual", "replayed", "manual", "manual", "held_back"])
+        self.assertIn("sold again", rows[disputed]["description"])
+        self.assertEqual((rows[lost]["amount"], rows[lost]["order"]["payment_pending"]), (340, True))
+        self.assertEqual((self.stock(), self.ctl("order", "get", debit)["pay_by"]), (stock, before[0][4][4]))
+        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), losses)
+        self.repeat(losses)
+        self.resume()
+        self.run_ctl(OK, "audit", *self.postgres)
+        self.report("pending", debit)
+        self.report("failed", failed)
+        self.report("refunded", disputed, refunded_amount=0, as_of=1795363201)
+        after = state()
+        self.assertGreater(after[0][4][4], before[0][4][4])  # the hold has begun anew
+        after[0][4] = (*after[0][4][:4], before[0][4][4])
+        self.assertEqual((after, self.stock()), (before, stock))
+        self.run_ctl(OK, "audit", *self.postgres)
+
     def lose_orders(self):
         """Of 10 units of A, 1 is sold, 2 are broken and 4 belong to lost orders: 8 are on the shelf, and 3 may be sold.
         B and the new SKU N have a lost delivery of 5, and 2 of each belong to a lost order. Returns the list of losses."""

@@ -157,7 +157,108 @@ class AuditWhileSelling(unittest.TestCase):
     def test_changes_between_the_readings(self):
         self.audit(OK, self.prepare_changes(), self.prepare_changes())
 
+    def open_sale_of_kits(self, *options):
+        """Returns a new sale, and its SKUs: two sizes, of which the second is cheaper, and a kit of both."""
+        sale, large, small, kit = (next(self.names) for _ in range(4))
+        for sku in (large, small):
+            self.cluster.stage.put_sku(sku, 100)
+        self.ctl("sku", "put", kit, "--part", large, "--part", f"{small}=2")
+        self.ctl("sale", "put", sale, "--currency", "EUR", "--opens=-1h", "--closes", "+1h", "--pending-payment-timeout", "1h",
+                 *(f"--offer={sku}={price},max=9" for sku, price in ((large, 300), (small, 200), (kit, 300))), *options)
+        return sale, large, small, kit
+
+    def hand_over(self, order, *options):
+        """To a user on the other server."""
+        def is_on_b(user):
+            return int(self.server.sql(f"SELECT holdfast.shard('{user}', 4)", self.urls[0])) >= 2
+        was_on_b = is_on_b(self.ctl("order", "get", order)["user_id"])
+        user = next(name for name in self.names if is_on_b(name) != was_on_b)
+        return self.ctl("order", "exchange", order, "--user", user, "--waive-difference", *options)["id"]
+
+    def report(self, kind, order, **members):
+        stage = self.cluster.stage
+        body = json.dumps({"type": f"payment.{kind}", "order_id": order, "payment_id": f"pay-{order}", "currency": "EUR",
+                           **members}).encode()
+        answer = stage.call("POST", "/v1/payments/events", body, headers=stage.signature(next(self.names), body))
+        self.assertNotIn(answer.json["outcome"], ("ignored", "rejected"), answer.body)
+
+    def prepare_exchanges(self):
+        """Returns a step with extras, payments under way, exchanges, a dispute that is won, and a new kit."""
+        sale, large, small, kit = self.open_sale_of_kits()
+        first, changed, debit, disputed = (self.place(sale, sku) for sku in (large, kit, kit, kit))
+        self.report("succeeded", disputed, amount=900)
+        self.hand_over(disputed)
+        self.report("refunded", disputed, refunded_amount=900, as_of=1795363200)
+
+        def step():
+            self.report("pending", first)
+            self.report("succeeded", first, amount=950, extras=[{"label": 'Tax "é"', "amount": 50}])
+            middle = self.hand_over(first, "--line", f"{small}=3", "--no-restock")
+            self.ctl("order", "refund", self.hand_over(middle, "--line", f"{kit}=2"), "--line", kit, "--restock")
+            self.ctl("order", "set", changed, "--extra", "Delivery=490", "--extra", "Voucher=-100")
+            self.ctl("order", "set", self.hand_over(changed), "--extra", "")
+            self.report("pending", debit)
+            self.report("refunded", disputed, refunded_amount=0, as_of=1795363201)
+            pack = next(self.names)
+            self.ctl("sku", "put", pack, "--part", f"{large}=4")
+            self.ctl("sale", "put", sale, "--offer", f"{pack}=100,max=3")
+            self.paid(sale, pack)
+        return step
+
+    def test_exchanges_and_kits_between_the_readings(self):
+        self.audit(OK, self.prepare_exchanges(), self.prepare_exchanges())
+        self.audit(OK)
+
+    def tamper(self, order, column, value, check, detail):
+        """With this value in a column of the order, the check must fail and name the reason."""
+        table, key = ("order_lines", "order_id") if column in ("refunded", "sku") else ("orders", "id")
+        where = f"WHERE {key} = holdfast.order_id('{order}')"
+        self.wait_persisted()
+        before = self.sql(f"SELECT quote_nullable({column}) FROM holdfast.{table} {where}")
+        self.sql(f"UPDATE holdfast.{table} SET {column} = {value} {where}")
+        try:
+            done = self.cluster.ctl("audit", *self.direct, "-o", "json", check=False)
+        finally:
+            self.sql(f"UPDATE holdfast.{table} SET {column} = {before} {where}")
+        wrong = {v["check"]: v["detail"] for v in json.loads(done.stdout) if v["ok"] is False}
+        self.assertIn(detail, wrong.get(check, ""), (column, wrong))
+
+    def test_differences_in_extras_and_kits(self):
+        sale, large, small, kit = self.open_sale_of_kits()
+        order = self.place(sale, large)
+        self.ctl("order", "set", order, "--extra", "Delivery=490")
+        self.tamper(order, "extras", """jsonb_set(extras, '{0,label}', '"Tax"')""", "orders row by row", order)
+        self.tamper(order, "payment_pending", "true", "orders row by row", order)
+        self.tamper(order, "sku", f"'{kit}'", "stock by SKU", f"{small}: reserved 0, sold 0 in the engine, 6 and 0")
+
+    def test_differences_in_exchanges_that_only_postgresql_has(self):
+        sale, large, _, kit = self.open_sale_of_kits()
+        first = self.place(sale, kit)
+        self.cluster.wait("the sale gets an end that is still ahead",
+                          lambda: self.cluster.ctl("sale", "put", sale, "--closes", "+1s", check=False).returncode == OK)
+        self.ctl("order", "pay", first, "--extra", "Delivery=490")
+        middle = self.hand_over(first, "--line", f"{large}=3")
+        newest = self.hand_over(middle)
+        for user in [self.ctl("order", "get", order)["user_id"] for order in (first, middle, newest)]:
+            self.cluster.wait("the user has left memory, and is erased", lambda user=user: self.cluster.ctl(
+                "user", "erase", user, "--yes", *self.direct, check=False).returncode == OK)
+        self.tamper(first, "extras", "jsonb_set(extras, '{0,amount}', '491')", "orders row by row", "its lines and extras")
+        for order, column, value, detail in (
+                (first, "replaced_by", f"holdfast.order_id('{middle}')", "does not name the order that holds"),
+                (first, "replaced_by", "NULL", "does not exist or was not exchanged"),
+                (first, "status", "'refunded'", "is refunded, but"),
+                (middle, "refunded", "0", "still holds units"),
+                (middle, "replaced_by", "NULL", "the order after it"),
+                (newest, "replaces", "paid_with", "the order before it"),
+                (newest, "amount", "1", "costs something")):
+            self.tamper(order, column, value, "exchanges", detail)
+        self.audit(OK)
+
+    def count_finished(self):
+        return int(re.search(r"(\d+) only in PostgreSQL", self.cluster.ctl("audit", *self.direct).stdout)[1])
+
     def test_orders_that_left_memory(self):
+        finished = self.count_finished()
         self.cluster.shop("past", "P", 100, late_payment="refund")
         refunded, noted = self.place("past", "P"), self.place("past", "P")
         self.ctl("sale", "put", "past", "--payment-timeout", "1s")
@@ -168,8 +269,7 @@ class AuditWhileSelling(unittest.TestCase):
         self.assertEqual([self.ctl("order", "pay", order)["status"] for order in (refunded, noted, *late)],
                          ["paid", "paid", "refund_due", "refund_due"])
         self.ctl("order", "refund", noted, "--line", "P=1")
-        self.cluster.wait("the orders have left memory",
-                          lambda: " 4 only in PostgreSQL" in self.cluster.ctl("audit", *self.direct).stdout)
+        self.cluster.wait("the orders have left memory", lambda: self.count_finished() == finished + 4)
         self.prune()
 
         def recall():

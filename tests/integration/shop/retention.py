@@ -355,6 +355,25 @@ class Retention(unittest.TestCase):
         audit()
         self.assertEqual(number("SELECT sum(orders) FROM holdfast.pruned_orders WHERE sale_id = 'winter'"), len(orders) - left)
 
+    def test_5_parts_of_a_chain_of_exchanges(self):
+        """Any order of a chain can be pruned while the others stay, and the audit accounts for all of them."""
+        ctl("sale", "put", "tickets", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        chains = [[place(user, 2, "tickets")] for user in ("g0", "g1", "g2")]
+        close_soon("tickets")
+        for chain in chains:
+            ctl("order", "pay", chain[0])
+            for _ in range(2):
+                chain.append(ctl("order", "exchange", chain[-1], "--user", f"friend-of-{chain[-1]}")["id"])
+        self.grow_very_old()
+        self.wait_for("the orders have left memory", lambda: self.prunable() >= 9)
+        kept = [order for i, chain in enumerate(chains) for order in chain if order != chain[i]]
+        sql(f"UPDATE holdfast.orders SET changed_at = now() WHERE holdfast.order_id_text(id) IN {tuple(kept)}")
+        before = self.sums()
+        ctl("order", "prune", "--older-than", "10y", "--yes")
+        self.assertEqual(self.sums(), before)
+        self.assertRegex(next(v["detail"] for v in audit() if v["check"] == "exchanges"),
+                         "^6 orders in 3 chains, 0 wrong, 0 changed")
+
     def test_6_histories(self):
         """Who changed sales and stock: the name is erased, and old entries are pruned."""
         name = "local"  # the credential admin/local

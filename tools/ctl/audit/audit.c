@@ -77,6 +77,9 @@ static void check_conservation(struct audit *a, uint64_t id, const struct known_
     }
     for (size_t i = 0; i < s->count; i++) {
         const struct known_sku *k = &s->skus[i];
+        if (k->parts_count > 0) {
+            continue;
+        }
         units += k->received;
         if (k->available + k->reserved + k->sold != k->received + k->missing || k->reserved < 0 ||
             k->sold < 0 || k->missing < 0) {

@@ -43,12 +43,18 @@ struct audit_order {
     uint64_t id, version, created_index;
     int64_t amount;
     uint32_t status, shard;
-    uint64_t index;       /* of the log, that this copy reflects */
-    char *fixed;          /* what no event changes: "user sale currency SKU=units@price …" */
-    char *terms;          /* "pay_by_ms reference note replaces<replaced_by rehearsal" */
-    char *refunds;        /* "amount units,units,…"; NULL or empty: none */
+    uint64_t index; /* of the log, that this copy reflects */
+    char *fixed;    /* what no event changes: "user sale currency SKU=units@price …" */
+    char *terms;    /* "pay_by_ms reference note replaces<replaced_by rehearsal", AUDIT_TOTAL_SQL */
+    char *refunds;  /* "amount units,units,…"; NULL or empty: none */
     bool refunds_unknown; /* the order is known only from recent events, and none is a refund */
 };
+/* The end of `terms`, from three SQL expressions: " label=amount … paid with ID payment pending". */
+#define AUDIT_TOTAL_SQL(extras, paid_with, payment_pending)                                        \
+    "concat(CASE WHEN " extras " IS NOT NULL THEN"                                                 \
+    " (SELECT string_agg(concat(' ', x ->> 'label', '=', x ->> 'amount'), '' ORDER BY n)"          \
+    "  FROM jsonb_array_elements(" extras ") WITH ORDINALITY y(x, n)) END,"                        \
+    " ' paid with ' || " paid_with ", CASE WHEN " payment_pending " THEN ' payment pending' END)"
 #define AUDIT_BETWEEN_IDS "\x1f" /* in no id, and before all that is in one */
 struct audit_right {             /* a granted eligibility */
     char *name;                  /* sale, AUDIT_BETWEEN_IDS, user */
@@ -111,6 +117,9 @@ bool audit_replay(struct audit *a, struct audit_engine *e);
 void audit_rows_compare(struct audit *a, const struct audit_engine *e);
 /* The ledger of stock (audit_ledger.c). */
 void audit_ledger(struct audit *a, const struct audit_engine *e, PGconn *c);
+
+/* The links between the orders of each exchange (audit_exchanges.c). It needs every server. */
+void audit_exchanges(struct audit *a, const struct audit_engine *e, PGconn *c);
 
 /* Watermarks and outbox (audit_events.c); the second one also tells something while a server is away. */
 void audit_events(struct audit *a, const struct audit_engine *e, PGconn *c);

@@ -41,6 +41,20 @@ static char *refunds_of(const Holdfast__Order *o)
     return refunds.data;
 }
 
+/* See AUDIT_TOTAL_SQL. */
+static void append_total(struct text *terms, const Holdfast__Order *o)
+{
+    for (size_t i = 0; i < o->n_extras; i++) {
+        text_appendf(terms, " %s=%" PRId64, o->extras[i]->label, o->extras[i]->amount);
+    }
+    if (o->paid_with != 0) {
+        text_appendf(terms, " paid with %" PRIu64, o->paid_with);
+    }
+    if (o->payment_pending) {
+        text_appendf(terms, " payment pending");
+    }
+}
+
 static void take_orders(struct audit_engine *e, const void *item, uint64_t index)
 {
     const Holdfast__Order *o = item;
@@ -56,6 +70,7 @@ static void take_orders(struct audit_engine *e, const void *item, uint64_t index
         text_appendf(&terms, " %" PRIu64 "<%" PRIu64 "%s", o->replaces, o->replaced_by,
                      o->rehearsal ? " rehearsal" : "");
     }
+    append_total(&terms, o);
     for (size_t j = 0; j < o->n_lines; j++) {
         text_appendf(&fixed, " %s=%u@%" PRId64, o->lines[j]->sku, o->lines[j]->quantity,
                      o->lines[j]->unit_price);

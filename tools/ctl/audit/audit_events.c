@@ -126,14 +126,16 @@ static void check_outbox(struct audit *a, const struct audit_engine *e, PGconn *
  * pruned: of what was pruned only the last event of each order is kept. */
 static void check_outbox_orders(struct audit *a, PGconn *c, int64_t pruned)
 {
-    char sql[2400];
+    char sql[2600];
     snprintf(sql, sizeof sql,
              "WITH events AS ("
              "  SELECT aggregateid, (array_agg(CASE"
-             "   WHEN type IN ('order.updated', 'order.partially_refunded') THEN"
+             "   WHEN type IN ('order.updated', 'order.partially_refunded', 'order.exchanged',"
+             "    'order.exchange_placed') THEN"
              "   'order.' || replace(payload ->> 'status', 'pending_payment', 'placed')"
              "   ELSE type END ORDER BY sequence DESC))[1] AS last,"
-             "  bool_or(type = 'order.placed' OR sequence <= %" PRId64 ") AS placed"
+             "  bool_or(type IN ('order.placed', 'order.exchange_placed') OR sequence <= %" PRId64
+             ") AS placed"
              "  FROM holdfast.%s WHERE aggregatetype = 'order' AND type LIKE 'order.%%'"
              "  GROUP BY aggregateid)"
              " SELECT count(*), min(coalesce(o.id_text, e.aggregateid))"

@@ -74,6 +74,22 @@ static enum ctl_exit wait_drained(struct audit *a, uint64_t next, struct audit_e
 
 /* ---- sums per SKU ---- */
 
+struct held {
+    int64_t reserved, sold;
+};
+
+/* Adds what the orders for one SKU hold to that SKU, or to its parts. Returns false if the engine does not know it. */
+static bool add_held(const struct known_skus *skus, struct held *held, const PGresult *rows, int i)
+{
+    struct known_share shares[SKU_PARTS_MAX];
+    size_t count = known_skus_expand(skus, str_from(PQgetvalue(rows, i, 0)), shares);
+    for (const struct known_share *s = shares; s < shares + count; s++) {
+        held[s->sku - skus->skus].reserved += audit_number(rows, i, 1) * s->quantity;
+        held[s->sku - skus->skus].sold += audit_number(rows, i, 2) * s->quantity;
+    }
+    return count > 0;
+}
+
 static void check_stock_sums(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
     char sql[640];
@@ -92,33 +108,33 @@ static void check_stock_sums(struct audit *a, const struct audit_engine *e, PGco
     if (rows == NULL) {
         return;
     }
-    int at = 0, count = PQntuples(rows);
     size_t wrong = 0;
     char example[200] = "";
+    struct held *held = check_calloc(e->skus.count + 1, sizeof *held);
+    for (int i = 0; i < PQntuples(rows); i++) {
+        if (!add_held(&e->skus, held, rows, i)) {
+            wrong++; /* SKUs are never removed */
+            snprintf(example, sizeof example, "; unknown SKU %s", PQgetvalue(rows, i, 0));
+        }
+    }
+    PQclear(rows);
     int64_t reserved_sum = 0, sold_sum = 0;
     for (size_t i = 0; i < e->skus.count; i++) {
         const struct known_sku *s = &e->skus.skus[i];
-        int64_t reserved = 0, sold = 0;
-        while (at < count && strcmp(PQgetvalue(rows, at, 0), s->id) < 0) {
-            wrong++; /* a SKU that the engine does not know: SKUs are never removed */
-            snprintf(example, sizeof example, "; unknown SKU %s", PQgetvalue(rows, at++, 0));
-        }
-        if (at < count && strcmp(PQgetvalue(rows, at, 0), s->id) == 0) {
-            reserved = audit_number(rows, at, 1);
-            sold = audit_number(rows, at++, 2);
+        if (s->parts_count > 0) {
+            continue;
         }
         reserved_sum += s->reserved;
         sold_sum += s->sold;
-        if (reserved != s->reserved || sold != s->sold) {
+        if (held[i].reserved != s->reserved || held[i].sold != s->sold) {
             wrong++;
             snprintf(example, sizeof example,
                      "; %s: reserved %" PRId64 ", sold %" PRId64 " in the engine, %" PRId64
                      " and %" PRId64 " in PostgreSQL",
-                     s->id, s->reserved, s->sold, reserved, sold);
+                     s->id, s->reserved, s->sold, held[i].reserved, held[i].sold);
         }
     }
-    wrong += (size_t)(count - at);
-    PQclear(rows);
+    free(held);
     audit_verdict(a, "stock by SKU", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                   "%zu SKUs, %" PRId64 " reserved, %" PRId64 " sold, %zu wrong%s", e->skus.count,
                   reserved_sum, sold_sum, wrong, example);
@@ -245,10 +261,10 @@ static void check_some(struct audit *a, struct audit_engine *e, PGconn *c, bool 
         audit_rows_compare(a, e);
         audit_release_locks(a);
     }
-    audit_verdict(
-        a, "sums of the cluster", "PostgreSQL", AUDIT_OPEN,
-        "not compared: %sstock, eligibilities, watermarks and the outbox need every server",
-        drained ? "" : "orders, ");
+    audit_verdict(a, "sums of the cluster", "PostgreSQL", AUDIT_OPEN,
+                  "not compared: %sstock, exchanges, eligibilities, watermarks and the outbox need "
+                  "every server",
+                  drained ? "" : "orders, ");
     audit_events_of_orders(a, c);
     audit_release_locks(a);
     audit_money(a, c);
@@ -266,6 +282,8 @@ static void check_all(struct audit *a, struct audit_engine *e, PGconn *c)
     audit_rows_compare(a, e);
     audit_release_locks(a);
     check_stock_sums(a, e, c);
+    audit_release_locks(a);
+    audit_exchanges(a, e, c);
     audit_release_locks(a);
     audit_ledger(a, e, c);
     check_eligibilities(a, e, c);

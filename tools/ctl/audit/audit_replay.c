@@ -46,6 +46,10 @@ static PGresult *run_query(struct audit *a, const char *check, struct text *sql)
 
 enum order_column { ID, LAST_INDEX, PLACED_INDEX, STATUS, VERSION, AMOUNT, FIXED, TERMS, REFUNDS };
 
+#define EVENT_TOTAL                                                                                \
+    AUDIT_TOTAL_SQL("p -> 'extras'", "holdfast.order_id(p ->> 'paid_with')",                       \
+                    "p ? 'payment_pending'")
+
 /* Returns one row for each order with recent events. The texts have the form of struct audit_order. */
 static PGresult *query_orders(struct audit *a, const struct audit_engine *e)
 {
@@ -53,7 +57,8 @@ static PGresult *query_orders(struct audit *a, const struct audit_engine *e)
     text_appendf(
         &sql,
         ", changed AS (SELECT aggregateid, max(log_index) AS last_index,"
-        "  max(log_index) FILTER (WHERE type = 'order.placed') AS placed_index,"
+        "  max(log_index) FILTER (WHERE type IN ('order.placed', 'order.exchange_placed')) AS "
+        "placed_index,"
         "  (array_agg(payload ORDER BY sequence DESC))[1] AS p,"
         "  (array_agg(payload ORDER BY sequence DESC) FILTER (WHERE payload ? "
         "'refunded_amount'))[1]"
@@ -71,7 +76,7 @@ static PGresult *query_orders(struct audit *a, const struct audit_engine *e)
         &sql, ", CASE WHEN p ?| ARRAY['replaces', 'replaced_by', 'rehearsal'] THEN"
               "  concat(coalesce(holdfast.order_id(p ->> 'replaces'), 0), '<',"
               "   coalesce(holdfast.order_id(p ->> 'replaced_by'), 0)) END,"
-              "  CASE WHEN p ? 'rehearsal' THEN 'rehearsal' END),"
+              "  CASE WHEN p ? 'rehearsal' THEN 'rehearsal' END) || " EVENT_TOTAL ","
               " CASE WHEN refund IS NOT NULL THEN"
               "  (SELECT CASE WHEN (refund ->> 'refunded_amount')::bigint > 0"
               "    OR sum((l ->> 'refunded')::bigint) > 0 THEN concat(refund ->> 'refunded_amount',"
@@ -95,7 +100,6 @@ static struct audit_order *add_order(struct audit_engine *e, uint64_t id, const 
     *o = (struct audit_order){.id = id,
                               .shard = order_id_shard(id),
                               .created_index = order_id_index(id),
-                              .amount = audit_number(rows, i, AMOUNT),
                               .fixed = check_strdup(PQgetvalue(rows, i, FIXED)),
                               .refunds_unknown = PQgetisnull(rows, i, PLACED_INDEX) != 0};
     return o;
@@ -124,6 +128,7 @@ static bool replay_orders(struct audit *a, struct audit_engine *e)
         o->index = last_index;
         o->status = audit_status_parse(PQgetvalue(rows, i, STATUS));
         o->version = (uint64_t)audit_number(rows, i, VERSION);
+        o->amount = audit_number(rows, i, AMOUNT);
         replace_text(&o->terms, PQgetvalue(rows, i, TERMS));
         if (PQgetisnull(rows, i, REFUNDS) == 0) {
             replace_text(&o->refunds, PQgetvalue(rows, i, REFUNDS));
@@ -168,9 +173,9 @@ static bool replay_rights(struct audit *a, struct audit_engine *e)
 
 /* ---- stock ---- */
 
-/* Returns by how much each log entry changed the reserved, sold and received units of each SKU, in order of SKU.
+/* Returns by how much each log entry changed the reserved, sold and received units of each SKU, as it was ordered.
  *
- * An order holds the units that it has not refunded: as reserved while it is pending, as sold while it is paid.
+ * An order holds the units that it has not refunded or exchanged: as reserved while it is pending, as sold while it is paid.
  * An event changes a SKU by what the order holds after it, less what it held before. The status before is that of
  * the previous event, which for a recalled order can be weeks old; pruning keeps the last event of each order. */
 static PGresult *query_stock(struct audit *a, const struct audit_engine *e)
@@ -201,7 +206,7 @@ static PGresult *query_stock(struct audit *a, const struct audit_engine *e)
         "  FROM held UNION ALL SELECT payload ->> 'sku', log_index, 0, 0,"
         "  (payload ->> 'change')::bigint FROM recent WHERE type = 'stock.changed')"
         " SELECT sku, log_index::text, sum(reserved), sum(sold), sum(received) FROM moves"
-        " GROUP BY sku, log_index ORDER BY sku COLLATE \"C\"",
+        " GROUP BY sku, log_index",
         audit_has(c, "last_events", NULL) ? "events" : "outbox", has_refunds ? " - l.refunded" : "",
         has_refunds ? "coalesce((h.payload -> 'lines' -> (l.line - 1) ->> 'refunded_now')::integer,"
                       " CASE h.type WHEN 'order.refunded' THEN l.quantity ELSE 0 END)"
@@ -210,41 +215,46 @@ static PGresult *query_stock(struct audit *a, const struct audit_engine *e)
     return run_query(a, "stock by SKU", &sql);
 }
 
-static int compare_skus(const void *x, const void *y)
+/* Adds the SKUs that were created after the last page. Only the engine knows their parts, which never change. */
+static bool add_new_skus(struct audit *a, struct known_skus *all, const PGresult *rows)
 {
-    return strcmp(((const struct known_sku *)x)->id, ((const struct known_sku *)y)->id);
+    int i = 0;
+    while (i < PQntuples(rows) && known_skus_find(all, str_from(PQgetvalue(rows, i, 0))) != NULL) {
+        i++;
+    }
+    if (i == PQntuples(rows)) {
+        return true;
+    }
+    struct known_skus later = {.count = 0};
+    bool read = known_skus_read(a->ctl, CLIENT_TARGET_LEADER, 0, &later) == CTL_OK;
+    if (read) {
+        known_skus_add_new(all, &later);
+    } else {
+        audit_verdict(a, "stock by SKU", "leader", AUDIT_WRONG, "its SKUs cannot be read");
+    }
+    known_skus_clear(&later);
+    return read;
 }
 
 /* Changes only the figures that are compared with PostgreSQL. */
 static bool replay_stock(struct audit *a, struct audit_engine *e)
 {
     PGresult *rows = query_stock(a, e);
-    if (rows == NULL) {
-        return false;
-    }
-    struct known_skus *all = &e->skus;
-    size_t listed = all->count;
-    all->skus =
-        check_realloc(all->skus, (listed + (size_t)PQntuples(rows) + 1) * sizeof *all->skus);
-    struct known_sku *s = NULL;
-    for (int i = 0; i < PQntuples(rows); i++) {
-        struct known_sku wanted = {.id = PQgetvalue(rows, i, 0)};
-        if (s == NULL || compare_skus(s, &wanted) != 0) {
-            s = bsearch(&wanted, all->skus, listed, sizeof *s, compare_skus);
-        }
-        if (s == NULL) { /* it was created after the last page */
-            s = &all->skus[all->count++];
-            *s = (struct known_sku){.id = check_strdup(wanted.id), .index = all->index};
-        }
-        if ((uint64_t)audit_number(rows, i, 1) > s->index) {
-            s->reserved += audit_number(rows, i, 2);
-            s->sold += audit_number(rows, i, 3);
-            s->received += audit_number(rows, i, 4);
+    bool good = rows != NULL && add_new_skus(a, &e->skus, rows);
+    for (int i = 0; good && i < PQntuples(rows); i++) {
+        struct known_share shares[SKU_PARTS_MAX];
+        size_t count = known_skus_expand(&e->skus, str_from(PQgetvalue(rows, i, 0)), shares);
+        for (const struct known_share *share = shares; share < shares + count; share++) {
+            struct known_sku *s = &e->skus.skus[share->sku - e->skus.skus];
+            if ((uint64_t)audit_number(rows, i, 1) > s->index) {
+                s->reserved += audit_number(rows, i, 2) * share->quantity;
+                s->sold += audit_number(rows, i, 3) * share->quantity;
+                s->received += audit_number(rows, i, 4) * share->quantity;
+            }
         }
     }
     PQclear(rows);
-    qsort(all->skus, all->count, sizeof *all->skus, compare_skus);
-    return true;
+    return good;
 }
 
 bool audit_replay(struct audit *a, struct audit_engine *e)

@@ -18,6 +18,7 @@
 
 #define FETCH_ROWS   "5000"
 #define EXAMPLES_MAX 3
+#define WRONG_TOTAL  "does not cost the sum of its lines and extras"
 #define STATUSES     (ORDER_REFUNDED + 1)
 
 struct row {
@@ -25,6 +26,7 @@ struct row {
     int64_t amount;
     uint32_t status, shard;
     bool right_shard;
+    bool adds_up; /* the amount is the sum of the order lines and the extras */
     const char *fixed, *terms, *refunds;
 };
 
@@ -87,12 +89,14 @@ static void compare_both(struct comparison *c, const struct audit_order *o, cons
         add_wrong(c, o->id, what);
     } else if (strcmp(r->fixed, o->fixed) != 0 || strcmp(r->terms, o->terms) != 0) {
         add_wrong(c, o->id,
-                  "has another user, sale, currency, deadline, reference, lines or links");
+                  "has another user, sale, currency, deadline, reference, lines, extras or links");
     } else if (o->status == ORDER_PAID && !o->refunds_unknown &&
                strcmp(r->refunds, o->refunds != NULL ? o->refunds : "") != 0) {
         add_wrong(c, o->id, "has given back something else");
     } else if (r->created_index != o->created_index) {
         add_wrong(c, o->id, "was placed at another index");
+    } else if (!r->adds_up) {
+        add_wrong(c, o->id, WRONG_TOTAL);
     }
 }
 
@@ -119,6 +123,9 @@ static void compare_row(struct comparison *c, const struct row *r)
         compare_both(c, &e->orders[c->at++], r);
     } else if (is_finished(r->status) && r->created_index <= e->index) {
         c->retired++;
+        if (!r->adds_up) {
+            add_wrong(c, r->id, WRONG_TOTAL);
+        }
     } else {
         add_wrong(c, r->id, "is not known to the engine");
     }
@@ -175,6 +182,7 @@ static void compare_result(struct comparison *c, const PGresult *rows, int i)
                     .version = strtoull(PQgetvalue(rows, i, 3), NULL, 10),
                     .amount = strtoll(PQgetvalue(rows, i, 4), NULL, 10),
                     .created_index = strtoull(PQgetvalue(rows, i, 5), NULL, 10),
+                    .adds_up = audit_number(rows, i, 4) == audit_number(rows, i, 12),
                     .fixed = text_cstring(&fixed),
                     .terms = PQgetvalue(rows, i, 11),
                     .refunds = PQgetvalue(rows, i, 10)};
@@ -219,6 +227,7 @@ static void judge_totals(struct audit *a, const struct comparison *c)
 static bool declare_orders(struct audit *a, PGconn *connection)
 {
     bool has_refunds = audit_has(connection, "order_lines", "refunded");
+    bool has_extras = audit_has(connection, "orders", "extras");
     struct text sql = TEXT_INIT, texts = TEXT_INIT;
     for (int i = ORDER_TEXT_REFERENCE + 1; i < ORDER_TEXT_COUNT; i++) {
         if (audit_has(connection, "orders", order_text_rules[i].name)) {
@@ -230,9 +239,9 @@ static bool declare_orders(struct audit *a, PGconn *connection)
         "DECLARE audit_orders NO SCROLL CURSOR FOR"
         " SELECT o.id, o.shard, o.status::text, o.version, o.amount, o.created_index,"
         " o.currency, o.sale_id, o.user_id, coalesce(l.lines, ''), %s,"
-        " (extract(epoch FROM o.pay_by) * 1000)::bigint || ' ' || %s%s%s"
+        " (extract(epoch FROM o.pay_by) * 1000)::bigint || ' ' || %s%s%s%s, l.goods%s"
         " FROM holdfast.orders o LEFT JOIN ("
-        "   SELECT order_id, shard,"
+        "   SELECT order_id, shard, sum(quantity::numeric * unit_price) AS goods,"
         "   string_agg(sku || '=' || quantity || '@' || unit_price, ' ' ORDER BY line) AS lines%s"
         "   FROM holdfast.order_lines GROUP BY order_id, shard"
         " ) l ON l.order_id = o.id AND l.shard = o.shard"
@@ -248,6 +257,10 @@ static bool declare_orders(struct audit *a, PGconn *connection)
               " ' ' || coalesce(o.replaces, 0) || '<' || coalesce(o.replaced_by, 0) ||"
               " CASE WHEN o.rehearsal THEN ' rehearsal' ELSE '' END ELSE '' END"
             : "",
+        has_extras ? " || " AUDIT_TOTAL_SQL("o.extras", "o.paid_with", "o.payment_pending") : "",
+        has_extras ? " + CASE WHEN o.extras IS NULL THEN 0 ELSE (SELECT coalesce(sum("
+                     "(x ->> 'amount')::bigint), 0) FROM jsonb_array_elements(o.extras) x) END"
+                   : "",
         has_refunds ? ", sum(refunded) AS refunded,"
                       " string_agg(refunded::text, ',' ORDER BY line) AS refunds"
                     : "");

@@ -160,9 +160,9 @@ static const struct ctl_command general_commands[] = {
      "\n"
      "If a PostgreSQL URL is configured, the command waits until PostgreSQL has caught up and\n"
      "then compares it with the nodes: every order, the totals per SKU and per status,\n"
-     "eligibilities, payments and watermarks. It also checks that each event is in the outbox\n"
-     "exactly once. Both sides are compared at the same point of the log, so you can run the\n"
-     "audit while the shop sells.\n"
+     "eligibilities, payments and watermarks. It also checks that the orders of each exchange\n"
+     "fit together, and that each event is in the outbox exactly once. Both sides are compared\n"
+     "at the same point of the log, so you can run the audit while the shop sells.\n"
      "\n"
      "The exit status is 0 only if all checks pass.",
      "holdfastctl audit --postgres-url postgresql://holdfast@db1/shop\n"

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "proto/command/reply.h"
+#include "proto/record/held_back.h"
 
 void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry)
 {
@@ -21,6 +22,8 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .sale_changes = json_object(),
                          .eligibilities = json_object(),
                          .entries = json_array(),
+                         .lost_parts = json_object(),
+                         .absent = json_object(),
                          .units = json_object(),
                          .held_back = json_object(),
                          .short_skus = json_object(),
@@ -31,10 +34,11 @@ void losses_close(struct losses *l)
 {
     json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
                            l->eligibilities, l->entries,    l->units,         l->held_back,
-                           l->short_skus,    l->rows};
+                           l->short_skus,    l->rows,       l->lost_parts,    l->absent};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }
+    known_skus_clear(&l->skus);
 }
 
 const char *losses_text(const json_t *object, const char *name)
@@ -51,6 +55,51 @@ int64_t losses_number(const json_t *object, const char *name)
 void losses_count(json_t *counts, const char *name, int64_t number)
 {
     json_object_set_new(counts, name, json_integer(losses_number(counts, name) + number));
+}
+
+/* ---- events of orders ---- */
+
+bool losses_is_type(const json_t *event, const char *type)
+{
+    return strcmp(losses_text(event, "type"), type) == 0;
+}
+
+bool losses_is_refund(const json_t *event)
+{
+    return losses_is_type(event, "order.refunded") ||
+           losses_is_type(event, "order.partially_refunded");
+}
+
+const json_t *losses_find_event(const struct losses *l, const char *order, const char *type)
+{
+    const json_t *events = json_object_get(l->orders, order);
+    for (size_t i = json_array_size(events); i-- > 0;) {
+        if (losses_is_type(json_array_get(events, i), type)) {
+            return json_array_get(events, i);
+        }
+    }
+    return NULL;
+}
+
+const char *losses_first_order(const json_t *event)
+{
+    const char *status = losses_text(event, "status");
+    if (json_object_get(event, "paid_with") != NULL) {
+        return losses_text(event, "paid_with");
+    }
+    bool was_paid = strcmp(status, "paid") == 0 || strcmp(status, "refunded") == 0;
+    return was_paid && json_object_get(event, "replaced_by") != NULL ? losses_text(event, "order")
+                                                                     : NULL;
+}
+
+void losses_write_lines(struct text *t, const json_t *event)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        text_appendf(t, "%s%" PRId64 " x %s", i > 0 ? ", " : "", losses_number(line, "quantity"),
+                     losses_text(line, "sku"));
+    }
 }
 
 /* ---- rows ---- */
@@ -95,6 +144,18 @@ void losses_set_money(json_t *row, const json_t *amount, const json_t *currency)
     }
 }
 
+void losses_set_order(json_t *row, const json_t *last, const json_t *paid)
+{
+    json_t *order = json_pack(
+        "{s:O?, s:O?, s:O?, s:O?, s:O?, s:O?, s:O*, s:O*, s:O*}", "status",
+        json_object_get(last, "status"), "user_id", json_object_get(last, "user"), "sale_id",
+        json_object_get(last, "sale"), "lines", json_object_get(last, "lines"), "payment_id",
+        json_object_get(paid, "payment"), "reference", json_object_get(last, "reference"), "extras",
+        json_object_get(last, "extras"), "paid_with", json_object_get(last, "paid_with"),
+        "payment_pending", json_object_get(last, "payment_pending"));
+    json_object_set_new(row, "order", order);
+}
+
 /* ---- commands ---- */
 
 const char *losses_key(const struct losses *l, const char *step, const char *id)
@@ -104,7 +165,7 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
     char hex[17];
     crypto_generichash(hash, sizeof hash, (const uint8_t *)id, strlen(id), NULL, 0);
     sodium_bin2hex(hex, sizeof hex, hash, 8);
-    snprintf(key, sizeof key, "restore-%" PRId64 "-%s-%s", l->last_index, step, hex);
+    snprintf(key, sizeof key, HELD_BACK_KEY_PREFIX "%" PRId64 "-%s-%s", l->last_index, step, hex);
     return key;
 }
 

@@ -4,7 +4,8 @@
  * that time, into a list. They repeat at once whatever keeps a unit from being sold twice. Everything else gets a command
  * that a person runs.
  *
- *     losses_read → losses_settle_orders → losses_settle_stock → losses_list_changes → losses_print
+ *     losses_read → losses_read_parts → losses_settle_orders → losses_list_exchanges → losses_settle_stock
+ *       → losses_list_changes → losses_print
  *
  * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated. */
 #ifndef TOOLS_CTL_RESTORE_LOSSES_H
@@ -12,7 +13,10 @@
 
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/import/known_skus.h"
 #include "tools/ctl/postgres/servers.h"
+
+#define LOSSES_TOTALS_FORMAT 5 /* the first data format with extras, exchanges and parts */
 
 /* The position of the backup. */
 struct backup_point {
@@ -37,6 +41,12 @@ struct losses {
     int64_t last_index;    /* of the last lost event; it names these losses in idempotency keys */
     bool any;              /* something was lost that the passing of time does not bring back */
 
+    struct known_skus skus; /* of the restored cluster, for their parts; empty before format 5 */
+    json_t *lost_parts;     /* SKU: true, if it may have had parts and the cluster lacks it */
+    bool needs_parts;       /* lost orders name such a SKU, so nothing can be settled yet */
+    json_t *absent;         /* order id: true, if the cluster does not have it in its last state */
+
+    /* These name no SKU with parts, except short_skus. */
     json_t *units;      /* SKU: by how much the losses changed its available units */
     json_t *held_back;  /* SKU: the units of lost orders */
     json_t *short_skus; /* SKU: the units that could not be taken off sale */
@@ -48,8 +58,12 @@ void losses_close(struct losses *l);
 
 /* Reads the losses from connected servers whose databases have been adopted. */
 enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s);
+/* Reads which SKUs have parts, and lists the lost ones. Nothing else may follow if l->needs_parts is set. */
+enum ctl_exit losses_read_parts(struct losses *l);
 /* Repeats the cancellations and payments of orders that the backup has, and lists the other losses of orders. */
 enum ctl_exit losses_settle_orders(struct losses *l);
+/* Lists the exchanges of orders that the backup has, and the refunds of exchanged orders. */
+void losses_list_exchanges(struct losses *l);
 /* Takes the units of lost orders and of lost stock changes off sale. */
 enum ctl_exit losses_settle_stock(struct losses *l);
 /* Lists the changes to sales and eligibilities, and what only the audit log knows. */
@@ -80,6 +94,31 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
 /* Sends a command. CTL_OK also if the engine refuses it for good: the reply tells. A dry run sends
  * nothing: it gets the refusal that an earlier run got, or else RESULT_OK. */
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply);
+
+/* Adds the row of a refund. order: whose money it is. After an exchange, the money and the units are in the events of two
+ * orders; otherwise both are one event. in_cluster: the cluster has the order as it was before the refund. */
+void losses_list_refund(struct losses *l, const char *order, const json_t *money,
+                        const json_t *units, bool in_cluster);
+/* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
+enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid);
+/* Appends "2 x A, 1 x B", the order lines of an event. */
+void losses_write_lines(struct text *t, const json_t *event);
+/* Sets the row's member "order" from the order's last event. paid: its event order.paid, or NULL. */
+void losses_set_order(json_t *row, const json_t *last, const json_t *paid);
+
+/* Adds factor × the units of an event's order lines to an object of numbers, as units of parts where a SKU has them.
+ * member: "quantity" or "refunded_now". */
+void losses_count_lines(const struct losses *l, json_t *counts, const json_t *event,
+                        const char *member, int64_t factor);
+/* Adds each SKU with a part that is in l->short_skus to these. */
+void losses_add_short_parts(struct losses *l);
+
+/* The last lost event of an order that has this type, or NULL. */
+const json_t *losses_find_event(const struct losses *l, const char *order, const char *type);
+bool losses_is_type(const json_t *event, const char *type);
+bool losses_is_refund(const json_t *event);
+/* The order that has the payment, if this event is of an exchanged order or of one that an exchange created; else NULL. */
+const char *losses_first_order(const json_t *event);
 
 /* Members of a payload; "" and 0 if they are absent. */
 const char *losses_text(const json_t *object, const char *name);

@@ -191,6 +191,9 @@ static void list_entry(struct losses *l, const json_t *entry)
     const char *action = losses_text(entry, "action"), *reason = losses_text(entry, "reason");
     const char *about = losses_text(entry, "about"), *user = losses_text(entry, "user");
     bool denies = strcmp(action, "denylist.put") == 0;
+    if (strcmp(action, "sku.put") == 0 && json_object_get(l->lost_parts, about) != NULL) {
+        return; /* it has a row, and this command would create it without parts for good */
+    }
     json_t *row = losses_add(l, "staff_change", user[0] != '\0' ? user : about, LOSS_MANUAL,
                              "%s by %s%s", action, losses_text(entry, "by"),
                              denies ? "; add --until if the denial had an end" : "");

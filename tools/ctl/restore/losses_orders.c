@@ -24,99 +24,91 @@ struct history {
     bool is_refund_due;                            /* a payment came too late */
 };
 
-static bool is_type(const json_t *event, const char *type)
-{
-    return strcmp(losses_text(event, "type"), type) == 0;
-}
-
-static bool is_refund(const json_t *event)
-{
-    return is_type(event, "order.refunded") || is_type(event, "order.partially_refunded");
-}
-
 static struct history read_history(const char *id, const json_t *events)
 {
     struct history h = {.id = id, .events = events};
     (void)order_id_parse(str_from(id), &h.number);
     for (size_t i = 0; i < json_array_size(events); i++) {
         h.last = json_array_get(events, i);
-        if (is_type(h.last, "order.placed")) {
+        if (losses_is_type(h.last, "order.placed") ||
+            losses_is_type(h.last, "order.exchange_placed")) {
             h.placed = h.last;
-        } else if (is_type(h.last, "order.paid")) {
+        } else if (losses_is_type(h.last, "order.paid")) {
             h.paid = h.last;
             h.ended = NULL; /* a late payment */
             h.is_refund_due = false;
-        } else if (is_type(h.last, "order.refund_due")) {
+        } else if (losses_is_type(h.last, "order.refund_due")) {
             h.is_refund_due = true;
-        } else if (is_type(h.last, "order.cancelled") || is_type(h.last, "order.expired")) {
+        } else if (losses_is_type(h.last, "order.cancelled") ||
+                   losses_is_type(h.last, "order.expired")) {
             h.ended = h.last;
             h.paid = NULL; /* a free order */
-        } else if (is_type(h.last, "order.updated")) {
+        } else if (losses_is_type(h.last, "order.updated")) {
             h.updated = h.last;
         }
     }
     return h;
 }
 
-/* The units of an order line that a refund covers. In format 1 every refund covers the whole order. */
-static int64_t refunded_units(const json_t *line)
+/* Adds factor × the units that a refund covers. In format 1 every refund covers the whole order. */
+static void count_refunded(const struct losses *l, json_t *counts, const json_t *event,
+                           int64_t factor)
 {
-    return losses_number(line, json_object_get(line, "refunded_now") != NULL ? "refunded_now"
-                                                                             : "quantity");
-}
-
-/* The units of an order line that no refund has put back on sale. */
-static int64_t units_kept(const struct history *h, size_t line)
-{
-    int64_t units =
-        losses_number(json_array_get(json_object_get(h->last, "lines"), line), "quantity");
-    for (size_t i = 0; i < json_array_size(h->events); i++) {
-        const json_t *event = json_array_get(h->events, i);
-        if (is_refund(event) && json_is_true(json_object_get(event, "restocked"))) {
-            units -= refunded_units(json_array_get(json_object_get(event, "lines"), line));
-        }
-    }
-    return units > 0 ? units : 0;
+    const json_t *line = json_array_get(json_object_get(event, "lines"), 0);
+    losses_count_lines(l, counts, event,
+                       json_object_get(line, "refunded_now") != NULL ? "refunded_now" : "quantity",
+                       factor);
 }
 
 /* ---- orders whose units are held back ---- */
 
-/* Adds the row of an order that the cluster does not have in its last state. */
-static void list_order(struct losses *l, const struct history *h, bool holds_units)
+/* Takes out the units that an exchange has restocked or passed on. The others have left the stock, and stay off sale. So do
+ * all of them if the new order has not reached PostgreSQL. */
+static void subtract_exchanged(const struct losses *l, json_t *kept, const json_t *event)
 {
-    const json_t *lines = json_object_get(h->last, "lines");
-    const char *reference = losses_text(h->last, "reference");
-    struct text t = TEXT_INIT;
-    text_appendf(&t, "%s order of %s in %s:", losses_text(h->last, "status"),
-                 losses_text(h->last, "user"), losses_text(h->last, "sale"));
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        text_appendf(&t, "%s %" PRId64 " x %s", i > 0 ? "," : "", losses_number(line, "quantity"),
-                     losses_text(line, "sku"));
+    const json_t *next =
+        losses_find_event(l, losses_text(event, "replaced_by"), "order.exchange_placed");
+    bool restocked = next != NULL && json_is_true(json_object_get(event, "restocked"));
+    json_t *given = json_object(), *wanted = json_object(), *value;
+    const char *sku;
+    losses_count_lines(l, given, event, "refunded_now", 1);
+    losses_count_lines(l, wanted, next, "quantity", 1);
+    json_object_foreach(given, sku, value)
+    {
+        int64_t units = json_integer_value(value), passed_on = losses_number(wanted, sku);
+        losses_count(kept, sku, restocked || units < passed_on ? -units : -passed_on);
     }
-    if (losses_text(h->paid, "payment")[0] != '\0') {
-        text_appendf(&t, "; payment %s", losses_text(h->paid, "payment"));
+    json_decref(given);
+    json_decref(wanted);
+}
+
+/* Returns the units of each SKU that the order took, and that are neither on sale again nor those of another order. */
+static json_t *units_kept(const struct losses *l, const struct history *h)
+{
+    json_t *kept = json_object();
+    losses_count_lines(l, kept, h->last, "quantity", 1);
+    for (size_t i = 0; i < json_array_size(h->events); i++) {
+        const json_t *event = json_array_get(h->events, i);
+        if (losses_is_refund(event) && json_is_true(json_object_get(event, "restocked"))) {
+            count_refunded(l, kept, event, -1);
+        } else if (losses_is_type(event, "order.exchanged")) {
+            subtract_exchanged(l, kept, event);
+        }
     }
-    if (reference[0] != '\0') {
-        text_appendf(&t, "; reference %s", reference);
-    }
-    json_t *row = losses_add(l, "order", h->id, holds_units ? LOSS_HELD_BACK : LOSS_NONE, "%s",
-                             text_cstring(&t));
-    text_close(&t);
-    losses_set_money(row, json_object_get(h->last, "amount"), json_object_get(h->last, "currency"));
-    json_object_set_new(row, "order",
-                        json_pack("{s:O?, s:O?, s:O?, s:O?, s:O?, s:O?}", "status",
-                                  json_object_get(h->last, "status"), "user_id",
-                                  json_object_get(h->last, "user"), "sale_id",
-                                  json_object_get(h->last, "sale"), "lines", lines, "payment_id",
-                                  json_object_get(h->paid, "payment"), "reference",
-                                  json_object_get(h->last, "reference")));
-    for (size_t i = 0; holds_units && i < json_array_size(lines); i++) {
-        const char *sku = losses_text(json_array_get(lines, i), "sku");
-        int64_t units = units_kept(h, i);
+    return kept;
+}
+
+static void hold_back(struct losses *l, const struct history *h, json_t *row)
+{
+    json_t *kept = units_kept(l, h), *value;
+    const char *sku;
+    size_t number = 0;
+    json_object_foreach(kept, sku, value)
+    {
+        int64_t units = json_integer_value(value);
         char step[32];
+        snprintf(step, sizeof step, "release-%zu", ++number);
         if (units > 0) {
-            snprintf(step, sizeof step, "release-%zu", i + 1);
             losses_count(l->units, sku, -units);
             losses_count(l->held_back, sku, units);
             losses_add_command(row, "release_command",
@@ -125,6 +117,44 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
                                "%" PRId64,
                                h->id, losses_key(l, step, h->id), shell_word(sku), units);
         }
+    }
+    json_decref(kept);
+}
+
+/* Adds the row of an order that the cluster does not have in its last state. */
+static void list_order(struct losses *l, const struct history *h, bool holds_units)
+{
+    const char *reference = losses_text(h->last, "reference");
+    const json_t *exchanged = losses_find_event(l, h->id, "order.exchanged");
+    struct text t = TEXT_INIT;
+    text_appendf(&t, "%s order of %s in %s: ", losses_text(h->last, "status"),
+                 losses_text(h->last, "user"), losses_text(h->last, "sale"));
+    losses_write_lines(&t, h->last);
+    if (losses_text(h->paid, "payment")[0] != '\0') {
+        text_appendf(&t, "; payment %s", losses_text(h->paid, "payment"));
+    }
+    if (json_object_get(h->last, "payment_pending") != NULL) {
+        text_appendf(&t, "; a payment is under way");
+    }
+    if (json_object_get(h->last, "paid_with") != NULL) {
+        text_appendf(&t, "; paid with order %s", losses_text(h->last, "paid_with"));
+    }
+    if (exchanged != NULL) {
+        text_appendf(&t, "; exchanged for order %s", losses_text(exchanged, "replaced_by"));
+    }
+    if (reference[0] != '\0') {
+        text_appendf(&t, "; reference %s", reference);
+    }
+    json_t *row = losses_add(l, "order", h->id, holds_units ? LOSS_HELD_BACK : LOSS_NONE, "%s",
+                             text_cstring(&t));
+    text_close(&t);
+    losses_set_money(row, json_object_get(h->last, "amount"), json_object_get(h->last, "currency"));
+    losses_set_order(row, h->last, h->paid);
+    if (holds_units) {
+        hold_back(l, h, row);
+    }
+    if (exchanged != NULL && losses_text(row, "release_command")[0] == '\0') {
+        json_object_set_new(row, "action", json_string("none")); /* the next order has the units */
     }
 }
 
@@ -138,9 +168,10 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
     struct reply reply;
     /* A refusal means that the order has ended or was paid since the restore. */
     enum ctl_exit rv = l->dry ? CTL_OK : losses_submit(l, &c, &reply);
-    losses_add(
-        l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s", losses_text(h->last, "user"),
-        is_type(h->ended, "order.expired") ? "had expired, and is cancelled" : "was cancelled");
+    losses_add(l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s",
+               losses_text(h->last, "user"),
+               losses_is_type(h->ended, "order.expired") ? "had expired, and is cancelled"
+                                                         : "was cancelled");
     return rv;
 }
 
@@ -156,6 +187,18 @@ static enum ctl_exit read_order_status(struct losses *l, uint64_t order, struct 
     }
     ctl_free(response);
     return rv;
+}
+
+/* The labels borrow from the event. */
+static void read_extras(const json_t *event, struct extras *out)
+{
+    const json_t *extras = json_object_get(event, "extras");
+    for (out->count = 0; out->count < json_array_size(extras) && out->count < EXTRAS_MAX;
+         out->count++) {
+        const json_t *extra = json_array_get(extras, out->count);
+        out->items[out->count] =
+            (struct extra){str_from(losses_text(extra, "label")), losses_number(extra, "amount")};
+    }
 }
 
 /* *paid: the order has its units. */
@@ -176,6 +219,12 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
         c.kind = COMMAND_PAYMENT_REPORT;
         c.payment.event = c.payment.unreadable = STR_LITERAL("");
     }
+    if (l->format >= LOSSES_TOTALS_FORMAT) { /* the backup may have other extras than were paid */
+        c.kind = COMMAND_PAYMENT_REPORT;
+        c.payment.event = c.payment.unreadable = STR_LITERAL("");
+        c.payment.has_extras = true;
+        read_extras(h->paid, &c.payment.extras);
+    }
     enum ctl_exit rv = losses_submit(l, &c, &reply);
     rv = rv == CTL_OK && l->dry ? read_order_status(l, h->number, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;
@@ -190,10 +239,10 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
 
 /* ---- what a person repeats ---- */
 
-static void write_refund_options(struct text *t, const json_t *event)
+static void write_refund_options(struct text *t, const json_t *money, const json_t *units)
 {
-    const json_t *lines = json_object_get(event, "lines");
-    bool partial = is_type(event, "order.partially_refunded"), has_units = false;
+    const json_t *lines = json_object_get(units, "lines");
+    bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
     for (size_t i = 0; partial && i < json_array_size(lines); i++) {
         const json_t *line = json_array_get(lines, i);
         if (losses_number(line, "refunded_now") > 0) {
@@ -203,97 +252,64 @@ static void write_refund_options(struct text *t, const json_t *event)
         }
     }
     if (partial && !has_units) {
-        text_appendf(t, " --amount %" PRId64, losses_number(event, "refunded_now"));
+        text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
     }
-    if (losses_text(event, "reason")[0] != '\0') {
-        text_appendf(t, " --reason=%s", shell_word(losses_text(event, "reason")));
+    if (losses_text(money, "reason")[0] != '\0') {
+        text_appendf(t, " --reason=%s", shell_word(losses_text(money, "reason")));
     }
 }
 
-static void count_restocked(struct losses *l, const json_t *event)
+/* Units that count as sold again were never on sale in between, so nothing is held back for them. */
+static bool restores_units(const json_t *event)
 {
     const json_t *lines = json_object_get(event, "lines");
+    bool any = false;
     for (size_t i = 0; i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        if (refunded_units(line) > 0) {
-            losses_count(l->units, losses_text(line, "sku"), refunded_units(line));
-        }
+        any = any || losses_number(json_array_get(lines, i), "refunded_now") < 0;
     }
+    return any;
 }
 
-/* in_cluster: the cluster has the order as it was before the refund. */
-static void list_refund(struct losses *l, const struct history *h, const json_t *event,
-                        bool in_cluster)
+void losses_list_refund(struct losses *l, const char *order, const json_t *money,
+                        const json_t *units, bool in_cluster)
 {
-    const json_t *amount = json_object_get(event, "refunded_now");
-    bool reversed = json_integer_value(amount) < 0;
-    const char *by = losses_text(event, "by");
-    bool restocked = in_cluster && !reversed && json_is_true(json_object_get(event, "restocked"));
-    json_t *row = losses_add(
-        l, "refund", h->id, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s%s",
-        reversed ? "a refund was reversed: resend the platform's event" : "the order was refunded",
-        by[0] != '\0' && !reversed ? " by " : "", reversed ? "" : by,
-        restocked ? "; its restocked units are included in the stock rows" : "");
+    const json_t *amount = json_object_get(money, "refunded_now");
+    bool reversed = json_integer_value(amount) < 0 || restores_units(units);
+    const char *by = losses_text(money, "by");
+    bool restocked = in_cluster && !reversed && json_is_true(json_object_get(units, "restocked"));
+    json_t *row =
+        losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s%s",
+                   restores_units(units) ? "a refund was reversed, and its units count as sold "
+                                           "again: resend the platform's event"
+                   : reversed            ? "a refund was reversed: resend the platform's event"
+                                         : "the order was refunded",
+                   by[0] != '\0' && !reversed ? " by " : "", reversed ? "" : by,
+                   restocked ? "; its restocked units are included in the stock rows" : "");
     if (restocked) {
-        count_restocked(l, event);
+        count_refunded(l, l->units, units, 1);
     }
-    losses_set_money(row, amount != NULL ? amount : json_object_get(event, "amount"),
-                     json_object_get(event, "currency"));
+    losses_set_money(row, amount != NULL ? amount : json_object_get(money, "amount"),
+                     json_object_get(money, "currency"));
     if (in_cluster && !reversed) {
         struct text options = TEXT_INIT;
         char step[40];
-        snprintf(step, sizeof step, "refund-%" PRId64, losses_number(event, "sequence"));
-        write_refund_options(&options, event);
-        losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", h->id,
-                           text_cstring(&options), losses_key(l, step, h->id));
+        snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
+        write_refund_options(&options, money, units);
+        losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
+                           text_cstring(&options), losses_key(l, step, order));
         text_close(&options);
     }
-}
-
-static enum ctl_exit list_update(struct losses *l, const struct history *h)
-{
-    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
-    Holdfast__Response *response;
-    body.id = h->number;
-    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response);
-    if (rv != CTL_OK || response == NULL) {
-        return rv;
-    }
-    const Holdfast__Order *order = response->orders->items[0];
-    const char *pay_by = losses_text(h->updated, "pay_by");
-    const char *reference = losses_text(h->updated, "reference");
-    const char *note = losses_text(h->updated, "note");
-    char present[CLOCK_RFC3339_SIZE];
-    clock_format_rfc3339(order->pay_by_ms, present);
-    if (h->paid == NULL && h->ended == NULL && order->status == ORDER_PENDING_PAYMENT &&
-        strcmp(pay_by, present) > 0) {
-        json_t *row = losses_add(l, "order_change", h->id, LOSS_MANUAL,
-                                 "the payment deadline was extended to %s", pay_by);
-        losses_add_command(row, "command", "order extend %s --until %s --idempotency-key %s", h->id,
-                           shell_word(pay_by), losses_key(l, "extend", h->id));
-    }
-    if (strcmp(reference, order->reference) != 0 || strcmp(note, order->note) != 0) {
-        json_t *row =
-            losses_add(l, "order_change", h->id, LOSS_MANUAL, "the reference or note was changed");
-        losses_add_command(row, "command", "order set %s --reference=%s", h->id,
-                           shell_word(reference));
-        if (strcmp(note, order->note) != 0) {
-            losses_add_command(row, "command", "order set %s --note=%s", h->id, shell_word(note));
-        }
-    }
-    ctl_free(response);
-    return CTL_OK;
 }
 
 /* A payment that paid no order. Its money has to go back, or has gone back since. */
 static void list_returnable(struct losses *l, const char *id, const json_t *event)
 {
     bool lost = json_is_true(json_object_get(event, "lost"));
-    bool returned = is_type(event, "payment.returned");
+    bool returned = losses_is_type(event, "payment.returned");
     json_t *row = losses_add(
         l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL, "%s",
         returned ? "the payment paid no order, and was returned"
-        : is_type(event, "payment.partially_returned")
+        : losses_is_type(event, "payment.partially_returned")
             ? "the payment paid no order, and was returned in part: resend the platform's events"
             : "the payment paid no order: return it at the payment platform");
     losses_set_money(row, json_object_get(event, "paid_amount"),
@@ -307,23 +323,50 @@ static void list_returnable(struct losses *l, const char *id, const json_t *even
 
 static enum ctl_exit settle_order(struct losses *l, const struct history *h)
 {
+    const char *first = losses_first_order(h->last);
     bool in_cluster = h->placed == NULL;
     enum ctl_exit rv = CTL_OK;
     if (in_cluster && h->paid != NULL) {
         rv = replay_payment(l, h, &in_cluster);
     }
-    if (rv == CTL_OK && !in_cluster) {
+    if (!in_cluster && (first == NULL || strcmp(first, h->id) == 0)) {
+        json_object_set_new(l->absent, h->id, json_true());
+    }
+    /* losses_list_exchanges has the exchanges and refunds of such an order. */
+    bool in_chain = first != NULL && json_object_get(l->absent, first) == NULL;
+    if (rv == CTL_OK && !in_cluster && !in_chain) {
         list_order(l, h, h->ended == NULL);
     }
     /* After the end of a reservation a refund is that of a late payment, which list_returnable has. */
     bool has_ended = h->ended != NULL || h->is_refund_due;
-    for (size_t i = 0; rv == CTL_OK && !has_ended && i < json_array_size(h->events); i++) {
+    for (size_t i = 0; rv == CTL_OK && !has_ended && !in_chain && i < json_array_size(h->events);
+         i++) {
         const json_t *event = json_array_get(h->events, i);
-        if (is_refund(event)) {
-            list_refund(l, h, event, in_cluster);
+        if (losses_is_refund(event)) {
+            losses_list_refund(l, h->id, event, event, in_cluster);
         }
     }
-    return rv == CTL_OK && in_cluster && h->updated != NULL ? list_update(l, h) : rv;
+    return rv == CTL_OK && in_cluster && h->updated != NULL
+               ? losses_settle_update(l, h->updated, h->paid == NULL && h->ended == NULL)
+               : rv;
+}
+
+/* of_exchanges: the orders that an exchange created, or all others. */
+static enum ctl_exit settle_orders(struct losses *l, bool of_exchanges)
+{
+    enum ctl_exit rv = CTL_OK;
+    const char *id;
+    json_t *value;
+    json_object_foreach(l->orders, id, value)
+    {
+        struct history h = read_history(id, value);
+        /* A lost rehearsal order is no purchase. */
+        if (rv == CTL_OK && (json_object_get(h.last, "paid_with") != NULL) == of_exchanges &&
+            (h.placed == NULL || json_object_get(h.last, "rehearsal") == NULL)) {
+            rv = settle_order(l, &h);
+        }
+    }
+    return rv;
 }
 
 enum ctl_exit losses_settle_orders(struct losses *l)
@@ -339,14 +382,9 @@ enum ctl_exit losses_settle_orders(struct losses *l)
             rv = replay_end(l, &h);
         }
     }
-    json_object_foreach(l->orders, id, value)
-    {
-        struct history h = read_history(id, value);
-        /* A lost rehearsal order is no purchase. */
-        if (rv == CTL_OK && (h.placed == NULL || json_object_get(h.last, "rehearsal") == NULL)) {
-            rv = settle_order(l, &h);
-        }
-    }
+    rv = rv == CTL_OK ? settle_orders(l, false) : rv;
+    rv = rv == CTL_OK ? settle_orders(l, true)
+                      : rv; /* it is known now which first orders are absent */
     json_object_foreach(l->returnable, id, value)
     {
         list_returnable(l, id, value);

@@ -24,7 +24,7 @@
 /* The actions that change the cluster's state and leave no event. An entry's id is made from its log index. */
 #define ENTRIES_SQL                                                                                \
     "SELECT json_build_object('action', action, 'about', about, 'user', user_id,"                  \
-    " 'reason', reason, 'by', coalesce(person, credential, 'cluster key'))"                        \
+    " 'reason', reason, 'amount', amount, 'by', coalesce(person, credential, 'cluster key'))"      \
     " FROM holdfast.audit_log WHERE outcome = 'OK' AND action IN ('sku.put', 'sale.draw',"         \
     " 'sale.clear', 'page.set', 'line.enter', 'line.leave', 'denylist.put', 'denylist.remove',"    \
     " 'credential.revoke', 'person.erase', 'format.raise')"                                        \

@@ -214,6 +214,7 @@ enum ctl_exit losses_settle_stock(struct losses *l)
     {
         rv = rv == CTL_OK ? settle_sku(l, sku, json_integer_value(value)) : rv;
     }
+    losses_add_short_parts(l);
     return rv == CTL_OK && !l->dry && json_object_size(l->short_skus) > 0 ? pause_short_sales(l)
                                                                           : rv;
 }

@@ -12,20 +12,49 @@
 #define STOCK_EVENTS_FORMAT 2 /* the first data format whose stock changes reach PostgreSQL */
 #define AUDIT_LOG_FORMAT    4 /* the first data format with an audit log */
 
+static json_t *take_rows(struct losses *l)
+{
+    json_t *rows = l->rows;
+    l->rows = json_array();
+    return rows;
+}
+
+static void append_rows(struct losses *l, json_t *rows)
+{
+    json_array_extend(l->rows, rows);
+    json_decref(rows);
+}
+
+static void say_needs_parts(void)
+{
+    ctl_say("the losses cannot be settled yet, because lost orders name SKUs whose parts are not "
+            "known: the cluster stays on hold");
+    ctl_hint("holdfastctl sku put SKU --part PART=UNITS for each listed SKU, and then holdfastctl "
+             "cluster resume");
+}
+
 static enum ctl_exit settle(struct losses *l)
 {
     if (!l->any) {
         return CTL_OK;
     }
+    enum ctl_exit rv = losses_read_parts(l);
+    if (rv != CTL_OK || l->needs_parts) {
+        return rv;
+    }
     /* The stock rows need the sums of the orders, but their commands come first: a refund that restocks nothing is taken
-     * for that of a missing unit, as long as the SKU has one. */
-    enum ctl_exit rv = losses_settle_orders(l);
-    json_t *order_rows = json_copy(l->rows);
-    json_array_clear(l->rows);
+     * for that of a missing unit, as long as the SKU has one. Exchanges come last, because they may need a lost offer. */
+    json_t *sku_rows = take_rows(l);
+    rv = losses_settle_orders(l);
+    json_t *order_rows = take_rows(l);
+    losses_list_exchanges(l);
+    json_t *exchange_rows = take_rows(l);
+    append_rows(l, sku_rows);
     rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
-    json_array_extend(l->rows, order_rows);
-    json_decref(order_rows);
-    return rv == CTL_OK ? losses_list_changes(l) : rv;
+    append_rows(l, order_rows);
+    rv = rv == CTL_OK ? losses_list_changes(l) : rv;
+    append_rows(l, exchange_rows);
+    return rv;
 }
 
 static enum ctl_exit end_hold(struct ctl *ctl)
@@ -158,6 +187,10 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
         ctl_hint("holdfastctl cluster resume, with an admin credential, while the cluster runs");
         return;
     case RESUME_LOSSES:
+        if (l->needs_parts) {
+            say_needs_parts();
+            return;
+        }
         ctl_say("the cluster stays on hold, because the old cluster made changes after the "
                 "backup; %zu of them need your decision",
                 count_rows(l, "manual"));
@@ -260,6 +293,10 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
         return rv;
     }
     losses_print(l);
+    if (l->needs_parts) {
+        say_needs_parts();
+        return CTL_REFUSED;
+    }
     say_unknown(l, asked);
     if (l->dry) {
         return CTL_OK;

@@ -1,0 +1,233 @@
+/* The lost exchanges of paid orders that the backup has, and the refunds of exchanged orders. See losses.h.
+ *
+ * The restored order still holds what it gave back. So only what an exchange took in addition is held back, and a hand-over
+ * holds back nothing. What it restocked counts as a lost delivery, as with a refund, and its command restocks nothing. The
+ * stock is therefore right whether or not anybody runs that command. An exchange is only listed, because its events may make a
+ * shop ship or send money a second time.
+ *
+ * The command releases the held-back units and exchanges the order. If the exchange is refused, it takes them off sale again.
+ * The new order gets another id than the lost one, which a shell variable passes on to the next exchange. Refunds name the
+ * first order, whose id stays. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "proto/record/held_back.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/restore/losses.h"
+
+/* The two events of an exchange. Each is written with the shard of its order, so PostgreSQL can lack one: NULL. */
+struct exchange {
+    const json_t *given, *placed;
+    const char *old_id, *new_id;
+    json_t *taken; /* SKU: the units that it took in addition */
+};
+
+static void count_units(struct losses *l, struct exchange *x)
+{
+    bool restocked = json_is_true(json_object_get(x->given, "restocked"));
+    json_t *difference = json_object(), *value;
+    const char *sku;
+    losses_count_lines(l, difference, x->placed, "quantity", 1);
+    losses_count_lines(l, difference, x->given, "refunded_now", -1);
+    json_object_foreach(difference, sku, value)
+    {
+        int64_t units = json_integer_value(value);
+        if (units > 0) {
+            losses_count(x->taken, sku, units);
+            losses_count(l->held_back, sku, units);
+        }
+        if (units > 0 || (units < 0 && restocked)) {
+            losses_count(l->units, sku, -units);
+        }
+    }
+    json_decref(difference);
+}
+
+/* ---- the command ---- */
+
+/* Appends a command for each held-back SKU: one that releases its units, or one that takes them off sale again. */
+static void write_adjustments(struct text *t, const struct losses *l, const struct exchange *x,
+                              bool release)
+{
+    json_t *value;
+    const char *sku;
+    size_t number = 0;
+    json_object_foreach(x->taken, sku, value)
+    {
+        char step[32];
+        snprintf(step, sizeof step, "%s-%zu", release ? "release" : "retake", ++number);
+        text_appendf(t,
+                     "holdfastctl sku adjust%s --reason '" HELD_BACK_RELEASE
+                     "%s' --idempotency-key %s -- %s %s%" PRId64 "%s",
+                     release ? "" : " --yes", x->new_id, losses_key(l, step, x->new_id),
+                     shell_word(sku), release ? "" : "-", (int64_t)json_integer_value(value),
+                     release ? " && " : "; ");
+    }
+}
+
+static void write_exchange(struct text *t, const struct losses *l, const struct exchange *x)
+{
+    const json_t *lines = json_object_get(x->placed, "lines");
+    const char *user = losses_text(x->placed, "user");
+    bool is_followed = losses_find_event(l, x->new_id, "order.exchanged") != NULL;
+    if (is_followed) {
+        text_appendf(t, "order_%s=$(", x->new_id);
+    }
+    if (losses_find_event(l, x->old_id, "order.exchange_placed") != NULL) {
+        text_appendf(t, "holdfastctl order exchange \"$(echo \"$order_%s\" | cut -f1)\"",
+                     x->old_id);
+    } else {
+        text_appendf(t, "holdfastctl order exchange %s", x->old_id);
+    }
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        text_appendf(t, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
+                     losses_number(line, "quantity"));
+    }
+    if (strcmp(user, losses_text(x->given, "user")) != 0) {
+        text_appendf(t, " --user=%s", shell_word(user));
+    }
+    text_appendf(t, " --waive-difference --no-restock --idempotency-key %s%s",
+                 losses_key(l, "exchange", x->new_id), is_followed ? " -o plain)" : "");
+}
+
+static void set_command(json_t *row, const struct losses *l, const struct exchange *x)
+{
+    struct text t = TEXT_INIT;
+    if (json_object_size(x->taken) == 0) {
+        write_exchange(&t, l, x);
+    } else {
+        write_adjustments(&t, l, x, true);
+        text_appendf(&t, "{ ");
+        write_exchange(&t, l, x);
+        text_appendf(&t, " || { ");
+        write_adjustments(&t, l, x, false);
+        text_appendf(&t, "false; }; }");
+    }
+    json_object_set_new(row, "command", json_string(text_cstring(&t)));
+    text_close(&t);
+}
+
+/* ---- rows ---- */
+
+/* difference: the refund that the exchange made, or NULL. */
+static void list_exchange(struct losses *l, const json_t *placed, const json_t *difference)
+{
+    struct exchange x = {.placed = placed,
+                         .old_id = losses_text(placed, "replaces"),
+                         .new_id = losses_text(placed, "order"),
+                         .taken = json_object()};
+    struct text t = TEXT_INIT;
+    x.given = losses_find_event(l, x.old_id, "order.exchanged");
+    count_units(l, &x);
+    text_appendf(&t, "order %s was exchanged for an order of %s: ", x.old_id,
+                 losses_text(placed, "user"));
+    losses_write_lines(&t, placed);
+    json_t *row = losses_add(
+        l, "exchange", x.new_id, LOSS_MANUAL, "%s%s%s%s", text_cstring(&t),
+        json_object_size(x.taken) > 0 ? "; its new units are held back" : "",
+        difference != NULL ? "; the difference was refunded" : "",
+        x.given == NULL ? "; PostgreSQL does not know what the old order gave back" : "");
+    losses_set_money(row, json_object_get(difference, "refunded_now"),
+                     json_object_get(difference, "currency"));
+    losses_set_order(row, placed, NULL);
+    if (x.given != NULL) {
+        set_command(row, l, &x);
+    }
+    text_close(&t);
+    json_decref(x.taken);
+}
+
+static void list_half_exchange(struct losses *l, const json_t *given)
+{
+    const char *new_id = losses_text(given, "replaced_by");
+    if (losses_find_event(l, new_id, "order.exchange_placed") == NULL) {
+        losses_add(l, "exchange", new_id, LOSS_MANUAL,
+                   "order %s of %s was exchanged, but PostgreSQL does not know for what: find out, "
+                   "and repeat it with order exchange before selling resumes",
+                   losses_text(given, "order"), losses_text(given, "user"));
+    }
+}
+
+static int64_t price_of(const json_t *event, const char *member)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    int64_t price = 0;
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        price += losses_number(line, member) * losses_number(line, "unit_price");
+    }
+    return price;
+}
+
+/* Whether the next event of a chain is a refund that the same command made: the difference after an exchange for cheaper
+ * units, or the units after the money. The refund's reason cannot tell, because an erasure removes it. */
+static bool is_second_half(const struct losses *l, const json_t *event, const json_t *next)
+{
+    bool of_units = json_object_get(next, "paid_with") != NULL;
+    if (!losses_is_refund(next) ||
+        losses_number(next, "log_index") != losses_number(event, "log_index")) {
+        return false;
+    }
+    if (losses_is_refund(event)) {
+        return of_units && json_object_get(event, "paid_with") == NULL;
+    }
+    const json_t *given = losses_find_event(l, losses_text(event, "replaces"), "order.exchanged");
+    return !of_units && losses_is_type(event, "order.exchange_placed") &&
+           price_of(given, "refunded_now") > price_of(event, "quantity");
+}
+
+static int by_sequence(const void *a, const void *b)
+{
+    int64_t x = losses_number(*(const json_t *const *)a, "sequence"),
+            y = losses_number(*(const json_t *const *)b, "sequence");
+    return (x > y) - (x < y);
+}
+
+static void list_chain(struct losses *l, const char *first, const json_t *unsorted)
+{
+    size_t count = json_array_size(unsorted);
+    const json_t **events = check_calloc(count + 1, sizeof(json_t *)); /* ends with NULL */
+    for (size_t i = 0; i < count; i++) {
+        events[i] = json_array_get(unsorted, i);
+    }
+    qsort((void *)events, count, sizeof(json_t *), by_sequence);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *event = events[i];
+        const json_t *second = is_second_half(l, event, events[i + 1]) ? events[++i] : NULL;
+        if (losses_is_type(event, "order.exchange_placed")) {
+            list_exchange(l, event, second);
+        } else if (losses_is_type(event, "order.exchanged")) {
+            list_half_exchange(l, event);
+        } else if (losses_is_refund(event)) {
+            losses_list_refund(l, first, event, second != NULL ? second : event, true);
+        }
+    }
+    free((void *)events);
+}
+
+void losses_list_exchanges(struct losses *l)
+{
+    json_t *chains = json_object(), *events;
+    const char *id;
+    json_object_foreach(l->orders, id, events)
+    {
+        const json_t *last = json_array_get(events, json_array_size(events) - 1);
+        const char *first = losses_first_order(last);
+        if (first == NULL || json_object_get(l->absent, first) != NULL ||
+            json_object_get(last, "rehearsal") != NULL) {
+            continue;
+        }
+        if (json_object_get(chains, first) == NULL) {
+            json_object_set_new(chains, first, json_array());
+        }
+        json_array_extend(json_object_get(chains, first), events);
+    }
+    json_object_foreach(chains, id, events)
+    {
+        list_chain(l, id, events);
+    }
+    json_decref(chains);
+}

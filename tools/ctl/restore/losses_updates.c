@@ -1,0 +1,113 @@
+/* The lost changes of orders that the backup has: deadlines, texts, extras and payments under way. See losses.h.
+ *
+ * Only the deadline of a payment under way is repeated, because the order would expire while the buyer's money travels. The
+ * event does not name that payment, so the order is extended. Everything else is listed. */
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "proto/command/reply.h"
+#include "proto/record/order_id.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/restore/losses.h"
+
+static enum ctl_exit replay_hold(struct losses *l, const char *id, const json_t *event,
+                                 const Holdfast__Order *order)
+{
+    const char *pay_by = losses_text(event, "pay_by");
+    struct command c = {.kind = COMMAND_ORDER_EXTEND,
+                        .key = str_from(losses_key(l, "extend", id)),
+                        .order_extend = {.order = order->id}};
+    struct reply reply = {.result = RESULT_OK};
+    enum ctl_exit rv = CTL_OK;
+    if (clock_parse_rfc3339(str_from(pay_by), &c.order_extend.pay_by_ms) == 0 &&
+        c.order_extend.pay_by_ms > order->pay_by_ms) {
+        rv = losses_submit(l, &c, &reply);
+    }
+    losses_add(l, "order_change", id, reply.result == RESULT_OK ? LOSS_REPLAYED : LOSS_MANUAL,
+               "a payment is under way, and the order %s it until %s: resend the platform's event "
+               "payment.pending when selling has resumed",
+               reply.result == RESULT_OK ? "waits for" : "should wait for", pay_by);
+    return rv;
+}
+
+static enum ctl_exit settle_deadline(struct losses *l, const char *id, const json_t *event,
+                                     const Holdfast__Order *order)
+{
+    const char *pay_by = losses_text(event, "pay_by");
+    bool pending = json_object_get(event, "payment_pending") != NULL;
+    char present[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(order->pay_by_ms, present);
+    if (pending && !order->payment_pending) {
+        return replay_hold(l, id, event, order);
+    }
+    if (!pending && order->payment_pending) {
+        losses_add(l, "order_change", id, LOSS_MANUAL,
+                   "the payment that was under way has failed: resend the platform's event "
+                   "payment.failed when selling has resumed");
+    }
+    if (strcmp(pay_by, present) > 0) {
+        json_t *row = losses_add(l, "order_change", id, LOSS_MANUAL,
+                                 "the payment deadline was extended to %s", pay_by);
+        losses_add_command(row, "command", "order extend %s --until %s --idempotency-key %s", id,
+                           shell_word(pay_by), losses_key(l, "extend", id));
+    }
+    return CTL_OK;
+}
+
+static void list_extras(struct losses *l, const char *id, const json_t *event,
+                        const Holdfast__Order *order)
+{
+    const json_t *extras = json_object_get(event, "extras");
+    bool same = json_array_size(extras) == order->n_extras;
+    struct text options = TEXT_INIT;
+    for (size_t i = 0; i < json_array_size(extras); i++) {
+        const char *label = losses_text(json_array_get(extras, i), "label");
+        int64_t amount = losses_number(json_array_get(extras, i), "amount");
+        same = same && strcmp(label, order->extras[i]->label) == 0 &&
+               amount == order->extras[i]->amount;
+        text_appendf(&options, " --extra=%s=%" PRId64, shell_word(label), amount);
+    }
+    if (!same) {
+        json_t *row = losses_add(l, "order_change", id, LOSS_MANUAL,
+                                 "the extras were changed, and with them the total to pay");
+        losses_set_money(row, json_object_get(event, "amount"), json_object_get(event, "currency"));
+        losses_add_command(row, "command", "order set %s%s", id,
+                           options.len > 0 ? text_cstring(&options) : " --extra ''");
+    }
+    text_close(&options);
+}
+
+static void list_texts(struct losses *l, const char *id, const json_t *event,
+                       const Holdfast__Order *order)
+{
+    const char *reference = losses_text(event, "reference"), *note = losses_text(event, "note");
+    if (strcmp(reference, order->reference) != 0 || strcmp(note, order->note) != 0) {
+        json_t *row =
+            losses_add(l, "order_change", id, LOSS_MANUAL, "the reference or note was changed");
+        losses_add_command(row, "command", "order set %s --reference=%s", id,
+                           shell_word(reference));
+        if (strcmp(note, order->note) != 0) {
+            losses_add_command(row, "command", "order set %s --note=%s", id, shell_word(note));
+        }
+    }
+}
+
+enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid)
+{
+    const char *id = losses_text(event, "order");
+    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
+    Holdfast__Response *response;
+    (void)order_id_parse(str_from(id), &body.id);
+    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response);
+    if (rv != CTL_OK || response == NULL) {
+        return rv;
+    }
+    const Holdfast__Order *order = response->orders->items[0];
+    if (is_unpaid && order->status == ORDER_PENDING_PAYMENT) {
+        rv = settle_deadline(l, id, event, order);
+        list_extras(l, id, event, order);
+    }
+    list_texts(l, id, event, order);
+    ctl_free(response);
+    return rv;
+}
