@@ -43,7 +43,8 @@ class Shop:
         self.ctl("sku", "put", sku or name)
         self.ctl("sku", "adjust", sku or name, f"+{units}")
         opens = () if "--opens" in options else ("--opens", "now")
-        self.ctl("sale", "put", name, "--currency", "EUR", "--offer", f"{sku or name}={price}", *opens, "--closes", "+9h", *options)
+        self.ctl("sale", "put", name, "--currency", "EUR", "--offer", f"{sku or name}={price}", *opens, "--closes", "+9h",
+                 *options)
 
     def call(self, status, method, path, body=None, who="shop", **more):
         self.count += 1
