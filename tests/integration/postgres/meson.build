@@ -89,3 +89,7 @@ endforeach
 
 test('relay-nats', find_program('python3'), args: [files('relay_nats.py'), meson.project_build_root()],
   depends: [holdfast_relay, holdfastctl], suite: 'main', priority: 1, timeout: 300)
+
+# Extras and exchanges: rows, events, recalls, a restore's rewind, erasure and pruning.
+test('stored-totals', find_program('python3'), args: [files('stored_totals.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
