@@ -30,6 +30,10 @@ void model_expire(struct model *m, int order);
  * be something to report. */
 void model_watch_stock(struct model *m);
 struct model_event *model_add_stock_event(struct model *m, enum event_kind kind, int sku);
+/* The SKU whose report is due first; -1: none. */
+int model_first_report(const struct model *m);
+/* Returns false when none is due. */
+bool model_report_one(struct model *m);
 /* The right of a member is taken away. */
 void model_take_right(struct model *m, int member, bool lapsed);
 /* An order of the member ended unpaid: its right may be too old to be used again. */

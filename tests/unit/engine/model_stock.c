@@ -1,6 +1,8 @@
-/* Commands that create SKUs and change their units. */
+/* Commands that create SKUs and change their units, and the reports of stock. */
 #include "engine/state/event_kind.h"
 #include "tests/unit/engine/model_commands.h"
+
+#include "proto/record/shard.h"
 
 enum result model_sku_put(struct model *m, const struct command *c, struct reply *r)
 {
@@ -157,4 +159,92 @@ enum result model_stock_write_off(struct model *m, const struct command *c, stru
                     c->stock_write_off.reason);
     r->amount = s->missing;
     return RESULT_OK;
+}
+
+/* ---- reports of stock ---- */
+
+static int level_of(const struct model *m, int sku)
+{
+    int64_t available = model_available(m, sku);
+    return available <= 0 ? 2 : available <= m->skus[sku].low_units ? 1 : 0;
+}
+
+void model_watch_stock(struct model *m)
+{
+    for (int i = 0; i < m->skus_count; i++) {
+        struct model_sku *s = &m->skus[i];
+        if (s->has_parts) {
+            continue;
+        }
+        int64_t unsold = s->received - model_sold(m, i);
+        int64_t available = unsold - model_reserved(m, i), more = available - s->available;
+        int64_t beyond = -available - (int64_t)s->allowance;
+        if (unsold < s->unsold && m->format >= 5) { /* to keep units may have become pointless */
+            model_look(m, i);
+        }
+        s->unsold = unsold;
+        if (more > 0) {
+            model_units_returned(m, i);
+            s->missing = s->missing > more ? s->missing - more : 0;
+        }
+        s->missing = s->missing < beyond ? beyond : s->missing;
+        s->available = available;
+        int level = level_of(m, i), turn = (level > s->level) - (level < s->level);
+        bool looked_at = more != 0 || s->turn != 0 || (s->level < 2 && available > 0);
+        if (m->format >= 2 && looked_at && turn != s->turn) {
+            s->turn = turn;
+            s->report = m->time + (turn < 0 ? 10000 : 0);
+        }
+    }
+}
+
+int model_first_report(const struct model *m)
+{
+    int best = -1;
+    for (int i = 0; i < m->skus_count; i++) {
+        if (m->skus[i].turn != 0 && (best < 0 || m->skus[i].report < m->skus[best].report)) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+struct model_event *model_add_stock_event(struct model *m, enum event_kind kind, int sku)
+{
+    struct model_event *v = model_add_event(m, kind, 0, 0);
+    v->sale = v->user = -1;
+    v->shard = shard_of_user(m->skus[sku].id, m->shards);
+    v->stock.sku = sku;
+    v->stock.received = m->skus[sku].received;
+    v->stock.available = model_shown_available(m, sku);
+    v->stock.reserved = model_reserved(m, sku);
+    v->stock.sold = model_sold(m, sku);
+    v->stock.missing = m->skus[sku].missing;
+    v->stock.by = STR_LITERAL("");
+    return v;
+}
+
+bool model_report_one(struct model *m)
+{
+    int sku = model_first_report(m);
+    if (sku < 0 || m->skus[sku].report > m->time) {
+        return false;
+    }
+    struct model_sku *s = &m->skus[sku];
+    int level = level_of(m, sku);
+    bool told = level == 2 || s->level == 2 || level > s->level;
+    if (told && !model_room_beside_margin(m, 1)) {
+        s->report = m->time + 1000;
+        return true;
+    }
+    if (told) {
+        model_add_stock_event(m,
+                              level == 2      ? EVENT_STOCK_SOLD_OUT
+                              : s->level == 2 ? EVENT_STOCK_AVAILABLE
+                                              : EVENT_STOCK_LOW,
+                              sku);
+    }
+    s->level = level;
+    s->turn = 0;
+    return true;
 }

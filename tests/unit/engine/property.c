@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "engine/checkpoint.h"
@@ -179,8 +180,10 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
     size_t staged_max = r->staged_max;
     *r = (struct run){.seed = seed, .staged = staged, .staged_max = staged_max};
     r->engine = engine_create();
-    r->model = calloc(1, sizeof *r->model);
-    CHECK(r->model != NULL);
+    /* Not calloc, which would clear all of its long lists: a run uses only their first pages. */
+    r->model =
+        mmap(NULL, sizeof *r->model, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    CHECK(r->model != MAP_FAILED);
     random_commands_init(&r->random, seed, r->model);
     init(r);
     for (r->step = 1; r->step <= steps; r->step++) {
@@ -203,7 +206,7 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
     uint64_t digest = engine_digest(r->engine);
     engine_destroy(r->engine);
     engine_destroy(r->second);
-    free(r->model);
+    munmap(r->model, sizeof *r->model);
     block_store_clear(&r->store);
     return digest;
 }

@@ -36,6 +36,8 @@ static void suit_theme(struct random_commands *r, struct command_sale *d)
     d->buyer_exchange = !one_in(r, 4);
     if (!one_in(r, 8)) {
         memcpy(d->currency, "EUR", 4);
+    }
+    if (r->theme != THEME_WAITING && !one_in(r, 8)) {
         d->allocation = ALLOCATION_FIRST_COME;
         d->draws_ms = 0;
         d->draw_source = str_from("");
