@@ -33,6 +33,11 @@ test('upgrade-postgres', find_program('python3'),
   args: [files('upgrade_postgres.py'), '6223a82', meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
+# From release 0.2.0 to data format 5: what is refused before the raise, and what old orders can do after it.
+test('upgrade-orders', find_program('python3'),
+  args: [files('upgrade_orders.py'), 'feda2b08', meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+
 # From 6223a82 on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
