@@ -99,7 +99,7 @@ def main():
         cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"],
                           cluster_key=True)
         # A gateway of the first release refuses a file that has them.
-        for role in ("support", "finance", "manager", "warehouse", "operator", "shop"):
+        for role in ("support", "finance", "manager", "warehouse", "operator"):
             cluster.stage.keys.pop(role)
         cluster.stage.write_secrets()
         with cluster as c:

@@ -55,7 +55,7 @@ def main() -> None:
         subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
         cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"],
                           cluster_key=True)
-        for role in ("warehouse", "operator", "shop"):  # its gateway refuses a file that has them
+        for role in ("warehouse", "operator"):  # its gateway refuses a file that has them
             del cluster.stage.keys[role]
         cluster.stage.write_secrets()
         with cluster as c:
