@@ -190,11 +190,8 @@ def main() -> None:
             raise SystemExit(SKIPPED)
         url = server.database("shop")
         subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
-        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s",
-                                             "--idempotency-retention", "1s"], cluster_key=True)
-        del cluster.stage.keys["shop"]  # its gateway refuses a file that has this role
-        cluster.stage.write_secrets()
-        with cluster as c:
+        with Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s",
+                                        "--idempotency-retention", "1s"], cluster_key=True) as c:
             for node in c.nodes:
                 node.build = old
             shop = Orders(c, url)
