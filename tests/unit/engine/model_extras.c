@@ -55,9 +55,10 @@ static int64_t less_share(const struct model_order *o, int64_t price, int64_t no
 {
     __extension__ typedef __int128 wide;
     int64_t goods = model_goods(o);
-    return not_paid == 0       ? price
-           : not_paid >= goods ? 0
-                               : (int64_t)((wide)price * (goods - not_paid) / goods);
+    if (not_paid == 0) {
+        return price;
+    }
+    return goods > 0 && not_paid < goods ? (int64_t)((wide)price * (goods - not_paid) / goods) : 0;
 }
 
 int64_t model_credit_for(const struct model_order *o, int64_t price)

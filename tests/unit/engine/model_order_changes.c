@@ -48,7 +48,7 @@ void model_place_instead(struct model *m, int old, struct model_order *o, const 
 {
     struct model_order *was = &m->orders[old];
     struct model_units wanted = {0};
-    int64_t missing[MODEL_SKUS_MAX];
+    int64_t missing[MODEL_SKUS_MAX] = {0};
     model_units_add_order(m, &wanted, o);
     for (int i = 0; i < wanted.count; i++) {
         missing[i] = m->skus[wanted.skus[i]].missing;

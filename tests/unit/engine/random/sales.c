@@ -18,7 +18,7 @@ static void make_claims(struct random_commands *r, struct command_claims *c)
 {
     c->count = one_in(r, 4) ? (uint8_t)(1 + below(r, ARRAY_COUNT(claims))) : 0;
     for (uint32_t i = 0; i < c->count; i++) {
-        c->items[i].name = str_from(claims[i]);
+        c->items[i].name = str_from(claims[i % ARRAY_COUNT(claims)]);
         c->items[i].max_age_ms = one_in(r, 2) ? 0 : CLAIM_AGE_MS_MIN * (1 + below(r, 2));
     }
 }
@@ -100,8 +100,8 @@ void make_sale(struct random_commands *r, struct command_sale *d)
     uint32_t first = below(r, 4), count = 1 + below(r, 4);
     for (uint32_t i = 0; i < count; i++) {
         d->offers[d->offers_count++] = (struct command_offer){
-            str_from(skus[one_in(r, 60) && i == 0 ? 4 : (first + i) % 4]), below(r, 5) * 10,
-            1 + below(r, 6), one_in(r, 3) ? below(r, 4) : 0};
+            str_from(skus[one_in(r, 60) && i == 0 ? 4 : (first + i) % 4]),
+            (int64_t)below(r, 5) * 10, 1 + below(r, 6), one_in(r, 3) ? below(r, 4) : 0};
     }
     offer_kits(r, d);
     if (r->theme != THEME_ALL && r->model->format >= 5 && !one_in(r, 6)) {
