@@ -120,7 +120,8 @@ def expect_refusals(shop: Orders) -> None:
                                ("PATCH", "/v1/sales/running", {"line_hold_ms": 60000}),
                                ("PATCH", "/v1/sales/running", {"buyer_exchange": True})):
         answer = shop.admin(method, path, body)
-        assert (answer.status, answer.code) == (501, "UNSUPPORTED") and "data format" in answer.json["detail"], (path, answer.body)
+        assert (answer.status, answer.code) == (501, "UNSUPPORTED"), (path, answer.body)
+        assert "data format" in answer.json["detail"], answer.body
     done = shop.cluster.ctl("order", "exchange", shop.ids["running-exchanged"], "--user", "friend", check=False)
     assert done.returncode == REFUSED and "format" in done.stderr, (done.returncode, done.stderr)
 
