@@ -195,7 +195,7 @@ function holdHeight(panel) {
 function speak(element, view, state, fresh, now) {
     const { $, words, run } = element, place = state === "line" ? run.data.entry.people_ahead : undefined
     const moved = place !== element.place && (place < 4 || now - element.spokeAt > NEWS_MS)
-    const said = view.head + (state === "paid" ? run.data.order.order_id + $(".lead").textContent : "") + view.noLine
+    const said = view.head + (state === "paid" ? run.data.order.order_id + $(".lead").textContent : "") + view.noLine + run.data?.entry?.can_be_passed
     if (!fresh && element.said === said && !moved) return
     Object.assign(element, { said, place, spokeAt: now })
     const figure = $("[role=timer]")?.ariaLabel ?? $(".key, .number")?.innerText.replace(/\s+/g, " ")
