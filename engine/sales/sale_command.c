@@ -235,6 +235,10 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
         map_insert(&e->sales, hash_str(&e->secret, d->id), slot);
         e->about.sale = slot;
     }
+    if (changed && format_in_force(e, 5)) {
+        sale_look(
+            e, slot); /* an offer that goes may have kept units from the entries of another sale */
+    }
     write_terms(e, slot, &old, &next);
     if (changed) {
         struct sale *s = sale_edit(e, slot);

@@ -236,6 +236,9 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     }
     struct model_sale *s = &m->sales[sale];
     bool changed = s->version == 0 || s->closed || !same_sale(&s->now, d);
+    if (changed && m->format >= 5) { /* units are not kept for an offer that goes */
+        model_look_at_sale(m, sale);
+    }
     s->closed = false;
     s->now = *d;
     if (other_draw) {
