@@ -57,8 +57,9 @@ struct str some_stock(struct random_commands *r)
 void offer_kits(struct random_commands *r, struct command_sale *d)
 {
     const struct model *m = r->model;
-    for (int i = 0; i < m->skus_count; i++) {
-        if (m->skus[i].has_parts && !one_in(r, 3)) {
+    for (size_t k = 0; k < ARRAY_COUNT(kits); k++) {
+        int i = model_find_sku(m, str_from(kits[k]));
+        if (i >= 0 && !one_in(r, 3)) {
             uint32_t at = one_in(r, 4) ? below(r, d->offers_count) : d->offers_count++;
             d->offers[at] = (struct command_offer){m->skus[i].id, (int64_t)below(r, 5) * 10,
                                                    1 + below(r, 6), one_in(r, 3) ? below(r, 3) : 0};
