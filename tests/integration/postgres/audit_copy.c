@@ -560,9 +560,9 @@ static void test_memory_and_postgres_say_the_same(void **unused)
 /* Each text appears once as the credential, once as a revoked credential, once as a SKU and once as an API key. */
 static void test_c_and_sql_erase_the_same_staff(void **unused)
 {
-    static const char *const texts[] = {"warehouse/42", "shoe/42", "gateway/42", "node/42",
-                                        "a/b/42",       "/42",     "42",         "admin/142",
-                                        "admin/42/",    "a b/42",  "\xc3\xa9/42"};
+    static const char *const texts[] = {"warehouse/42", "shoe/42",   "gateway/42", "shop/42",
+                                        "node/42",      "a/b/42",    "/42",        "42",
+                                        "admin/142",    "admin/42/", "a b/42",     "\xc3\xa9/42"};
     static const char *const actions[] = {"sku.put", "credential.revoke", "sku.put", "key.add"};
     char sql[400];
     long long changed = 0;
@@ -591,8 +591,8 @@ static void test_c_and_sql_erase_the_same_staff(void **unused)
         assert_int_equal(rows("credential || about LIKE '%/erased-1%'"), named);
         changed += named;
     }
-    /* The first two texts, but not as SKUs; and as keys, the seven whose first slash precedes 42. */
-    assert_int_equal(changed, 4 + 7);
+    /* The first two texts, but not as SKUs; and as keys, the eight whose first slash precedes 42. */
+    assert_int_equal(changed, 4 + 8);
 }
 
 int main(int argc, char **argv)

@@ -177,7 +177,7 @@ END $$;
 CREATE OR REPLACE FUNCTION holdfast.credential_owner(credential text) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
     SELECT CASE WHEN credential COLLATE "C" ~ '^[A-Za-z0-9._-]+/[A-Za-z0-9._-]+$' AND length(credential) < 80
-                 AND split_part(credential, '/', 1) NOT IN ('gateway', 'node')
+                 AND split_part(credential, '/', 1) NOT IN ('gateway', 'shop', 'node')
                 THEN split_part(credential, '/', 2) END
 $$;
 
