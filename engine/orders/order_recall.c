@@ -196,7 +196,9 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     if (o->status == ORDER_PAID) {
         count_paid(e, slot);
     }
-    if (q->payment.len > 0) {
+    /* An order that ended unpaid has a payment only if its row was changed by hand. */
+    bool unpaid = o->status == ORDER_EXPIRED || o->status == ORDER_CANCELLED;
+    if (q->payment.len > 0 && !(unpaid && format_in_force(e, 5))) {
         payment_recalled(e, slot, q->payment);
     }
     sale_count_recalled(e, sale);

@@ -281,6 +281,8 @@ static void read_recall(struct scenario *s, struct command *c)
         struct str sale = text_option(s, "sale"), sku = text_option(s, "sku");
         c->order_recall.order.sale = sale.len > 0 ? sale : c->order_recall.order.sale;
         c->order_recall.order.lines[0].sku = sku.len > 0 ? sku : c->order_recall.order.lines[0].sku;
+        struct str payment = text_option(s, "payment");
+        c->order_recall.order.payment = payment.len > 0 ? payment : c->order_recall.order.payment;
     }
 }
 

@@ -366,6 +366,11 @@ static void make_recall(struct script *s, struct command_recall *recall)
     if (recall->order.lines_count > 0 && script_one_in(&s->in, 8)) {
         recall->order.status = (enum order_status)fuzz_below(&s->in, ORDER_REFUNDED + 1);
     }
+    /* Formats 2 to 4 keep the payment of such a row, which engine_check reports. They are final. */
+    bool unpaid = recall->order.status == ORDER_EXPIRED || recall->order.status == ORDER_CANCELLED;
+    if (unpaid && engine_format(s->engine) < 5) {
+        recall->order.payment = STR_LITERAL("");
+    }
 }
 
 /* ---- payments ---- */
