@@ -171,6 +171,10 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
     if (!precondition_holds(e, c, r)) {
         return RESULT_STALE_VERSION;
     }
+    if (in->archived != 0) {
+        r->order = in->archived;
+        return RESULT_ARCHIVED;
+    }
     switch (c->kind) {
     case COMMAND_INIT:
         return init(e, c, r);
@@ -447,6 +451,8 @@ static void apply_command(struct engine *e, struct intent *in, struct reply *r)
     if (in->hashed && in->command.key.len > 0 && format_in_force(e, 2)) {
         fingerprint_unite_lines(e, in);
     }
+    bool follows = in->command.kind != COMMAND_ORDER_PLACE && format_in_force(e, 5);
+    in->archived = follows ? payment_follow_hand_over(e, &in->command) : 0;
     if (!in->hashed && in->command.kind != COMMAND_INIT) {
         r->result = (uint8_t)refuse_capacity(r, LIMIT_NONE);
     } else if (!in->hashed || in->command.key.len == 0 || !idempotency_answer(e, in, r)) {

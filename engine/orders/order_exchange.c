@@ -24,6 +24,7 @@
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
 #include "engine/orders/refund_plan.h"
+#include "engine/payments/returnable.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
@@ -41,7 +42,9 @@ struct exchange {
     uint32_t old, money; /* slots: the order that is exchanged, and the one that has the payment */
     uint64_t user_hash;  /* of a hand-over */
     int64_t held_price;  /* of the units that the old order holds */
+    bool even;           /* at today's prices, the new units cost what the old ones do */
     struct order_request q; /* the new order */
+    struct demand gone;     /* without restocking: what leaves the stock */
 };
 
 static enum result refuse_exchange(const struct engine *e, uint32_t slot, uint32_t why,
@@ -60,9 +63,9 @@ static enum result check_buyer(const struct engine *e, const struct exchange *x,
     if (!str_equal(command_owner(c), user_id(e, user_at(e, m->user)))) {
         return RESULT_FORBIDDEN;
     }
-    if (!sale_settings_at(e, m->sale)->buyer_exchange || sale_is_draft(e, m->sale) ||
-        c->order_exchange.user.len > 0 || c->order_exchange.waive_difference ||
-        !c->order_exchange.restock) {
+    if (e->root->time_ms >= (int64_t)sale_settings_at(e, m->sale)->buyer_exchange_until ||
+        sale_is_draft(e, m->sale) || c->order_exchange.user.len > 0 ||
+        c->order_exchange.waive_difference || !c->order_exchange.restock) {
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
     if (sale_phase_at(sale_at(e, m->sale), e->root->time_ms) == SALE_PAUSED) {
@@ -113,7 +116,7 @@ static const struct order_line *held_line(const struct order_request *q, uint32_
     return NULL;
 }
 
-/* A SKU that the order holds keeps its price, and needs no offer unless more of it is wanted. If the sale has changed its
+/* A SKU that the order holds keeps its price and needs no offer, unless more of it is wanted. If the sale has changed its
  * currency since, it offers nothing for this order. */
 static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
                             uint32_t quantity, uint32_t mention, struct reply *r)
@@ -127,7 +130,7 @@ static enum result add_line(struct engine *e, struct order_request *q, uint32_t 
     }
     uint32_t at = q->count++;
     q->line[at] =
-        (struct order_line){sku, quantity, held != NULL ? held->unit_price : offer->unit_price};
+        (struct order_line){sku, quantity, has_them ? held->unit_price : offer->unit_price};
     q->units_max[at] = has_them ? quantity : offer->units_per_order_max;
     q->allowance[at] = offer != NULL ? offer->oversell_allowance : 0;
     q->mention[at] = mention;
@@ -166,6 +169,37 @@ static bool has_same_units(const struct order_request *q)
     return same;
 }
 
+/* What order lines cost at the sale's present prices; -1: not all of them are on offer. */
+static int64_t price_today(const struct engine *e, uint32_t sale, const struct order_line *lines,
+                           uint32_t count)
+{
+    int64_t price = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct offer *offer = sale_offer(e, sale, lines[i].sku);
+        if (offer == NULL && lines[i].quantity > 0) {
+            return -1;
+        }
+        price += offer != NULL ? offer->unit_price * (int64_t)lines[i].quantity : 0;
+    }
+    return price;
+}
+
+/* Without restocking, only the units of SKUs that both orders have serve the new one. A kit that is gone has taken its parts. */
+static void set_gone_aside(const struct engine *e, struct exchange *x)
+{
+    struct order_request *q = &x->q;
+    for (struct order_line *held = q->held; held < q->held + q->held_count; held++) {
+        uint32_t kept = 0;
+        for (uint32_t i = 0; i < q->count; i++) {
+            kept = q->line[i].sku == held->sku ? q->line[i].quantity : kept;
+        }
+        if (kept < held->quantity) {
+            demand_hold(e, &x->gone, (struct order_line){held->sku, held->quantity - kept, 0});
+            held->quantity = kept;
+        }
+    }
+}
+
 /* Describes the new order. */
 static enum result make_request(struct engine *e, struct exchange *x, struct reply *r)
 {
@@ -186,8 +220,16 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     }
     e->about.sku = q->line[0].sku;
     x->handed_over = user.len > 0 && !str_equal(user, user_id(e, user_at(e, q->user)));
+    if (!x->handed_over && has_same_units(q)) {
+        return refuse_exchange(e, x->old, EXCHANGE_NO_CHANGE, r);
+    }
+    int64_t today = price_today(e, q->sale, q->line, q->count);
+    x->even = x->paid && today >= 0 && today == price_today(e, q->sale, q->held, q->held_count);
+    if (x->paid && !x->command->order_exchange.restock) {
+        set_gone_aside(e, x);
+    }
     if (!x->handed_over) {
-        return has_same_units(q) ? refuse_exchange(e, x->old, EXCHANGE_NO_CHANGE, r) : RESULT_OK;
+        return RESULT_OK;
     }
     x->user_hash = hash_str(&e->secret, user);
     q->user = user_find(e, user, x->user_hash);
@@ -215,7 +257,7 @@ static enum result check_user(const struct engine *e, const struct exchange *x, 
 
 static enum result check_price(const struct engine *e, const struct exchange *x, struct reply *r)
 {
-    int64_t difference = x->q.amount - x->held_price;
+    int64_t difference = x->even ? 0 : x->q.amount - x->held_price;
     bool refused = x->by_buyer
                        ? difference != 0
                        : x->paid && difference > 0 && !x->command->order_exchange.waive_difference;
@@ -227,30 +269,25 @@ static enum result check_price(const struct engine *e, const struct exchange *x,
     return RESULT_PRICE_DIFFERS;
 }
 
-/* Of a paid order: one event of each of the three orders, one of a refund, and the entries of the ledger. */
-static bool has_event_room(const struct engine *e, const struct exchange *x, const struct demand *d)
-{
-    int64_t events = 4;
-    for (uint32_t i = 0; !x->command->order_exchange.restock && i < d->count; i++) {
-        events += d->item[i].held > d->item[i].wanted ? 1 : 0;
-    }
-    return !x->paid || event_room_for(e, events);
-}
-
 /* Units that both orders have stay sold, so nobody else can take them in between. */
-static void move_units(struct engine *e, const struct exchange *x, const struct demand *d)
+static void move_units(struct engine *e, const struct exchange *x)
 {
     const struct command *c = x->command;
     struct stock_entry entry = {.kind = STOCK_REFUND,
                                 .by = stock_changed_by(c, c->order_exchange.by),
                                 .reason = REASON,
                                 .order = order_at(e, x->old)->id};
-    for (const struct demand_item *i = d->item; i < d->item + d->count; i++) {
+    struct demand d;
+    order_request_demand(e, &x->q, &d);
+    for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
         if (i->wanted > i->held) {
             stock_sell(e, i->sku, i->wanted - i->held);
         } else if (i->wanted < i->held) {
-            order_return_units(e, i->sku, i->held - i->wanted, c->order_exchange.restock, entry);
+            stock_restock(e, i->sku, i->held - i->wanted);
         }
+    }
+    for (uint32_t i = 0; i < x->gone.count; i++) {
+        order_return_units(e, x->gone.item[i].sku, x->gone.item[i].held, false, entry);
     }
 }
 
@@ -299,20 +336,19 @@ static uint32_t add_paid_order(struct engine *e, struct exchange *x, int64_t cre
     return slot;
 }
 
-static void exchange_paid(struct engine *e, struct exchange *x, const struct demand *d,
-                          struct reply *r)
+static void exchange_paid(struct engine *e, struct exchange *x, struct reply *r)
 {
     int64_t credit = order_credit_for(e, x->old, x->held_price);
     int64_t surplus = credit > x->q.amount ? credit - x->q.amount : 0;
-    move_units(e, x, d);
+    move_units(e, x);
     empty_old_order(e, x, order_request_id(e, x->q.user));
     const struct order *o = order_at(e, add_paid_order(e, x, credit - surplus));
     order_reply(o, r);
     r->created_ms = o->created_ms;
     r->pay_by_ms = o->pay_by_ms;
     r->token = order_at(e, x->money)->id;
-    r->refunded_amount = order_refund_money(e, x->money, order_paid_for(e, x->money, surplus),
-                                            x->command->scope, REASON);
+    r->refunded_amount = order_refund_money(
+        e, x->money, x->even ? 0 : order_paid_for(e, x->money, surplus), x->command->scope, REASON);
 }
 
 enum result order_exchange(struct engine *e, const struct command *c, struct reply *r)
@@ -321,7 +357,6 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
         return RESULT_INVALID;
     }
     struct exchange x = {.command = c, .by_buyer = command_is_of_user(c)};
-    struct demand d;
     enum result refusal;
     if ((refusal = find_orders(e, &x, r)) != RESULT_OK ||
         (refusal = make_request(e, &x, r)) != RESULT_OK ||
@@ -331,8 +366,8 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
         (refusal = order_request_check_room(e, &x.q, r)) != RESULT_OK) {
         return refusal;
     }
-    order_request_demand(e, &x.q, &d);
-    if (!has_event_room(e, &x, &d)) {
+    /* One event of each of the three orders, one of a refund, and the entries of the ledger. */
+    if (x.paid && !event_room_for(e, 4 + x.gone.count)) {
         return RESULT_BACKLOG_FULL;
     }
 
@@ -341,9 +376,35 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
         x.q.member = member_add(e, x.q.sale, &x.q.user, c->order_exchange.user, x.user_hash);
     }
     if (x.paid) {
-        exchange_paid(e, &x, &d, r);
+        exchange_paid(e, &x, r);
     } else {
         order_place_instead(e, c, &x.q, r);
     }
     return RESULT_OK;
+}
+
+#define HAND_OVERS_MAX 16 /* of one unpaid order, that a payment follows */
+
+uint64_t payment_follow_hand_over(const struct engine *e, struct command *c)
+{
+    uint64_t *id = command_reports_payment(c)            ? &c->payment.order
+                   : c->kind == COMMAND_PAYMENT_PROGRESS ? &c->payment_progress.order
+                   : c->kind == COMMAND_PAYMENT_REFUNDED ? &c->payment_refunded.order
+                                                         : NULL;
+    for (int i = 0; id != NULL && *id != 0 && i < HAND_OVERS_MAX; i++) {
+        uint32_t slot = order_find(e, *id);
+        uint64_t next_id =
+            order_at(e, slot)->status == ORDER_CANCELLED ? order_replaced_by(e, slot) : 0;
+        uint32_t next = next_id != 0 ? order_find(e, next_id) : 0;
+        if (next == 0) {
+            struct reply unused = e->blank;
+            return next_id != 0 && refuse_order(e, next_id, &unused) == RESULT_ARCHIVED ? next_id
+                                                                                        : 0;
+        }
+        if (order_at(e, next)->member == order_at(e, slot)->member) {
+            return 0; /* it was replaced, and the payment was for other units */
+        }
+        *id = next_id;
+    }
+    return 0;
 }

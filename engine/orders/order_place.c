@@ -419,7 +419,9 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     due_heap_put(&e->pending, slot, o->due_ms);
     e->root->orders_pending++;
     event_add_order(e, EVENT_ORDER_PLACED, slot);
-    if (o->amount == 0 && format_in_force(e, 2)) {
+    /* An unpaid order whose extras cancel its price waits for the shop's confirmation, and so does its replacement. */
+    bool confirmed = q->replaced == 0 || (o->marks & ORDER_HAS_EXTRAS) == 0;
+    if (o->amount == 0 && confirmed && format_in_force(e, 2)) {
         order_pay_free(e, slot);
     }
     order_placed_reply(e, slot, r);

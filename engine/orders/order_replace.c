@@ -10,8 +10,8 @@
  *                  because of sale, stock or limits, for it only gives back
  *
  * The old order is cancelled. The new one has an id of its own, which the answer names, and unless the
- * command brings others the texts of the old one. Each keeps the id of the other. The extras move to the new order if its
- * order lines cost the same; otherwise only the shop can tell what they are now. */
+ * command brings others the texts of the old one. Each keeps the id of the other. The extras move to the new order, so that
+ * a buyer cannot shed a charge. If its order lines cost another amount, the discounts are dropped. */
 #include "engine/orders/order_replace.h"
 
 #include "engine/event_queue.h"
@@ -74,6 +74,21 @@ void order_request_begin_instead(const struct engine *e, uint32_t slot, struct o
     order_texts_get(e, slot, q->texts);
 }
 
+static void inherit_extras(const struct engine *e, const struct order_request *q,
+                           struct extras *out)
+{
+    bool same_currency = q->rest_of != 0 || order_has_sale_currency(e, q->replaced);
+    bool same_price = q->amount == order_goods_amount(e, q->replaced);
+    uint32_t kept = 0;
+    order_extras_get(e, q->replaced, out);
+    for (uint32_t i = 0; same_currency && i < out->count; i++) {
+        if (same_price || out->items[i].amount >= 0) {
+            out->items[kept++] = out->items[i];
+        }
+    }
+    out->count = kept;
+}
+
 void order_place_instead(struct engine *e, const struct command *c, struct order_request *q,
                          struct reply *r)
 {
@@ -89,9 +104,8 @@ void order_place_instead(struct engine *e, const struct command *c, struct order
     for (uint32_t i = 0; i < d.count && d.item[i].wanted > 0; i++) {
         stock_reserve_again(e, d.item[i].sku, d.item[i].wanted, missing[i]);
     }
-    order_extras_get(e, q->replaced, &extras);
-    bool same_currency = q->rest_of != 0 || order_has_sale_currency(e, q->replaced);
-    q->extras = same_currency && q->amount == order_goods_amount(e, q->replaced) ? &extras : NULL;
+    inherit_extras(e, q, &extras);
+    q->extras = &extras;
     order_request_place(e, q, r);
     q->extras = NULL;
     if (!format_in_force(e, 3)) {

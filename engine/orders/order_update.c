@@ -73,7 +73,9 @@ enum result order_extend(struct engine *e, const struct command *c, struct reply
     /* Must succeed from here. */
     order_set_deadline(e, slot, pay_by_ms);
     if (order_has_payment_pending(o)) { /* the extension stays if the payment fails */
-        order_hold_edit(e, slot)->pay_by_ms = pay_by_ms;
+        struct order_hold *h = order_hold_edit(e, slot);
+        h->pay_by_ms =
+            c->order_extend.extend_ms != 0 ? h->pay_by_ms + (pay_by_ms - present_ms) : pay_by_ms;
     }
     order_tell_update(e, slot, c);
     extended_reply(o, r);

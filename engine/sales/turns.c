@@ -8,7 +8,7 @@
  *
  * In a sale with line_hold_ms, units that are too few for the first entry are kept for it, and neither smaller entries nor direct
  * orders get them. When that time is up they pass, and units that come back later are kept again. Units are not kept if the
- * reservations could never make up the wish, or if the sale would close meanwhile.
+ * sale would close meanwhile.
  *
  * Here a SKU is one with stock of its own: an entry for a SKU with a part waits for that part.
  *
@@ -41,15 +41,12 @@ void turns_look(struct engine *e, uint32_t sku)
     }
 }
 
-void turns_note_move(struct engine *e, uint32_t sku, int64_t available, int64_t reserved)
+void turns_note_return(struct engine *e, uint32_t sku)
 {
-    if (available > 0 && format_in_force(e, 5)) {
+    if (format_in_force(e, 5)) {
         sku_more_edit(e, sku)->returns++;
     }
-    /* With fewer unsold units, keeping them may have become pointless. */
-    if (available > 0 || (available + reserved < 0 && format_in_force(e, 5))) {
-        turns_look(e, sku);
-    }
+    turns_look(e, sku);
 }
 
 void turns_wake(struct engine *e, uint32_t sku)
@@ -138,8 +135,7 @@ static int64_t kept_until(const struct engine *e, uint32_t sku, uint32_t sale, u
 {
     int64_t now = e->root->time_ms, wanted = e->turns.nodes[first].quantity;
     bool begins = hold_begins(e, sku, first);
-    if (wanted <= free || wanted > free + sku_at(e, sku)->reserved ||
-        (!begins && entry_hold_at(e, first)->state == HOLD_LAPSED)) {
+    if (wanted <= free || (!begins && entry_hold_at(e, first)->state == HOLD_LAPSED)) {
         return 0;
     }
     int64_t until_ms = (begins ? now : entry_hold_at(e, first)->since_ms) +

@@ -20,8 +20,8 @@ int64_t turns_next_ms(const struct engine *e);
 void sale_look(struct engine *e, uint32_t sale);
 /* Schedules the next look at the entries that wait for this SKU. */
 void turns_set_due(struct engine *e, uint32_t sku, int64_t at_ms);
-/* Units of a SKU that entries wait for have moved by so much. */
-void turns_note_move(struct engine *e, uint32_t sku, int64_t available, int64_t reserved);
+/* Units have come free of a SKU that entries wait for. */
+void turns_note_return(struct engine *e, uint32_t sku);
 
 struct turn {
     uint32_t member;   /* whose turn it is; 0: nobody's */

@@ -716,6 +716,8 @@ struct intent {
     /* May be the user and the member: only to fetch memory ahead, others may change before. */
     uint32_t user_hint, member_hint;
     uint64_t member_hash;
+    uint64_t
+        archived; /* set at its turn: an order that must be recalled before it can run; 0: none */
 };
 
 struct engine {

@@ -265,7 +265,7 @@ STATE = (
                    "r->detail == EXCHANGE_NO_CHANGE": Says("It already has these units and this user.")} | BY_STATUS,
             result=40),
     Problem("EXCHANGE_NOT_ALLOWED", 403, "Only the shop can make this exchange",
-            Says("Buyers can only exchange units, and only in a sale that has `buyer_exchange`."), result=41),
+            Says("Buyers can only exchange units, and only until the sale's `buyer_exchange_until`."), result=41),
     Problem("PRICE_DIFFERS", 409, "The new units have another price",
             Says("The new units cost more than those of the order. Nothing was changed.",
                  "The shop can repeat the exchange with `waive_difference` and a new Idempotency-Key.",

@@ -27,8 +27,8 @@
       "how long a payment under way can hold an order, from 1 second to 60 days (default: it does not)") \
     X(DURATION, line_hold_ms, "line-hold", "LINE HOLD", 5, 1, 86400000, \
       "how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: they are not)") \
-    X(FLAG, buyer_exchange, "buyer-exchange", "BUYER EXCHANGE", 5, 1, 1, \
-      "buyers can exchange a paid order for another SKU of the sale at the same price")
+    X(TIME, buyer_exchange_until, "buyer-exchange-until", "BUYER EXCHANGE UNTIL", 5, 1, TIME_MS_MAX, \
+      "until when buyers can exchange their units for others at the same price, also after the sale (default: they cannot)")
 
 /* The options of formats 1 to 3; this list is closed. They are validated in this order. Their encoding (command_sale.c),
  * their JSON output (records.c) and their flags and columns (commands_sales.c) each have a released order of their own,

@@ -77,7 +77,7 @@ static bool format_5_example(unsigned i, struct command *c)
         c->sale_put.offers[1] = (struct command_offer){T("pack"), 3000, 2, 0};
         c->sale_put.pending_payment_timeout_ms = 60000;
         c->sale_put.line_hold_ms = 500;
-        c->sale_put.buyer_exchange = true;
+        c->sale_put.buyer_exchange_until = 1;
         return true;
     case 3:
         c->kind = COMMAND_ORDER_PLACE;

@@ -61,7 +61,7 @@ def write_payments_under_way(shop: Shop) -> None:
 
 def write_exchanges(shop: Shop) -> None:
     """Of an unpaid order; by the buyer; a chain of a cheaper, a dearer and a handed-over order; and won disputes."""
-    put_sale(shop, "sizes", {"S": 250, "XL": 250, "XS": 200}, buyer_exchange=True)
+    put_sale(shop, "sizes", {"S": 250, "XL": 250, "XS": 200}, buyer_exchange_until="2099-01-01T00:00:00.000Z")
     unpaid = shop.order("guest", "sizes", lines=[line(shop, "S")], extras=[DELIVERY])["order_id"]
     change(shop, "account", unpaid, "exchange", {"user_id": shop.name("account")})
     own = paid_order(shop, "own", "sizes", [line(shop, "S")])

@@ -233,7 +233,7 @@ static uint64_t exchange(struct life *l, uint64_t order)
 
 static void story_exchanges(struct life *l)
 {
-    l->sale.buyer_exchange = !one_in(l, 3);
+    l->sale.buyer_exchange_until = one_in(l, 3) ? 0 : l->sale.closes_ms;
     (void)life_put_sale(l);
     uint64_t first = place_first(l, one_in(l, 2));
     first = one_in(l, 2) ? exchange(l, first) : first;

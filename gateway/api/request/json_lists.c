@@ -33,6 +33,17 @@ static void make_amount_whole(json_t *extra)
     }
 }
 
+/* Platforms have longer names for delivery options, and a payment must not be rejected for that. */
+static void shorten_label(json_t *extra)
+{
+    json_t *label = json_object_get(extra, "label");
+    if (json_string_length(label) > EXTRA_LABEL_SIZE_MAX) {
+        struct str text = {json_string_value(label), (uint32_t)json_string_length(label)};
+        text = str_utf8_prefix(text, EXTRA_LABEL_SIZE_MAX);
+        (void)json_object_set_new(extra, "label", json_stringn(text.ptr, text.len));
+    }
+}
+
 bool json_read_reported_extras(json_t *fields, struct extras *out, struct json_fault *fault)
 {
     struct json_fields f = {.object = fields, .fault = fault};
@@ -41,6 +52,7 @@ bool json_read_reported_extras(json_t *fields, struct extras *out, struct json_f
     for (out->count = 0; !fault->set && out->count < json_array_size(array); out->count++) {
         struct json_fields element = json_read_element(&f, "extras", array, out->count);
         make_amount_whole(element.object);
+        shorten_label(element.object);
         read_extra(&element, &out->items[out->count]);
     }
     out->count = fault->set ? 0 : out->count;

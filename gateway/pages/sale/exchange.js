@@ -87,7 +87,8 @@ function paintDialog(element, held, returns, f) {
 /* Shows the link on the receipt. The dialog closes when its order can no longer be exchanged. */
 export function paintExchange(element, { sale, order, denied, waits }, f) {
     const { $, state, words } = element, dialog = $(".exchange")
-    const allowed = state === "paid" && sale.buyer_exchange && sale.phase !== "paused" && !denied && !waits
+    const inTime = element.clock.now() < Date.parse(sale.buyer_exchange_until)
+    const allowed = state === "paid" && inTime && sale.phase !== "paused" && !denied && !waits
     const held = allowed ? heldBy(order) : [], returns = returnsOf(element, held)
     setText($(".change"), returns[0] && words.exchange?.open)
     if (!dialog.open) return

@@ -52,7 +52,7 @@ def put_sizes(cluster, sale, **changes):
     stock = {"XS": 0, "S": 5, "M": 5, "L": 1, "XL": 5}
     for size, units in stock.items():
         cluster.stage.put_sku(f"{sale}-{size}", units)
-    cluster.stage.put_sale(sale, [], **{"buyer_exchange": True, **changes},
+    cluster.stage.put_sale(sale, [], **{"buyer_exchange_until": "2099-01-01T00:00:00.000Z", **changes},
                            offers=[{"sku": f"{sale}-{size}", "unit_price": 300 if size == "XL" else 250} for size in stock])
 
 
@@ -228,7 +228,7 @@ def test_exchange_of_some_units(cluster, driver, shop):
     wait_for(cluster, buyer, "Paid with order")
     assert held_by(cluster, "two", "ann") == {"two-S": 1, "two-L": 1, "two-XL": 1}
     assert facts(buyer)["Also paid"] == other["order_id"], shown(buyer)
-    change_sale(cluster, "two", buyer_exchange=False)
+    change_sale(cluster, "two", buyer_exchange_until="2020-01-01T00:00:00Z")
     cluster.wait("the link is gone", lambda: buyer.run("return $('.change').hidden") or buyer.ask())
 
 

@@ -83,7 +83,7 @@ def test_who_may_exchange(stage):
     order = shop.buy("tees", "cy", "m")
     larger = {"lines": lines(l=1)}
     expect(shop.call(403, *exchange(order, "user:cy", **larger)), code="EXCHANGE_NOT_ALLOWED")
-    shop.call(200, "PATCH", "/v1/sales/tees", {"buyer_exchange": True}, "admin")
+    shop.call(200, "PATCH", "/v1/sales/tees", {"buyer_exchange_until": "2099-01-01T00:00:00.000Z"}, "admin")
     for who in ("user:eve", "backend", "manager", "finance", "viewer"):
         expect(shop.call(403, *exchange(order, who, **larger)), code="FORBIDDEN")
     for more in ({"user_id": "eve"}, {"waive_difference": True}, {"restock": False}):

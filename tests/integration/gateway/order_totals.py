@@ -18,13 +18,13 @@ from timing import attempts, in_time
 
 DAYS_5_MS = 5 * 86400000
 DELIVERY = extras(Delivery=490)
+LONG_LABEL = [{"label": "ä" * 24, "amount": 490}]
 BAD_EXTRAS = [
     (DELIVERY * 9, "/extras"),
     ({"Delivery": 490}, "/extras"),
     ([490], "/extras/0"),
     ([{"amount": 490}], "/extras/0/label"),
     ([{"label": "", "amount": 490}], "/extras/0/label"),
-    ([{"label": "ä" * 24, "amount": 490}], "/extras/0/label"),
     ([{"label": "Tax"}], "/extras/0/amount"),
     (DELIVERY + [{"label": "Tax", "amount": 4.9}], "/extras/1/amount"),
     ([{"label": "Tax", "amount": "490"}], "/extras/0/amount"),
@@ -117,7 +117,8 @@ def test_bad_extras(stage):
     shop = stage.shop
     order = shop.place("spring", "cy", "shirt", extras=extras(Tax=190))["order_id"]
     before = shop.order(order), shop.stock("shirt")
-    for bad, field in [*BAD_EXTRAS, ([{"label": "Tax", "amount": 1, "rate": 19}], "/extras/0/rate")]:
+    for bad, field in [*BAD_EXTRAS, (LONG_LABEL, "/extras/0/label"),
+                       ([{"label": "Tax", "amount": 1, "rate": 19}], "/extras/0/rate")]:
         expect(shop.call(400, "POST", "/v1/orders", post("cy", extras=bad)), field=field)
         expect(shop.call(400, "POST", "/v1/orders/batch", {"orders": [post("cy", key="a"), post("cy", key="b", extras=bad)]}),
                field="/orders/1" + field)
@@ -131,6 +132,9 @@ def test_bad_extras(stage):
 
 def test_bad_extras_never_fail_a_payment(stage):
     shop = stage.shop
+    order = shop.place("spring", "dee", "shirt")["order_id"]
+    expect(shop.report("succeeded", order, order_id=order, amount=1490, extras=LONG_LABEL), outcome="paid")
+    expect(shop.order(order), extras=[{"label": "ä" * 23, "amount": 490}])
     for bad, field in BAD_EXTRAS:
         order = shop.place("spring", "dee", "shirt", extras=extras(Tax=190))["order_id"]
         rejected = shop.report("succeeded", order, order_id=order, amount=1490, extras=bad)

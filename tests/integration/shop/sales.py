@@ -380,15 +380,16 @@ def draw():
     assert late["state"] == "sold_out" and "can_enter" not in late, late
 
 
-LATER = {"pending_payment_timeout_ms": 60 * 86400000, "line_hold_ms": 86400000, "buyer_exchange": True}
-LATER_FLAGS = ("--pending-payment-timeout=60d", "--line-hold=24h", "--buyer-exchange")
+UNTIL = "2099-01-01T00:00:00.000Z"
+LATER = {"pending_payment_timeout_ms": 60 * 86400000, "line_hold_ms": 86400000, "buyer_exchange_until": UNTIL}
+LATER_FLAGS = ("--pending-payment-timeout=60d", "--line-hold=24h", "--buyer-exchange-until=" + UNTIL)
 
 
 def before_format_5():
     for flag, (name, value) in zip(LATER_FLAGS, LATER.items()):
         assert "format" in ctl("sale", "put", "early", flag, status=4)
         assert change("early", 501, **{name: value})["code"] == "UNSUPPORTED"
-    change("early", pending_payment_timeout_ms=0, line_hold_ms=None, buyer_exchange=False)
+    change("early", pending_payment_timeout_ms=0, line_hold_ms=None, buyer_exchange_until=None)
 
 
 def later_options():
@@ -400,12 +401,12 @@ def later_options():
     ctl("sale", "put", "later", "--strikes", "2")
     assert public() == LATER and LATER.items() <= ctl("sale", "get", "later").items()
     for name, value in (("pending_payment_timeout_ms", 999), ("pending_payment_timeout_ms", 60 * 86400000 + 1),
-                        ("line_hold_ms", 86400001), ("line_hold_ms", -1), ("buyer_exchange", 1)):
+                        ("line_hold_ms", 86400001), ("line_hold_ms", -1), ("buyer_exchange_until", True)):
         assert change("later", 400, **{name: value})["field"] == "/" + name
     assert "0, or between 1000 and" in ctl("sale", "put", "later", "--pending-payment-timeout=999ms", status=2)
     assert public() == LATER
     change("later", pending_payment_timeout_ms=1000, line_hold_ms=None)
-    ctl("sale", "put", "later", "--reset", "buyer-exchange")
+    ctl("sale", "put", "later", "--reset", "buyer-exchange-until")
     assert public() == {"pending_payment_timeout_ms": 1000}
     wait_for("the history in PostgreSQL", lambda: rows(
         "SELECT max(version) FROM holdfast.sale_changes WHERE sale_id = 'later'") == ["5"])
@@ -413,7 +414,7 @@ def later_options():
     assert {name: first[name] for name in LATER} == {name: {"old": None, "new": value} for name, value in LATER.items()}, first
     assert changed == {"pending_payment_timeout_ms": {"old": 60 * 86400000, "new": 1000},
                        "line_hold_ms": {"old": 86400000, "new": 0}}, changed
-    assert reset == {"buyer_exchange": {"old": True, "new": False}}, reset
+    assert reset == {"buyer_exchange_until": {"old": UNTIL, "new": None}}, reset
 
 
 def main():

@@ -118,7 +118,7 @@ def expect_refusals(shop: Orders) -> None:
                                ("PUT", "/v1/skus/pair", {"parts": [{"sku": "small", "quantity": 2}]}),
                                ("PATCH", "/v1/sales/running", {"pending_payment_timeout_ms": 60000}),
                                ("PATCH", "/v1/sales/running", {"line_hold_ms": 60000}),
-                               ("PATCH", "/v1/sales/running", {"buyer_exchange": True})):
+                               ("PATCH", "/v1/sales/running", {"buyer_exchange_until": "2099-01-01T00:00:00.000Z"})):
         answer = shop.admin(method, path, body)
         assert (answer.status, answer.code) == (501, "UNSUPPORTED"), (path, answer.body)
         assert "data format" in answer.json["detail"], answer.body

@@ -43,7 +43,6 @@ struct model_sku {
     int64_t report; /* when */
     bool has_turns; /* those who wait for it may have theirs then: */
     int64_t turns;
-    int64_t unsold; /* available or reserved, when it was looked at last */
     bool has_parts; /* else it is its own only part */
     uint32_t parts_count;
     int parts[SKU_PARTS_MAX];

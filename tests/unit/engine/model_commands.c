@@ -429,14 +429,44 @@ static void remember(struct model *m, const struct command *c, const uint8_t *bo
     a->due = model_retention_end(m, a->sale, m->time);
 }
 
+/* An unpaid order that moved to another user takes its payment events along. Returns an order that is needed to tell, or 0. */
+static uint64_t follow_hand_over(struct model *m, struct command *c)
+{
+    uint64_t *id = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT
+                       ? &c->payment.order
+                   : c->kind == COMMAND_PAYMENT_PROGRESS ? &c->payment_progress.order
+                   : c->kind == COMMAND_PAYMENT_REFUNDED ? &c->payment_refunded.order
+                                                         : NULL;
+    for (int i = 0, at;
+         m->format >= 5 && id != NULL && i < 16 && (at = model_find_order(m, *id)) >= 0; i++) {
+        const struct model_order *o = &m->orders[at];
+        if (o->status != ORDER_CANCELLED || o->replaced_by == 0) {
+            return 0;
+        }
+        int next = model_find_order(m, o->replaced_by);
+        struct reply unused = {0};
+        if (next < 0) {
+            return model_unknown_order(m, o->replaced_by, &unused) == RESULT_ARCHIVED
+                       ? o->replaced_by
+                       : 0;
+        }
+        if (m->orders[next].user == o->user) {
+            return 0;
+        }
+        *id = o->replaced_by;
+    }
+    return 0;
+}
+
 /* Returns false: it was done before. */
-static bool apply(struct model *m, uint32_t position, const struct command *c, const void *encoded,
+static bool apply(struct model *m, uint32_t position, struct command *c, const void *encoded,
                   size_t size, struct reply *r)
 {
     const struct reply blank = {.index = m->index, .origin_index = m->index, .time_ms = m->time};
     uint8_t body[MODEL_BODY_MAX], written[MODEL_BODY_MAX];
     uint32_t body_size = body_of(c, m->format >= 2, encoded, size, body);
     uint32_t written_size = body_of(c, false, encoded, size, written);
+    uint64_t archived = follow_hand_over(m, c);
     bool keyed = c->key.len > 0;
     *r = blank;
     m->position = position;
@@ -469,7 +499,10 @@ static bool apply(struct model *m, uint32_t position, const struct command *c, c
         return true;
     }
     bool holds = model_condition_holds(m, c, r);
-    r->result = (uint8_t)(holds ? run(m, c, r) : RESULT_STALE_VERSION);
+    r->order = archived != 0 ? archived : r->order;
+    r->result = (uint8_t)(archived != 0 ? RESULT_ARCHIVED
+                          : holds       ? run(m, c, r)
+                                        : RESULT_STALE_VERSION);
     model_watch_stock(m);
     int64_t can_be_ordered = r->available;
     witness(m, m->about_sale, m->about_sku, r);
@@ -495,7 +528,8 @@ static bool apply(struct model *m, uint32_t position, const struct command *c, c
 void model_apply(struct model *m, uint32_t position, const struct command *c, const void *encoded,
                  size_t size, struct reply *r)
 {
-    if (apply(m, position, c, encoded, size, r) && author_is_known(&c->author)) {
-        model_audit_add(m, c, r);
+    struct command own = *c; /* a payment event may come to name another order */
+    if (apply(m, position, &own, encoded, size, r) && author_is_known(&c->author)) {
+        model_audit_add(m, &own, r);
     }
 }

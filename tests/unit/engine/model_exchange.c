@@ -28,6 +28,7 @@ struct exchange {
     int old, first; /* the order that is exchanged, and the one that has the payment */
     bool by_buyer, paid, handed_over;
     int64_t held_price;
+    struct model_order kept; /* the old order, with those of its units that the new one can use */
     struct model_order next;
     uint32_t mention[ORDER_LINES_MAX];
 };
@@ -50,7 +51,7 @@ static enum result check_buyer(const struct model *m, const struct exchange *x, 
     }
     bool only_lines = c->order_exchange.user.len == 0 && !c->order_exchange.waive_difference &&
                       c->order_exchange.restock;
-    if (!d->buyer_exchange || d->draft || !only_lines) {
+    if (m->time >= d->buyer_exchange_until || d->draft || !only_lines) {
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
     if (model_phase(m, o->sale) == SALE_PAUSED) {
@@ -103,6 +104,7 @@ static bool add_line(const struct model *m, struct exchange *x, int sku, uint32_
     if (quantity > held && (offer < 0 || strcmp(d->currency, o->currency) != 0)) {
         return false;
     }
+    price = quantity > held ? d->offers[offer].unit_price : price;
     x->mention[o->lines_count] = mention;
     o->lines[o->lines_count].sku = sku;
     o->lines[o->lines_count].quantity = quantity;
@@ -170,9 +172,28 @@ static enum result check_user(struct model *m, const struct exchange *x, struct 
     return gets_more ? model_check_limits(m, o, old, r) : RESULT_OK;
 }
 
-static enum result check_price(const struct exchange *x, struct reply *r)
+/* Whether a paid order's units and the new ones are all on offer, and cost the same today. */
+static bool is_even(const struct model *m, const struct exchange *x)
 {
-    int64_t more = model_goods(&x->next) - x->held_price;
+    const struct model_order *both[2] = {&m->orders[x->old], &x->next};
+    int64_t price[2] = {0, 0};
+    for (int n = 0; n < 2; n++) {
+        const struct model_order *o = both[n];
+        for (uint32_t i = 0; i < o->lines_count; i++) {
+            int offer = model_offer_of(m, o->sale, o->lines[i].sku);
+            uint32_t units = o->lines[i].quantity - o->lines[i].refunded;
+            if (units > 0 && offer < 0) {
+                return false;
+            }
+            price[n] += units > 0 ? m->sales[o->sale].now.offers[offer].unit_price * units : 0;
+        }
+    }
+    return x->paid && price[0] == price[1];
+}
+
+static enum result check_price(const struct model *m, const struct exchange *x, struct reply *r)
+{
+    int64_t more = is_even(m, x) ? 0 : model_goods(&x->next) - x->held_price;
     bool unpaid_part = x->paid && more > 0 && !x->command->order_exchange.waive_difference;
     if (unpaid_part || (x->by_buyer && more != 0)) {
         r->amount = more;
@@ -182,17 +203,20 @@ static enum result check_price(const struct exchange *x, struct reply *r)
     return RESULT_OK;
 }
 
-/* Units that the old order holds and the new one does not, if they leave the stock. Parts of the new order come first. */
-static struct model_units units_gone(const struct model *m, const struct exchange *x)
+/* Units that the old order holds and the new one does not, if they leave the stock. */
+static struct model_units units_gone(const struct model *m, struct exchange *x)
 {
-    struct model_units wanted = {0}, gone = {0};
-    model_units_add_order(m, &wanted, &x->next);
-    struct model_units both = wanted;
-    model_units_add_order(m, &both, &m->orders[x->old]);
-    for (int i = 0; i < both.count && !x->command->order_exchange.restock; i++) {
-        int part = both.skus[i];
-        int64_t held = both.of[part] - wanted.of[part];
-        model_units_add(m, &gone, part, held - wanted.of[part]);
+    struct model_units gone = {0};
+    x->kept = m->orders[x->old];
+    for (uint32_t i = 0; x->paid && !x->command->order_exchange.restock && i < x->kept.lines_count;
+         i++) {
+        int64_t price;
+        uint32_t held = x->kept.lines[i].quantity - x->kept.lines[i].refunded;
+        uint32_t wanted = units_held(&x->next, x->kept.lines[i].sku, &price);
+        if (held > wanted) {
+            model_units_add(m, &gone, x->kept.lines[i].sku, held - wanted);
+            x->kept.lines[i].refunded += held - wanted;
+        }
     }
     return gone;
 }
@@ -222,6 +246,7 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     const struct command *c = x->command;
     struct model_order *old = &m->orders[x->old], *first = &m->orders[x->first];
     int64_t credit = model_credit_for(old, x->held_price);
+    bool even = is_even(m, x);
     int order = add_paid_order(m, x, credit);
     const struct model_order *o = &m->orders[order];
     struct refund_view back = {.total_amount = old->refunded};
@@ -246,7 +271,7 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     model_order_reply(o, r);
     r->created_ms = r->pay_by_ms = m->time;
     r->token = first->id;
-    if (credit > model_goods(o)) {
+    if (credit > model_goods(o) && !even) {
         r->refunded_amount =
             model_refund_money(m, x->first, model_paid_for(first, credit - model_goods(o)), c,
                                STR_LITERAL("exchange"));
@@ -274,13 +299,16 @@ enum result model_order_exchange(struct model *m, const struct command *c, struc
     enum result refusal = x.by_buyer ? check_buyer(m, &x, r) : RESULT_OK;
     if (refusal != RESULT_OK || (refusal = check_old_order(m, &x, r)) != RESULT_OK ||
         (refusal = describe_next(m, &x, r)) != RESULT_OK ||
-        (refusal = check_user(m, &x, r)) != RESULT_OK ||
-        (refusal = model_check_stock(m, &x.next, &m->orders[old], x.mention, r)) != RESULT_OK ||
-        (refusal = check_price(&x, r)) != RESULT_OK ||
-        (refusal = model_check_room(m, &x.next, r)) != RESULT_OK) {
+        (refusal = check_user(m, &x, r)) != RESULT_OK) {
         return refusal;
     }
     const struct model_units gone = units_gone(m, &x);
+    if ((refusal = model_check_stock(m, &x.next, gone.count > 0 ? &x.kept : &m->orders[old],
+                                     x.mention, r)) != RESULT_OK ||
+        (refusal = check_price(m, &x, r)) != RESULT_OK ||
+        (refusal = model_check_room(m, &x.next, r)) != RESULT_OK) {
+        return refusal;
+    }
     if (x.paid && !model_room_beside_margin(m, 4 + gone.count)) {
         return RESULT_BACKLOG_FULL;
     }

@@ -366,13 +366,13 @@ static int64_t free_for_line(const struct model *m, int sale, int sku)
 }
 
 /* Until when the free units are kept for the first entry of a sale; 0: they are not. */
-static int64_t kept_until(const struct model *m, int first, int sku, int64_t free)
+static int64_t kept_until(const struct model *m, int first, int64_t free)
 {
     const struct model_entry *x = &m->members[first].entry;
     const struct command_sale *d = &m->sales[m->members[first].sale].now;
     int64_t lacking = model_entry_units(m, x) - free;
     int64_t until = (x->keep == KEEP_RUNS ? x->kept_since : m->time) + (int64_t)d->line_hold_ms;
-    bool worth_it = free > 0 && lacking > 0 && lacking <= model_reserved(m, sku);
+    bool worth_it = free > 0 && lacking > 0;
     return worth_it && x->keep != KEEP_LAPSED && m->time < until && until < d->closes_ms ? until
                                                                                          : 0;
 }
@@ -396,7 +396,7 @@ static struct turn find_turn(const struct model *m, int sku)
         int64_t change = m->time < d->opens_ms ? d->opens_ms : d->closes_ms;
         bool draws = d->allocation == ALLOCATION_DRAW && m->sales[sale].stage != DRAW_DONE;
         if (phase == SALE_OPEN && !d->draft && !draws) {
-            int64_t free = free_for_line(m, sale, sku), until = kept_until(m, first, sku, free);
+            int64_t free = free_for_line(m, sale, sku), until = kept_until(m, first, free);
             t.kept_for = until != 0 ? first : -1;
             t.member = until != 0 ? -1 : first_entry(m, sale, sku, free);
             change = until != 0 ? until : change;

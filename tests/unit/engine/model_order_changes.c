@@ -42,7 +42,7 @@ void model_give_up(struct model *m, int order, const struct command *c)
     model_add_order_event(m, EVENT_ORDER_CANCELLED, order)->by_key = model_by_key(m, c);
 }
 
-/* What was missing of its units is again. The extras stay if the goods cost the same. */
+/* What was missing of its units is again. Charges stay, and discounts if the goods cost the same. */
 void model_place_instead(struct model *m, int old, struct model_order *o, const struct command *c,
                          struct reply *r)
 {
@@ -56,8 +56,10 @@ void model_place_instead(struct model *m, int old, struct model_order *o, const 
     const char *currency = o->currency[0] != '\0' ? o->currency : m->sales[o->sale].now.currency;
     bool same_cost = model_goods(o) == model_goods(was) && strcmp(currency, was->currency) == 0;
     m->reached[same_cost ? PATH_EXTRAS_KEPT : PATH_EXTRAS_DROPPED] += was->extras.count > 0;
-    if (same_cost) {
-        o->extras = was->extras;
+    for (uint32_t i = 0; strcmp(currency, was->currency) == 0 && i < was->extras.count; i++) {
+        if (same_cost || was->extras.items[i].amount >= 0) {
+            o->extras.items[o->extras.count++] = was->extras.items[i];
+        }
     }
     was->replaced_by = model_next_id(m, o->user);
     model_give_up(m, old, c);
@@ -212,7 +214,9 @@ enum result model_order_extend(struct model *m, const struct command *c, struct 
         if (!model_room_beside_margin(m, 1)) {
             return RESULT_BACKLOG_FULL;
         }
-        o->pay_by = o->own_pay_by = pay_by;
+        o->own_pay_by =
+            c->order_extend.extend_ms != 0 ? o->own_pay_by + pay_by - o->pay_by : pay_by;
+        o->pay_by = pay_by;
         m->reached[PATH_HOLD_EXTENDED] += o->held;
         model_update(m, order, c);
     }

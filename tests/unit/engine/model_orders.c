@@ -273,7 +273,7 @@ void model_place(struct model *m, struct model_order *next, struct reply *r)
 {
     int order = model_store_order(m, next);
     struct model_order *o = &m->orders[order];
-    o->was_free = o->amount == 0 && m->format >= 2;
+    o->was_free = o->amount == 0 && m->format >= 2 && (o->replaces == 0 || o->extras.count == 0);
     model_add_order_event(m, EVENT_ORDER_PLACED, order);
     if (o->was_free) {
         model_set_status(m, order, ORDER_PAID);

@@ -179,10 +179,6 @@ void model_watch_stock(struct model *m)
         int64_t unsold = s->received - model_sold(m, i);
         int64_t available = unsold - model_reserved(m, i), more = available - s->available;
         int64_t beyond = -available - (int64_t)s->allowance;
-        if (unsold < s->unsold && m->format >= 5) { /* to keep units may have become pointless */
-            model_look(m, i);
-        }
-        s->unsold = unsold;
         if (more > 0) {
             model_units_returned(m, i);
             s->missing = s->missing > more ? s->missing - more : 0;

@@ -257,7 +257,7 @@ static void test_sale_later_options(void **state)
     size_t plain = command_encode(&c, data, sizeof data);
     c.sale_put.pending_payment_timeout_ms = 5184000000;
     c.sale_put.line_hold_ms = 7;
-    c.sale_put.buyer_exchange = true;
+    c.sale_put.buyer_exchange_until = 1;
     size_t size = command_encode(&c, data, sizeof data);
     assert_int_equal(size, plain + sizeof tail);
     assert_memory_equal(data + plain, tail, sizeof tail);

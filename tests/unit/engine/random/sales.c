@@ -33,7 +33,7 @@ static void suit_theme(struct random_commands *r, struct command_sale *d)
     d->units_per_user_max *= 3;
     d->payment_timeout_ms += 200;
     d->closes_ms += r->theme == THEME_AFTER_SALE ? 500 : 9000;
-    d->buyer_exchange = !one_in(r, 4);
+    d->buyer_exchange_until = one_in(r, 4) ? 0 : d->closes_ms + below(r, 2000);
     if (!one_in(r, 8)) {
         memcpy(d->currency, "EUR", 4);
     }
