@@ -22,6 +22,7 @@
 #include "raft/log/wal_watch.h"
 #include "server/clock/clock.h"
 #include "server/start/founding_rule.h"
+#include "tests/sim/books/reached.h"
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_fault.h"
 #include "tests/sim/sim_log.h"
@@ -235,7 +236,7 @@ struct sim_stats {
         torn, disks_lost, refilled, founded, tickets_again, resumed, dismissed;
     uint64_t clock_faults, clock_steps, clock_anchors, clock_alone, clock_floors, clock_goes_on,
         clock_hand_overs;
-    uint64_t fired[SIM_FAULTS];
+    uint64_t fired[SIM_FAULTS], reached[SIM_REACHED];
     uint64_t refused, cut, harmless; /* what became of damage at a restart */
     uint64_t stuck_hand_overs, stuck_ended, checkpoints_failed;
     uint64_t simulated_us, processor_us, seeds;

@@ -266,6 +266,9 @@ static bool is_toothless(const struct sim_campaign *c, const struct sim_stats *t
     never |= says_never(c->options->machine->engine != NULL &&
                             (t->audit_entries == 0 || t->revocations == 0),
                         "commands of format 4: authors and revocations");
+    for (unsigned i = 0; t->database_checked > 0 && i < SIM_REACHED; i++) {
+        never |= says_never(t->reached[i] == 0, sim_reached_name((enum sim_reached)i));
+    }
     return never;
 }
 
@@ -297,6 +300,7 @@ static int report(const struct sim_campaign *c, uint64_t wall_us)
     if (c->options->machine->engine != NULL) {
         printf("audit entries %llu, credentials revoked %llu\n",
                (unsigned long long)t.audit_entries, (unsigned long long)t.revocations);
+        sim_reached_print(t.reached);
     }
     CHECK(!unfinished || shared->violations_count > 0);
     return is_toothless(c, &t) || shared->violations_count > 0 ? 1 : 0;

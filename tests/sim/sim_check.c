@@ -12,7 +12,7 @@
  *   8. The cluster's time moves with the truth (sim_clock.c).
  *   9. A leader whose log's disk is stuck leads no longer than SIM_HAND_OVER_US, if nothing else is
  *      wrong.
- *  10. What the database holds (sim_database.c).
+ *  10. What the database holds (sim_database.c), and that events explain every unit and cent (books/).
  *  11. After healing, everybody converges and new commands are committed. */
 #include <stdarg.h>
 #include <stdio.h>

@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
+#include "tests/sim/books/books.h"
 #include "tests/sim/sim_shrink.h"
 
 #define OPERATOR_US     500000
@@ -639,6 +640,7 @@ void sim_database_create(struct sim *s)
         return;
     }
     s->database = db;
+    db->books = sim_books_create(s);
     sim_machine_engine_persisted = true;
     sim_machine_engine_rows = &db->rows;
     db->shards = SIM_ENGINE_SHARDS;
@@ -674,6 +676,7 @@ void sim_database_close(struct sim *s)
     sim_rows_close(&db->saved);
     sim_rows_close(&db->pruned);
     sim_ledger_close(&db->ledger);
+    sim_books_destroy(db->books);
     free(db);
     s->database = NULL;
 }
@@ -690,6 +693,7 @@ void sim_database_applied(struct sim_node *n)
                       "node %u: event %" PRIu64 " left the engine, but no database ever had it",
                       n->index + 1, lost);
     }
+    sim_books_applied(db->books, n->sim->options.machine->engine(n->machine));
     sim_prune_applied(db, n->sim->options.machine->engine(n->machine));
 }
 

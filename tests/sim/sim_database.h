@@ -95,6 +95,7 @@ struct sim_database {
     uint64_t
         lost_acknowledged; /* events that the last fail-over lost, and the nodes had acknowledged */
     struct sim_ledger ledger;
+    struct sim_books *books;
     struct sim_rows pruned; /* ROW_ORDER of every order whose rows may be deleted, */
     uint64_t pruned_index;  /* as an engine said that had applied this entry */
     uint64_t pruned_events; /* of the ledger, compared with them */

@@ -53,20 +53,8 @@ uint64_t sim_machine_mix_reply(uint64_t hash, uint32_t position, const struct re
 /* There is a database: events are acknowledged by the persister, not by chance. */
 extern bool sim_machine_engine_persisted;
 
-/* sim_recall.c. What the database has; NULL: there is none. */
+/* What the database has; NULL: there is none. */
 struct sim_rows;
-struct engine;
-struct command;
 extern const struct sim_rows *sim_machine_engine_rows;
-/* Any order, in memory or not; 0: none. Of the view it fills what commands need: amount and first
- * line. */
-struct order_view;
-uint64_t sim_machine_old_order(struct prng *prng, struct order_view *order);
-/* The recall of an order that this engine does not have. False: none was found. */
-bool sim_machine_recall(struct prng *prng, const struct engine *e, struct command *c);
-
-/* sim_staff.c. Once format 4 is in force: gives some commands an author, and replaces a few by those of that format.
- * number: different for each command. */
-void sim_machine_staff(uint64_t number, struct command *c);
 
 #endif

@@ -1,6 +1,6 @@
 /* Old orders are pruned (holdfastctl order prune, docs/internals/adr/0040): the administrator's side, and what must hold.
  *
- * The command that stops old orders from coming back is one of the machine's (machine_engine.c). Once an engine has applied
+ * The command that stops old orders from coming back is one of the machine's (workload/commands.c). Once an engine has applied
  * it, the administrator asks which orders are in memory, and deletes the rows of all others that it names. What must hold
  * from then on, whatever recalls are still on their way: none of those is in the memory of a node that has come as far,
  * and no event tells of one. Its row could not be changed, and all persisting would stop.

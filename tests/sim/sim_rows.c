@@ -616,6 +616,25 @@ bool sim_ledger_equals(const struct sim_ledger *l, const struct sim_rows *r, cha
     return true;
 }
 
+bool sim_row_is_order(const struct sim_row_order *o, const struct order_view *v)
+{
+    struct sim_total total;
+    write_total(&total, v);
+    for (uint32_t i = 0; i < v->lines_count; i++) {
+        if (o->refunded[i] != v->lines[i].refunded) {
+            return false;
+        }
+    }
+    return memcmp(&o->total, &total, sizeof total) == 0 && o->version == v->version &&
+           o->amount == v->amount && o->refunded_amount == v->refunded_amount &&
+           strcmp(o->status, order_status_name(v->status)) == 0 &&
+           o->pay_by == micros(v->pay_by_ms) && str_equal(str_from(o->reference), v->reference) &&
+           o->replaces == v->replaces && o->replaced_by == v->replaced_by &&
+           o->rehearsal == v->rehearsal && o->changed == micros(v->changed_ms) &&
+           (o->from_line != 0) == v->from_line && o->changed_index == v->changed_index &&
+           str_equal(str_from(o->user), v->user);
+}
+
 bool sim_ledger_engine_equals(const struct engine *e, const struct sim_rows *r, char *text,
                               size_t size)
 {
@@ -626,19 +645,7 @@ bool sim_ledger_engine_equals(const struct engine *e, const struct sim_rows *r, 
         for (size_t i = 0; i < count; i++) {
             const struct order_view *v = &page[i];
             const struct sim_row *row = sim_rows_find(r, ROW_ORDER, v->id);
-            struct sim_total total;
-            write_total(&total, v);
-            if (row == NULL || memcmp(&row->order.total, &total, sizeof total) != 0 ||
-                row->order.version != v->version || row->order.amount != v->amount ||
-                strcmp(row->order.status, order_status_name(v->status)) != 0 ||
-                row->order.pay_by != micros(v->pay_by_ms) ||
-                !str_equal(str_from(row->order.reference), v->reference) ||
-                row->order.replaces != v->replaces || row->order.replaced_by != v->replaced_by ||
-                row->order.rehearsal != v->rehearsal ||
-                row->order.changed != micros(v->changed_ms) ||
-                (row->order.from_line != 0) != v->from_line ||
-                row->order.changed_index != v->changed_index ||
-                !str_equal(str_from(row->order.user), v->user)) {
+            if (row == NULL || !sim_row_is_order(&row->order, v)) {
                 snprintf(text, size, "order %016llx of the engine %s the database",
                          (unsigned long long)v->id, row == NULL ? "is not in" : "is another in");
                 return false;

@@ -16,6 +16,7 @@
 #include "proto/limits.h"
 
 struct engine;
+struct order_view;
 
 #define SIM_SHARDS_MAX 32
 #define SIM_NAME_SIZE  48
@@ -97,6 +98,7 @@ uint64_t sim_row_line_key(uint64_t order, uint64_t line);
 uint64_t sim_row_eligibility_key(const char *sale, const char *user);
 
 bool sim_row_equals(const struct sim_row *a, const struct sim_row *b); /* NULL: there is none */
+bool sim_row_is_order(const struct sim_row_order *o, const struct order_view *v);
 const char *sim_row_name(const struct sim_row *row); /* of what an event leaves behind: "order" */
 
 struct sim_watermark {

@@ -6,6 +6,7 @@
 #include "proto/command/command.h"
 #include "tests/sim/sim_machine.h"
 #include "tests/sim/sim_rows.h"
+#include "tests/sim/workload/workload.h"
 
 #include "base/check.h"
 
@@ -50,8 +51,7 @@ static uint8_t status_of(const char *name)
     return status;
 }
 
-/* The payment that the order was paid with, or that came too late: as the archive reads it. */
-static const struct sim_row_payment *payment_of(const struct sim_rows *r, uint64_t order)
+const struct sim_row_payment *sim_recall_payment(const struct sim_rows *r, uint64_t order)
 {
     const struct sim_row_payment *newest = NULL;
     for (size_t i = 0; i < r->count; i++) {
@@ -72,9 +72,13 @@ static int64_t ms_of(int64_t us)
 
 bool sim_machine_recall(struct prng *prng, const struct engine *e, struct command *c)
 {
+    return sim_recall_row(e, random_row(prng), c);
+}
+
+bool sim_recall_row(const struct engine *e, const struct sim_row_order *o, struct command *c)
+{
     static struct order_view view;
     const struct sim_rows *r = sim_machine_engine_rows;
-    const struct sim_row_order *o = random_row(prng);
     if (o == NULL || engine_get_order(e, o->id, &view) ||
         r->watermarks[o->shard].sequence < engine_events_acked(e, (uint32_t)o->shard)) {
         return false; /* it is in memory, or a fail-over lost what was acknowledged: ARCHIVE_AWAY */
@@ -88,7 +92,7 @@ bool sim_machine_recall(struct prng *prng, const struct engine *e, struct comman
     q->sale = str_from(o->sale);
     q->user = str_from(o->user);
     q->reference = str_from(o->reference);
-    const struct sim_row_payment *payment = payment_of(r, o->id);
+    const struct sim_row_payment *payment = sim_recall_payment(r, o->id);
     bool late = payment != NULL && strcmp(payment->outcome, "refund_due") == 0;
     bool consumes = q->status == ORDER_REFUNDED && !late && engine_format(e) >= 5;
     q->payment = str_from(payment != NULL ? payment->payment : "");

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "proto/command/command.h"
 #include "proto/record/audit.h"
-#include "tests/sim/sim_machine.h"
+#include "tests/sim/workload/workload.h"
 
 #define STAFF_COMMAND_EVERY 101
 #define AUTHOR_EVERY        23

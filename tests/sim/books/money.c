@@ -1,0 +1,84 @@
+/* money: every cent of an order is explained by its order lines, its extras, its payment and its refunds. */
+#include "tests/sim/books/books.h"
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* What `price` is worth if `paid` was paid for `goods`. */
+static int64_t worth(int64_t price, int64_t paid, int64_t goods)
+{
+    return paid >= goods ? price : paid <= 0 ? 0 : price * paid / goods;
+}
+
+static void check_total(struct sim_books *b, struct book_order *o, const struct event_view *v)
+{
+    const struct extras *extras = &v->order.extras;
+    bool is_new = o->status == ORDER_NONE;
+    bool pays = v->kind == EVENT_ORDER_PAID || v->kind == EVENT_ORDER_REFUND_DUE;
+    bool changed = !is_new && v->order.amount != o->amount;
+    o->amount = v->order.amount;
+    BOOKS_REQUIRE(b, o->amount >= 0 && o->amount == o->goods + extras_sum(extras), o->id,
+                  "its amount is not the sum of its order lines and extras");
+    BOOKS_REQUIRE(b, !changed || pays || v->status == ORDER_PENDING_PAYMENT, o->id,
+                  "its amount changed when it was no longer unpaid");
+    BOOKS_REQUIRE(b, !pays || v->amount == o->amount, o->id, "its payment has another amount");
+    BOOKS_REQUIRE(b, o->paid_with == 0 || o->amount == 0, o->id, "an exchange has an amount");
+    o->discounts = 0;
+    for (uint32_t i = 0; i < extras->count; i++) {
+        o->discounts -= smaller(extras->items[i].amount, 0);
+    }
+    books_count(b, REACHED_EXTRAS_PLACED, v->kind == EVENT_ORDER_PLACED && extras->count > 0);
+    books_count(b, pays ? REACHED_EXTRAS_PAID : REACHED_EXTRAS_CHANGED, changed);
+}
+
+static void check_refund(struct sim_books *b, struct book_order *o, const struct event_view *v)
+{
+    o->refunded += v->refund.amount;
+    BOOKS_REQUIRE(b, o->refunded == v->refund.total_amount, o->id, "its refunds do not add up");
+    BOOKS_REQUIRE(b, o->refunded >= 0 && o->refunded <= o->amount, o->id,
+                  "it refunded more than was paid, or less than nothing");
+    BOOKS_REQUIRE(b, v->status != ORDER_REFUNDED || o->refunded == o->amount, o->id,
+                  "it is refunded, and money is left");
+}
+
+/* The old units pay for the new ones. A difference that was waived never becomes money. */
+static void check_credit(struct sim_books *b, struct book_order *o, const struct event_view *v)
+{
+    const struct book_order *first = books_order(b, o->paid_with);
+    o->credit = smaller(b->given_back, o->goods);
+    BOOKS_REQUIRE(b, v->order.extras.count > 0 && v->order.extras.items[0].amount == -o->credit,
+                  o->id, "its credit is not what the old units were worth");
+    b->difference =
+        smaller(worth(b->given_back - o->credit, first->goods - first->discounts, first->goods),
+                first->amount - first->refunded);
+    books_count(b, REACHED_EXCHANGED_CHEAPER, b->difference > 0);
+    books_count(b, REACHED_EXCHANGED_DEARER, o->credit < o->goods);
+}
+
+static void check_difference(struct sim_books *b, const struct event_view *v)
+{
+    bool is_it = books_is_refund(v->kind) && str_equal(v->reason, STR_LITERAL("exchange"));
+    BOOKS_REQUIRE(b, b->difference == (is_it ? v->refund.amount : 0), v->order.id,
+                  "the difference of the last exchange was not refunded to the cent");
+    b->difference = 0;
+}
+
+void books_take_money(struct sim_books *b, struct book_order *o, const struct event_view *v)
+{
+    check_difference(b, v);
+    check_total(b, o, v);
+    if (books_is_refund(v->kind)) {
+        check_refund(b, o, v);
+    } else if (v->kind == EVENT_ORDER_EXCHANGE_PLACED) {
+        check_credit(b, o, v);
+    } else if (v->kind == EVENT_ORDER_EXCHANGED) {
+        int64_t price = 0;
+        for (uint32_t i = 0; i < o->lines_count; i++) {
+            price += o->lines[i].held * v->order.lines[i].unit_price;
+        }
+        BOOKS_REQUIRE(b, v->refund.amount == 0, o->id, "an exchange moves money");
+        b->given_back = o->paid_with != 0 ? worth(price, o->credit, o->goods) : price;
+    }
+}
