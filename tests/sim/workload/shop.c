@@ -69,7 +69,7 @@ static void adapt_sale(struct prng *prng, const struct engine *e, struct command
     CHECK(first >= 0 && first + 1 < SIM_KITS);
     sale->pending_payment_timeout_ms = prng_one_in(prng, 4) ? 0 : 1000 + prng_below(prng, 500);
     sale->line_hold_ms = prng_one_in(prng, 4) ? 0 : 50 + prng_below(prng, 400);
-    sale->buyer_exchange = !prng_one_in(prng, 4);
+    sale->buyer_exchange_until = prng_one_in(prng, 4) ? 0 : sale->closes_ms + 1000;
     if (prng_one_in(prng, 2)) { /* buyers can only exchange at the same price */
         sale->offers[1].unit_price = sale->offers[0].unit_price;
     }
