@@ -132,6 +132,8 @@ static uint64_t take_event(struct sim_books *b, const struct event_view *v)
     CHECK(v->sequence == b->events);
     if (v->kind == EVENT_STOCK_CHANGED) {
         books_take_stock(b, v);
+    } else if (v->kind == EVENT_SALE_CHANGED) {
+        books_take_offer(b, v);
     }
     if (v->order.id == 0 || v->kind == EVENT_PAYMENT_REJECTED) {
         return 0;
@@ -196,7 +198,10 @@ void sim_books_applied(struct sim_books *b, const struct engine *e)
     for (size_t i = 0; i < count; i++) {
         books_check_chain(b, e, books_order(b, changed[i]));
     }
-    b->format = engine_format(e);
+    if (b->format != engine_format(e)) {
+        b->format = engine_format(e);
+        books_read_offers(b, e);
+    }
     books_check_stock(b, e);
     if (b->index % LOOK_EVERY == 0) {
         look_at_memory(b, e);

@@ -44,6 +44,11 @@ struct book_stock {
     bool has_entry; /* in the ledger of stock, which format 1 does not keep: received is known */
 };
 
+struct book_sale {
+    char id[SIM_NAME_SIZE];
+    int64_t prices[SIM_PLAIN_SKUS + SIM_KITS]; /* -1: it is not on offer */
+};
+
 struct sim_books {
     struct sim *sim;
     uint64_t events, index, looks;
@@ -51,8 +56,11 @@ struct sim_books {
     struct book_order *orders; /* by id */
     size_t count, capacity;
     struct book_stock stock[SIM_PLAIN_SKUS];
+    struct book_sale sales[SIM_SALES_MAX];
+    size_t sales_count;
     /* Of the exchange whose events are being read: */
     int64_t given_back; /* the value of the old units */
+    int64_t today;      /* what they cost now; -1: they are not on offer */
     int64_t difference; /* the money that the next event must refund */
 };
 
@@ -81,5 +89,13 @@ void books_take_stock(struct sim_books *b, const struct event_view *v);
 void books_check_chain(struct sim_books *b, const struct engine *e, const struct book_order *o);
 void books_check_stock(struct sim_books *b, const struct engine *e);
 void books_check_offers(struct sim_books *b, const struct engine *e);
+
+/* prices.c */
+void books_take_offer(struct sim_books *b, const struct event_view *v);
+/* After a raise, because format 1 reports no changes of sales. */
+void books_read_offers(struct sim_books *b, const struct engine *e);
+/* Of the units that the order holds; -1: not all are on offer. */
+int64_t books_price_today(struct sim_books *b, const struct book_order *o,
+                          const struct order_view *v);
 
 #endif

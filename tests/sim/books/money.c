@@ -43,16 +43,18 @@ static void check_refund(struct sim_books *b, struct book_order *o, const struct
                   "it is refunded, and money is left");
 }
 
-/* The old units pay for the new ones. A difference that was waived never becomes money. */
+/* The old units pay for the new ones. A difference that was waived never becomes money. Nothing is refunded if both cost
+ * the same now. */
 static void check_credit(struct sim_books *b, struct book_order *o, const struct event_view *v)
 {
     const struct book_order *first = books_order(b, o->paid_with);
     o->credit = smaller(b->given_back, o->goods);
     BOOKS_REQUIRE(b, v->order.extras.count > 0 && v->order.extras.items[0].amount == -o->credit,
                   o->id, "its credit is not what the old units were worth");
-    b->difference =
-        smaller(worth(b->given_back - o->credit, first->goods - first->discounts, first->goods),
-                first->amount - first->refunded);
+    bool even = b->today >= 0 && b->today == books_price_today(b, o, &v->order);
+    int64_t surplus = even ? 0 : b->given_back - o->credit;
+    b->difference = smaller(worth(surplus, first->goods - first->discounts, first->goods),
+                            first->amount - first->refunded);
     books_count(b, REACHED_EXCHANGED_CHEAPER, b->difference > 0);
     books_count(b, REACHED_EXCHANGED_DEARER, o->credit < o->goods);
 }
@@ -79,6 +81,7 @@ void books_take_money(struct sim_books *b, struct book_order *o, const struct ev
             price += o->lines[i].held * v->order.lines[i].unit_price;
         }
         BOOKS_REQUIRE(b, v->refund.amount == 0, o->id, "an exchange moves money");
+        b->today = books_price_today(b, o, &v->order);
         b->given_back = o->paid_with != 0 ? worth(price, o->credit, o->goods) : price;
     }
 }

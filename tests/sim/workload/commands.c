@@ -15,7 +15,7 @@
 #define SKUS        SIM_PLAIN_SKUS
 #define SALES       2    /* at a time */
 #define SALE_ERA_MS 1000 /* then one of them gives way to a new one: who is closed stays so */
-#define SALES_MAX   32
+#define SALES_MAX   SIM_SALES_MAX
 #define USERS       SIM_USERS
 #define LEASES      4
 

@@ -10,6 +10,7 @@
 
 #define SIM_PLAIN_SKUS 6 /* sku0, sku1 and so on */
 #define SIM_KITS       6
+#define SIM_SALES_MAX  32
 #define SIM_USERS      40
 
 /* ---- commands.c ---- */
