@@ -81,7 +81,8 @@ static void refuse(struct exchange *x, const struct command *c, const struct rep
 static void confirm(struct exchange *x, const struct command *c, const struct reply *r)
 {
     struct json_writer w = body_begin(x);
-    json_put(&w, "order_id", order_id, c->payment.order);
+    json_put(&w, "order_id", order_id,
+             r->order != 0 ? r->order : c->payment.order); /* it may have moved */
     json_put(&w, "status", text, str_from(order_status_name((enum order_status)r->order_status)));
     json_put(&w, "payment_id", text, c->key);
     json_put(&w, "amount", int, c->payment.amount);

@@ -122,7 +122,8 @@ static void warn_reused(struct exchange *x, const struct command *c)
 
 static void put_order(struct json_writer *w, const struct command *c, const struct reply *r)
 {
-    json_put(w, "order_id", order_id, c->payment.order);
+    json_put(w, "order_id", order_id,
+             r->order != 0 ? r->order : c->payment.order); /* it may have moved */
     json_put(w, "status", text, str_from(order_status_name((enum order_status)r->order_status)));
 }
 

@@ -72,9 +72,12 @@ def test_a_guest_becomes_an_account(stage):
     placed = shop.place("guests", "guest-1", "mug", reference="cart-1")
     made = shop.call(201, *exchange(placed["order_id"], "support", user_id="bea"))
     expect(made, status="pending_payment", amount=700, pay_by=placed["pay_by"], paid_with=None, refunded_now=None)
-    expect(shop.report("succeeded", "mug-1", order_id=placed["order_id"], amount=700), replaced_by=made["order_id"])
-    expect(shop.report("succeeded", "mug-1", reference="cart-1", amount=700), outcome="paid", order_id=made["order_id"])
-    expect(shop.order(made["order_id"]), user_id="bea")
+    for _ in range(2):  # the guest's checkout was open already
+        expect(shop.report("succeeded", "mug-1", order_id=placed["order_id"], amount=700), outcome="paid",
+               order_id=made["order_id"])
+    expect(shop.order(made["order_id"]), user_id="bea", status="paid")
+    expect(shop.report("refunded", "mug-1", order_id=placed["order_id"], refunded_amount=700), order_id=made["order_id"],
+           status="refunded")
 
 
 def test_who_may_exchange(stage):

@@ -265,10 +265,10 @@ static void test_sale_later_options(void **state)
     assert_int_equal(command_decode(&d, data, size), 0);
     assert_int_equal(command_decode(&d, data, plain), 0); /* nothing stays of the one before */
     assert_int_equal(command_format(&d), 1);
-    for (uint8_t flag = 0; flag <= 2; flag += 2) {
-        data[size - 8] = flag;
-        assert_int_equal(command_decode(&d, data, size), -1);
-    }
+    data[size - 8] = 0; /* an option that is 0 is left out */
+    assert_int_equal(command_decode(&d, data, size), -1);
+    data[size - 1] = 1; /* beyond the last time */
+    assert_int_equal(command_decode(&d, data, size), -1);
 #define CHECK_ROW(kind, member, flag, heading, format, min, max, about)                            \
     c = command_sample(COMMAND_SALE_PUT);                                                          \
     c.sale_put.member = min;                                                                       \
