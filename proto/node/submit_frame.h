@@ -53,6 +53,9 @@ size_t submit_request_write_head(uint8_t *at, uint64_t id, uint32_t timeout_ms,
 /* Likewise the field author. Returns its size. */
 #define REQUEST_AUTHOR_SIZE_MAX (CREDENTIAL_NAME_SIZE + BY_SIZE_MAX + AUTHOR_FROM_SIZE_MAX + 9)
 size_t submit_request_write_author(uint8_t *at, const struct command_author *author);
+/* The author's credential, which may be empty, has this prefix if the author is a program and not a person. No credential
+ * begins with it, and the node removes it. */
+#define AUTHOR_PROGRAM_MARK "*"
 /* Appends one command; returns the bytes written. */
 size_t submit_request_write_command(uint8_t *at, const void *command, size_t size);
 

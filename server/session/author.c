@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/node/submit_frame.h"
 #include "proto/record/person.h"
 #include "server/session/rights.h"
 
@@ -87,11 +88,30 @@ static struct str keep(char **at, struct str text)
 void author_copy(struct author_copy *to, const struct command_author *from)
 {
     char *at = to->texts;
-    CHECK(from->credential.len < CREDENTIAL_NAME_SIZE && from->person.len <= BY_SIZE_MAX &&
+    CHECK(from->credential.len <= CREDENTIAL_NAME_SIZE && from->person.len <= BY_SIZE_MAX &&
           from->from.len <= AUTHOR_FROM_SIZE_MAX);
     to->author.credential = keep(&at, from->credential);
     to->author.person = keep(&at, from->person);
     to->author.from = keep(&at, from->from);
+}
+
+bool author_remove_mark(struct command_author *given)
+{
+    struct str name = given->credential;
+    if (name.len == 0 || name.ptr[0] != AUTHOR_PROGRAM_MARK[0]) {
+        return false;
+    }
+    given->credential = (struct str){name.ptr + 1, name.len - 1};
+    return true;
+}
+
+void author_add_mark(struct command_author *author, char memory[static CREDENTIAL_NAME_SIZE])
+{
+    char *at = memory;
+    CHECK(author->credential.len < CREDENTIAL_NAME_SIZE);
+    (void)keep(&at, STR_LITERAL(AUTHOR_PROGRAM_MARK));
+    (void)keep(&at, author->credential);
+    author->credential = (struct str){memory, author->credential.len + 1};
 }
 
 bool author_is_staff(const struct command_author *author)

@@ -33,7 +33,13 @@ struct author_copy {
 };
 void author_copy(struct author_copy *to, const struct command_author *from);
 
-/* Whether a person sent the command. A shop system is named in the audit log, but it is a program. author may be NULL. */
+/* Removes AUTHOR_PROGRAM_MARK from the author of a Submit, and returns whether it was there. Any sender may set the mark,
+ * because it only restricts the sender. */
+bool author_remove_mark(struct command_author *given);
+/* Adds the mark, for a command that is passed on. The author then borrows `memory`. */
+void author_add_mark(struct command_author *author, char memory[static CREDENTIAL_NAME_SIZE]);
+
+/* Whether an author without that mark is a person. author may be NULL. */
 bool author_is_staff(const struct command_author *author);
 
 #endif

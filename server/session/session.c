@@ -161,7 +161,7 @@ void session_answered(void *node, struct submit_work *work)
 /* author: for the audit log; NULL: nobody. */
 static Holdfast__Status take_command(struct session *s, struct submit_work *work, uint32_t position,
                                      const void *data, size_t size,
-                                     const struct command_author *author)
+                                     const struct command_author *author, bool by_program)
 {
     struct node *n = s->node;
     struct command c;
@@ -187,7 +187,7 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
     if (format < FORMAT_NEWEST && command_format(&c) > format) { /* until it is raised */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     }
-    if (!hold_admits(n->group, &c, author_is_staff(author))) {
+    if (!hold_admits(n->group, &c, !by_program && author_is_staff(author))) {
         return HOLDFAST__STATUS__STATUS_ON_HOLD;
     }
     if (!disk_guard_admits(n->disk, &c)) {
@@ -230,15 +230,20 @@ static void session_submit(struct session *s, struct submit_request *r)
     FAILPOINT("session/submit", "commands came, none is queued");
     const struct command_author *given = r->has_author ? &r->author : NULL, *author = NULL;
     struct command_author known;
+    char marked[CREDENTIAL_NAME_SIZE];
+    bool by_program = author_remove_mark(&r->author);
     if (author_of(s, given, false, &known)) {
         author = &known;
+        if (by_program && passes_on) {
+            author_add_mark(&known, marked);
+        }
     }
     for (uint32_t i = 0; submit_request_next(r, &command, &size); i++) {
         Holdfast__Status status =
             !rights_allow_encoded(s->rights, command, size) ? HOLDFAST__STATUS__STATUS_FORBIDDEN
             : passes_on
                 ? pass_on_command(n->pass_on, &f->work, i, command, size, r->timeout_ms, author)
-                : take_command(s, &f->work, i, command, size, author);
+                : take_command(s, &f->work, i, command, size, author, by_program);
         if (status == HOLDFAST__STATUS__STATUS_FORBIDDEN) {
             notes_refuse_command(s, command, size, given);
         }

@@ -2,7 +2,9 @@
 #include "gateway/api/upstream/author.h"
 
 #include "gateway/api/exchange.h"
+#include "gateway/api/handlers/handlers.h"
 #include "gateway/api/request/routes.h"
+#include "proto/node/submit_frame.h"
 
 _Static_assert(ID_SIZE_MAX <= BY_SIZE_MAX && PEER_ADDRESS_TEXT_SIZE - 1 <= AUTHOR_FROM_SIZE_MAX,
                "the cluster takes each name and address");
@@ -18,10 +20,14 @@ void author_write(struct author *a, const struct exchange *x)
 const struct command_author *author_of(struct exchange *x)
 {
     bool shop_changes_order = x->caller.role == ROLE_SHOP && x->route->segments_count > 2 &&
-                              str_equal(x->route->segments[2], STR_LITERAL("{order}"));
+                              str_equal(x->route->segments[2], STR_LITERAL("{order}")) &&
+                              x->route->handle != orders_pay;
     if ((x->caller.role & ROLES_OF_PEOPLE) == 0 && !shop_changes_order) {
         return NULL;
     }
     author_write(&x->author, x);
+    if (shop_changes_order) {
+        x->author.names.credential = STR_LITERAL(AUTHOR_PROGRAM_MARK);
+    }
     return &x->author.names;
 }

@@ -2,7 +2,7 @@
  * API key, and the address that the request came from. docs/internals/adr/0005
  *
  * What buyers and back ends do has no author: it is too much for that log. A shop key is named when it changes an
- * existing order. */
+ * existing order, and is marked as a program, which a cluster on hold refuses. Payments have their own record. */
 #ifndef GATEWAY_AUTHOR_H
 #define GATEWAY_AUTHOR_H
 

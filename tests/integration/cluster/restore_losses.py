@@ -529,12 +529,17 @@ class Losses(unittest.TestCase):
         self.restore()
         self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "bob").stderr)
         stage = self.cluster.stage
-        stage.gateway.stop()
-        stage.link_keys.gateway = lambda _: stage.link_keys.credential("shop/one")
-        self.cluster.start_gateway()
-        for action, body in (("pay", {"payment_id": "p", "amount": 250, "currency": "EUR"}), ("cancel", {})):
-            answer = stage.call("POST", f"/v1/orders/{order}/{action}", body, who="shop")
-            self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), answer.body)
+        changes = (("POST", "/cancel", {}), ("PATCH", "", {"note": "n"}), ("POST", "/extend", {"extend_ms": 1000}),
+                   ("POST", "/pay", {"payment_id": "p", "amount": 250, "currency": "EUR"}), ("POST", "/refund", {}))
+        keys = stage.link_keys
+        for name in ("gateway/one", "shop/one", "admin/one", None):
+            stage.gateway.stop()
+            keys.gateway = lambda _: keys.credential(name) if name else keys.cluster_key
+            self.cluster.start_gateway()
+            for method, action, body in changes[:2] if name == "gateway/one" else changes:
+                answer = stage.call(method, f"/v1/orders/{order}{action}", body, who="shop", key="shop" + action[1:])
+                self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), (name, action, answer.body))
+        stage.expect(200, "POST", f"/v1/orders/{order}/cancel", {}, who="admin", listener="admin")
 
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)

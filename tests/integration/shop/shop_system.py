@@ -98,7 +98,7 @@ def test_guide(shop):
     assert shop.eligible("launch") >= {"carol", "dan", "erin", "frank"}
     ids = {o["id"] for o in orders.values()}
     log = [(e["action"], e["person"], e["credential"]) for e in reversed(shop.ctl("audit-log", "--all")) if e["subject"] in ids]
-    actions = ("order.extend", "payment.report", "order.cancel", "order.refund")
+    actions = ("order.extend", "order.cancel", "order.refund")
     assert log == [(action, "shop", "shop/one") for action in actions], log
 
 
