@@ -59,7 +59,8 @@ static unsigned method_bit(uint8_t method)
     return method < 32 ? 1u << method : 0;
 }
 
-static bool find(struct exchange *x, struct str path, struct str *segments)
+static bool find(struct exchange *x, struct str path, struct str *segments,
+                 struct route_identity *who)
 {
     unsigned count = split(path, segments);
     uint8_t method = x->http.request.method;
@@ -74,7 +75,7 @@ static bool find(struct exchange *x, struct str path, struct str *segments)
             continue;
         }
         if (!(routes[i].listeners & 1u << x->http.listener->number) &&
-            !route_is_open_to_caller(x, &routes[i])) {
+            !route_is_open_to_caller(x, &routes[i], who)) {
             for_shop = for_shop || (!is_all && routes[i].public_roles != 0);
             path_elsewhere = true;
             method_elsewhere = method_elsewhere || routes[i].method == method;
@@ -126,15 +127,16 @@ void route_check(struct exchange *x)
 {
     struct str path, query, segments[ROUTE_SEGMENTS_MAX] = {{NULL, 0}};
     size_t used = 0;
+    struct route_identity who = {.is_read = false};
     const struct gateway *g = x->gateway;
     forwarded_find_client(&x->http.request, g->client_field, &g->trusted_proxies, x->client);
-    if (!route_split_target(x, &path, &query) || !find(x, path, segments)) {
+    if (!route_split_target(x, &path, &query) || !find(x, path, segments, &who)) {
         return;
     }
     if (x->route->flags & ROUTE_BODY_LARGE) {
         x->http.request.body_limit = ROUTE_BODY_LARGE_SIZE;
     }
-    if (!route_read_caller(x)) {
+    if (!route_read_caller(x, &who)) {
         refusal_note(x, segments);
         return;
     }

@@ -109,26 +109,31 @@ static bool refuse_role(struct exchange *x)
     return route_refuse(x, PROBLEM_FORBIDDEN, NULL, x->refusal_memory);
 }
 
-static const char *identify(const struct exchange *x, struct caller *caller)
+/* Returns NULL, or what is wrong. */
+static const char *identify(const struct exchange *x, struct route_identity *who)
 {
     struct gateway *g = x->gateway;
-    return auth_identify(&g->keys, &g->tokens, g->auth_cache,
-                         x->http.request.fields[FIELD_AUTHORIZATION], clock_wall_ms() / 1000,
-                         caller);
+    if (!who->is_read) {
+        who->is_read = true;
+        who->wrong = auth_identify(&g->keys, &g->tokens, g->auth_cache,
+                                   x->http.request.fields[FIELD_AUTHORIZATION],
+                                   clock_wall_ms() / 1000, &who->caller);
+    }
+    return who->wrong;
 }
 
-bool route_is_open_to_caller(const struct exchange *x, const struct route *r)
+bool route_is_open_to_caller(const struct exchange *x, const struct route *r,
+                             struct route_identity *who)
 {
-    struct caller caller;
     if (r->public_roles == 0 || x->http.listener->number != LISTENER_PUBLIC) {
         return false;
     }
-    if (identify(x, &caller) != NULL) {
+    if (identify(x, who) != NULL) {
         return true;
     }
     /* A browser's preflight for a buyer has no token. */
     return route_is_served(r, LISTENER_PUBLIC,
-                           caller.role == ROLE_ANYONE ? ROLE_USER : caller.role);
+                           who->caller.role == ROLE_ANYONE ? ROLE_USER : who->caller.role);
 }
 
 /* What a shop key may do beyond a back end needs a shop/ credential. The nodes would accept a payment from any gateway,
@@ -144,12 +149,13 @@ static bool check_credential(struct exchange *x)
                         "not permit this request. " SECRETS_SHOP_CURE ".");
 }
 
-bool route_read_caller(struct exchange *x)
+bool route_read_caller(struct exchange *x, struct route_identity *who)
 {
     if (x->route->flags & (ROUTE_BODY_RAW | ROUTE_FILE)) {
         return true; /* the signature says who, or it does not matter */
     }
-    const char *wrong = identify(x, &x->caller);
+    const char *wrong = identify(x, who);
+    x->caller = who->caller;
     if (wrong != NULL) {
         return route_refuse(x, PROBLEM_UNAUTHENTICATED, "header:Authorization", wrong);
     }

@@ -46,11 +46,18 @@ struct route_tags route_read_tags(const struct exchange *x, enum http_field fiel
                                   uint64_t present);
 
 /* route_head.c */
-bool route_read_caller(struct exchange *x);
+/* What the Authorization field says. A signature is expensive to verify, so the field is read at most once per request. */
+struct route_identity {
+    bool is_read;
+    const char *wrong; /* NULL: `caller` is valid */
+    struct caller caller;
+};
+bool route_read_caller(struct exchange *x, struct route_identity *who);
 bool route_read_key(struct exchange *x);
 bool route_read_wait(struct exchange *x);
 
 /* Whether the public listener serves this administration route to the request's caller. True for a bad token, which gets 401. */
-bool route_is_open_to_caller(const struct exchange *x, const struct route *r);
+bool route_is_open_to_caller(const struct exchange *x, const struct route *r,
+                             struct route_identity *who);
 
 #endif
