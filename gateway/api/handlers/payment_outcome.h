@@ -35,7 +35,7 @@ void payment_submit_refund(struct exchange *x, struct command *c);
 /* payment_progress.c: a payment is under way, or has failed, COMMAND_PAYMENT_PROGRESS. */
 void payment_submit_progress(struct exchange *x, struct command *c);
 /* The whole answer to such an event that cannot be submitted. x->faults says why, if the cluster knows such events. */
-void payment_ignore_progress(struct exchange *x, const char *reason);
+void payment_ignore_progress(struct exchange *x);
 
 /* payment_reference.c. Puts the order into one of these commands, if exactly one has the reference, and submits it; else a
  * fault says why there is none. */

@@ -1,7 +1,8 @@
 /* Payment events of the types payment.pending and payment.failed: a payment is under way, or is not any more. They are answered
  * as all payment events are, with 200 and what became of them: see payments.c.
  *
- * No money has moved, so an event that cannot be used is ignored. */
+ * No money has moved, so an event that cannot be used is ignored. Its reason is NO_PAYMENT, as for any unknown type,
+ * unless the sale is known to wait for such payments. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include "gateway/api/response.h"
@@ -55,7 +56,7 @@ static void progress_applied(struct exchange *x, const struct command *c, const 
         payment_ignore(x, "NO_PAYMENT", "The order's sale has no pending_payment_timeout_ms.");
         return;
     case RESULT_NOT_FOUND:
-        payment_ignore(x, result_code(RESULT_NOT_FOUND), "No unpaid order has this id.");
+        payment_ignore(x, "NO_PAYMENT", "No unpaid order has this id.");
         return;
     case RESULT_ORDER_NOT_PAYABLE:
         answer_not_payable(x, r);
@@ -65,19 +66,19 @@ static void progress_applied(struct exchange *x, const struct command *c, const 
     }
 }
 
-void payment_ignore_progress(struct exchange *x, const char *reason)
+void payment_ignore_progress(struct exchange *x)
 {
     if (client_format(x->gateway->client) < 5) {
         payment_ignore_type(x);
     } else {
-        payment_ignore(x, reason, NULL);
+        payment_ignore(x, "NO_PAYMENT", NULL);
     }
 }
 
 void payment_submit_progress(struct exchange *x, struct command *c)
 {
     if (payment_format_is_before_5(x) || c->payment_progress.order == 0) {
-        payment_ignore_progress(x, result_code(RESULT_NOT_FOUND));
+        payment_ignore_progress(x);
     } else {
         upstream_submit_how(x, c, UPSTREAM_ALL, progress_applied);
     }

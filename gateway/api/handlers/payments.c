@@ -121,7 +121,7 @@ static void record_progress(struct exchange *x, const struct payment_body *body)
                         .payment_progress = {body->order, body->id, body->failed}};
     x->faults = body->faults;
     if (payment_format_is_before_5(x) || body->faults != 0) {
-        payment_ignore_progress(x, "NO_PAYMENT");
+        payment_ignore_progress(x);
     } else if (body->reference.len > 0) {
         c.payment_progress.order = UINT64_MAX; /* until it is found: the command needs one */
         payment_find_order(x, &c, body->reference);

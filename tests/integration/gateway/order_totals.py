@@ -224,8 +224,8 @@ def test_ignored_progress(stage):
         for payment, fields, reason, says in (("p", {"order_id": plain["order_id"]}, "NO_PAYMENT", "pending_payment_timeout_ms"),
                                               (None, {"order_id": debit["order_id"]}, "NO_PAYMENT", "payment_id"),
                                               ("p", {}, "NO_PAYMENT", "order_id"),
-                                              ("p", {"order_id": "0000000000001"}, "NOT_FOUND", "this id"),
-                                              ("p", {"reference": "none"}, "NOT_FOUND", "this reference")):
+                                              ("p", {"order_id": "0000000000001"}, "NO_PAYMENT", "this id"),
+                                              ("p", {"reference": "none"}, "NO_PAYMENT", "this reference")):
             answer = shop.report(kind, payment, **fields)
             assert (answer["outcome"], answer["reason"]) == ("ignored", reason) and says in answer["detail"], answer
     for placed in (plain, debit):
