@@ -13,6 +13,7 @@ import unittest
 
 import harness  # noqa: F401
 import first_format
+import node_link
 from cluster import Cluster
 from private_pg import PrivatePostgres
 
@@ -87,10 +88,11 @@ class Losses(unittest.TestCase):
         self.wait_persisted()
         self.ctl("snapshot", "save", self.backup, "--force")
 
-    def restore(self, nodes=1, options=None):
+    def restore(self, nodes=1, options=None, **more):
         """Loses all nodes, and starts new ones from the backup."""
         self.cluster.node(1).kill()
-        new = Cluster(BUILD, nodes=nodes, node_options=self.options if options is None else options, shop_key=True)
+        new = Cluster(BUILD, nodes=nodes, node_options=self.options if options is None else options, shop_key=True,
+                      **more)
         self.addCleanup(lambda: self.assertEqual(new.close(), []))
         members = [word for node in new.nodes for word in ("--member", node.member())]
         for node in new.nodes:
@@ -528,18 +530,39 @@ class Losses(unittest.TestCase):
         self.save()
         self.restore()
         self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "bob").stderr)
-        stage = self.cluster.stage
         changes = (("POST", "/cancel", {}), ("PATCH", "", {"note": "n"}), ("POST", "/extend", {"extend_ms": 1000}),
                    ("POST", "/pay", {"payment_id": "p", "amount": 250, "currency": "EUR"}), ("POST", "/refund", {}))
-        keys = stage.link_keys
-        for name in ("gateway/one", "shop/one", "admin/one", None):
+        for name in ("gateway/one", "shop/one", "admin/one", "the cluster key"):
+            if name == "the cluster key":
+                self.restore(cluster_key=True)
+            stage = self.cluster.stage
             stage.gateway.stop()
-            keys.gateway = lambda _: keys.credential(name) if name else keys.cluster_key
+            stage.link_keys.gateway = lambda _: stage.link_keys.credential(name)
             self.cluster.start_gateway()
             for method, action, body in changes[:2] if name == "gateway/one" else changes:
                 answer = stage.call(method, f"/v1/orders/{order}{action}", body, who="shop", key="shop" + action[1:])
                 self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), (name, action, answer.body))
         stage.expect(200, "POST", f"/v1/orders/{order}/cancel", {}, who="admin", listener="admin")
+
+    def test_a_follower_passes_on_that_the_author_is_a_program(self):
+        self.cluster.shop("S", "A", units=1)
+        self.save()
+        self.restore(nodes=3)
+        c = self.cluster
+        leader = c.leader()
+        follower = next(node for node in c.nodes if node is not leader)
+        link = node_link.Link(int(follower.address.rpartition(":")[2]), c.link_keys.credential("admin/one"))
+        self.addCleanup(link.close)
+        pass_on, author, submit, on_hold = 6, 8, 10, 11  # node.proto
+        cancel = b"\x0b\x06k:shop\x00" + (1).to_bytes(8, "little") + b"\x00"
+
+        def status(credential):
+            link.send(node_link.message({1: 1, pass_on: 1, author: node_link.message({1: credential, 2: b"shop"}),
+                                         submit: node_link.message({1: cancel})}))
+            answer = node_link.fields(link.receive())
+            return node_link.fields(node_link.fields(answer[submit])[1]).get(1, 0) if submit in answer else None
+        c.wait("a person's command is executed", lambda: status(b"") == 0)
+        c.wait("a program's command is refused", lambda: status(b"*") == on_hold)
 
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)
