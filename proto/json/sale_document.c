@@ -32,6 +32,18 @@ enum sale_phase sale_document_phase(const Holdfast__Sale *s, int64_t now_ms)
     return said == SALE_ELIGIBILITY && now_ms >= s->eligibility_closes_ms ? SALE_WAITING : said;
 }
 
+bool sale_document_is_incomplete(const Holdfast__Sale *s)
+{
+    bool unknown = s->base.n_unknown_fields > 0;
+    for (size_t i = 0; i < s->n_offers; i++) {
+        unknown = unknown || s->offers[i]->base.n_unknown_fields > 0;
+    }
+    for (size_t i = 0; i < s->n_claims; i++) {
+        unknown = unknown || s->claims[i]->base.n_unknown_fields > 0;
+    }
+    return unknown;
+}
+
 void sale_document_write(struct json_writer *w, const Holdfast__Sale *s, bool public,
                          int64_t now_ms)
 {

@@ -15,6 +15,10 @@ void sale_document_write(struct json_writer *w, const Holdfast__Sale *s, bool pu
 /* The phase that follows by time alone from what a node said; now_ms 0: just that. */
 enum sale_phase sale_document_phase(const Holdfast__Sale *s, int64_t now_ms);
 
+/* Whether a later release has sent fields that this one does not know. A sale is edited by reading it and putting all of it,
+ * which would reset them. */
+bool sale_document_is_incomplete(const Holdfast__Sale *s);
+
 /* Reads a whole definition; s->id is that of the path. What is left out or null gets its default.
  * Texts borrow from the tree. currency: what the sale has now, which may be in no list; NULL: the
  * sale is new, or it was not asked for. */

@@ -7,7 +7,7 @@
  * again. So a PATCH needs no key: repeating it is harmless.
  *
  * Failure modes: If-Match names another version, and there is something to change → 412. What the
- * merge makes is no sale → 400 with the field. */
+ * merge makes is no sale → 400 with the field. The sale has fields of a later release → 501. */
 #include "gateway/api/handlers/sale_edit.h"
 
 #include "gateway/api/handlers/handlers.h"
@@ -182,6 +182,12 @@ static void put_edited(struct exchange *x, const Holdfast__Sale *s, json_t *docu
 static void edit_read(struct exchange *x, const Holdfast__Response *r)
 {
     const Holdfast__Sale *s = r->sales->items[0];
+    if (sale_document_is_incomplete(s)) {
+        problem_send(x, PROBLEM_UNSUPPORTED, NULL,
+                     "Nothing was changed. The sale has fields of a later release, which this "
+                     "gateway would reset. Upgrade the gateway.");
+        return;
+    }
     json_t *document = document_of(s);
     if (x->edit->change(x, document)) {
         put_edited(x, s, document);

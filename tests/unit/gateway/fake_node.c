@@ -4,7 +4,8 @@
  *
  *     fake_node ROOT_KEY_FILE [PORT [FOLLOWER_PORT]]      prints "port N" and serves until it is killed
  *
- * Every Submit frame becomes one batch at the next log index. Of requests with an author it prints who that is.
+ * Every Submit frame becomes one batch at the next log index. Of requests with an author it prints who that is. A sale with
+ * the title "later sale" or "later offer" has a field of a later release there.
  *
  * With FOLLOWER_PORT there is a second node, a follower. SIGUSR1 cuts it off from the first one, and the next SIGUSR1
  * lets it catch up; SIGUSR2 makes the first one silent, and the next SIGUSR2 lets it speak again. */
@@ -163,6 +164,19 @@ static void answer_status(const struct member *m, Holdfast__Response *response)
     response->index = m->index;
 }
 
+static void add_later_field(Holdfast__Sale *s)
+{
+    static uint8_t value = 1;
+    static ProtobufCMessageUnknownField field = {9999, PROTOBUF_C_WIRE_TYPE_VARINT, 1, &value};
+    ProtobufCMessage *m = strcmp(s->title, "later sale") == 0    ? &s->base
+                          : strcmp(s->title, "later offer") == 0 ? &s->offers[0]->base
+                                                                 : NULL;
+    if (m != NULL) {
+        m->n_unknown_fields = 1;
+        m->unknown_fields = &field;
+    }
+}
+
 static void answer(struct link *l, const struct member *m, const Holdfast__Request *request)
 {
     Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
@@ -182,6 +196,10 @@ static void answer(struct link *l, const struct member *m, const Holdfast__Reque
         response.status = HOLDFAST__STATUS__STATUS_TIMEOUT;
     } else if (!views_answer(m->engine, request, &response, &node.arena)) {
         response.status = HOLDFAST__STATUS__STATUS_UNSUPPORTED;
+    }
+    if (request->body_case == HOLDFAST__REQUEST__BODY_GET_SALE &&
+        response.status == HOLDFAST__STATUS__STATUS_OK) {
+        add_later_field(response.sales->items[0]);
     }
     size_t size = holdfast__response__get_packed_size(&response);
     uint8_t *packed = arena_alloc(&node.arena, size);

@@ -27,6 +27,7 @@ test('gateway-early_refusal', executable('test_gateway_early_refusal', 'test_ear
 
 # What is served, and what the documents say, are the same.
 test('gateway-route', executable('test_gateway_route', 'test_route.c', dependencies: [gateway_dep, cmocka],
+  link_args: ['-Wl,--wrap=auth_identify'],
   c_args: ['-DDOCS="' + meson.project_source_root() / 'docs"']), suite: 'unit', timeout: 120)
 
 # The real state machine behind the real node protocol, to try the gateway without a cluster.
@@ -35,3 +36,5 @@ fake_node = executable('fake_node', 'fake_node.c',
 
 test('gateway-reads', find_program('python3'), args: [files('test_reads.py'), holdfast_gateway, fake_node], suite: 'unit', timeout: 120)
 test('gateway-authors', find_program('python3'), args: [files('test_authors.py'), holdfast_gateway, fake_node], suite: 'unit', timeout: 120)
+test('gateway-later_sale', find_program('python3'), args: [files('test_later_sale.py'), holdfast_gateway, fake_node, holdfastctl],
+  suite: 'unit', timeout: 120)

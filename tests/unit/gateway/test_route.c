@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "gateway/api/gateway.h"
 #include "gateway/api/openapi.h"
 #include "gateway/api/request/route.h"
 #include "gateway/api/request/routes.h"
@@ -265,6 +266,44 @@ static void test_routes_are_documented(void **state)
     free(text);
 }
 
+static unsigned identifications;
+
+__typeof__(auth_identify) __real_auth_identify, __wrap_auth_identify;
+const char *__wrap_auth_identify(const struct api_keys *keys, const struct user_tokens *tokens,
+                                 struct auth_cache *cache, struct str authorization, int64_t now_s,
+                                 struct caller *caller)
+{
+    identifications++;
+    return __real_auth_identify(keys, tokens, cache, authorization, now_s, caller);
+}
+
+/* No cache remembers a bad token, so each identification would verify it again. */
+static void test_caller_is_identified_once(void **state)
+{
+    static struct gateway g;
+    static struct exchange x;
+    struct listener listener = {.number = LISTENER_PUBLIC};
+    const struct {
+        uint8_t method;
+        const char *target;
+        enum problem refusal;
+    } cases[] = {{HTTP_OPTIONS, "*", PROBLEM_METHOD_NOT_ALLOWED},
+                 {HTTP_POST, "/v1/orders/00000G0008041/pay", PROBLEM_UNAUTHENTICATED}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        memset(&x, 0, sizeof x);
+        x.gateway = &g;
+        x.http.listener = &listener;
+        x.http.request.method = cases[i].method;
+        x.http.request.target = str_from(cases[i].target);
+        x.http.request.fields[FIELD_AUTHORIZATION] = STR_LITERAL("Basic YTpi");
+        identifications = 0;
+        route_check(&x);
+        assert_int_equal(x.refusal, cases[i].refusal);
+        assert_int_equal(identifications, 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +314,7 @@ int main(void)
         cmocka_unit_test(test_statuses),
         cmocka_unit_test(test_sale_options),
         cmocka_unit_test(test_routes_are_documented),
+        cmocka_unit_test(test_caller_is_identified_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -228,10 +228,15 @@ static json_t *lay_offers(const struct wish *w, json_t *before)
     return offers;
 }
 
+static bool replaces_all(const struct wish *w)
+{
+    return w->whole && w->file != NULL;
+}
+
 /* The sale as it shall be. present: as it is, or NULL. */
 static json_t *lay_over(const struct wish *w, const Holdfast__Sale *present)
 {
-    bool anew = present == NULL || (w->whole && w->file != NULL);
+    bool anew = present == NULL || replaces_all(w);
     json_t *sale = anew ? json_object() : ctl_record(&record_sale, present);
     json_object_update(sale, w->file);
     json_t *offers = lay_offers(w, json_object_get(sale, "offers"));
@@ -274,6 +279,15 @@ static uint64_t expected_version(const struct wish *w, const Holdfast__Sale *pre
                                                            : 0;
 }
 
+static enum ctl_exit refuse_incomplete(struct ctl *ctl)
+{
+    ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
+    ctl_say("the sale has fields of a later release, which this program would reset; nothing was "
+            "changed");
+    ctl_hint("upgrade holdfastctl");
+    return CTL_REFUSED;
+}
+
 /* The attempt `number`, from 1. *again: somebody was faster. */
 static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
 {
@@ -287,6 +301,11 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
         return rv;
     }
     const Holdfast__Sale *present = response != NULL ? response->sales->items[0] : NULL;
+    const bool incomplete = present != NULL && sale_document_is_incomplete(present);
+    if (incomplete && !replaces_all(w)) {
+        ctl_free(response);
+        return refuse_incomplete(ctl);
+    }
     struct command command = {.kind = COMMAND_SALE_PUT,
                               .sale_put = {.id = str_from(id), .title = STR_LITERAL("")}};
     struct command_sale *sale = &command.sale_put, old = {.offers_count = 0};
@@ -297,8 +316,8 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
         sale_definition_read(present, &old);
     }
     struct reply reply = {0};
-    if (rv == CTL_OK && present != NULL && !expected && present->phase != SALE_CLOSED &&
-        sale_definition_equal(sale, &old)) {
+    if (rv == CTL_OK && present != NULL && !expected && !incomplete &&
+        present->phase != SALE_CLOSED && sale_definition_equal(sale, &old)) {
         reply = (struct reply){.version = present->version, /* as it shall be */
                                .sale_phase = (uint8_t)present->phase,
                                .index = response->index};
