@@ -14,9 +14,14 @@ const heldBy = order => (order.lines ?? []).map(line => ({ ...line, quantity: li
 const offersFor = ({ offers }, held, line) => offers.filter(offer =>
     offer.sku !== line.sku && (held.find(({ sku }) => sku === offer.sku) ?? offer).unit_price === line.unit_price)
 
-/* What can be given back: any number of the units of one order line, all of them first. */
+const PARTIAL_MAX = 100 /* an order line can have 100,000 units, and each choice is an entry of a menu */
+
+/* What can be given back: all units of one order line, or up to PARTIAL_MAX of them. */
 const returnsOf = (element, held) => held.filter(line => offersFor(element, held, line)[0])
-    .flatMap(line => Array.from({ length: line.quantity }, (_, i) => ({ ...line, quantity: line.quantity - i })))
+    .flatMap(line => {
+        const length = Math.min(line.quantity - 1, PARTIAL_MAX)
+        return [line, ...Array.from({ length }, (_, i) => ({ ...line, quantity: length - i }))]
+    })
 
 /* The order lines after an exchange. */
 function linesAfter(held, given, sku) {

@@ -232,6 +232,19 @@ def test_exchange_of_some_units(cluster, driver, shop):
     cluster.wait("the link is gone", lambda: buyer.run("return $('.change').hidden") or buyer.ask())
 
 
+def test_exchange_of_a_large_order(cluster, driver, shop):
+    for sku in ("bulk-S", "bulk-M"):
+        cluster.stage.put_sku(sku, 5000)
+    put_sizes(cluster, "sizes", units_per_user_max=5000)
+    change_sale(cluster, "sizes",
+                offers=[{"sku": sku, "unit_price": 1, "units_per_order_max": 5000} for sku in ("bulk-S", "bulk-M")])
+    buy(cluster, "sizes", "ann", {"bulk-S": 5000})
+    buyer = opened(cluster, driver, "sizes", "ann", "paid")
+    choose_instead(buyer, "bulk-M")
+    choices = buyer.run("return [...$('.exchange select').options].map(n => n.text)")
+    assert choices == [f"{n:,} × bulk-S" for n in (5000, *range(100, 0, -1))], choices[:3]
+
+
 def test_hand_over(cluster, driver, shop):
     put_sale(cluster, "gift")
     order = buy(cluster, "gift", "giver", {"A": 1}, reference="of-the-giver")
