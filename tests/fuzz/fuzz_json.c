@@ -36,6 +36,11 @@ static const struct {
     {"POST /v1/sales/s/pause", true},
     {"POST /v1/payments/events", false},
     {"PATCH /v1/sales/s", true},
+    {"PUT /v1/skus/new", true},
+    {"POST /v1/orders/%s/exchange", true},
+    {"POST /v1/orders/%s/pay", true},
+    {"PATCH /v1/orders/%s", false},
+    {"POST /v1/sales/s/eligibilities/batch", false},
 };
 
 void fuzz_begin(void)
@@ -231,9 +236,47 @@ static void seed(const char *name, unsigned resource, const char *body)
     fuzz_seed(name, out, 2 + (size_t)n);
 }
 
+#define EXTRAS                                                                                     \
+    "\"extras\":[{\"label\":\"Delivery\",\"amount\":490},{\"label\":\"Voucher\",\"amount\":-100}]"
+
+static void seed_format_5(void)
+{
+    char event[512];
+    seed("order-extras", 0,
+         "{\"sale_id\":\"s\",\"user_id\":\"u2\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]," EXTRAS
+         "}");
+    snprintf(event, sizeof event,
+             "{\"type\":\"payment.succeeded\",\"payment_id\":\"p\",\"order_id\":\"%s\","
+             "\"amount\":6387,\"currency\":\"EUR\"," EXTRAS "}",
+             http_world_order());
+    seed("payment-extras", 12, event);
+    snprintf(event, sizeof event,
+             "{\"type\":\"payment.pending\",\"payment_id\":\"p\",\"order_id\":\"%s\"}",
+             http_world_order());
+    seed("payment-pending", 12, event);
+    seed("payment-failed", 12,
+         "{\"type\":\"payment.failed\",\"payment_id\":\"p\",\"reference\":\"cart/17\"}");
+    seed("sale-patch", 13,
+         "{\"pending_payment_timeout_ms\":600000,\"buyer_exchange_until\":\"2033-11-14T22:00:"
+         "00Z\"}");
+    seed("sku-parts", 14,
+         "{\"title\":\"Kit\",\"parts\":[{\"sku\":\"A\",\"quantity\":2},{\"sku\":\"B\",\"quantity\":"
+         "1}]}");
+    seed("exchange", 15,
+         "{\"lines\":[{\"sku\":\"A\",\"quantity\":1}],\"waive_difference\":true,\"restock\":true}");
+    seed("hand-over", 15, "{\"user_id\":\"u2\"}");
+    seed("pay", 16,
+         "{\"payment_id\":\"p\",\"amount\":6387,\"currency\":\"EUR\",\"paid_at\":\"2023-11-14T22:"
+         "10:00Z\"," EXTRAS "}");
+    seed("order-patch", 17, "{\"reference\":\"cart/17\",\"note\":null," EXTRAS "}");
+    seed("eligibility-batch", 18,
+         "{\"user_ids\":[\"u3\",\"u9\",\"u3\"],\"use_by\":\"2033-11-14T22:00:00Z\"}");
+}
+
 void fuzz_seeds(void)
 {
     char refund[256];
+    seed_format_5();
     seed("order", 0,
          "{\"sale_id\":\"s\",\"user_id\":\"u2\",\"lines\":[{\"sku\":\"A\",\"quantity\":2},"
          "{\"sku\":\"B\",\"quantity\":1}]}");

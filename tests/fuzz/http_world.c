@@ -17,6 +17,7 @@
 #include "gateway/http/socket_batch.h"
 #include "gateway/pages/server/pages.h"
 #include "net/client/client_shared.h"
+#include "proto/format.h"
 #include "proto/node/arena.h"
 #include "proto/record/order_id.h"
 #include "server/group/reads/views.h"
@@ -105,6 +106,8 @@ static void need_engine(void)
     CHECK(commands_example(15, &c)); /* denial */
     c.deny.user = STR_LITERAL("u9");
     c.deny.until_ms = 0;
+    CHECK(apply_example(&c).result == RESULT_OK);
+    c = (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {.format = FORMAT_NEWEST}};
     CHECK(apply_example(&c).result == RESULT_OK);
 }
 
@@ -224,7 +227,7 @@ bool client_cluster_is_replaced(const struct client *c)
 uint32_t client_format(const struct client *c)
 {
     (void)c;
-    return 2;
+    return FORMAT_NEWEST;
 }
 
 int64_t client_time_ms(struct client *c)
