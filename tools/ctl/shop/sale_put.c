@@ -294,7 +294,7 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     struct ctl *ctl = w->ctl;
     const char *id = ctl_text(ctl, "SALE");
     const bool expected = ctl_given(ctl, "expected-version");
-    Holdfast__Response *response;
+    Holdfast__Response *response = NULL;
     enum ctl_exit rv =
         (w->reopen ? ctl_ask : ctl_find)(ctl, ASK(GET_SALE, NULL, CLIENT_TARGET_LEADER), &response);
     if (rv != CTL_OK) {
