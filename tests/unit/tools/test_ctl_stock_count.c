@@ -88,6 +88,12 @@ static void shopify(void **state)
     expect("Title,URL handle,Type,SKU,Option1 name,Option1 value,Inventory quantity\n"
            "Cap,cap,bundle,CAP-S,Size,S,4\n,cap,,CAP-M,,M,6\n",
            "CAP-S|Cap - S|4\nCAP-M|Cap - M|6\n");
+    static const char *const given[] = {"stock=Inventory quantity"};
+    expect_with("sku,Inventory quantity,Reserved\nS,100,30\n",
+                &(struct stock_hints){.columns = given, .columns_count = 1}, "S||70\n");
+    expect("sku,Inventory quantity,Quantity\nS,100,7\n", "S||7\n");
+    expect("sku,Inventory quantity,Qty\nS,100,7\n", "S||7\n");
+    expect("sku,Inventory quantity,Available\nS,100,7\n", "S||7\n");
 }
 
 static void woocommerce(void **state)
@@ -119,9 +125,20 @@ static void lager_is_stock_only_in_woocommerce(void **state)
     refused("Artikelnummer;Lager;Menge\na;1;50\n", "no column is known to have the units");
 }
 
+static bool is_giftbox(void *context, struct str sku)
+{
+    (void)context;
+    return str_equal(sku, STR_LITERAL("giftbox"));
+}
+
 static void magento(void **state)
 {
     (void)state;
+    expect("sku,product_type,qty\ngiftbox,Bundle,5\n", "giftbox||5\n");
+    expect("sku,product_type,qty,product_type\ngiftbox,Bundle,10,x\n", "giftbox||10\n");
+    expect_with("sku,product_type,qty\ngiftbox,Bundle,0\nset,grouped,0\n",
+                &(struct stock_hints){.is_known = is_giftbox},
+                "giftbox||0\nleft out 1 row without units, beginning with line 3\n");
     expect("sku,product_type,qty\nT,configurable,0.0000\nT-S,simple,0.0000\nSET,grouped,0.0000\n"
            "KIT,bundle,0.0000\nCARD,virtual,3.0000\n",
            "T-S||0\nCARD||3\nleft out 3 rows without units, beginning with line 2\n");

@@ -399,14 +399,26 @@ static enum ctl_exit check_columns(struct ctl *ctl)
 }
 
 /* For --known-only. A typo for a known SKU is no other product: it is still refused. */
-static bool resembles_known_sku(void *known, struct str sku)
+/* The cluster is asked only if a row depends on it, so that most faults of a file are found without one. */
+struct lookup {
+    struct import *import;
+    bool was_asked;
+    enum ctl_exit rv;
+};
+
+static bool resembles_known_sku(void *context, struct str sku)
 {
-    return known_skus_find_alike(known, sku) != NULL;
+    struct lookup *l = context;
+    if (!l->was_asked) {
+        l->was_asked = true;
+        l->rv = known_skus_read(l->import->ctl, CLIENT_TARGET_LEADER, 0, &l->import->known);
+    }
+    return l->rv == CTL_OK && known_skus_find_alike(&l->import->known, sku) != NULL;
 }
 
-/* Returns whether the file was read without faults. */
-static bool parse_file(struct import *m, const struct text *data)
+static enum ctl_exit parse_file(struct import *m, const struct text *data, const char *name)
 {
+    struct lookup lookup = {.import = m, .rv = CTL_OK};
     const char *decimal = ctl_text(m->ctl, "decimal");
     const struct ctl_value *columns = ctl_value(m->ctl, "column");
     struct stock_hints hints = {.encoding = ctl_text(m->ctl, "encoding"),
@@ -418,8 +430,13 @@ static bool parse_file(struct import *m, const struct text *data)
                                 .skip_bad_rows = ctl_given(m->ctl, "skip-bad-rows"),
                                 .is_wanted =
                                     ctl_given(m->ctl, "known-only") ? resembles_known_sku : NULL,
-                                .context = &m->known};
-    return stock_file_read(&m->file, data->data, data->len, &hints) == 0;
+                                .is_known = resembles_known_sku,
+                                .context = &lookup};
+    if (stock_file_read(&m->file, data->data, data->len, &hints) != 0 && lookup.rv == CTL_OK) {
+        say_refused(m, name);
+        return CTL_USAGE;
+    }
+    return lookup.rv;
 }
 
 enum ctl_exit sku_import(struct ctl *ctl)
@@ -438,13 +455,7 @@ enum ctl_exit sku_import(struct ctl *ctl)
         return CTL_USAGE;
     }
     const char *name = strcmp(path, "-") == 0 ? "standard input" : path;
-    if (ctl_given(ctl, "known-only")) {
-        rv = known_skus_read(ctl, CLIENT_TARGET_LEADER, 0, &m.known);
-    }
-    if (rv == CTL_OK && !parse_file(&m, &data)) {
-        say_refused(&m, name);
-        rv = CTL_USAGE;
-    }
+    rv = parse_file(&m, &data, name);
     text_close(&data);
     rv = rv == CTL_OK ? read_times(&m, path) : rv;
     rv = rv == CTL_OK ? import_data(&m, name) : rv;

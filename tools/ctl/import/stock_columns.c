@@ -70,7 +70,6 @@ static const struct {
     {COLUMN_STOCK, "lagerbestand", false},
     {COLUMN_STOCK, "istbestand", false},
     {COLUMN_STOCK, "variantinventoryqty", true},
-    {COLUMN_STOCK, "inventoryquantity", true},
     {COLUMN_STOCK, "stockquantity", false},
     {COLUMN_STOCK, "stocklevel", false},
     {COLUMN_STOCK, "currentstock", false},
@@ -82,6 +81,8 @@ static const struct {
     {COLUMN_STOCK, "availablequantity", true},
     {COLUMN_STOCK, "verf\xC3\xBCgbar", true},
     {COLUMN_STOCK, "verf\xC3\xBCgbarerbestand", true},
+    /* A new heading comes last and is not free, so that files which were read before give the same units. */
+    {COLUMN_STOCK, "inventoryquantity", false},
     {COLUMN_RECOUNT, "onhandnew", false},
     {COLUMN_COMMITTED, "committed", false},
     {COLUMN_COMMITTED, "committednoteditable", false},
@@ -459,9 +460,12 @@ static void find_columns_of_count(struct stock_columns *c, const struct sheet_ro
         find_known(c, i, row, f);
     }
     struct str given;
-    if (c->at[COLUMN_PRODUCT_TYPE] == 0 && find_given(c, COLUMN_PRODUCT_TYPE, &given) == NULL) {
+    for (uint32_t i = row->count; i > 0 && find_given(c, COLUMN_PRODUCT_TYPE, &given) == NULL;
+         i--) {
         /* Only in this spelling: a "Product type" of other systems is free text. */
-        find_name(c, COLUMN_PRODUCT_TYPE, str_from(names[COLUMN_PRODUCT_TYPE]), row, f);
+        if (is_called(heading_of(row, i), names[COLUMN_PRODUCT_TYPE])) {
+            c->at[COLUMN_PRODUCT_TYPE] = i;
+        }
     }
     /* What is known of a column of stock is not known of each of several. */
     for (enum stock_column i = COLUMN_RECOUNT; i <= COLUMN_UNAVAILABLE; i++) {

@@ -35,10 +35,21 @@ void stock_count_leave_out(struct count_reading *reading, enum count_row_kind ki
     *first = (*rows)++ == 0 ? line : *first;
 }
 
-/* Magento exports a quantity of 0 for these, although only their variants or parts have stock. */
-static bool is_parent_type(struct str type)
+/* "0", "0.0000", or nothing. */
+static bool is_zero(struct str cell)
 {
-    return is_text(type, "configurable") || is_text(type, "grouped") || is_text(type, "bundle");
+    uint32_t at = 0;
+    while (at < cell.len && (cell.ptr[at] == '0' || cell.ptr[at] == '.' || cell.ptr[at] == ',')) {
+        at++;
+    }
+    return at == cell.len;
+}
+
+bool stock_count_is_empty_parent(const struct stock_columns *c, const struct sheet_row *row)
+{
+    struct str type = cell_of(c, row, COLUMN_PRODUCT_TYPE);
+    return (is_text(type, "configurable") || is_text(type, "grouped") || is_text(type, "bundle")) &&
+           is_zero(cell_of(c, row, COLUMN_STOCK)) && is_zero(cell_of(c, row, COLUMN_RECOUNT));
 }
 
 enum count_row_kind stock_count_read(struct count_row *out, const struct stock_columns *c,
@@ -50,9 +61,6 @@ enum count_row_kind stock_count_read(struct count_row *out, const struct stock_c
     bool same = product.len > 0 && str_equal(product, reading->product);
     reading->title = title.len > 0 || !same ? title : reading->title;
     reading->product = product;
-    if (is_parent_type(cell_of(c, row, COLUMN_PRODUCT_TYPE))) {
-        return COUNT_ROW_UNITLESS;
-    }
     for (enum stock_column i = COLUMN_STOCK; i <= COLUMN_UNAVAILABLE; i++) {
         struct str cell = cell_of(c, row, i);
         /* "parent": WooCommerce keeps the units of this variant with its product. */

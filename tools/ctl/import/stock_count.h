@@ -30,6 +30,8 @@ struct stock_number *stock_count_number(struct count_row *row, enum stock_column
 
 enum count_row_kind stock_count_read(struct count_row *out, const struct stock_columns *c,
                                      const struct sheet_row *row, struct count_reading *reading);
+/* Magento exports a quantity of 0 for products of which only the variants or parts have stock. */
+bool stock_count_is_empty_parent(const struct stock_columns *c, const struct sheet_row *row);
 /* A row that is no SKU with units. */
 void stock_count_leave_out(struct count_reading *reading, enum count_row_kind kind, uint32_t line);
 

@@ -391,6 +391,15 @@ static void add_row(struct reading *r, const struct count_row *counted)
     read_export_id(r, cell_of(r, COLUMN_EXPORT));
 }
 
+/* Such a row creates no SKU. If the SKU exists, 0 is its count. */
+static bool is_unknown_parent(struct reading *r)
+{
+    return stock_count_is_empty_parent(&r->columns, &r->row) &&
+           (r->hints->is_known == NULL ||
+            !r->hints->is_known(r->hints->context,
+                                read_text(r->file, sheet_trim(cell_of(r, COLUMN_SKU)))));
+}
+
 /* A row for each column that has units. */
 static void read_row_of_count(struct reading *r)
 {
@@ -400,6 +409,7 @@ static void read_row_of_count(struct reading *r)
         struct count_row counted;
         r->columns.at[COLUMN_STOCK] = r->columns.places[i];
         kind = stock_count_read(&counted, &r->columns, &r->row, &r->reading);
+        kind = is_unknown_parent(r) ? COUNT_ROW_UNITLESS : kind;
         if (kind != COUNT_ROW_GOOD) {
             continue;
         }

@@ -79,6 +79,7 @@ struct stock_hints {
     size_t columns_count;
     bool skip_bad_rows;
     bool (*is_wanted)(void *context, struct str sku); /* NULL: every row is */
+    bool (*is_known)(void *context, struct str sku);  /* NULL: no SKU is */
     void *context;
 };
 
