@@ -20,9 +20,9 @@ endforeach
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
 test('golden-data', find_program('python3'), args: [files('check.py'), meson.project_build_root(), golden_paths],
-  suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl])
+  suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 test('golden-database', find_program('python3'), args: [files('database.py'), meson.project_build_root(), golden_paths],
-  suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl])
+  suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 # One script of requests and commands, and what the release answered that format1-4bd068a is of.
 foreach data_format : ['1', '2', '3', '4', '5']
   test('golden-programs-format' + data_format, find_program('python3'),
