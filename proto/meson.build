@@ -40,7 +40,7 @@ proto_lib = static_library('proto',
   'record/shard.c',
   'node/submit_frame.c',
   'node/submit_times.c',
-  'record/person.c', 'record/user_id.c',
+  'record/person.c', 'record/stored_text.c', 'record/user_id.c',
   'record/words.c',
   node_pb[0],
   implicit_include_directories: false, # proto/limits.h must not stand before <limits.h>

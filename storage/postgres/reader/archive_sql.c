@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "proto/record/records.h"
+#include "proto/record/stored_text.h"
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/reader/archive_history.h"
 
@@ -56,6 +57,7 @@ static void put_fields(const char *payment, const char *consumed, struct text *s
             text_appendf(sql, ", x.fields ->> '%s' AS %s", f->json, f->json);
         }
     }
+    text_appendf(sql, ", getdatabaseencoding() AS encoding");
     text_appendf(sql, ", l.sku, l.quantity, l.unit_price FROM (SELECT 1) AS always");
 }
 /* Behind the join of the orders. OFFSET 0: once for each. */
@@ -313,19 +315,17 @@ static bool read_word(const char *word, const char *(*name)(unsigned value), uin
     return false;
 }
 
-/* A label that was escaped for the database's encoding can be too long. It must not keep the order from being recalled. */
-static struct str cut_label(struct str label)
+/* Decodes a text of the answer in place. One that is too long was escaped before the database was converted to UTF8. */
+static struct str decode(struct str kept, bool may_be_escaped, uint32_t size_max)
 {
-    while (label.len > EXTRA_LABEL_SIZE_MAX) {
-        do {
-            label.len--;
-        } while (label.len > 0 && (label.ptr[label.len] & 0xC0) == 0x80);
+    if (may_be_escaped || kept.len > size_max) {
+        kept.len = stored_text_decode((char *)(uintptr_t)kept.ptr, kept.len);
     }
-    return label;
+    return str_utf8_prefix(kept, size_max);
 }
 
 /* What EXTRAS_SQL makes. kept: a copy of text, from which the labels borrow. */
-static bool read_extras(const char *text, struct str kept, struct extras *out)
+static bool read_extras(const char *text, struct str kept, bool may_be_escaped, struct extras *out)
 {
     for (size_t at = 0; at < kept.len;) {
         char *end;
@@ -335,8 +335,9 @@ static bool read_extras(const char *text, struct str kept, struct extras *out)
         if (*end != ' ' || size > kept.len - at || out->count == EXTRAS_MAX) {
             return false;
         }
+        struct str label = {kept.ptr + at, (uint32_t)size};
         out->items[out->count++] =
-            (struct extra){cut_label((struct str){kept.ptr + at, (uint32_t)size}), amount};
+            (struct extra){decode(label, may_be_escaped, EXTRA_LABEL_SIZE_MAX), amount};
         at += size;
     }
     return true;
@@ -345,8 +346,12 @@ static bool read_extras(const char *text, struct str kept, struct extras *out)
 /* An order from the first of its rows. False: it is not as holdfast writes it. */
 static bool read_order(const PGresult *rows, int row, struct order_view *o, char **at)
 {
-    bool good = read_extras(PQgetvalue(rows, row, COLUMN_EXTRAS),
-                            archive_keep_text(rows, row, COLUMN_EXTRAS, at), &o->extras);
+    int encoding = PQfnumber(rows, "encoding");
+    bool may_be_escaped =
+        encoding >= 0 && stored_text_may_be_escaped(PQgetvalue(rows, row, encoding));
+    bool good =
+        read_extras(PQgetvalue(rows, row, COLUMN_EXTRAS),
+                    archive_keep_text(rows, row, COLUMN_EXTRAS, at), may_be_escaped, &o->extras);
     o->id = number(rows, row, COLUMN_ID);
     o->payment = archive_keep_text(rows, row, COLUMN_PAYMENT, at);
     for (size_t i = 1; i < record_order.count; i++) {
@@ -368,6 +373,9 @@ static bool read_order(const PGresult *rows, int row, struct order_view *o, char
         } else {
             *(int64_t *)to = strtoll(value, NULL, 10);
         }
+    }
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        o->texts[i] = decode(o->texts[i], may_be_escaped, order_text_rules[i].size_max);
     }
     return good && o->status != ORDER_NONE;
 }

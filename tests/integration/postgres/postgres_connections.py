@@ -27,6 +27,7 @@ from private_pg import PrivatePostgres
 from processes import PATIENCE_S, Process
 from relay_stage import Certificate
 from skips import skip_all, skip_part
+from time_jump import HOUR_MS, TimeJump
 
 ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
 BUILD = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "build").resolve()
@@ -381,8 +382,15 @@ def test_other_encodings():
                 bob = r'za ma\u0142y \ud83d\ude00 \ "' if encoding == "LATIN1" else 'za mały 😀 \\ "'
                 assert f"bob|{bob}|{bob}" in rows and "eve|too small|too small" in rows, rows
                 order(cluster, "zoe")
+                zoe = json.loads(cluster.ctl("order", "list", "--user", "zoe", "-o", "json").stdout)[0]["id"]
+                texts = {"note": "ł", "extras": [{"label": "Доставка", "amount": 490}, {"label": "ż 😀", "amount": 1}]}
+                cluster.ctl("order", "set", zoe, "--note=ł", "--extra=Доставка=490", "--extra=ż 😀=1")
                 wait_persisted(cluster)
                 assert cluster.ctl("audit", "--postgres-url", url).returncode == 0
+                TimeJump(BUILD, cluster).forward(72 * HOUR_MS)
+                cluster.wait("the orders have left memory", lambda: cluster.leader().status()["orders"] == 0)
+                read = json.loads(cluster.ctl("order", "get", zoe, "-o", "json").stdout)
+                assert {name: read[name] for name in texts} == texts, read
 
 
 # ---- events without a relay ----

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "engine/views.h"
 #include "proto/limits.h"
+#include "proto/record/stored_text.h"
 #include "storage/postgres/writer/persister_escape.h"
 
 static struct persister_event *make(const char *reason, size_t len)
@@ -124,13 +125,35 @@ static void test_only_what_needs_it(void **unused)
     free(other);
 }
 
+static void test_decoding(void **unused)
+{
+    (void)unused;
+    static const char *const texts[] = {"\u0414\u043e \u20ac", "\U0001F381 \\ \u00e9",
+                                        "\\u0041 \\ud83d \\ude00 \\u00E9 \\u00e", ""};
+    struct arena arena;
+    arena_init(&arena);
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        char stored[64];
+        assert_true(
+            str_copy(stored, sizeof stored, persister_escape_text(str_from(texts[i]), &arena)));
+        assert_true(stored_text_equal(stored, texts[i]));
+        stored[stored_text_decode(stored, (uint32_t)strlen(stored))] = '\0';
+        assert_string_equal(stored, texts[i]);
+    }
+    arena_close(&arena);
+    char typed[] = "\u00e9 \\u00e9"; /* it is not ASCII, so it was not escaped */
+    assert_int_equal(stored_text_decode(typed, sizeof typed - 1), sizeof typed - 1);
+    assert_false(stored_text_equal("\\u0142", "\u0143"));
+    assert_false(stored_text_equal("\\u0142", "\u0142x"));
+    assert_false(stored_text_may_be_escaped("UTF8"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_characters),
-        cmocka_unit_test(test_longest),
-        cmocka_unit_test(test_only_what_needs_it),
-        cmocka_unit_test(test_claims),
+        cmocka_unit_test(test_characters),         cmocka_unit_test(test_longest),
+        cmocka_unit_test(test_only_what_needs_it), cmocka_unit_test(test_claims),
+        cmocka_unit_test(test_decoding),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

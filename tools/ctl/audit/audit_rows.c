@@ -14,6 +14,7 @@
 #include "proto/record/order_id.h"
 #include "proto/record/order_text.h"
 #include "proto/record/shard.h"
+#include "proto/record/stored_text.h"
 #include "tools/ctl/audit/audit.h"
 
 #define FETCH_ROWS   "5000"
@@ -87,7 +88,7 @@ static void compare_both(struct comparison *c, const struct audit_order *o, cons
     } else if (r->amount != o->amount) {
         snprintf(what, sizeof what, "costs %" PRId64 " instead of %" PRId64, r->amount, o->amount);
         add_wrong(c, o->id, what);
-    } else if (strcmp(r->fixed, o->fixed) != 0 || strcmp(r->terms, o->terms) != 0) {
+    } else if (!stored_text_equal(r->fixed, o->fixed) || !stored_text_equal(r->terms, o->terms)) {
         add_wrong(c, o->id,
                   "has another user, sale, currency, deadline, reference, lines, extras or links");
     } else if (o->status == ORDER_PAID && !o->refunds_unknown &&

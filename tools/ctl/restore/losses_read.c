@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/check.h"
+#include "proto/record/stored_text.h"
 #include "server/start/restore.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -99,10 +101,37 @@ static bool run(PGconn *c, const char *sql)
     return done;
 }
 
+/* Decodes every text in a row. An explicit list of the values that are left stands in for recursion. */
+static void decode_texts(json_t *row)
+{
+    json_t *left = json_pack("[O]", row), *member;
+    struct text text = TEXT_INIT;
+    const char *name;
+    CHECK(left != NULL);
+    for (size_t i = 0; i < json_array_size(left); i++) {
+        json_t *value = json_array_get(left, i);
+        if (json_is_string(value)) {
+            text_clear(&text);
+            text_appendf(&text, "%s", json_string_value(value));
+            uint32_t size = stored_text_decode(text.data, (uint32_t)text.len);
+            CHECK(size == text.len || json_string_setn(value, text.data, size) == 0);
+        } else if (json_is_array(value)) {
+            json_array_extend(left, value);
+        }
+        json_object_foreach(value, name, member)
+        {
+            json_array_append(left, member);
+        }
+    }
+    text_close(&text);
+    json_decref(left);
+}
+
 /* Passes each row of a query, which has one JSON column, to `take`. A cursor keeps large answers in pieces. */
 static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
                                void (*take)(struct losses *l, json_t *row))
 {
+    bool may_be_escaped = stored_text_may_be_escaped(PQparameterStatus(c, "server_encoding"));
     struct text sql = TEXT_INIT;
     text_appendf(&sql, "DECLARE losses NO SCROLL CURSOR FOR %s", query);
     postgres_begin(c, "READ ONLY", 0);
@@ -116,10 +145,13 @@ static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
             json_t *row = json_loads(PQgetvalue(rows, i, 0), 0, NULL);
             if (row == NULL) {
                 rv = fail(c, "a row is not valid JSON in UTF-8");
-            } else {
-                take(l, row);
-                json_decref(row);
+                break;
             }
+            if (may_be_escaped) {
+                decode_texts(row);
+            }
+            take(l, row);
+            json_decref(row);
         }
         PQclear(rows);
     }
