@@ -27,7 +27,7 @@ class Losses(unittest.TestCase):
         self.database = self.enterContext(PrivatePostgres())
         if self.database.url is None:
             self.skipTest("PostgreSQL is not installed")
-        self.postgres = ["--postgres-url", self.database.url]
+        self.postgres = ["--postgres-url", self.latin1() if "extras" in self.id() else self.database.url]
         self.options = [*self.postgres, "--shards", "4"]
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
         if "first_format" in self.id():
@@ -36,6 +36,16 @@ class Losses(unittest.TestCase):
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
         self.reported = []  # what each count said about held-back units
+
+    def latin1(self):
+        """Returns the URL of a database as an earlier release allowed it."""
+        url = self.database.url.replace("dbname=postgres", "dbname=latin")
+        self.database.sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
+        subprocess.run([f"{BUILD}/tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", self.database.url],
+                       capture_output=True, check=True)
+        self.database.load(url, self.database.dump(self.database.url))
+        self.database.url = url
+        return url
 
     def run_ctl(self, status, *arguments):
         done = self.cluster.ctl(*arguments, check=False)
@@ -330,7 +340,8 @@ class Losses(unittest.TestCase):
         firsts = resized, given, twice, dressed, early = [self.bought(user, "M", 2 if user == "c" else 1) for user in "abcde"]
         holder = self.exchange(early, "--line", "cap")
         self.save()
-        self.exchange(resized, "--line", "L")
+        self.ctl("order", "set", self.exchange(resized, "--line", "L"), f"--note={ODD}")
+        self.ctl("order", "set", resized, "--reference", "old")
         self.exchange(given, "--user", ODD)
         self.ctl("order", "refund", twice, "--amount", "10")
         self.exchange(self.exchange(twice, "--line", "cheap=2"), "--line", "M", "--line", "cheap", "--user", "friend",
@@ -346,7 +357,7 @@ class Losses(unittest.TestCase):
 
         def orders():
             found = [self.ctl("order", "get", first) for first in firsts]
-            return [(o["status"], o["refunded_amount"], o["user_id"], o["lines"])
+            return [(o["status"], o["refunded_amount"], o["user_id"], o["lines"], o["reference"], o["note"])
                     for o in found + [self.ctl("order", "get", first["replaced_by"]) for first in found]]
         before = orders()
         stock, losses = self.lose()
@@ -361,16 +372,25 @@ class Losses(unittest.TestCase):
         self.run_ctl(OK, "audit", *self.postgres)
 
     def test_a_refused_exchange_keeps_its_units_off_sale(self):
-        self.sale({"M": 1, "L": 1})
-        order = self.bought("a", "M")
+        self.sale({"M": 1, "L": 1, "A": 2, "cheap": 1})
+        order, repriced, given = self.bought("a", "M"), self.bought("c", "A"), self.bought("d", "A")
         self.save()
+        self.exchange(given, "--user", "e")
         self.exchange(order, "--line", "L")
+        self.exchange(repriced, "--line", "cheap")
+        self.ctl("order", "refund", repriced, "--line", "cheap")
+        self.ctl("sale", "put", "S", "--offer", "A=200", "--remove-offer", "cheap")
         _, losses = self.lose()
+        withheld = [row["description"] for row in losses if row["kind"] in ("exchange", "refund") and row["command"] is None]
+        self.assertEqual(len(withheld), 2, losses)
+        self.assertIn("(cheap cost 200, A cost 250)", withheld[0])
+        self.shell("\n".join(description.partition("this repeats it: ")[2] for description in withheld))
+        self.assertEqual(self.ctl("order", "get", repriced)["refunded_amount"], 250)
         self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "b").stderr)  # it is not listed
         self.ctl("order", "refund", order)
         with self.assertRaisesRegex(AssertionError, "ORDER_NOT_EXCHANGEABLE"):
             self.repeat(losses)
-        self.assertEqual(self.stock(), {"M": 1, "L": 0})
+        self.assertEqual(self.stock(), {"M": 1, "L": 0, "A": 1, "cheap": 0})
 
     def test_lost_extras_holds_and_disputes(self):
         self.sale({"A": 9, "B": 9}, (), "--pending-payment-timeout", "3d")
@@ -382,9 +402,9 @@ class Losses(unittest.TestCase):
             self.ctl("order", "set", order, "--extra", "Delivery=90")
         self.report("pending", failed)
         self.save()
-        self.report("succeeded", paid, amount=300, extras=[{"label": "Tax", "amount": 50}])
+        self.report("succeeded", paid, amount=300, extras=[{"label": "Доставка", "amount": 50}])
         self.report("succeeded", waived, amount=250, extras=[])
-        self.ctl("order", "set", changed, f"--extra={ODD}=-20", "--extra", "a=b=5")
+        self.ctl("order", "set", changed, f"--extra={ODD}=-20", "--extra", "a=b=5", "--extra", "Упаковка 🎁=1")
         self.ctl("order", "set", cleared, "--extra", "")
         self.report("pending", debit)
         self.report("failed", failed)

@@ -110,6 +110,12 @@ void losses_set_order(json_t *row, const json_t *last, const json_t *paid);
  * member: "quantity" or "refunded_now". */
 void losses_count_lines(const struct losses *l, json_t *counts, const json_t *event,
                         const char *member, int64_t factor);
+/* The same for the units that an exchange passes from its old order to its new one. Only ordered SKUs that both have count, as
+ * in an exchange without restocking. given: the event order.exchanged; placed: order.exchange_placed. */
+void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t *given,
+                            const json_t *placed, int64_t factor);
+/* The order line of a SKU in an event, or NULL. */
+const json_t *losses_find_line(const json_t *event, const char *sku);
 /* Adds each SKU with a part that is in l->short_skus to these. */
 void losses_add_short_parts(struct losses *l);
 

@@ -7,15 +7,22 @@
  *
  * The command releases the held-back units and exchanges the order. If the exchange is refused, it takes them off sale again.
  * The new order gets another id than the lost one, which a shell variable passes on to the next exchange. Refunds name the
- * first order, whose id stays. */
+ * first order, whose id stays.
+ *
+ * The commands follow those of the sales, so they meet the last prices. An exchange at other prices could refund another amount.
+ * It gets no command, and nor does anything later in its chain. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "proto/record/held_back.h"
+#include "proto/record/order_text.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
+
+/* The shell's word for the id that a lost order has got from its command. */
+#define NEW_ID "\"$(echo \"$order_%s\" | cut -f1)\""
 
 /* The two events of an exchange. Each is written with the shard of its order, so PostgreSQL can lack one: NULL. */
 struct exchange {
@@ -24,25 +31,146 @@ struct exchange {
     json_t *taken; /* SKU: the units that it took in addition */
 };
 
+/* The command restocks nothing, so it takes all parts of a new kit, even those that the old order has. */
 static void count_units(struct losses *l, struct exchange *x)
 {
-    bool restocked = json_is_true(json_object_get(x->given, "restocked"));
-    json_t *difference = json_object(), *value;
+    json_t *added = json_object(), *value;
     const char *sku;
-    losses_count_lines(l, difference, x->placed, "quantity", 1);
-    losses_count_lines(l, difference, x->given, "refunded_now", -1);
-    json_object_foreach(difference, sku, value)
+    losses_count_lines(l, added, x->placed, "quantity", 1);
+    losses_count_passed_on(l, added, x->given, x->placed, -1);
+    json_object_foreach(added, sku, value)
     {
         int64_t units = json_integer_value(value);
         if (units > 0) {
             losses_count(x->taken, sku, units);
             losses_count(l->held_back, sku, units);
-        }
-        if (units > 0 || (units < 0 && restocked)) {
             losses_count(l->units, sku, -units);
         }
     }
-    json_decref(difference);
+    if (json_is_true(json_object_get(x->given, "restocked"))) {
+        losses_count_lines(l, l->units, x->given, "refunded_now", 1);
+        losses_count_passed_on(l, l->units, x->given, x->placed, -1);
+    }
+    json_decref(added);
+}
+
+/* ---- prices ---- */
+
+/* A hand-over of the same units does not depend on prices. */
+static bool changes_units(const struct exchange *x)
+{
+    const json_t *given = json_object_get(x->given, "lines");
+    size_t held = 0;
+    for (size_t i = 0; i < json_array_size(given); i++) {
+        const json_t *line = json_array_get(given, i);
+        int64_t units = losses_number(line, "refunded_now");
+        held += units > 0 ? 1 : 0;
+        if (units !=
+            losses_number(losses_find_line(x->placed, losses_text(line, "sku")), "quantity")) {
+            return true;
+        }
+    }
+    return held != json_array_size(json_object_get(x->placed, "lines"));
+}
+
+/* Appends what a field of the sale (sku "") or of an offer was at the exchange, if its last value is another. */
+static void write_if_changed(struct text *t, const struct losses *l, const struct exchange *x,
+                             const char *sku, const char *name)
+{
+    const json_t *changes = json_object_get(l->sale_changes, losses_text(x->placed, "sale"));
+    const json_t *then = NULL, *last = NULL;
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *change = json_array_get(changes, i);
+        const json_t *field = json_object_get(json_object_get(change, "fields"), name);
+        if (field != NULL && strcmp(losses_text(change, "sku"), sku) == 0 &&
+            losses_number(change, "sequence") > losses_number(x->placed, "sequence")) {
+            then = then != NULL ? then : json_object_get(field, "old");
+            last = json_object_get(field, "new");
+        }
+    }
+    if (then == NULL || json_equal(then, last)) {
+        return;
+    }
+    text_appendf(t, "%s", t->len > 0 ? ", " : "the sale's prices have changed since (");
+    if (json_is_string(then)) {
+        text_appendf(t, "its %s was %s", name, json_string_value(then));
+    } else if (json_is_null(then)) {
+        text_appendf(t, "%s was not on offer", sku);
+    } else {
+        text_appendf(t, "%s cost %" PRId64, sku, (int64_t)json_integer_value(then));
+    }
+}
+
+/* Writes to an empty text why the command would meet other prices than the exchange did, if so. */
+static void write_changed_prices(struct text *t, const struct losses *l, const struct exchange *x)
+{
+    const json_t *wanted = json_object_get(x->placed, "lines"),
+                 *given = json_object_get(x->given, "lines");
+    write_if_changed(t, l, x, "", "currency");
+    for (size_t i = 0; i < json_array_size(wanted); i++) {
+        write_if_changed(t, l, x, losses_text(json_array_get(wanted, i), "sku"), "unit_price");
+    }
+    for (size_t i = 0; i < json_array_size(given); i++) {
+        const char *sku = losses_text(json_array_get(given, i), "sku");
+        if (losses_number(json_array_get(given, i), "refunded_now") > 0 &&
+            losses_find_line(x->placed, sku) == NULL) {
+            write_if_changed(t, l, x, sku, "unit_price");
+        }
+    }
+    if (t->len > 0) {
+        text_appendf(t, "). With the prices of then");
+    }
+}
+
+/* Moves the row's command into its description, for a person who has removed the obstacle. */
+static void withhold_command(json_t *row, const char *why)
+{
+    if (losses_text(row, "command")[0] != '\0') {
+        json_object_set_new(row, "description",
+                            json_sprintf("%s; it has no command, because %s, this repeats it: %s",
+                                         losses_text(row, "description"), why,
+                                         losses_text(row, "command")));
+        json_object_set_new(row, "command", json_null());
+    }
+}
+
+/* ---- texts ---- */
+
+static const json_t *last_event(const struct losses *l, const char *order)
+{
+    const json_t *events = json_object_get(l->orders, order);
+    return json_array_get(events, json_array_size(events) - 1);
+}
+
+/* Whether the new order's last reference or note is another than the command gives it: the old order's last one, or after a
+ * hand-over none. */
+static bool needs_text(const struct losses *l, const struct exchange *x, const char *name)
+{
+    bool copies = strcmp(losses_text(x->placed, "user"), losses_text(x->given, "user")) == 0;
+    return strcmp(losses_text(last_event(l, x->new_id), name),
+                  copies ? losses_text(last_event(l, x->old_id), name) : "") != 0;
+}
+
+static bool needs_texts(const struct losses *l, const struct exchange *x)
+{
+    bool any = false;
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        any = any || needs_text(l, x, order_text_rules[i].name);
+    }
+    return any;
+}
+
+static void list_texts(struct losses *l, const struct exchange *x)
+{
+    json_t *row =
+        losses_add(l, "order_change", x->new_id, LOSS_MANUAL, "the reference or note was changed");
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        const char *name = order_text_rules[i].name;
+        if (needs_text(l, x, name)) {
+            losses_add_command(row, "command", "order set " NEW_ID " --%s=%s", x->new_id, name,
+                               shell_word(losses_text(last_event(l, x->new_id), name)));
+        }
+    }
 }
 
 /* ---- the command ---- */
@@ -71,13 +199,13 @@ static void write_exchange(struct text *t, const struct losses *l, const struct 
 {
     const json_t *lines = json_object_get(x->placed, "lines");
     const char *user = losses_text(x->placed, "user");
-    bool is_followed = losses_find_event(l, x->new_id, "order.exchanged") != NULL;
+    bool is_followed =
+        losses_find_event(l, x->new_id, "order.exchanged") != NULL || needs_texts(l, x);
     if (is_followed) {
         text_appendf(t, "order_%s=$(", x->new_id);
     }
     if (losses_find_event(l, x->old_id, "order.exchange_placed") != NULL) {
-        text_appendf(t, "holdfastctl order exchange \"$(echo \"$order_%s\" | cut -f1)\"",
-                     x->old_id);
+        text_appendf(t, "holdfastctl order exchange " NEW_ID, x->old_id);
     } else {
         text_appendf(t, "holdfastctl order exchange %s", x->old_id);
     }
@@ -112,8 +240,8 @@ static void set_command(json_t *row, const struct losses *l, const struct exchan
 
 /* ---- rows ---- */
 
-/* difference: the refund that the exchange made, or NULL. */
-static void list_exchange(struct losses *l, const json_t *placed, const json_t *difference)
+/* difference: the refund that the exchange made, or NULL. Returns whether its row has a command. */
+static bool list_exchange(struct losses *l, const json_t *placed, const json_t *difference)
 {
     struct exchange x = {.placed = placed,
                          .old_id = losses_text(placed, "replaces"),
@@ -133,14 +261,26 @@ static void list_exchange(struct losses *l, const json_t *placed, const json_t *
     losses_set_money(row, json_object_get(difference, "refunded_now"),
                      json_object_get(difference, "currency"));
     losses_set_order(row, placed, NULL);
+    text_clear(&t);
     if (x.given != NULL) {
         set_command(row, l, &x);
+        if (changes_units(&x)) {
+            write_changed_prices(&t, l, &x);
+        }
+        if (needs_texts(l, &x)) {
+            list_texts(l, &x);
+        }
+    }
+    if (t.len > 0) {
+        withhold_command(row, text_cstring(&t));
     }
     text_close(&t);
     json_decref(x.taken);
+    return losses_text(row, "command")[0] != '\0';
 }
 
-static void list_half_exchange(struct losses *l, const json_t *given)
+/* Returns whether the other half is there, so that no row is needed. */
+static bool list_half_exchange(struct losses *l, const json_t *given)
 {
     const char *new_id = losses_text(given, "replaced_by");
     if (losses_find_event(l, new_id, "order.exchange_placed") == NULL) {
@@ -148,7 +288,9 @@ static void list_half_exchange(struct losses *l, const json_t *given)
                    "order %s of %s was exchanged, but PostgreSQL does not know for what: find out, "
                    "and repeat it with order exchange before selling resumes",
                    losses_text(given, "order"), losses_text(given, "user"));
+        return false;
     }
+    return true;
 }
 
 static int64_t price_of(const json_t *event, const char *member)
@@ -163,7 +305,7 @@ static int64_t price_of(const json_t *event, const char *member)
 }
 
 /* Whether the next event of a chain is a refund that the same command made: the difference after an exchange for cheaper
- * units, or the units after the money. The refund's reason cannot tell, because an erasure removes it. */
+ * units, or the units after the money. The refund's reason alone cannot tell, because an erasure removes it. */
 static bool is_second_half(const struct losses *l, const json_t *event, const json_t *next)
 {
     bool of_units = json_object_get(next, "paid_with") != NULL;
@@ -175,7 +317,9 @@ static bool is_second_half(const struct losses *l, const json_t *event, const js
         return of_units && json_object_get(event, "paid_with") == NULL;
     }
     const json_t *given = losses_find_event(l, losses_text(event, "replaces"), "order.exchanged");
+    const char *reason = losses_text(next, "reason");
     return !of_units && losses_is_type(event, "order.exchange_placed") &&
+           (reason[0] == '\0' || strcmp(reason, "exchange") == 0) &&
            price_of(given, "refunded_now") > price_of(event, "quantity");
 }
 
@@ -193,16 +337,22 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
     for (size_t i = 0; i < count; i++) {
         events[i] = json_array_get(unsorted, i);
     }
+    bool is_whole = true; /* every exchange so far has a command */
     qsort((void *)events, count, sizeof(json_t *), by_sequence);
     for (size_t i = 0; i < count; i++) {
         const json_t *event = events[i];
         const json_t *second = is_second_half(l, event, events[i + 1]) ? events[++i] : NULL;
+        size_t row = json_array_size(l->rows);
         if (losses_is_type(event, "order.exchange_placed")) {
-            list_exchange(l, event, second);
+            is_whole = list_exchange(l, event, second) && is_whole;
         } else if (losses_is_type(event, "order.exchanged")) {
-            list_half_exchange(l, event);
+            is_whole = list_half_exchange(l, event) && is_whole;
         } else if (losses_is_refund(event)) {
             losses_list_refund(l, first, event, second != NULL ? second : event, true);
+        }
+        for (; !is_whole && row < json_array_size(l->rows); row++) {
+            withhold_command(json_array_get(l->rows, row),
+                             "an earlier exchange has none. After that, in the same shell");
         }
     }
     free((void *)events);

@@ -68,18 +68,11 @@ static void subtract_exchanged(const struct losses *l, json_t *kept, const json_
 {
     const json_t *next =
         losses_find_event(l, losses_text(event, "replaced_by"), "order.exchange_placed");
-    bool restocked = next != NULL && json_is_true(json_object_get(event, "restocked"));
-    json_t *given = json_object(), *wanted = json_object(), *value;
-    const char *sku;
-    losses_count_lines(l, given, event, "refunded_now", 1);
-    losses_count_lines(l, wanted, next, "quantity", 1);
-    json_object_foreach(given, sku, value)
-    {
-        int64_t units = json_integer_value(value), passed_on = losses_number(wanted, sku);
-        losses_count(kept, sku, restocked || units < passed_on ? -units : -passed_on);
+    if (next != NULL && json_is_true(json_object_get(event, "restocked"))) {
+        losses_count_lines(l, kept, event, "refunded_now", -1);
+    } else {
+        losses_count_passed_on(l, kept, event, next, -1);
     }
-    json_decref(given);
-    json_decref(wanted);
 }
 
 /* Returns the units of each SKU that the order took, and that are neither on sale again nor those of another order. */
@@ -189,15 +182,16 @@ static enum ctl_exit read_order_status(struct losses *l, uint64_t order, struct 
     return rv;
 }
 
-/* The labels borrow from the event. */
+/* The labels borrow from the event. One that was escaped before the database was converted to UTF8 can be too long. */
 static void read_extras(const json_t *event, struct extras *out)
 {
     const json_t *extras = json_object_get(event, "extras");
     for (out->count = 0; out->count < json_array_size(extras) && out->count < EXTRAS_MAX;
          out->count++) {
         const json_t *extra = json_array_get(extras, out->count);
-        out->items[out->count] =
-            (struct extra){str_from(losses_text(extra, "label")), losses_number(extra, "amount")};
+        struct str label =
+            str_utf8_prefix(str_from(losses_text(extra, "label")), EXTRA_LABEL_SIZE_MAX);
+        out->items[out->count] = (struct extra){label, losses_number(extra, "amount")};
     }
 }
 

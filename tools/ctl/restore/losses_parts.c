@@ -7,21 +7,48 @@
 
 #include "tools/ctl/restore/losses.h"
 
+static void count_parts(const struct losses *l, json_t *counts, const char *sku, int64_t units)
+{
+    struct known_share shares[SKU_PARTS_MAX];
+    size_t count = known_skus_expand(&l->skus, str_from(sku), shares);
+    if (units != 0 && count == 0) { /* the SKU is lost, or the format has no parts */
+        losses_count(counts, sku, units);
+    }
+    for (size_t s = 0; units != 0 && s < count; s++) {
+        losses_count(counts, shares[s].sku->id, units * shares[s].quantity);
+    }
+}
+
 void losses_count_lines(const struct losses *l, json_t *counts, const json_t *event,
                         const char *member, int64_t factor)
 {
     const json_t *lines = json_object_get(event, "lines");
     for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        count_parts(l, counts, losses_text(line, "sku"), factor * losses_number(line, member));
+    }
+}
+
+const json_t *losses_find_line(const json_t *event, const char *sku)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        if (strcmp(losses_text(json_array_get(lines, i), "sku"), sku) == 0) {
+            return json_array_get(lines, i);
+        }
+    }
+    return NULL;
+}
+
+void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t *given,
+                            const json_t *placed, int64_t factor)
+{
+    const json_t *lines = json_object_get(placed, "lines");
+    for (size_t i = 0; i < json_array_size(lines); i++) {
         const char *sku = losses_text(json_array_get(lines, i), "sku");
-        int64_t units = factor * losses_number(json_array_get(lines, i), member);
-        struct known_share shares[SKU_PARTS_MAX];
-        size_t count = known_skus_expand(&l->skus, str_from(sku), shares);
-        if (units != 0 && count == 0) { /* the SKU is lost, or the format has no parts */
-            losses_count(counts, sku, units);
-        }
-        for (size_t s = 0; units != 0 && s < count; s++) {
-            losses_count(counts, shares[s].sku->id, units * shares[s].quantity);
-        }
+        int64_t wanted = losses_number(json_array_get(lines, i), "quantity");
+        int64_t held = losses_number(losses_find_line(given, sku), "refunded_now");
+        count_parts(l, counts, sku, factor * (held < wanted ? held : wanted));
     }
 }
 
