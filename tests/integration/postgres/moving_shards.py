@@ -115,6 +115,7 @@ class MovingShards(unittest.TestCase):
         self.refusals()
         self.sinks()
         self.changes_while_it_is_copied()
+        self.extras_and_exchanges()
         self.erase()
         self.interrupted()
         self.adopt()
@@ -140,6 +141,25 @@ class MovingShards(unittest.TestCase):
         self.assertEqual(self.rows("b", f"SELECT status FROM holdfast.orders WHERE id = holdfast.order_id('{order}')"), ["paid"])
         self.assertEqual(self.rows("b", "SELECT 1 FROM holdfast.eligibilities WHERE user_id = 'nobody'"), [])
         self.check_databases(load)
+
+    def extras_and_exchanges(self):
+        """Shard 0 leaves b with the first order of a hand-over, and shard 3 goes there and back with the second."""
+        giver, taker = (self.rows("main", f"SELECT min('gift' || n) FROM generate_series(1, 99) n"
+                                          f" WHERE holdfast.shard('gift' || n, {SHARDS}) = {shard}")[0] for shard in (0, 3))
+        first = json.loads(self.cluster.ctl("order", "place", "launch", "--user", giver, "--line", "A",
+                                            "--extra", "Delivery=90", "-o", "json").stdout)["id"]
+        self.cluster.ctl("order", "pay", first)
+        self.cluster.ctl("order", "exchange", first, "--user", taker)
+        self.wait_persisted()
+        chain = f"""SELECT user_id, to_jsonb(o), (SELECT jsonb_agg(l) FROM holdfast.order_lines l WHERE order_id = o.id)
+                    FROM holdfast.orders o WHERE user_id IN ('{giver}', '{taker}') AND extras IS NOT NULL"""
+        before = self.rows("b", chain), self.rows("main", chain)
+        self.assertEqual([len(rows) for rows in before], [1, 1])
+        for places, wanted in ((("main", "b"), before[::-1]), (("b", "main"), before)):
+            for shard, server in zip("03", places):
+                self.command(OK, "shard", "move", shard, "--to", server)
+            self.assertEqual((self.rows("b", chain), self.rows("main", chain)), wanted)
+        self.command(OK, "audit")
 
     def interrupted(self):
         """The mover ended after its first step: everybody says so, with the command that finishes the move."""

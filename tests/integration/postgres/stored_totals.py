@@ -157,17 +157,29 @@ class StoredTotals(unittest.TestCase):
             self.assertEqual(self.sql(f"""BEGIN; SELECT FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster),
                 gen_random_uuid(), {end}, '{{0, 0, 0, 0}}') WHERE events < 0; {ROWS}; ROLLBACK"""), rows, end)
 
-    def erase(self, first, newest):
+    def traces(self, user):
+        """The rows of all tables that name the user."""
+        tables = self.sql("""SELECT oid::regclass FROM pg_class
+            WHERE relnamespace = 'holdfast'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition""")
+        return self.sql(" UNION ALL ".join(f"SELECT '{table}' || t::text FROM {table} t WHERE t::text ~* '\\m{user}\\M'"
+                                           for table in tables))
+
+    def erase_user(self, user):
         self.forgotten()
+        self.assertNotEqual(self.traces(user), [])
         self.cluster.wait("the cluster has forgotten the user", lambda: self.cluster.ctl(
-            "user", "erase", "kim", "--yes", "--postgres-url", self.url, check=False).returncode == 0, PATIENCE_S)
-        for table in ("orders", "events"):
-            self.assertEqual(self.sql(f"SELECT t FROM holdfast.{table} t WHERE t::text ~ '\\m[Kk]im\\M'"), [])
+            "user", "erase", user, "--yes", "--postgres-url", self.url, check=False).returncode == 0, PATIENCE_S)
+        self.assertEqual(self.traces(user), [])
+        self.assertNotRegex(self.cluster.ctl("audit-log", "-o", "json").stdout, rf"(?i)\b{user}\b")
+
+    def erase(self, first, newest):
+        self.erase_user("kim")
         self.assertEqual(self.get(f"orders/{first}")["extras"], [{**x, "label": "erased"} for x in (DELIVERY, VOUCHER)])
         self.assertEqual(self.get(f"orders/{newest}")["user_id"], "lee")
         refund = self.call(200, "POST", f"/v1/orders/{newest}/refund", {"lines": [{"sku": "XS", "quantity": 1}], "restock": True})
         self.assertEqual(refund["refunded_now"], 720)
         self.assertEqual([self.row(o, "refunded_amount, refunded") for o in (first, newest)], ["1080|2", "0|1"])
+        self.erase_user("lee")
 
     def prune(self):
         page = (SOURCE / "docs/reference/sql-schema.md").read_text(encoding="utf-8")
@@ -196,6 +208,7 @@ class StoredTotals(unittest.TestCase):
         self.assertEqual([self.get(f"orders/{o}") for o in (kit, second, first)], in_memory)
         self.assertEqual(self.get("orders?sale_id=spring")["items"], in_memory)
         self.assertEqual(self.get(f"orders/{second}/payments")["paid_with"], first)
+        self.assertIn(f"are on order {first}", self.cluster.ctl("order", "payments", second).stderr)
         self.missing_units(kit, second)
 
         newest = self.exchange(second, "XS", 2, user_id="lee")  # 400 cheaper, less a tenth for the voucher
