@@ -367,7 +367,7 @@ def test_other_encodings():
             subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", "-d", url], input=dump.stdout, check=True,
                            capture_output=True, env=ENVIRONMENT)
             assert "warning: " in ctl(url, "migrate", "up")
-            with node(url) as cluster:
+            with Cluster(BUILD, nodes=1, node_options=["--postgres-url", url, "--idempotency-retention", "2s"]) as cluster:
                 open_shop(cluster)
                 for user, reason in (("ann", "Größe"), ("bob", "za mały 😀 \\ \""), ("eve", "too small")):
                     order(cluster, user)
@@ -387,7 +387,7 @@ def test_other_encodings():
                 cluster.ctl("order", "set", zoe, "--note=ł", "--extra=Доставка=490", "--extra=ż 😀=1")
                 wait_persisted(cluster)
                 assert cluster.ctl("audit", "--postgres-url", url).returncode == 0
-                TimeJump(BUILD, cluster).forward(72 * HOUR_MS)
+                TimeJump(BUILD, cluster).forward(2 * HOUR_MS)  # past the end of the sale
                 cluster.wait("the orders have left memory", lambda: cluster.leader().status()["orders"] == 0)
                 read = json.loads(cluster.ctl("order", "get", zoe, "-o", "json").stdout)
                 assert {name: read[name] for name in texts} == texts, read
