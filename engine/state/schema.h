@@ -1,5 +1,5 @@
 /* The tables of the state, one row each. A row is all that a new table needs besides the struct of
- * its records in state.h: layout, accessors (sku_at, sku_edit), digest, checkpoint, loading and
+ * its records in records.h: layout, accessors (sku_at, sku_edit), digest, checkpoint, loading and
  * engine_check follow from it.
  *
  *   KEPT  records that are never given back, or whose slots follow from something else

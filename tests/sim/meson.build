@@ -4,7 +4,7 @@ sim_commit = vcs_tag(input: 'sim_commit.h.in', output: 'sim_commit.h', fallback:
 sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../server/group/persist_driver.c', '../../server/group/persist_loss.c', '../../server/start/founding_rule.c'),
   'sim_main.c', 'sim_world.c', 'sim_node.c', 'sim_install.c', 'sim_json.c', 'sim_network.c', 'sim_clock.c', 'sim_clients.c', 'sim_faults.c',
   'sim_reign.c', 'sim_founding.c', 'sim_campaign.c', 'sim_check.c', 'sim_disk.c', 'sim_log.c', 'machine_chain.c', 'machine_engine.c',
-  'sim_database.c', 'sim_database_faults.c', 'sim_statements.c', 'sim_rows.c', 'sim_prune.c', 'sim_persister.c', 'sim_replies.c',
+  'sim_database.c', 'sim_database_faults.c', 'sim_statements.c', 'sql/copy.c', 'sim_rows.c', 'sim_prune.c', 'sim_persister.c', 'sim_replies.c',
   'workload/commands.c', 'workload/shop.c', 'workload/kits.c', 'workload/sim_recall.c', 'workload/sim_staff.c',
   'books/books.c', 'books/money.c', 'books/prices.c', 'books/units.c', 'books/reached.c',
   'sim_trace.c', 'sim_shrink.c', sim_commit,
