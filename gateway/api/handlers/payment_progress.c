@@ -48,6 +48,7 @@ static void progress_applied(struct exchange *x, const struct command *c, const 
         (void)upstream_succeeded(x, c, r);
         return;
     }
+    upstream_put_fields(x, c, r);
     switch ((int)r->result) {
     case RESULT_OK:
         answer_recorded(x, c, r);
