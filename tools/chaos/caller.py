@@ -41,17 +41,21 @@ class Request(typing.NamedTuple):
 
 # op -> who, method, path, and the call's fields (history.py lists them) that make the body; None: it has none.
 ROUTES = {
-    "place": ("backend", "POST", "/v1/orders", ("sale", "user", "lines")),
-    "pay": (None, "POST", "/v1/payments/events", ("order", "amount", "currency")),
+    "place": ("backend", "POST", "/v1/orders", ("sale", "user", "lines", "extras")),
+    "pay": (None, "POST", "/v1/payments/events", ("order", "amount", "currency", "extras")),
+    "progress": (None, "POST", "/v1/payments/events", ("order", "payment")),
+    "dispute": (None, "POST", "/v1/payments/events", ("order", "payment", "total", "as_of", "currency", "reason")),
+    "extras": ("backend", "PATCH", "/v1/orders/{order}", ("extras",)),
+    "exchange": ("admin", "POST", "/v1/orders/{order}/exchange", ("lines", "user", "waive", "restock")),
     "cancel": ("backend", "POST", "/v1/orders/{order}/cancel", None),
-    "refund": ("admin", "POST", "/v1/orders/{order}/refund", ("restock",)),
+    "refund": ("admin", "POST", "/v1/orders/{order}/refund", ("restock", "lines")),
     "grant": ("backend", "POST", "/v1/sales/{sale}/eligibilities", ("user",)),
     "revoke": ("backend", "DELETE", "/v1/sales/{sale}/eligibilities/{user}", None),
     "lease_acquire": ("backend", "POST", "/v1/leases", ("name", "owner", "ttl_ms")),
     "lease_renew": ("backend", "POST", "/v1/leases/{name}/renew", ("owner", "token", "ttl_ms")),
     "lease_release": ("backend", "DELETE", "/v1/leases/{name}?owner={owner}&fencing_token={token}", None),
     "adjust": ("admin", "POST", "/v1/skus/{sku}/adjustments", ("delta",)),
-    "sku_put": ("admin", "PUT", "/v1/skus/{sku}", ("title",)),
+    "sku_put": ("admin", "PUT", "/v1/skus/{sku}", ("title", "parts")),
     "sale_put": ("admin", "PUT", "/v1/sales/{sale}", ()),
     "sale_pause": ("admin", "POST", "/v1/sales/{sale}/pause", None),
     "sale_resume": ("admin", "POST", "/v1/sales/{sale}/resume", None),
@@ -59,7 +63,10 @@ ROUTES = {
     "read_sku": ("backend", "GET", "/v1/skus/{sku}?consistency={consistency}", None),
     "read_order": ("backend", "GET", "/v1/orders/{order}?consistency={consistency}", None),
 }
-MEMBERS = {"sale": "sale_id", "user": "user_id", "order": "order_id", "token": "fencing_token"}  # others have one name
+MEMBERS = {"sale": "sale_id", "user": "user_id", "order": "order_id", "token": "fencing_token",  # others have one name
+           "payment": "payment_id", "total": "refunded_amount", "waive": "waive_difference"}
+PAIRS = {"lines": ("sku", "quantity"), "parts": ("sku", "quantity"), "extras": ("label", "amount")}  # in a history: lists
+EVENTS = {"pay": "payment.succeeded", "progress": "payment.pending", "dispute": "payment.refunded"}
 
 
 def request(call):
@@ -67,23 +74,25 @@ def request(call):
     op = call["op"]
     who, method, path, fields = ROUTES[op]
     path = path.format(**call) + (f"&min_index={call['min_index']}" if call.get("min_index") else "")
-    body = None if fields is None else {MEMBERS.get(name, name): call[name] for name in fields}
-    if op == "place":
-        body["lines"] = [{"sku": sku, "quantity": quantity} for sku, quantity in call["lines"]]
-    elif op == "sale_put":
+    body = None if fields is None else {
+        MEMBERS.get(name, name): [dict(zip(PAIRS[name], pair)) for pair in call[name]] if name in PAIRS else call[name]
+        for name in fields if name in call}
+    if op == "sale_put":
         body = call["definition"]
-    elif op == "pay":
-        body["type"] = "payment.succeeded"
+    elif op in EVENTS:
+        body["type"] = "payment.failed" if call.get("failed") else EVENTS[op]
     return Request(method, path, None if body is None else json.dumps(body, separators=(",", ":")).encode(), who,
                    call.get("key"))
 
 
 def witness_sku(call, order_skus, body):
     """Whose stock Holdfast-Stock tells: the command's SKU, or that of the first line of its order; of an order
-    that found a line sold out, that line's."""
+    that found a line sold out, that line's. An exchange tells that of its new lines, once it has looked at them."""
     if call["op"] == "adjust":
         return call["sku"]
-    if call["op"] == "place":
+    if call["op"] == "exchange" and body.get("code") == "ORDER_NOT_EXCHANGEABLE":
+        return None  # it depends on the reason
+    if call["op"] in ("place", "exchange") and "lines" in call and body.get("code") != "PAYMENT_PENDING":
         line = body.get("line") if body.get("code") == "SOLD_OUT" else None
         return call["lines"][line - 1 if line else 0][0]
     return order_skus.get(call.get("order"))
@@ -98,7 +107,7 @@ def payment_body(body):
         return {"status": "refund_due"}
     if outcome == "rejected" and reason == "AMOUNT_MISMATCH":
         return {"code": reason, "amount": body["order_amount"]}
-    if outcome == "rejected":
+    if outcome == "rejected" or (outcome, reason) == ("ignored", "ORDER_NOT_PAYABLE"):
         return {"code": reason, "order_status": body["status"]}
     if outcome == "unmatched":
         return {"code": reason, "subject": "order"}
@@ -121,7 +130,7 @@ def fields_of(call, headers, body, order_skus):
             out["stock"] = {sku: [int(n) for n in headers["holdfast-stock"].split("/")]}
     code = body.get("code")
     if code is not None:
-        for name in ("line", "available", "limit", "subject", "order_status", "amount"):
+        for name in ("line", "available", "limit", "subject", "order_status", "amount", "difference"):
             if name in body:
                 out[name] = body[name]
         if "expires_at" in body:
@@ -130,8 +139,20 @@ def fields_of(call, headers, body, order_skus):
     if op == "place":
         out.update(order=body["order_id"], amount=body["amount"], created_ms=time_ms(body["created_at"]),
                    pay_by_ms=time_ms(body["pay_by"]), state=body["status"])
-    elif op in ("pay", "cancel", "refund"):
+    elif op in ("pay", "cancel"):
         out["state"] = body["status"]
+    elif op in ("refund", "dispute"):
+        out["state"] = body["status"]
+        out.update({field: body[member] for field, member in (("refunded", "refunded_amount"), ("refunded_now", "refunded_now"))
+                    if member in body})
+    elif op == "extras":
+        out.update(state=body["status"], amount=body["amount"])
+    elif op == "progress":
+        out.update(state=body["status"], pay_by_ms=time_ms(body["pay_by"]))
+    elif op == "exchange":
+        out.update(order=body["order_id"], amount=body["amount"], state=body["status"])
+        out.update({"paid_with": body["paid_with"], "refunded_now": body["refunded_now"]} if "paid_with" in body else
+                   {"pay_by_ms": time_ms(body["pay_by"])})
     elif op in ("lease_acquire", "lease_renew"):
         out.update(token=body["fencing_token"], expires_ms=time_ms(body["expires_at"]))
     elif op == "read_sku":
@@ -213,7 +234,7 @@ class Caller:
                 return Attempt(DOUBT, code, status)
             if status >= 500 or status == 408:
                 return Attempt(NOTHING, code, status)
-            if call["op"] == "pay" and status == 200:
+            if call["op"] in EVENTS and status == 200:
                 body = payment_body(body)
                 code = body.get("code", "OK")
             fields = fields_of(call, headers, body, self.order_skus)

@@ -14,20 +14,24 @@ and says so (History.torn); a bad line anywhere else is a ValueError.
 
 Fields of a call, by op (what HTTP needs and checkers ask, nothing more):
 
-    sku_put      sku, title                         grant, revoke   sale, user
+    sku_put      sku, title, parts                  grant, revoke   sale, user
     adjust       sku, delta                         lease_acquire   name, owner, ttl_ms
     sale_put     sale, definition (the HTTP body)   lease_renew     name, owner, token, ttl_ms
     sale_pause, sale_resume, sale_close  sale       lease_release   name, owner, token
     place        sale, user, lines [[sku, n], …]    read_sku        sku, consistency, min_index
     cancel       order                              read_order      order, consistency, min_index
-    pay          order, amount, currency
-    refund       order, restock                     all writes: key; repeat_of (id of the call whose key it is)
+    pay          order, amount, currency            extras          order, extras [[label, amount], …]
+    refund       order, restock, lines              progress        order, payment, failed
+    exchange     order, lines, user, waive, restock dispute         order, payment, total, as_of, currency, reason
+
+`place` and `pay` may have extras too. Every write has a key, and perhaps repeat_of (id of the call whose key it is).
+A `progress` is a payment.pending or payment.failed event, and a `dispute` a payment.refunded event.
 
 Fields of a return: status (ok | refused | unknown), code ("OK", or the problem's), attempts, http,
 index (where it happened: the log index of the command that had the effect or was refused; of a read, what it
 reflects), reply_index (where the answer was given, if it is a repetition's), replayed, and by op: order,
 amount, pay_by_ms, created_ms; state (of an order after the command); stock {sku: [available, reserved, sold]};
-token, expires_ms; existed; version; received (read_sku). Absent: not said by the answer.
+token, expires_ms; existed; version; received (read_sku); refunded (the total), refunded_now; paid_with. Absent: not said by the answer.
 `refused` without an index: "nothing happened, try again" was the last word (503), and no attempt is in doubt.
 `unknown`: given up without knowing. Every attempt of a call is made under its key, by its client.
 """

@@ -8,7 +8,8 @@
     left = w.settle(60)    # after the heal: until every call has its answer; how many have none
 
 cluster: needs .stage.ports {"public", "admin"} or several .gateways with .ports, .stage.keys,
-.stage.tls, .stage.signature(event, body), .ctl(…). Ports are read anew at each connection, so that a gateway may be replaced;
+.stage.tls, .stage.signature(event, body), .ctl(…), .postgres.
+Ports are read anew at each connection, so that a gateway may be replaced;
 a client whose attempt got no answer goes to the next gateway.
 
 Owns: which call comes next (from the seed and what came before), and asking again until an answer is sure.
@@ -24,7 +25,9 @@ import threading
 import time
 
 import collect
+import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
+from check.effects import KEYLESS
 
 RETRY_S = 0.03          # between attempts; drawn between this and twice it
 READ_PATIENCE_S = 10.0  # a read has no outcome that could be in doubt: it is given up
@@ -37,7 +40,7 @@ SHORT_SALES = (SALE_SHORT, SALE_REFUND)
 MIXES = {
     "orders-hot": {"place_hot": 1},                               # one SKU, one unit an order
     "orders-many": {"place_many": 1},                             # 1-16 lines, repeated SKUs
-    "payments": {"place_short": 8, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2},
+    "payments": {"place_short": 8, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "shop": 19},  # workload_shop.py
     "eligibilities": {"grant": 5, "revoke": 1, "place_rights": 4},
     "leases": {"lease": 1},                                       # acquire, renew, release, with tokens
     "reads": {"place_hot": 2, "place_many": 1, "read_strong": 4, "read_local": 4, "read_order": 2},
@@ -83,6 +86,7 @@ class Workload:
         self.skus = [f"sku-{i}" for i in range(max(2, options.skus))]
         self.key_stem = f"{options.seed}-{int(time.time() * 1000):x}"
         self.threads = []
+        self.shop = None                     # what workload_shop.py sells, if the mix and the data format have it
 
     # ---- the life of it ----
 
@@ -107,6 +111,9 @@ class Workload:
                 (SALE_LIMITS, {"orders_per_user_max": 3, "units_per_user_max": 5, "payment_timeout_ms": 86_400_000,
                                "offers": offers(units_per_order_max=3, oversell_allowance=2)})):
             client.must("sale_put", sale=sale, definition={**far, "title": sale, **more})
+        if "shop" in MIXES[self.options.kind] and workload_shop.is_possible(self.cluster):
+            self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms)
+            self.shop.prepare(client.must, {**far, **short})
         client.caller.close()
 
     def start(self):
@@ -145,7 +152,8 @@ class Workload:
             thread.join(2 * self.options.attempt_s + 5)
         left = self.tally["unknown"] + len(self.history.open)
         if not left:
-            collect.wait_for_deadlines(self.cluster, SHORT_SALES, max(10.0, end - time.monotonic()))
+            sales = (*SHORT_SALES, workload_shop.SALE) if self.shop else SHORT_SALES
+            collect.wait_for_deadlines(self.cluster, sales, max(10.0, end - time.monotonic()))
         self.history.note(f"settled: {left} calls without an answer", unsettled=left)
         return left
 
@@ -170,7 +178,9 @@ class Client:
         self.stale = []      # (name, token) that it held once
         self.settled = collections.deque(maxlen=64)  # calls to repeat
         mix = MIXES[workload.options.kind]
+        mix = {name: weight for name, weight in mix.items() if name != "shop" or workload.shop}
         self.choices, self.weights = list(mix), list(mix.values())
+        self.clerk = workload.shop and workload_shop.Clerk(workload.shop, self.random, self._user)
 
     # ---- asking ----
 
@@ -213,14 +223,18 @@ class Client:
         """Before the return is written, so that whoever reads of the order knows its SKU."""
         index = max(a.fields.get("index", 0), a.fields.get("reply_index", 0))
         self.index = max(self.index, index)
+        if call["op"] == "exchange" and a.kind == OK:
+            self.w.order_skus[a.fields["order"]] = call["lines"][0][0] if "lines" in call else self.w.order_skus[call["order"]]
         if call["op"] == "place" and a.kind == OK:
             order = {"id": a.fields["order"], "sale": call["sale"], "amount": a.fields["amount"],
                      "user": call["user"]}
             self.w.order_skus[order["id"]] = call["lines"][0][0]
             with self.w.lock:
                 self.w.orders.append(order)
-                if call["sale"] in SHORT_SALES and self.random.random() < 0.3:
+                if call["sale"] in (*SHORT_SALES, workload_shop.SALE) and self.random.random() < 0.3:
                     self.w.late.append((time.monotonic() + self.w.options.payment_timeout_ms / 1000 * 1.2, order))
+        if self.clerk and a.kind == OK:
+            self.clerk.learn(call, a.fields)
 
     def must(self, op, **fields):
         for _ in range(200):
@@ -265,7 +279,8 @@ class Client:
         if then is not None:
             then(a)
         if a.kind in (OK, REFUSED) and not op.startswith("read_") and "index" in a.fields:
-            fields.setdefault("key", f"{self.number}-{self.keys}-{self.w.key_stem}")
+            if op not in KEYLESS:  # otherwise a repetition is a command of its own
+                fields.setdefault("key", f"{self.number}-{self.keys}-{self.w.key_stem}")
             self.settled.append((op, fields))
 
     def _user(self):
@@ -319,6 +334,9 @@ class Client:
     def _refund(self):
         order = self._order()
         return order and ("refund", {"order": order["id"], "restock": self.random.random() < 0.6})
+
+    def _shop(self):
+        return self.clerk.next_call()
 
     def _grant(self):
         return "grant", {"sale": SALE_RIGHTS, "user": self._user()}

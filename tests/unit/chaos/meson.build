@@ -1,6 +1,7 @@
 # The checkers of tools/chaos, checked. Longer: test_checkers.py --seeds 300 --mutations 3000 --steps 60000 --seed N
 test('chaos-checkers', find_program('/usr/bin/python3'), args: [files('test_checkers.py')],
   suite: ['unit', 'once'], timeout: 900)
+test('chaos-shop', find_program('/usr/bin/python3'), args: [files('test_shop.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-caller', find_program('/usr/bin/python3'), args: [files('test_caller.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-collect', find_program('/usr/bin/python3'), args: [files('test_collect.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-export', find_program('/usr/bin/python3'), args: [files('test_export.py')], suite: ['unit', 'once'], timeout: 300)

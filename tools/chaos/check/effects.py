@@ -5,13 +5,19 @@ One key with one content has one effect. Whoever asked first, or again, gets its
 
     effects, echoes, doubtful = gather(history, wrong)
 
+Events that report a payment's progress or a dispute have no key. Each attempt, of the client or of the gateway, is a command,
+and only the first changes something. The answer can be that of a later one, so first_attempts() finds it in the outbox.
+
 Pure. Contradictions between answers under one key are told to wrong(text).
 """
+import copy
+
 from check.model import content
 
 SAID_ONCE = ("index", "reply_index", "replayed", "stock", "attempts", "http", "doubtful", "id", "ev", "t", "status")
 ALPHABET = {c: n for n, c in enumerate("0123456789ABCDEFGHJKMNPQRSTVWXYZ")}
 KEY_REUSED = "IDEMPOTENCY_KEY_REUSED"
+KEYLESS = ("progress", "dispute")
 
 
 class Effect:
@@ -27,11 +33,11 @@ class Effect:
 
     @property
     def code(self):
-        return self.said["code"]
+        return self.said.get("code", "OK")
 
     @property
     def ok(self):
-        return self.said["code"] == "OK"
+        return self.code == "OK"
 
     def __str__(self):
         return str(self.calls[0])
@@ -115,3 +121,28 @@ def gather(past, wrong):
         there.calls.append(call)
         there.called, there.returned = min(there.called, call.t), min(there.returned, call.t_ret)
     return list(effects.values()), echoes, doubtful
+
+
+def reports_in(outbox):
+    """{what names a keyless call: the log index of its first event}. An order has one payment under way at most."""
+    found = {}
+    for event in sorted(outbox, key=lambda e: e["sequence"]):
+        p, order = event["payload"], event["aggregateid"]
+        updated = event["type"] == "order.updated" and p["status"] == "pending_payment"
+        if updated and ("payment_pending" in p or (order, False) in found):
+            found.setdefault((order, "payment_pending" not in p), event["log_index"])
+        elif event["aggregatetype"] == "order" and p.get("reason"):
+            found.setdefault((order, p["reason"]), event["log_index"])
+    return found
+
+
+def first_attempts(effects, outbox):
+    """Effects without an answer, one where each keyless call made its event. The answer then is that of a repetition, unless
+    it says that the call has expired the order: a repetition would be refused."""
+    reports, out = reports_in(outbox), []
+    for e in sorted((e for e in effects if e.op in KEYLESS), key=lambda e: e.index):
+        index = reports.pop((e.fields["order"], e.fields.get("reason", e.fields.get("failed"))), None)
+        if index is not None and index <= e.index and e.said.get("state") != "expired":
+            out.append(attempt := copy.copy(e))
+            attempt.index, attempt.key, attempt.said = index, e.key + " (first attempt)", {}
+    return out

@@ -1,6 +1,6 @@
 """A naive shop, written from docs/reference/problems.md and docs/reference/http-api.md, to be compared with the engine's answers.
 
-    m = Model()
+    m = Model()          # or model_shop.Shop, which knows more calls
     for answer, changes in m.outcomes(call, index, earliest_ms, latest_ms):
         undo = m.apply(changes); …; m.undo(undo)
 
@@ -20,7 +20,11 @@ import json
 PENDING, PAID, CANCELLED, EXPIRED, REFUND_DUE, REFUNDED = \
     "pending_payment", "paid", "cancelled", "expired", "refund_due", "refunded"
 
-Order = collections.namedtuple("Order", "sale user items amount status pay_by version changed")
+# deadline: pay_by without a payment under way. left: the items that it has not given back. consumed: those that its last
+# refund did not restock. progress: None, "pending" or "failed".
+Order = collections.namedtuple(
+    "Order", "sale user items amount status pay_by version changed deadline left extras refunded consumed progress "
+    "replaces replaced_by paid_with", defaults=((), 0, (), None, None, None, None))
 Lease = collections.namedtuple("Lease", "owner token expires")
 Offer = collections.namedtuple("Offer", "price most allowance")
 
@@ -47,6 +51,7 @@ class Sale:
             raise ValueError("the model of the witness check wants sales that are open all the time")
         self.currency = d["currency"]
         self.timeout_ms = d.get("payment_timeout_ms", 900_000)
+        self.pending_timeout_ms = d.get("pending_payment_timeout_ms", 0)
         self.late = d.get("late_payment", "accept_if_available")
         self.orders_max = d.get("orders_per_user_max", 1)
         self.units_max = d.get("units_per_user_max", 0)
@@ -54,6 +59,9 @@ class Sale:
         self.rights_max = d.get("eligibility_limit", 0)
         self.offers = {o["sku"]: Offer(o["unit_price"], o.get("units_per_order_max", 1_000_000),
                                        o.get("oversell_allowance", 0)) for o in d["offers"]}
+
+    def price(self, items):
+        return sum(self.offers[sku].price * n for sku, n in items)
 
 
 def summed(lines):
@@ -65,10 +73,43 @@ def summed(lines):
     return [(sku, n, first[sku]) for sku, n in units.items()]
 
 
+def in_parts(items, parts):
+    """{sku with stock of its own: units} that the items stand for. parts: sku -> [(part, quantity)]."""
+    out = collections.Counter()
+    for sku, n in items:
+        for part, quantity in parts.get(sku) or ((sku, 1),):
+            out[part] += n * quantity
+    return out
+
+
+def made_of(parts, stock):
+    """(available, reserved, sold) of a SKU with parts: what the scarcest part allows. stock: part -> its three figures."""
+    free, unsold, every = (min(sum(stock(part)[:n]) // quantity for part, quantity in parts) for n in (1, 2, 3))
+    return free, unsold - free, every - unsold
+
+
+def extras_of(call):
+    return tuple((label, amount) for label, amount in call.get("extras", ()))
+
+
+def total(extras):
+    return sum(amount for _, amount in extras)
+
+
+def share(price, paid, goods):
+    """What was paid for units of this price, if `paid` was for all goods."""
+    return price * min(max(paid, 0), goods) // goods
+
+
+def was_exchanged(order):
+    return order.replaced_by is not None and order.status in (PAID, REFUNDED)
+
+
 class Model:
     def __init__(self):
         self.stock = {}     # sku -> (available, reserved, sold)
         self.received = {}  # sku -> units, net
+        self.parts = {}     # sku -> ((part, quantity), …); such a SKU is in neither table above
         self.sales = {}     # sale -> Sale
         self.states = {}    # sale -> open | paused | closed
         self.rights = {}    # (sale, user) -> True
@@ -99,18 +140,48 @@ class Model:
     def _moved(self, items, available, reserved, sold):
         """Changes of stock: so many of each of the items' units (factors)."""
         out = []
-        for sku, n in items:
+        for sku, n in in_parts(items, self.parts).items():
             a, r, s = self.stock[sku]
             out.append((self.stock, sku, (a + available * n, r + reserved * n, s + sold * n)))
         return out
 
-    def _counted(self, order, sign):
+    def _returned(self, items, restock, sign=1):
+        """Sold units go back on sale, or leave the stock. With the sign -1, they are sold again."""
+        gone = {} if restock else in_parts(items, self.parts)
+        return self._moved(items, sign if restock else 0, 0, -sign) + \
+            [(self.received, sku, self.received[sku] - sign * n) for sku, n in gone.items()]
+
+    def _counted(self, order, sign, items=None, whole=True):
         key = (order.sale, order.user)
         orders, units = self.used.get(key, (0, 0))
-        return [(self.used, key, (orders + sign, units + sign * sum(n for _, n in order.items)))]
+        units += sign * sum(n for _, n in (order.left if items is None else items))
+        return [(self.used, key, (orders + (sign if whole and not was_exchanged(order) else 0), units))]
 
-    def _status(self, number, order, status, index):
-        return [(self.orders, number, order._replace(status=status, version=order.version + 1, changed=index))]
+    def _status(self, number, order, status, index, **more):
+        return [(self.orders, number, order._replace(status=status, version=order.version + 1, changed=index, **more))]
+
+    def _in_turn(self, steps):
+        """The changes of all steps of a generator, of which each sees those before it."""
+        changes, trail = [], []
+        for step in steps:
+            trail.append(self.apply(step))
+            changes += step
+        for before in reversed(trail):
+            self.undo(before)
+        return changes
+
+    def knows(self, sku):
+        return sku in self.stock or sku in self.parts
+
+    def figures(self, sku, changes=()):
+        """[available, reserved, sold] after the changes."""
+        after = {key: value for table, key, value in changes if table is self.stock}
+        if sku not in self.parts:
+            return list(after.get(sku) or self.stock[sku])
+        return list(made_of(self.parts[sku], lambda part: after.get(part) or self.stock[part]))
+
+    def units_received(self, sku):
+        return min(self.received[part] // quantity for part, quantity in self.parts.get(sku, ((sku, 1),)))
 
     def expire(self, number, index):
         """The changes when a pending order's time is up: its units come back."""
@@ -129,19 +200,32 @@ class Model:
     def _answer(self, code, changes=(), sku=None, **fields):
         """The stock that the answer tells is that after the changes."""
         if sku is not None:
-            after = self.stock[sku]
-            for table, key, value in changes:
-                if table is self.stock and key == sku:
-                    after = value
-            fields["stock"] = {sku: list(after)}
+            fields["stock"] = {sku: self.figures(sku, changes)}
         return [({"code": code, **fields}, list(changes))]
+
+    def _short(self, sale, wanted, held=()):
+        """The refusal if the stock does not cover the wanted lines (see summed), or None. The held items count as free."""
+        need, have = in_parts([line[:2] for line in wanted], self.parts), in_parts(held, self.parts)
+        for sku, _, line in wanted:
+            parts = self.parts.get(sku, ((sku, 1),))
+            free = {p: max(self.stock[p][0] + sale.offers[sku].allowance * n, 0) + have[p] for p, n in parts}
+            if any(need[p] > free[p] for p in free):
+                available = min(free[p] // n for p, n in parts)
+                on_shelf, *taken = self.figures(sku)
+                told = {available} if held or sku in self.parts else {available, on_shelf}  # data format 1 ignores the allowance
+                return [({"code": "SOLD_OUT", "line": line, "available": n, "stock": {sku: [n, *taken]}}, []) for n in told]
+        return None
+
+    def _is_over_limit(self, name, user, units, held=(0, 0)):
+        sale, (orders, had) = self.sales[name], self.used.get((name, user), (0, 0))
+        return orders - held[0] >= sale.orders_max or (sale.units_max and had - held[1] + units > sale.units_max)
 
     def _place(self, call, index, earliest, latest, said):
         sale, user, lines = self.sales.get(call["sale"]), call["user"], call["lines"]
         if sale is None:
             return self._answer("NOT_FOUND", subject="sale")
         for number, (sku, _) in enumerate(lines, 1):
-            if sku not in self.stock or sku not in sale.offers:
+            if not self.knows(sku) or sku not in sale.offers:
                 return self._answer("NOT_FOUND", subject="sku", line=number)
         first = lines[0][0]
         state = self.states[call["sale"]]
@@ -153,19 +237,16 @@ class Model:
                 return self._answer("QUANTITY_LIMIT", sku=first, limit=sale.offers[sku].most, line=line)
         if sale.rights_needed and not self.rights.get((call["sale"], user)):
             return self._answer("NOT_ELIGIBLE", sku=first)
-        total = sum(n for _, n, _ in wanted)
-        orders, had = self.used.get((call["sale"], user), (0, 0))
-        if orders >= sale.orders_max or (sale.units_max and had + total > sale.units_max):
+        if self._is_over_limit(call["sale"], user, sum(n for _, n, _ in wanted)):
             return self._answer("ORDER_LIMIT_REACHED", sku=first)
-        for sku, units, line in wanted:
-            available = self.stock[sku][0]
-            if available - units < -sale.offers[sku].allowance:
-                return self._answer("SOLD_OUT", sku=sku, line=line, available=available)
+        if refusal := self._short(sale, wanted):
+            return refusal
         items = tuple((sku, n) for sku, n, _ in wanted)
-        amount = sum(sale.offers[sku].price * n for sku, n in items)
-        created = said.get("created_ms")
-        order = Order(call["sale"], user, items, amount, PENDING,
-                      None if created is None else created + sale.timeout_ms, 1, index)
+        amount = sale.price(items) + total(extras_of(call))
+        if amount < 0:
+            return self._answer("TOTAL_BELOW_ZERO", sku=first, amount=amount)
+        pay_by = said["created_ms"] + sale.timeout_ms if "created_ms" in said else None
+        order = Order(call["sale"], user, items, amount, PENDING, pay_by, 1, index, pay_by, items, extras_of(call))
         number = said.get("order") or ("nobody knows", call["id"])
         changes = self._moved(items, -1, 1, 0) + self._counted(order, 1) + [(self.orders, number, order)]
         if number in self.orders:
@@ -199,15 +280,14 @@ class Model:
         first, sale, number = order.items[0][0], self.sales[order.sale], call["order"]
         if order.status not in (PENDING, EXPIRED):
             return self._answer("ORDER_NOT_PAYABLE", sku=first, order_status=order.status)
+        if "extras" in call and sale.price(order.items) + total(extras_of(call)) == call["amount"]:
+            order = order._replace(amount=call["amount"], extras=extras_of(call))
         if (call["amount"], call["currency"]) != (order.amount, sale.currency):
             return self._answer("AMOUNT_MISMATCH", sku=first, amount=order.amount)
         if order.status == PENDING:
             changes = self._moved(order.items, 0, -1, 1) + self._status(number, order, PAID, index)
             return self._answer("OK", changes, first, state=PAID)
-        free = sale.late == "accept_if_available" and all(
-            self.stock[sku][0] - n >= -(sale.offers[sku].allowance if sku in sale.offers else 0)
-            for sku, n in order.items)
-        if free:
+        if sale.late == "accept_if_available" and not self._short(sale, summed(order.items)):
             changes = self._moved(order.items, -1, 0, 1) + self._counted(order, 1) + \
                 self._status(number, order, PAID, index)
             return self._answer("OK", changes, first, state=PAID)
@@ -220,13 +300,52 @@ class Model:
         first, number = order.items[0][0], call["order"]
         if order.status not in (PAID, REFUND_DUE):
             return self._answer("ORDER_NOT_REFUNDABLE", sku=first, order_status=order.status)
-        changes = self._status(number, order, REFUNDED, index)
-        if order.status == PAID:
-            changes += self._counted(order, -1)
-            changes += self._moved(order.items, 1 if call["restock"] else 0, 0, -1)
-            if not call["restock"]:
-                changes += [(self.received, sku, self.received[sku] - n) for sku, n in order.items]
-        return self._answer("OK", changes, first, state=REFUNDED)
+        if (was_exchanged(order) and order.paid_with) or (order.status == REFUND_DUE and "lines" in call):
+            return self._answer("ORDER_NOT_REFUNDABLE", sku=first, order_status=order.status)
+        money, units = self._pair(number)
+        paid, holder = self.orders[money], self.orders[units]
+        left, items, amount = dict(holder.left), holder.left, paid.amount - paid.refunded
+        for sku, n, line in summed(call.get("lines", ())):
+            if sku not in dict(holder.items):
+                return self._answer("NOT_FOUND", line=line)
+            if n > left.get(sku, 0):
+                return self._answer("REFUND_TOO_LARGE", sku=first, line=line)
+        if "lines" in call and (named := {sku: n for sku, n, _ in summed(call["lines"])}) != left:
+            items = tuple(named.items())
+            amount = min(amount, self._paid_for(paid, self._credit_for(holder, self.sales[order.sale].price(items))))
+        whole = items is holder.left
+        changes = self._in_turn(self._give_back(money, units, amount, items, whole, call["restock"], index))
+        told = {"refunded_now": amount, "refunded": paid.refunded + amount} if "refunded" in said else {}
+        return self._answer("OK", changes, first, state=REFUNDED if whole else PAID, **told)
+
+    def _pair(self, number):
+        """The order that has the money, and the one that has the units. They differ only while both are paid."""
+        order = self.orders[number]
+        pair = order.paid_with or number, order.replaced_by if was_exchanged(order) else number
+        return pair if all(self.orders[n].status == PAID for n in pair) else (number, number)
+
+    def _credit_for(self, order, price):
+        """A waived difference was never paid."""
+        return share(price, -order.extras[0][1], self.sales[order.sale].price(order.items)) if order.paid_with else price
+
+    def _paid_for(self, order, price):
+        """Less its share of the discounts."""
+        goods = self.sales[order.sale].price(order.items)
+        return share(price, goods + sum(min(amount, 0) for _, amount in order.extras), goods)
+
+    def _give_back(self, money, units, amount, items, whole, restock, index):
+        """The steps of a refund. Each order that changes gets one new version."""
+        holder = self.orders[units]
+        if holder.status == PAID:
+            yield self._returned(items, restock) + self._counted(holder, -1, items, whole)
+        for number in dict.fromkeys((money, units)):
+            order = self.orders[number]
+            cents, back = amount if number == money else 0, dict(items if number == units else ())
+            left = tuple((sku, n - back.get(sku, 0)) for sku, n in order.left if n > back.get(sku, 0))
+            consumed = order.left if whole and not restock and order.status == PAID else ()
+            if whole or cents or back:
+                yield self._status(number, order, REFUNDED if whole else PAID, index, refunded=order.refunded + cents,
+                                   left=left, consumed=consumed)
 
     def _grant(self, call, index, earliest, latest, said):
         name, key = call["sale"], (call["sale"], call["user"])
@@ -251,8 +370,10 @@ class Model:
         return self._answer("OK", [(self.rights, key, False), (self.granted, name, self.granted[name] - 1)])
 
     def _sku_put(self, call, index, earliest, latest, said):
-        if call["sku"] in self.stock:
+        if self.knows(call["sku"]):
             return self._answer("STALE_VERSION")
+        if "parts" in call:
+            return self._answer("OK", [(self.parts, call["sku"], tuple(map(tuple, call["parts"])))], version=1)
         return self._answer("OK", [(self.stock, call["sku"], (0, 0, 0)), (self.received, call["sku"], 0)], version=1)
 
     def _adjust(self, call, index, earliest, latest, said):
@@ -332,9 +453,9 @@ class Model:
         """The answer to a read now."""
         if call["op"] == "read_sku":
             sku = call["sku"]
-            if sku not in self.stock:
+            if not self.knows(sku):
                 return {"code": "NOT_FOUND", "subject": "sku"}
-            return {"code": "OK", "stock": {sku: list(self.stock[sku])}, "received": self.received[sku]}
+            return {"code": "OK", "stock": {sku: self.figures(sku)}, "received": self.units_received(sku)}
         order = self.orders.get(call["order"])
         if order is None:
             return {"code": "NOT_FOUND", "subject": "order"}

@@ -3,8 +3,8 @@ who receives them, at least once, as it stands in the outbox.
 
 - id = event_id(cluster, sequence), computed here again; sequences run without holes; log indexes grow with them.
 - Of one order: placed first, versions 1, 2, 3 …, each status one that may follow the one before, the last that of
-  the order now.
-- Every acknowledged command that makes an event has exactly that event, at its log index; every event but an
+  the order now. Their amounts add up, and their refunds are the money and the units that the order gave back (totals.py).
+- Every acknowledged command that makes an event has exactly its events, at its log index; every event but an
   expiry comes from an acknowledged command, or from a call in doubt. Events of stock, sales and returned money
   are left to `holdfastctl audit`, which compares them with the ledgers.
 - The receiver (final.json, "deliveries") took every event, signed; whatever it answered, each came under one id and with
@@ -12,11 +12,23 @@ who receives them, at least once, as it stands in the outbox.
 """
 import json
 
-NEXT = {None: {"order.placed"}, "order.placed": {"order.paid", "order.cancelled", "order.expired"},
-        "order.paid": {"order.refunded"}, "order.cancelled": set(), "order.refunded": set(),
-        "order.expired": {"order.paid", "order.refund_due"}, "order.refund_due": {"order.refunded"}}
-STATUS = {"order.placed": "pending_payment", "order.paid": "paid", "order.cancelled": "cancelled",
-          "order.expired": "expired", "order.refund_due": "refund_due", "order.refunded": "refunded"}
+from check import totals
+from check.effects import first_attempts
+
+# An event's type -> the statuses that its order may have before it, and the one after it. None: there is no order yet.
+STEPS = {"order.placed": {None: "pending_payment"}, "order.exchange_placed": {None: "paid"},
+         "order.paid": {"pending_payment": "paid", "expired": "paid"}, "order.cancelled": {"pending_payment": "cancelled"},
+         "order.expired": {"pending_payment": "expired"}, "order.refund_due": {"expired": "refund_due"},
+         "order.refunded": {"paid": "refunded", "refund_due": "refunded"}, "order.exchanged": {"paid": "paid"},
+         "order.partially_refunded": {"paid": "paid", "refunded": "paid"},
+         "order.updated": {"pending_payment": "pending_payment", "paid": "paid"}}
+REFUNDS = {"order.refunded", "order.partially_refunded"}
+# The events that a call in doubt may have made.
+UNSURE = {"place": {"order.placed"}, "pay": {"order.paid", "order.refund_due", "payment.rejected"},
+          "cancel": {"order.cancelled"}, "refund": REFUNDS, "dispute": REFUNDS, "extras": {"order.updated"},
+          "progress": {"order.updated"}, "grant": {"eligibility.granted"}, "revoke": {"eligibility.revoked"},
+          "exchange": {"order.cancelled", "order.placed", "order.exchanged", "order.exchange_placed", "order.updated",
+                       "order.partially_refunded"}}
 
 
 def event_id(cluster_id, sequence):
@@ -33,6 +45,10 @@ def check(case, result):
     answered = [e for e in events if e["aggregatetype"] in ("order", "eligibility")]
     _chains(answered, case.final.get("orders") or {}, result)
     _causes(case, answered, result)
+    totals.check_events(answered, case.final, result)
+    effects, _, doubtful = case.gathered()
+    if any("parts" in e.fields for e in effects) and not any(c.op == "adjust" for c in doubtful):
+        totals.check_received(answered, effects, case.final, result)  # other runs: invariants.py
     if case.final.get("deliveries") is not None:
         _deliveries(case.final["deliveries"], events, result)
     elif any(e.startswith("deliveries:") for e in case.final.get("errors", ())):
@@ -125,16 +141,17 @@ def _chains(events, orders, result):
             if p["version"] != version:
                 result.wrong(f"event {e['sequence']}: {name} at version {p['version']}, it was {version}")
             continue
-        if kind not in NEXT.get(before, ()):
+        if before not in STEPS.get(kind, ()):
             result.wrong(f"event {e['sequence']}: {kind} of {name} after {before}")
-        if p["version"] != version + 1 or p["status"] != STATUS.get(kind):
+        if p["version"] != version + 1 or p["status"] not in STEPS.get(kind, {}).values() or \
+                p["status"] != STEPS[kind].get(before, p["status"]):
             result.wrong(f"event {e['sequence']}: {kind} of {name} says version {p['version']}, {p['status']}, after "
                          f"version {version}")
-        last[name] = (kind, p["version"])
+        last[name] = (p["status"], p["version"])
     for number, o in orders.items():
-        kind, version = last.get(number, (None, 0))
-        if (STATUS.get(kind), version) != (o["status"], o["version"]):
-            result.wrong(f"the events of {number} end at {kind}, version {version}; it is {o['status']}, version "
+        status, version = last.get(number, (None, 0))
+        if (status, version) != (o["status"], o["version"]):
+            result.wrong(f"the events of {number} end at {status}, version {version}; it is {o['status']}, version "
                          f"{o['version']}")
 
 
@@ -148,35 +165,45 @@ def _right(e, last, result):
 
 
 def _expected(e):
-    """(type, aggregate) of the event that this command must have made, or None."""
-    if e.op == "place" and e.ok:
-        return "order.placed", e.said["order"]
-    if e.op == "pay":
-        if e.ok:
-            return "order." + e.said["state"], e.fields["order"]
-        return ("payment.rejected", e.fields["order"]) if e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH") else None
-    if e.op == "cancel" and e.ok:
-        return "order.cancelled", e.fields["order"]
-    if e.op == "refund" and e.ok:
-        return "order.refunded", e.fields["order"]
-    if e.op == "grant" and e.ok and not e.said.get("existed"):
-        return "eligibility.granted", f"{e.fields['sale']}/{e.fields['user']}"
-    if e.op == "revoke" and e.ok:
-        return "eligibility.revoked", f"{e.fields['sale']}/{e.fields['user']}"
-    return None
+    """(type, aggregate) of each event that this command must have made."""
+    order = e.fields.get("order")
+    if e.op == "pay" and e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH"):
+        return [("payment.rejected", order)]
+    if not e.ok:
+        return []
+    if e.op == "place":
+        return [("order.placed", e.said["order"])]
+    if e.op in ("pay", "cancel") or (e.op == "refund" and e.said["state"] == "refunded"):
+        return [("order." + e.said["state"], order)]
+    if e.op == "extras":
+        return [("order.updated", order)]  # the workload never sends the extras that an order has
+    if e.op == "exchange" and "paid_with" in e.said:
+        first = e.said["paid_with"]
+        return [("order.exchanged", order), ("order.exchange_placed", e.said["order"]),
+                *[("order.updated", first)] * (first != order), *[("order.partially_refunded", first)] * (e.said["refunded_now"] > 0)]
+    if e.op == "exchange":
+        return [("order.cancelled", order), ("order.placed", e.said["order"])]
+    if (e.op == "grant" and not e.said.get("existed")) or e.op == "revoke":
+        return [("eligibility." + ("granted" if e.op == "grant" else "revoked"), f"{e.fields['sale']}/{e.fields['user']}")]
+    return []
+
+
+def _possible(effects):
+    """(type, first order of its exchanges, index) of events of which an answer does not tell whether they were made. The
+    versions and the sums of each order's events show that none is missing."""
+    first = {e.said["order"]: e.said["paid_with"] for e in effects if "paid_with" in e.said}
+    return first, {(kind, first.get(e.fields["order"], e.fields["order"]), e.index)
+                   for e in effects if e.ok and e.op in ("refund", "dispute", "progress") for kind in UNSURE[e.op]}
 
 
 def _causes(case, events, result):
     effects, _, doubtful = case.gathered()
     wanted = {}
     for e in effects:
-        expected = _expected(e)
-        if expected is not None:
+        for expected in _expected(e):
             wanted.setdefault((*expected, e.index, e.key if e.op == "pay" else None), []).append(e)
-    unsure = {"place": {"order.placed"}, "pay": {"order.paid", "order.refund_due", "payment.rejected"},
-              "cancel": {"order.cancelled"}, "refund": {"order.refunded"}, "grant": {"eligibility.granted"},
-              "revoke": {"eligibility.revoked"}}
-    allowed = set().union(*(unsure.get(c.op, set()) for c in doubtful)) | {"order.expired"}
+    first, possible = _possible(effects + first_attempts(effects, events))
+    allowed = set().union(*(UNSURE.get(c.op, set()) for c in doubtful)) | {"order.expired"}
     for event in events:
         p = event["payload"]
         name = (event["type"], event["aggregateid"], event["log_index"], p.get("payment"))
@@ -185,7 +212,7 @@ def _causes(case, events, result):
             if cause.op == "place" and (p["amount"], p["user"], p["sale"]) != \
                     (cause.said["amount"], cause.fields["user"], cause.fields["sale"]):
                 result.wrong(f"event {event['sequence']} tells of another order: {p}; {cause}")
-        elif event["type"] not in allowed:
+        elif event["type"] not in allowed and (name[0], first.get(name[1], name[1]), name[2]) not in possible:
             result.wrong(f"an event that no answer tells of: {event['sequence']}, {name}")
     for name, left in wanted.items():
         for e in left:

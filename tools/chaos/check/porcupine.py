@@ -14,7 +14,8 @@ exponential, and for short histories. ../porcupine/model.go is the model, README
 A call that is answered twice under one key is one operation, from the first call to the first return. What was never
 answered has no return: it may happen at any time, or never. Expiry has no caller: it is an operation of client -1
 that may take effect from the order's placing to the end. Reads with consistency=local are left out: they may tell
-of the past. Refusals that the small model does not know are exported, and it takes them for no change.
+of the past. Refusals that the small model does not know are exported, and it takes them for no change. It knows
+no parts either, so a sale with such SKUs is left out, with its stock and its orders.
 """
 import json
 import pathlib
@@ -30,6 +31,14 @@ def partition(op, fields):
     if op.startswith("lease_"):
         return "lease " + fields["name"]
     return "stock" if op in STOCK_OPS else None
+
+
+def _left_out(calls):
+    """The SKUs of sales that offer a SKU with parts, those parts, and the orders of these sales."""
+    parts = {c.get("sku"): c.get("parts") for c in calls if c.get("parts")}
+    offers = [{o["sku"] for o in c.get("definition")["offers"]} for c in calls if c.op == "sale_put"]
+    names = {part for of in parts.values() for part, _ in of}.union(*(skus for skus in offers if skus & parts.keys()))
+    return names | {c.said("order") for c in calls if c.said("order") and (c.op == "exchange" or c.get("lines")[0][0] in names)}
 
 
 def _operation(name, client, number, called, returned, fields, said):
@@ -65,6 +74,10 @@ def events_of(case):
             e = placed[order]
             events += _operation("stock", -1, number, e.called, case.history.end + 1, {"op": "expire", "order": order},
                                  {"code": "OK"})
+    names = _left_out(case.history.calls)
+    gone = {e["id"] for e in events if e["kind"] == "call" and not names.isdisjoint(
+        (e["input"].get("sku"), e["input"].get("order"), *(sku for sku, _ in e["input"].get("lines", ()))))}
+    events = [e for e in events if e["id"] not in gone]
     events.sort(key=lambda e: (e["t"], e["kind"] == "return"))
     return events
 

@@ -1,14 +1,16 @@
 """PostgreSQL equals the engine, row for row, after the persister has taken everything.
 
-Compares what psql read of one snapshot with what the gateway's strong reads gave: orders, lines, eligibilities,
-payments, watermarks, and the arithmetic of ids and shards. `holdfastctl audit` compares the same things with
+Compares what psql read of one snapshot with what the gateway's strong reads gave: orders with their extras, refunds and links,
+lines, eligibilities, payments, watermarks, and the arithmetic of ids and shards. `holdfastctl audit` compares the same things with
 other code; both must be content.
 """
 from check.effects import order_number
 from check.invariants import NODE_CHECKS
 from check.model import utc_ms
+from check.totals import described
 
 SAME = ("status", "version", "amount", "currency", "sale_id", "user_id", "created_index", "changed_index")
+LINKS = ("replaces", "replaced_by", "paid_with")
 TIMES = ("created_at", "changed_at", "pay_by")
 
 
@@ -64,6 +66,9 @@ def _orders(orders, tables, shards, result):
         of_order = lines.pop(number, [])
         engine = _told(o, o["lines"], shard_of(o["user_id"], shards))
         there = _told(row, of_order, row["shard"])
+        if "goods_amount" in o:  # an earlier release tells less
+            engine.update(described({**o, **{k: order_number(o[k]) for k in LINKS if k in o}}))
+            there.update(described({**row, "lines": of_order}))
         wrong = {k: (there[k], engine[k]) for k in engine if there[k] != engine[k]}
         if wrong:
             result.wrong(f"order {text}: row and engine differ: {wrong}")

@@ -4,7 +4,7 @@
 2. Real time: what had returned before something was called has a smaller index than a write, and none larger than
    a strong read's; a local read reflects at least the index it asked for.
 3. Replay: in order of index, every answer of every write, every repetition and every read is what a naive model
-   (model.py) answers; at the end the cluster holds what the model holds.
+   (model.py, model_shop.py) answers; at the end the cluster holds what the model holds.
 
 A history that passes has been linearized: the order of indexes is the witness. O(n log n).
 
@@ -19,8 +19,10 @@ of a batch is bounded by what answers say of it (created_at, expires_at - ttl), 
 import bisect
 import collections
 
-from check.effects import Echo, order_position
-from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, Model, utc_ms
+from check.effects import KEYLESS, Echo, first_attempts, order_position
+from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, utc_ms
+from check.model_shop import Shop
+from check.totals import described
 
 STEPS_MAX = 20_000       # of the search within one batch
 BACK_STEPS_MAX = 60_000  # of all searches that were sent back
@@ -33,12 +35,15 @@ def check(case, result):
     effects, echoes, doubtful = case.gathered(result)
     reads = [c for c in past.calls if c.is_read and c.t_ret is not None and c.index is not None]
     result.looked_at = len(effects) + len(echoes) + len(reads)
+    outbox = (final.get("postgres") or {}).get("outbox", ())
+    effects += first_attempts(effects, outbox)
     real_time(effects, echoes, reads, result)
     for e in effects:
         if e.position is not None and e.position[0] != e.index:
             result.wrong(f"the order's id says index {e.position[0]}, the answer {e.index}: {e}")
     times = Times(effects, final, result)
-    Replay(effects, echoes, reads, doubtful, final, times, result).run()
+    unplaced = [c for c in past.calls if c.op in KEYLESS and not outbox]
+    Replay(effects, echoes, reads, doubtful, final, times, result).run(unplaced)
     if doubtful:
         result.note(f"{len(doubtful)} calls without an answer: each may have happened, once, or not")
 
@@ -108,7 +113,9 @@ class Times:
 
 def fits(expected, said, unseen_stock):
     """Is the answer that was given the one expected? Fields that an answer need not carry may be missing, except
-    what a success must say."""
+    what a success must say. An attempt without an answer (effects.py) has succeeded."""
+    if not said:
+        return expected["code"] == "OK"
     for name, value in expected.items():
         if value is None:
             continue
@@ -162,7 +169,7 @@ class Batch:
 
 class Replay:
     def __init__(self, effects, echoes, reads, doubtful, final, times, result):
-        self.model, self.times, self.result, self.final = Model(), times, result, final
+        self.model, self.times, self.result, self.final = Shop(), times, result, final
         self.keys = {}      # key -> content of what was done under it
         self.groups = collections.defaultdict(list)
         self.reads = collections.defaultdict(list)
@@ -177,7 +184,7 @@ class Replay:
         for call in reads:
             self.reads[call.index].append(call)
         self.doubtful = {c.id: c for c in doubtful if not c.op.startswith("lease_")}
-        self.bound = self._bounds_of(doubtful, effects)
+        self.effects, self.bound = effects, self._bounds_of(doubtful, effects)
         self.due = collections.defaultdict(list)  # index -> orders that expire there
         self.maybe = {}                           # order -> pay_by: may expire when its time may have come
         self._expiries(effects, reads)
@@ -185,7 +192,7 @@ class Replay:
         self.steps_back, self.early = 0, {}
 
     def _expiries(self, effects, reads):
-        placed = {e.said.get("order"): e for e in effects if e.op == "place" and e.ok}
+        placed = {e.said.get("order"): e for e in effects if e.op in ("place", "exchange") and e.ok}
         outbox = (self.final.get("postgres") or {}).get("outbox")
         if outbox:
             for row in outbox:
@@ -222,10 +229,12 @@ class Replay:
             out[call.id] = highest
         return out
 
-    def run(self):
+    def run(self, unplaced=()):
         """Batch after batch. A batch may leave more than one state that its answers allow (a pause and a resume in
-        one batch); which it was shows later, so one that fails sends back to those before it, as far as WINDOW."""
-        indexes = sorted({*self.groups, *self.reads, *self.due})
+        one batch); which it was shows later, so one that fails sends back to those before it, as far as WINDOW.
+        unplaced: calls of which only the missing outbox could tell when they happened. The replay ends before them."""
+        last = min(self._bounds_of(unplaced, self.effects).values(), default=ENDLESS)
+        indexes = sorted(i for i in {*self.groups, *self.reads, *self.due} if i <= last)
         stack, at, deepest, failed = collections.deque(), 0, -1, None
         while at < len(indexes):
             stack.append(self._batch(Batch(indexes[at], self)))
@@ -244,7 +253,10 @@ class Replay:
             at += 1
             if len(stack) > WINDOW:
                 stack.popleft().close()
-        self._end()
+        if unplaced:
+            self.result.skip(f"stopped after index {last}: only the outbox tells when a payment event took effect")
+        else:
+            self._end()
 
     def _again(self, index):
         """A batch that failed, searched once more to say why. The model stands before it, and does after."""
@@ -265,13 +277,14 @@ class Replay:
 
     def _may_be_due(self, order, batch):
         there = self.model.orders.get(order)
-        return there is None or there.pay_by is None or there.pay_by <= batch.latest
+        return there is None or there.deadline is None or there.deadline <= batch.latest
 
     def _search(self, batch, others, placed, due, trail):
         """Tries orders of what is left; yields when all of it is right."""
         batch.steps += 1
         self.steps_back += 1 if batch.yielded else 0
         mark, others = len(trail), list(others)
+        due = [o for o in due if not self._has_failed_late(o, batch)]
         self._take_unchanging(batch, others, placed, trail)
         left = len(others) + len(placed) + len(due)
         if not left and all(fits(self.model.read(c.fields), c.answer, False) for c in batch.reads):
@@ -288,6 +301,11 @@ class Replay:
                 yield from self._search(batch, *rest, trail)
                 self._undo(trail, before)
         self._undo(trail, mark)
+
+    def _has_failed_late(self, order, batch):
+        """A payment that fails after the order's deadline has expired it already."""
+        there = self.model.orders.get(order)
+        return there is not None and (there.status, there.progress, there.changed) == (EXPIRED, "failed", batch.index)
 
     def _undo(self, trail, mark):
         while len(trail) > mark:
@@ -314,7 +332,7 @@ class Replay:
             stock = item.call.said("stock") or {}
             if item.call.code == "SOLD_OUT":  # what was kept and what is now are mixed there
                 stock = {}
-            return [] if all(list(self.model.stock[sku]) == v for sku, v in stock.items()) else None
+            return [] if all(self.model.figures(sku) == v for sku, v in stock.items()) else None
         for expected, changes in self._outcomes(batch, item):
             if not changes and fits(expected, item.said, self._unseen(item)):
                 return [(self.keys, item.key, item.content)]
@@ -330,7 +348,8 @@ class Replay:
     def _moves(self, batch, others, placed, due):
         """(changes, what is left after them), the likeliest first: time first, then orders by position."""
         for order in due:
-            if self.model.orders.get(order) is not None and self.model.orders[order].status == PENDING:
+            there = self.model.orders.get(order)
+            if there is not None and there.status == PENDING and not self._is_held(there, batch):
                 yield self.model.expire(order, batch.index), (others, placed, [o for o in due if o != order])
         if placed:
             rest = collections.deque(placed)
@@ -347,14 +366,20 @@ class Replay:
             there = self.model.orders.get(order)
             if pay_by > batch.latest:
                 break
-            if there is not None and there.status == PENDING and (first in (None, pay_by) or order in named):
-                first = pay_by if first is None else first
+            if there is None or there.status != PENDING or self._is_held(there, batch):
+                continue
+            if first in (None, pay_by) or order in named or there.progress == "pending":
+                first = pay_by if first is None and there.progress != "pending" else first
                 yield self.model.expire(order, batch.index), (others, placed, due)
         for number, call in self.doubtful.items():
             if self.bound[number] < batch.index and call.key not in self.keys:
                 for _, changes in self.model.outcomes(call.fields, batch.index, batch.earliest, batch.latest, {}):
                     if changes:
                         yield [*changes, (self.keys, call.key, "in doubt")], (others, placed, due)
+
+    @staticmethod
+    def _is_held(order, batch):
+        return order.progress == "pending" and order.pay_by > batch.latest
 
     def _right(self, batch, item):
         if item.key in self.keys:
@@ -370,8 +395,7 @@ class Replay:
         for item in [*others, *list(placed)[:1]]:
             if hasattr(item, "reused"):
                 there = self.keys.get(item.key)
-                now = {sku: list(self.model.stock[sku]) for sku in item.call.said("stock") or {}
-                       if sku in self.model.stock}
+                now = {sku: self.model.figures(sku) for sku in item.call.said("stock") or {} if self.model.knows(sku)}
                 out.append(f"{item}; under this key there was {there or 'nothing'}; stock is {now}")
             else:
                 done = f"{item.key} was done before" if item.key in self.keys else \
@@ -410,15 +434,14 @@ class Replay:
             there, end = self.model.orders.get(order), orders.get(order)
             if there is not None and there.status == PENDING and end is not None and end["status"] != PENDING:
                 self.model.apply(self.model.expire(order, end["changed_index"]))
-        for sku, (a, r, s) in self.model.stock.items():
-            end = skus.get(sku)
+        for sku in (*self.model.stock, *self.model.parts):
+            end, (a, r, s), received = skus.get(sku), self.model.figures(sku), self.model.units_received(sku)
             if end is None:
                 self.result.wrong(f"{sku} is not there in the end")
-            elif (end["available"], end["reserved"], end["sold"], end["received"]) != \
-                    (a, r, s, self.model.received[sku]):
+            elif (end["available"], end["reserved"], end["sold"], end["received"]) != (a, r, s, received):
                 self.result.wrong(f"in the end {sku} has {end['available']}/{end['reserved']}/{end['sold']} of "
-                                  f"{end['received']}, the model {a}/{r}/{s} of {self.model.received[sku]}")
-        for sku in skus.keys() - self.model.stock.keys():
+                                  f"{end['received']}, the model {a}/{r}/{s} of {received}")
+        for sku in skus.keys() - self.model.stock.keys() - self.model.parts.keys():
             self.result.wrong(f"{sku} is there in the end, and nobody made it")
         for number, o in self.model.orders.items():
             end = orders.get(number)
@@ -427,9 +450,19 @@ class Replay:
             elif (end["status"], end["version"], end["changed_index"]) != (o.status, o.version, o.changed):
                 self.result.wrong(f"in the end order {number} is {end['status']}, version {end['version']} at index "
                                   f"{end['changed_index']}, the model: {o.status}, {o.version}, {o.changed}")
+            elif "goods_amount" in end:  # an earlier release tells less
+                self._compare(number, o, end)
         for number in orders.keys() - self.model.orders.keys():
             self.result.wrong(f"order {number} is there in the end, at index {order_position(number)[0]}, and no "
                               "answer told of it")
+
+    def _compare(self, number, o, end):
+        model = {"amount": o.amount, "refunded_amount": o.refunded, "extras": o.extras, "left": o.left, "replaces": o.replaces,
+                 "replaced_by": o.replaced_by, "paid_with": o.paid_with, "user_id": o.user, "pay_by": o.pay_by,
+                 "payment_pending": (o.status, o.progress) == (PENDING, "pending")}
+        there = {**described(end), "user_id": end["user_id"], "pay_by": o.pay_by and utc_ms(end["pay_by"])}
+        if wrong := {name: (there[name], value) for name, value in model.items() if there[name] != value}:
+            self.result.wrong(f"in the end order {number} and the model differ: {wrong}")
 
 
 __all__ = ["check"]

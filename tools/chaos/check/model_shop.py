@@ -1,0 +1,161 @@
+"""The model's calls of data format 5: extras, payments under way, exchanges, and chargebacks and won disputes.
+
+Left out: buyers as callers, free orders, prices that change, several payments under way for one order, and disputes of payments
+that paid no order.
+"""
+from collections.abc import Iterator
+from typing import Any
+
+from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, in_parts, summed, total,
+                         was_exchanged)
+
+Fields = dict[str, Any]
+Steps = Iterator[list[Any]]
+Items = tuple[tuple[str, int], ...]
+
+
+class Shop(Model):
+    def __init__(self) -> None:
+        super().__init__()
+        self.totals: dict[str, tuple[int, int]] = {}  # payment: as_of and total of its newest report
+
+    def _extras(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
+        order, refusal = self._known(call, earliest)
+        if order is None:
+            return refusal
+        extras, changes = extras_of(call), []
+        amount = self.sales[order.sale].price(order.items) + total(extras)
+        if extras != order.extras:
+            if order.status != PENDING:
+                return self._answer("EXTRAS_FINAL", order_status=order.status)
+            if amount < 0:
+                return self._answer("TOTAL_BELOW_ZERO", amount=amount)
+            changes = self._status(call["order"], order, PENDING, index, amount=amount, extras=extras)
+        return self._answer("OK", changes, state=order.status, amount=amount)
+
+    # ---- payments under way ----
+
+    def _progress(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
+        order, refusal = self._known(call, earliest)
+        if order is None:
+            return refusal
+        number, first = call["order"], order.items[0][0]
+        if order.status != PENDING:
+            return self._answer("ORDER_NOT_PAYABLE", sku=first, order_status=order.status)
+
+        def now(told: int) -> int:
+            return min(max(told, earliest), latest)
+        changes, state, pay_by = [], PENDING, order.pay_by
+        if order.progress is None and call["failed"]:
+            changes = [(self.orders, number, order._replace(progress="failed"))]
+        elif order.progress is None:
+            timeout_ms = self.sales[order.sale].pending_timeout_ms
+            pay_by = max(order.deadline, now(said.get("pay_by_ms", 0) - timeout_ms) + timeout_ms)
+            changes = self._status(number, order, PENDING, index, progress="pending", pay_by=pay_by)
+        elif order.progress == "pending" and call["failed"]:
+            failed_ms = now(said["pay_by_ms"]) if said.get("state") == EXPIRED else earliest
+            state, pay_by = EXPIRED if order.deadline <= failed_ms else PENDING, max(order.deadline, failed_ms)
+            changes = self._in_turn(self._fail(number, pay_by, state, index))
+        return self._answer("OK", changes, first, state=state, pay_by_ms=pay_by)
+
+    def _fail(self, number: str, pay_by: int, state: str, index: int) -> Steps:
+        yield self._status(number, self.orders[number], PENDING, index, progress="failed", pay_by=pay_by)
+        if state == EXPIRED:
+            yield self.expire(number, index)
+
+    # ---- exchanges ----
+
+    def _exchange(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
+        old, refusal = self._known(call, earliest)
+        if old is None:
+            return refusal
+        wanted, user = summed(call.get("lines") or old.left), call.get("user", old.user)
+        items = tuple((sku, n) for sku, n, _ in wanted)
+        if refusal := self._refuse_exchange(call, old, wanted, user):
+            return refusal
+        number, sale = said.get("order") or ("nobody knows", call["id"]), self.sales[old.sale]
+        if number in self.orders:
+            return self._answer("OK", order="a new one, not one that is there")
+        goods, held = sale.price(items), sale.price(old.left)
+        new = Order(old.sale, user, items, 0, old.status, old.pay_by, 1, index, old.pay_by, items, replaces=call["order"])
+        if old.status == PENDING:
+            extras = old.extras if goods == held else ()
+            new = new._replace(extras=extras, amount=goods + total(extras))
+            return self._answer("OK", self._in_turn(self._exchange_unpaid(number, new, index)), items[0][0], order=number,
+                                amount=new.amount, state=PENDING, pay_by_ms=new.pay_by)
+        if goods > held and not call["waive"]:
+            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=goods - held)
+        credit, money = self._credit_for(old, held), old.paid_with or call["order"]
+        waived = (("Difference waived", credit - goods),) if credit < goods else ()
+        new = new._replace(extras=(("Exchange credit", -min(credit, goods)), *waived), paid_with=money, pay_by=None)
+        first = self.orders[money]
+        back = min(self._paid_for(first, max(credit - goods, 0)), first.amount - first.refunded)
+        return self._answer("OK", self._in_turn(self._exchange_paid(number, new, back, call["restock"], index)), items[0][0],
+                            order=number, amount=0, state=PAID, paid_with=money, refunded_now=back)
+
+    def _refuse_exchange(self, call: Fields, old: Any, wanted: list[tuple[str, int, int]], user: str) -> Any:
+        if old.status == PENDING and old.progress == "pending":
+            return self._answer("PAYMENT_PENDING", sku=old.items[0][0])
+        same = user == old.user and {sku: n for sku, n, _ in wanted} == dict(old.left)
+        if old.status not in (PENDING, PAID) or not old.left or same:
+            return self._answer("ORDER_NOT_EXCHANGEABLE", order_status=old.status)
+        units = sum(n for _, n, _ in wanted)
+        held = (1, sum(n for _, n in old.left)) if user == old.user else (0, 0)
+        if units > held[1] and self._is_over_limit(old.sale, user, units, held):
+            return self._answer("ORDER_LIMIT_REACHED", sku=wanted[0][0])
+        return self._short(self.sales[old.sale], wanted, old.left)
+
+    def _exchange_unpaid(self, number: Any, new: Any, index: int) -> Steps:
+        old = self.orders[new.replaces]
+        yield self._moved(old.items, 1, -1, 0) + self._counted(old, -1)
+        yield self._status(new.replaces, old, CANCELLED, index, replaced_by=number)
+        yield self._moved(new.items, -1, 1, 0) + self._counted(new, 1) + [(self.orders, number, new)]
+
+    def _exchange_paid(self, number: Any, new: Any, back: int, restock: bool, index: int) -> Steps:
+        """The parts that both orders have stay sold."""
+        old = self.orders[new.replaces]
+        held, wanted = in_parts(old.left, self.parts), in_parts(new.items, self.parts)
+        yield self._moved((wanted - held).items(), -1, 0, 1) + self._returned((held - wanted).items(), restock)
+        yield self._counted(old, -1)
+        yield self._counted(new, 1) + [(self.orders, number, new)]
+        for earlier in dict.fromkeys((new.replaces, new.paid_with)):
+            yield self._status(earlier, self.orders[earlier], PAID, index, replaced_by=number, left=())
+        yield from self._give_back(new.paid_with, new.paid_with, back, (), False, False, index)
+
+    # ---- chargebacks and won disputes ----
+
+    def _dispute(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
+        number, order = call["order"], self.orders.get(call["order"])
+        if order is None or order.status not in (PAID, REFUNDED):
+            return self._answer("a dispute of a payment that has paid its order")
+        before = self.totals.get(call["payment"], (0, 0))
+        newest = max(before, (call["as_of"], call["total"]))
+        changes = [(self.totals, call["payment"], newest)] if newest != before else []
+        was, now = min(before[1], order.amount), min(newest[1], order.amount)
+        state, refunded = order.status, order.refunded
+        if now < was:
+            state, refunded = PAID, max(refunded - (was - now), 0)
+            changes += self._in_turn(self._regain(number, refunded, index))
+        elif now > refunded:
+            money, units = self._pair(number)
+            whole = now == order.amount
+            items = self.orders[units].left if whole else ()
+            changes += self._in_turn(self._give_back(money, units, now - refunded, items, whole, False, index))
+            state, refunded = REFUNDED if whole else PAID, now
+        return self._answer("OK", changes, order.items[0][0], state=state, refunded=refunded)
+
+    def _regain(self, number: str, refunded: int, index: int) -> Steps:
+        """The units that the last refund did not restock count as sold again, in whichever order had them."""
+        order = self.orders[number]
+        if order.status == PAID:
+            yield self._status(number, order, PAID, index, refunded=refunded)
+            return
+        yield from self._reopen(number, refunded, index)
+        if was_exchanged(order) and self.orders[order.replaced_by].consumed:
+            yield from self._reopen(order.replaced_by, 0, index)
+
+    def _reopen(self, number: str, refunded: int, index: int) -> Steps:
+        order = self.orders[number]
+        items: Items = order.consumed
+        yield self._returned(items, False, -1) + self._counted(order, 1, items) + \
+            self._status(number, order, PAID, index, refunded=refunded, left=items, consumed=())

@@ -1,0 +1,210 @@
+"""The calls of a shop that uses data format 5: extras, payments under way, exchanges, disputes, and SKUs made of parts.
+
+All clients act on the newest orders of one sale, whose stock is scarce. So extras change while the payment arrives, exchanges
+compete for the last unit or meet a chargeback, and a kit competes with its own part. workload.py sends and records the calls.
+
+Two rules keep every history decidable:
+
+- No order returns to an earlier total, and wrong payments are odd. A rejected payment that fits later would be accepted when
+  it is repeated, and one key would have two answers.
+- Only one client reports the progress or the disputes of a payment. These events have no idempotency key, so only the outbox
+  tells which attempt took effect (check/effects.py). Without PostgreSQL they are not sent.
+"""
+import collections
+import contextlib
+import dataclasses
+import itertools
+import json
+import random
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+SALE = "shop"
+CURRENCY = "EUR"
+UNITS = {"cup": 12, "saucer": 24, "seat": 16}
+PARTS = {"set": [["cup", 1], ["saucer", 2]], "adult": [["seat", 1]], "child": [["seat", 1]]}
+PRICES = {"cup": 400, "saucer": 400, "set": 1000, "adult": 1000, "child": 600}
+WEIGHTS = {"place": 8, "extras": 3, "pay": 8, "progress": 3, "exchange": 6, "dispute": 4, "refund": 2, "deliver": 2, "read": 1}
+REPORTS = ("progress", "dispute")
+RECENT = 12  # orders that the clients compete for
+FIRST_AS_OF = 1_700_000_000
+
+Call = tuple[str, dict[str, Any]]
+
+
+def is_possible(cluster: Any) -> bool:
+    """Whether the cluster has data format 5. A holdfastctl that does not know the command is of an earlier release."""
+    done = cluster.ctl("cluster", "format", "-o", "json", "--timeout", "30s", check=False)
+    if done.returncode not in (0, 2):
+        raise RuntimeError(f"the data format could not be read: {done.stderr.strip()}")
+    return done.returncode == 0 and bool(json.loads(done.stdout)["format"] >= 5)
+
+
+@dataclasses.dataclass
+class Order:
+    """What the shop has heard of an order. It may be out of date."""
+    id: str
+    lines: list[list[Any]]
+    amount: int
+    has_reporter: bool = False  # a client reports the progress or the disputes of its payment
+    payment: str = ""
+
+    @property
+    def goods(self) -> int:
+        return sum(PRICES[sku] * quantity for sku, quantity in self.lines)
+
+
+class Shop:
+    """What all clients share."""
+
+    def __init__(self, reports: bool, longest_ms: int) -> None:
+        """longest_ms: how long a payment under way holds an order. Otherwise it is held for half as long."""
+        self.longest_ms = max(longest_ms, 1000)  # the shortest that a sale accepts
+        self.timeout_ms = self.longest_ms // 2
+        self.weights = {name: weight for name, weight in WEIGHTS.items() if reports or name not in REPORTS}
+        self.lock = threading.Lock()
+        self.numbers = itertools.count(1)
+        self.orders: dict[str, Order] = {}
+        self.unpaid: collections.deque[Order] = collections.deque(maxlen=RECENT)
+        self.paid: collections.deque[Order] = collections.deque(maxlen=RECENT)
+
+    def prepare(self, must: Callable[..., object], sale: dict[str, Any]) -> None:
+        for sku, units in UNITS.items():
+            must("sku_put", sku=sku, title=sku)
+            must("adjust", sku=sku, delta=units)
+        for sku, parts in PARTS.items():
+            must("sku_put", sku=sku, title=sku, parts=parts)
+        must("sale_put", sale=SALE, definition={
+            **sale, "title": SALE, "payment_timeout_ms": self.timeout_ms, "pending_payment_timeout_ms": self.longest_ms,
+            "offers": [{"sku": sku, "unit_price": price} for sku, price in PRICES.items()]})
+
+
+class Clerk:
+    """Chooses the calls of one client."""
+
+    def __init__(self, shop: Shop, chance: random.Random, user: Callable[[], str]) -> None:
+        self.shop, self.chance, self.user = shop, chance, user
+        self.later: dict[str, collections.deque[Call]] = {op: collections.deque(maxlen=RECENT) for op in REPORTS}
+        self.overdue: collections.deque[tuple[float, Call]] = collections.deque()  # failures after the order's own deadline
+
+    def next_call(self) -> Call:
+        if self.overdue and self.overdue[0][0] < time.monotonic():
+            return self.overdue.popleft()[1]
+        name, = self.chance.choices(list(self.shop.weights), list(self.shop.weights.values()))
+        if self.later.get(name) and self.chance.random() < 0.6:
+            return self.later[name].popleft()
+        call: Call | None = getattr(self, name)()
+        return call or self.place()
+
+    def learn(self, call: dict[str, Any], said: dict[str, Any]) -> None:
+        """Takes note of a success."""
+        shop, op = self.shop, call["op"]
+        with shop.lock:
+            order = shop.orders.get(call.get("order", ""))
+            if (call.get("sale") == SALE and op == "place" or op == "exchange") and said["order"] not in shop.orders:
+                lines = call.get("lines") or shop.orders[call["order"]].lines
+                shop.orders[said["order"]] = order = Order(said["order"], lines, said["amount"])
+                (shop.paid if said["state"] == "paid" else shop.unpaid).append(order)
+            elif order and op == "extras":
+                order.amount = said["amount"]
+            elif order and op == "pay" and said["state"] == "paid" and not order.payment:
+                shop.paid.append(Order(order.id, order.lines, call["amount"], payment=call["key"]))
+                order.payment = call["key"]
+
+    # ---- ingredients ----
+
+    def recent(self, orders: collections.deque[Order]) -> Order | None:
+        with self.shop.lock:
+            return orders[-1 - int(len(orders) * self.chance.random() ** 2)] if orders else None
+
+    def becomes_reporter(self, order: Order) -> bool:
+        with self.shop.lock:
+            had, order.has_reporter = order.has_reporter, True
+        return not had
+
+    def lines(self) -> list[list[Any]]:
+        return [[sku, self.chance.choice((1, 1, 2))] for sku in self.chance.sample(list(PRICES), self.chance.choice((1, 1, 2)))]
+
+    def quote(self) -> list[list[Any]]:
+        """Returns extras whose sum is even and has not occurred before. Now and then it takes any total below zero."""
+        voucher, charges = self.chance.choice((0, 170, 333)), 2 * next(self.shop.numbers)
+        if self.chance.random() < 0.03:
+            return [["Gift card", -1_000_000]]
+        return [["Delivery", charges + voucher], *([["Gutschein für Tee", -voucher]] if voucher else [])]
+
+    # ---- calls ----
+
+    def place(self) -> Call:
+        extras = {"extras": self.quote()} if self.chance.random() < 0.5 else {}
+        return "place", {"sale": SALE, "user": self.user(), "lines": self.lines(), **extras}
+
+    def extras(self) -> Call | None:
+        order = self.recent(self.shop.unpaid)
+        return None if order is None else ("extras", {"order": order.id, "extras": self.quote()})
+
+    def pay(self) -> Call | None:
+        order = self.recent(self.shop.unpaid)
+        if order is None:
+            return None
+        fields: dict[str, Any] = {"order": order.id, "amount": order.amount, "currency": CURRENCY}
+        if self.chance.random() < 0.4:
+            fields["extras"] = extras = self.quote()
+            total = order.goods + sum(amount for _, amount in extras)
+            if total > 0 and self.chance.random() < 0.9:  # otherwise the extras do not add up, and are ignored
+                fields["amount"] = total
+        fields["amount"] += self.chance.random() < 0.05
+        return "pay", fields
+
+    def progress(self) -> Call | None:
+        """A bank debit begins. Most fail later, some only after the order's own deadline; `pay` lets others succeed."""
+        order = self.recent(self.shop.unpaid)
+        if order is None or not self.becomes_reporter(order):
+            return None
+        fields: dict[str, Any] = {"order": order.id, "payment": f"debit-{order.id}"}
+        failure, fate = ("progress", {**fields, "failed": True}), self.chance.random()
+        if fate < 0.4:
+            self.later["progress"].append(failure)
+        elif fate < 0.8:
+            self.overdue.append((time.monotonic() + self.shop.timeout_ms / 1000, failure))
+            with self.shop.lock, contextlib.suppress(ValueError):
+                self.shop.unpaid.remove(order)  # or it would be paid long before
+        return "progress", {**fields, "failed": False}
+
+    def exchange(self) -> Call | None:
+        order = self.recent(self.shop.paid if self.chance.random() < 0.75 else self.shop.unpaid)
+        if order is None:
+            return None
+        names = self.chance.choice((["lines"], ["lines"], ["user"], ["lines", "user"]))
+        new = {name: self.user() if name == "user" else self.lines() for name in names}
+        return "exchange", {"order": order.id, **new, "waive": self.chance.random() < 0.7, "restock": self.chance.random() < 0.7}
+
+    def dispute(self) -> Call | None:
+        """The bank takes back all of a payment or a third. Later the shop wins most disputes."""
+        order = self.recent(self.shop.paid)
+        if order is None or not order.payment or not self.becomes_reporter(order):
+            return None
+        payment = {"order": order.id, "payment": order.payment, "currency": CURRENCY}
+
+        def report(total: int) -> Call:
+            number = next(self.shop.numbers)
+            return "dispute", {**payment, "total": total, "as_of": FIRST_AS_OF + number, "reason": f"dispute-{number}"}
+        chargeback = report(self.chance.choice((order.amount, order.amount, order.amount // 3)))
+        if self.chance.random() < 0.7:
+            self.later["dispute"].append(report(0))
+        return chargeback
+
+    def refund(self) -> Call | None:
+        """All, or a unit of the last order line. So a hand-over keeps the first line, whose stock its answer tells."""
+        order = self.recent(self.shop.paid)
+        if order is None:
+            return None
+        lines = {"lines": [[order.lines[-1][0], 1]]} if self.chance.random() < 0.6 else {}
+        return "refund", {"order": order.id, "restock": self.chance.random() < 0.6, **lines}
+
+    def deliver(self) -> Call:
+        return "adjust", {"sku": self.chance.choice(list(UNITS)), "delta": self.chance.randint(2, 10)}
+
+    def read(self) -> Call:
+        return "read_sku", {"sku": self.chance.choice([*UNITS, *PARTS]), "consistency": "strong"}
