@@ -23,6 +23,7 @@ from typing import Any
 
 import collect
 import drill_rush
+import workload_shop
 from conductor import Conductor, write_json
 from drill_rush import Rush
 
@@ -61,7 +62,9 @@ class Drill(Conductor):
         self.snapshot = self.stand.path("shop.snapshot")
         self.service = self.stand.helper("backup")
         self.seen: dict[str, Any] = {"survives": self.plan.survives}  # becomes final.json
-        return Rush(self.stand.stage, self.plan.seed, self.history)
+        load = Rush(self.stand.stage, self.plan.seed, self.history, workload_shop.is_possible(self.stand))
+        self.seen["parts"] = load.parts
+        return load
 
     def hurt(self) -> None:
         if self.has_log:
@@ -105,7 +108,7 @@ class Drill(Conductor):
 
     def rush_for(self, seconds: float) -> None:
         since, end = self.history.now(), self.elapsed() + seconds
-        self.wait("every kind of call succeeds", lambda: all(self.load.answered(op, since, "OK") for op in drill_rush.OPS))
+        self.wait("every kind of call succeeds", lambda: all(self.load.answered(op, since, "OK") for op in self.load.ops))
         self.wait_until(end)
 
     # ---- the disaster ----
@@ -172,9 +175,7 @@ class Drill(Conductor):
             self.seen["resumed_by_adopt"] = adopted["selling"]
         listed = self.stand.ctl("cluster", "resume", "--dry-run", "-o", "json", *self.database)
         self.seen.update(losses=json.loads(listed.stdout), warning=listed.stderr)
-        for row in self.seen["losses"]:
-            if row["command"] is not None:
-                self.shell(row["command"])
+        self.shell([row["command"] for row in self.seen["losses"] if row["command"] is not None])
         items = self.stand.stage.items
         self.seen["settled"] = {
             "orders": items("/v1/orders"), "payments": items("/v1/payments?state=to_return"), "denylist": items("/v1/denylist"),
@@ -208,14 +209,17 @@ class Drill(Conductor):
     def ctl(self, *words: object) -> Any:
         return json.loads(self.stand.ctl(*words, "-o", "json").stdout)
 
-    def shell(self, command: str) -> None:
+    def shell(self, commands: list[str]) -> None:
+        """They share one shell, because an exchange passes the id of its new order on to the next."""
         stand = self.stand
         environment = {"PATH": f"{stand.holdfastctl.parent}:{os.defpath}", "HOLDFAST_ENDPOINTS": ",".join(stand.endpoints()),
                        "HOLDFAST_CLUSTER_KEY_FILE": stand.link_keys.admin()}
-        done = subprocess.run(["sh", "-ec", command], env=environment, capture_output=True, text=True, timeout=60,
-                              stdin=subprocess.DEVNULL, check=False)
+        script = self.stand.path("losses.sh")
+        pathlib.Path(script).write_text("".join(f"{command}\n" for command in commands), encoding="utf-8")
+        done = subprocess.run(["sh", "-ev", script], env=environment, capture_output=True, text=True,
+                              timeout=60 + 10 * len(commands), stdin=subprocess.DEVNULL, check=False)
         if done.returncode != 0:
-            self.problem(f"a listed command failed: {command}: {done.stderr.strip()}")
+            self.problem(f"a listed command failed: {done.stderr.strip()[-2000:]}")
 
     def wait(self, what: str, condition: Callable[[], object]) -> None:
         self.show()

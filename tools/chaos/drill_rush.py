@@ -4,20 +4,29 @@ Every request is one call of the history, and nobody waits for a better answer, 
 is gone or on hold. Only payments are sent again, as a payment platform does. The member of staff stops at the disaster.
 
     op        fields of the call                 fields of the return, besides index
-    place     sale, user, lines [[sku, n], …]    order
+    place     sale, user, lines [[sku, n], …],   order
+              extras [[label, amount], …]
     enter     user, lines
     read_turn user, lines                        order, once the waiting line has placed one
-    pay       order, key (the payment's id)      state (of the order)
+    extras    order, extras
+    pay       order, key (the payment's id),     state (of the order)
+              extras (that the buyer paid for)
     cancel    order
-    refund    order, restocks [[sku, n], …]      refunded (the order's total so far)
+    exchange  order (the one with the payment),  order, refunded_now
+              holder, held, user, lines, restock
+    refund    order, holder (of the units),      refunded (the order's total so far)
+              kind, restocks [[sku, n], …]
     adjust    sku, delta, key (also the reason)
     price     sku, price
     deny      user
+
+Extras, exchanges, SKUs with parts and the hold of the waiting line need data format 5, and are left out without it.
 """
 import collections
 import dataclasses
 import functools
 import itertools
+import json
 import random
 import threading
 import time
@@ -28,13 +37,17 @@ import history
 from gateway_harness import Answer, Stage
 
 RUSH, QUEUE, REST = "rush", "queue", "rest"  # the sales; the crowd buys what is left in REST
-UNITS = {"plenty": 1_000_000, "scarce": 60, "queued": 10}
+UNITS = {"plenty": 1_000_000, "scarce": 60, "queued": 10, "spare": 1_000_000}
+PARTS = {"kit": [["spare", 1], ["plenty", 2]], "reduced": [["scarce", 1]]}
 PRICE = 250
+FIXED_PRICES = {"spare": PRICE, "kit": 700, "reduced": 150}  # of what orders are exchanged for
+LINE_HOLD_MS = 300
 PAYMENT_TIMEOUT_S = 2
 BUYERS = 6
 PAUSE_S = 0.02
 WAITING_MAX = 20
 OPS = ("place", "enter", "read_turn", "pay", "cancel", "refund", "adjust", "price", "deny")
+NEWER_OPS = ("extras", "exchange", "kit")  # kit: an order of one
 
 
 @dataclasses.dataclass
@@ -42,6 +55,22 @@ class Order:
     id: str
     lines: list[list[Any]]
     amount: int
+    user: str
+    extras: list[list[Any]] = dataclasses.field(default_factory=list)
+    added: list[list[Any]] = dataclasses.field(default_factory=list)  # by a hosted checkout: only the payment tells of them
+    holder: str = ""  # the order that has the units since an exchange; the lines and the user are then its own
+
+
+def as_lines(lines: list[list[Any]]) -> list[dict[str, Any]]:
+    return [{"sku": sku, "quantity": n} for sku, n in lines]
+
+
+def as_extras(extras: list[list[Any]]) -> list[dict[str, Any]]:
+    return [{"label": label, "amount": amount} for label, amount in extras]
+
+
+def draw_extras(chance: random.Random) -> list[list[Any]]:
+    return [["Delivery", chance.randint(100, 900)], ["Voucher", -chance.randint(1, 90)]][:chance.randint(1, 2)]
 
 
 def take(queue: collections.deque[Any]) -> Any:
@@ -55,8 +84,10 @@ def take(queue: collections.deque[Any]) -> Any:
 class Rush:
     """Has the methods of workload.Workload that the conductor calls."""
 
-    def __init__(self, stage: Stage, seed: int, past: history.Writer) -> None:
-        self.stage, self.seed, self.history = stage, seed, past
+    def __init__(self, stage: Stage, seed: int, past: history.Writer, has_format_5: bool) -> None:
+        self.stage, self.seed, self.history, self.has_format_5 = stage, seed, past, has_format_5
+        self.ops = OPS + NEWER_OPS if has_format_5 else OPS
+        self.parts = PARTS if has_format_5 else {}
         self.stopping, self.staff_stopping = threading.Event(), threading.Event()
         self.threads: list[threading.Thread] = []
         self.broken: list[str] = []
@@ -67,7 +98,7 @@ class Rush:
         self.unpaid: collections.deque[Order] = collections.deque()
         self.late: collections.deque[tuple[float, Order]] = collections.deque()
         self.refundable: collections.deque[Order] = collections.deque()
-        self.waiting: collections.deque[str] = collections.deque()
+        self.waiting: collections.deque[tuple[str, int]] = collections.deque()
         self.last_order: Order | None = None
 
     # ---- life ----
@@ -78,12 +109,16 @@ class Rush:
             self.stage.put_sku(sku, 0)
             if self.adjust(sku, units) is None:
                 raise RuntimeError(f"the stock of {sku} could not be added")
+        for sku, parts in self.parts.items():
+            self.stage.expect(201, "PUT", f"/v1/skus/{sku}", {"title": sku, "parts": as_lines(parts)}, who="admin",
+                              listener="admin", headers={"If-None-Match": "*"})
 
         def offers(*skus: str) -> list[dict[str, Any]]:
-            return [{"sku": sku, "unit_price": PRICE, "units_per_order_max": 1_000_000} for sku in skus]
+            return [{"sku": sku, "unit_price": FIXED_PRICES.get(sku, PRICE), "units_per_order_max": 1_000_000} for sku in skus]
         short = {"payment_timeout_ms": PAYMENT_TIMEOUT_S * 1000, "late_payment": "accept_if_available"}
-        self.stage.put_sale(RUSH, [], offers=offers("plenty", "scarce"), **short)
-        self.stage.put_sale(QUEUE, [], offers=offers("queued"), allocation="line", **short)
+        self.stage.put_sale(RUSH, [], offers=offers("plenty", "scarce", "spare", *self.parts), **short)
+        hold = {"line_hold_ms": LINE_HOLD_MS} if self.has_format_5 else {}
+        self.stage.put_sale(QUEUE, [], offers=offers("queued"), allocation="line", **short, **hold)
         self.stage.put_sale(REST, [], offers=offers(*UNITS), payment_timeout_ms=86_400_000)
 
     def start(self) -> None:
@@ -147,6 +182,8 @@ class Rush:
             self.tally[status] += 1
             if op != "read_turn" or said.get("order"):
                 self.latest[op, code] = max(begun, self.latest.get((op, code), 0))
+            if op == "place" and fields["lines"][0][0] == "kit":
+                self.latest["kit", code] = max(begun, self.latest.get(("kit", code), 0))
         return body
 
     def name(self, kind: str) -> str:
@@ -163,25 +200,31 @@ class Rush:
     def buyer_step(self, chance: random.Random) -> None:
         action = chance.choices(("place", "pay", "queue"), (4, 4, 2))[0]
         if action == "place":
-            skus = chance.choice((["plenty"], ["scarce"], ["plenty", "scarce"]))
-            self.decide(chance, self.place(RUSH, [[sku, chance.randint(1, 3)] for sku in skus]))
+            with_parts = (["kit"], ["kit", "plenty"], ["reduced", "scarce"]) if self.parts else ()
+            skus = chance.choice((["plenty"], ["scarce"], ["plenty", "scarce"], *with_parts))
+            extras = draw_extras(chance) if self.has_format_5 and chance.random() < 0.3 else []
+            self.decide(chance, self.place(RUSH, [[sku, chance.randint(1, 3)] for sku in skus], extras))
         elif action == "pay":
             self.pay()
         else:
             self.queue(chance)
 
-    def place(self, sale: str, lines: list[list[Any]]) -> Order | None:
+    def place(self, sale: str, lines: list[list[Any]], extras: list[list[Any]]) -> Order | None:
         user = self.name("buyer")
-        request = {"sale_id": sale, "user_id": user, "lines": [{"sku": sku, "quantity": n} for sku, n in lines]}
-        body = self.record("place", {"sale": sale, "user": user, "lines": lines},
+        request = {"sale_id": sale, "user_id": user, "lines": as_lines(lines)}
+        if extras:
+            request["extras"] = as_extras(extras)
+        body = self.record("place", {"sale": sale, "user": user, "lines": lines, "extras": extras},
                            self.as_backend("POST", "/v1/orders", request, user), order="order_id")
-        return None if body is None else Order(body["order_id"], lines, body["amount"])
+        return None if body is None else Order(body["order_id"], lines, body["amount"], user, extras)
 
     def decide(self, chance: random.Random, order: Order | None) -> None:
         """The buyer pays, pays too late, cancels, or lets the order expire."""
         if order is None:
             return
         self.last_order = order
+        if self.has_format_5 and not self.check_out(chance, order):
+            return
         choice = chance.choices(("pay", "late", "cancel", "expire"), (5, 2, 2, 1))[0]
         if choice == "pay":
             self.unpaid.append(order)
@@ -189,6 +232,20 @@ class Rush:
             self.late.append((time.monotonic() + PAYMENT_TIMEOUT_S * 1.1, order))
         elif choice == "cancel":
             self.record("cancel", {"order": order.id}, self.as_backend("POST", f"/v1/orders/{order.id}/cancel"))
+
+    def check_out(self, chance: random.Random, order: Order) -> bool:
+        """The shop changes the extras, or a hosted checkout will add tax. Returns whether the buyer knows the total."""
+        choice = chance.random()
+        if choice < 0.25:
+            extras = [*draw_extras(chance), ["Gift wrap", 120]]
+            send = self.as_backend("PATCH", f"/v1/orders/{order.id}", {"extras": as_extras(extras)}, self.name("cart"))
+            body = self.record("extras", {"order": order.id, "extras": extras}, send)
+            if body is None:
+                return False
+            order.amount, order.extras = body["amount"], extras
+        elif choice < 0.5:
+            order.added = [["Tax", chance.randint(10, 200)]]
+        return True
 
     def pay(self) -> None:
         with self.lock:
@@ -199,8 +256,12 @@ class Rush:
         if order is None:
             return
         key = f"pay-{order.id}"
-        send = functools.partial(self.stage.pay, order.id, key, order.amount)
-        body = self.record("pay", {"order": order.id, "key": key}, send, state="status")
+        extras = order.extras + order.added
+        event = json.dumps({"type": "payment.succeeded", "order_id": order.id, "currency": "EUR",
+                            "amount": order.amount + sum(amount for _, amount in order.added),
+                            **({"extras": as_extras(extras)} if order.added else {})}).encode()
+        send = functools.partial(self.stage.call, "POST", "/v1/payments/events", event, headers=self.stage.signature(key, event))
+        body = self.record("pay", {"order": order.id, "key": key, "extras": extras}, send, state="status")
         if body is None:
             self.unpaid.append(order)
         elif body.get("status") == "paid":
@@ -208,32 +269,36 @@ class Rush:
 
     def queue(self, chance: random.Random) -> None:
         """A buyer enters the waiting line, and the one who has waited longest asks for a turn."""
-        lines, path = [["queued", 1]], f"/v1/sales/{QUEUE}/entries"
+        path = f"/v1/sales/{QUEUE}/entries"
         if len(self.waiting) < WAITING_MAX:
-            user = self.name("waiting")
-            request = self.as_backend("POST", path, {"user_id": user, "sku": "queued", "quantity": 1})
-            if self.record("enter", {"user": user, "lines": lines}, request) is not None:
-                self.waiting.append(user)
-        if user := take(self.waiting):
+            user, units = self.name("waiting"), chance.choice((1, 1, 1, 2))
+            request = self.as_backend("POST", path, {"user_id": user, "sku": "queued", "quantity": units})
+            if self.record("enter", {"user": user, "lines": [["queued", units]]}, request) is not None:
+                self.waiting.append((user, units))
+        if first := take(self.waiting):
+            user, units = first
+            lines = [["queued", units]]
             entry = self.record("read_turn", {"user": user, "lines": lines}, self.as_backend("GET", f"{path}/{user}"),
                                 order="order_id") or {}
             if entry.get("order_id"):
-                self.decide(chance, Order(entry["order_id"], lines, PRICE))
+                self.decide(chance, Order(entry["order_id"], lines, PRICE * units, user))
             elif entry.get("state") == "waiting":
-                self.waiting.appendleft(user)
+                self.waiting.appendleft(first)
 
     def buy_the_rest(self, available: Callable[[str], int]) -> None:
         """The crowd orders until it is refused. Its last order asks for one unit more than the cluster says it has."""
         for sku in UNITS:
-            while self.place(REST, [[sku, min(max(1, available(sku)), 1_000_000)]]) is not None:
+            while self.place(REST, [[sku, min(max(1, available(sku)), 1_000_000)]], []) is not None:
                 pass
 
     # ---- staff ----
 
     def staff_step(self, chance: random.Random) -> None:
-        action = chance.choices(("refund", "adjust", "price", "deny", "rest"), (3, 3, 1, 1, 8))[0]
+        action = chance.choices(("refund", "adjust", "price", "deny", "exchange", "rest"), (3, 3, 1, 1, 4, 4))[0]
         if action == "refund":
             self.refund(chance)
+        elif action == "exchange" and self.has_format_5:
+            self.exchange(chance)
         elif action == "adjust":
             self.adjust(chance.choice(list(UNITS)), chance.choice((-3, -1, 2, 5, 9)))
         elif action == "price":
@@ -249,18 +314,42 @@ class Rush:
         return self.record("adjust", {"sku": sku, "delta": delta, "key": key},
                            self.as_staff("POST", f"/v1/skus/{sku}/adjustments", {"delta": delta, "reason": key}, key))
 
-    def refund(self, chance: random.Random) -> None:
-        """Refunds a whole order, one of its units, or some money. Old orders are chosen as often as new ones."""
+    def paid_order(self, chance: random.Random) -> Any:
+        """Old orders are chosen as often as new ones. Returns None if there is none."""
         with self.lock:
             self.refundable.rotate(chance.randrange(len(self.refundable) + 1))
-        order = take(self.refundable)
+        return take(self.refundable)
+
+    def exchange(self, chance: random.Random) -> None:
+        """Gives a paid order other units, another user, or both."""
+        order = self.paid_order(chance)
         if order is None:
             return
+        holder, restock = order.holder or order.id, chance.random() < 0.6
+        keeps_lines = order.lines[0][0] == "queued" or chance.random() < 0.3
+        lines = order.lines if keeps_lines else [[chance.choice(list(FIXED_PRICES)), chance.randint(1, 2)]]
+        user = self.name("friend") if lines == order.lines or chance.random() < 0.2 else order.user
+        request = {"user_id": user, "restock": restock, "waive_difference": True}
+        if not keeps_lines:
+            request["lines"] = as_lines(lines)
+        body = self.record("exchange", {"order": order.id, "holder": holder, "held": order.lines, "user": user, "lines": lines,
+                                        "restock": restock},
+                           self.as_staff("POST", f"/v1/orders/{holder}/exchange", request, self.name("exchange")),
+                           order="order_id", refunded_now="refunded_now")
+        if body is not None:
+            self.refundable.append(dataclasses.replace(order, holder=body["order_id"], lines=lines, user=user))
+
+    def refund(self, chance: random.Random) -> None:
+        """Refunds a whole order, one of its units, or some money. After an exchange it names either order."""
+        order = self.paid_order(chance)
+        if order is None:
+            return
+        holder = order.holder or order.id
         kind, restock = chance.choice(("all", "unit", "money")), chance.random() < 0.6
         units = {"all": order.lines, "unit": [[order.lines[0][0], 1]], "money": []}[kind]
         request: dict[str, Any] = {"amount": 10} if kind == "money" else {"restock": restock}
         if kind == "unit":
             request["lines"] = [{"sku": units[0][0], "quantity": 1}]
-        self.record("refund", {"order": order.id, "restocks": units if restock else []},
-                    self.as_staff("POST", f"/v1/orders/{order.id}/refund", request, self.name("refund")),
+        self.record("refund", {"order": order.id, "holder": holder, "kind": kind, "restocks": units if restock else []},
+                    self.as_staff("POST", f"/v1/orders/{chance.choice((order.id, holder))}/refund", request, self.name("refund")),
                     refunded="refunded_amount")

@@ -20,10 +20,15 @@ def order_id(index):
 
 
 KEPT, CANCELLED, LOST, UNKNOWN, NEW = map(order_id, (2, 3, 11, 30, 1000))
+FIRST, UNPAID, EXCHANGED = map(order_id, (4, 6, 22))
 
 
 def order(id_, status, units, **more):
     return {"order_id": id_, "user_id": f"of-{id_}", "status": status, "lines": [{"sku": "A", "quantity": units}], **more}
+
+
+def event(type_, index, id_, status, units, **more):
+    return {**order(id_, status, units), "type": type_, "order": id_, "log_index": index, **more}
 
 
 class Run:
@@ -49,9 +54,6 @@ class Run:
         self.add("held payment", 111, "pay", {"status": "refused", "code": "ON_HOLD"}, order=LOST, key="p2")
         self.place("new", 1000, NEW, 8)
         self.add("sold out", 1001, "place", {"status": "refused", "code": "SOLD_OUT"}, lines=[["A", 1]])
-
-        def event(type_, index, id_, status, units, **more):
-            return {**order(id_, status, units), "type": type_, "order": id_, "log_index": index, **more}
         self.rows = {
             "order": {"kind": "order", "id": LOST, "order": order(LOST, "paid", 3, payment_id="p2")},
             "refund": {"kind": "refund", "id": LOST, "amount": 10},
@@ -123,6 +125,51 @@ CORRUPTIONS = [
 ]
 
 
+class ExchangeRun(Run):
+    """In addition, PostgreSQL alone knows that the extras of an unpaid order changed, and that a paid order with extras was
+    exchanged. Its 3 units became a cheaper kit of 2, and the third was restocked."""
+
+    def __init__(self):
+        super().__init__()
+        self.calls["stock"][0]["delta"] += 4
+        self.place("first", 4, FIRST, 3)
+        self.add("pay first", 5, "pay", {"state": "paid"}, order=FIRST, key="p5", extras=[["Tax", 40]])
+        self.place("unpaid", 6, UNPAID, 1)
+        self.add("extras", 21, "extras", order=UNPAID, extras=[["Delivery", 490]])
+        self.add("exchange", 22, "exchange", {"order": EXCHANGED, "refunded_now": 50}, order=FIRST, holder=FIRST,
+                 held=[["A", 3]], user="friend", lines=[["kit", 1]], restock=True)
+        kit = {"user_id": "friend", "lines": [{"sku": "kit", "quantity": 1}], "paid_with": FIRST}
+        self.first = order(FIRST, "paid", 3, refunded_amount=50, extras=[{"label": "Tax", "amount": 40}])
+        self.unpaid = order(UNPAID, "pending_payment", 1, extras=[{"label": "Delivery", "amount": 490}])
+        self.repeated = order(order_id(500), "paid", 1, **kit)
+        self.rows["exchange"] = {"kind": "exchange", "id": EXCHANGED}
+        self.settled["orders"] += [self.first, self.unpaid, self.repeated]
+        self.final["orders"][:0] = [self.first, self.unpaid, self.repeated]
+        self.final["parts"] = {"kit": [["A", 2]]}
+        self.final["events"] += [event("order.updated", 21, UNPAID, "pending_payment", 1),
+                                 event("order.exchanged", 22, FIRST, "paid", 3),
+                                 event("order.partially_refunded", 22, FIRST, "paid", 3),
+                                 event("order.exchange_placed", 22, EXCHANGED, "paid", 1, **kit)]
+        self.sell_later(9)
+
+    def sell_kits_later(self, kits):
+        self.final["orders"][-1]["lines"] = [{"sku": "kit", "quantity": kits}]
+
+
+EXCHANGE_CORRUPTIONS = [
+    ("losses", "call 5 ", lambda r: r.first.pop("extras")),
+    ("losses", "call 21 ", lambda r: r.unpaid["extras"][0].update(amount=390)),
+    ("losses", "call 22 ", lambda r: r.rows.pop("exchange")),
+    ("losses", "call 22 ", lambda r: r.settled["orders"].remove(r.repeated)),
+    ("losses", "call 22 ", lambda r: r.repeated.update(user_id=f"of-{FIRST}")),
+    ("losses", "call 22 ", lambda r: r.first.update(refunded_amount=100)),
+    ("stock", "19 of 18", lambda r: r.sell_later(10)),
+    ("stock", "after 17 of 18", lambda r: r.sell_later(8)),
+    ("stock", "19 of 18", lambda r: r.sell_kits_later(5)),
+    ("stock", "18 of 17", lambda r: r.calls["exchange"][0].update(restock=False)),
+]
+
+
 class Checkers(unittest.TestCase):
     def test_a_correct_run_passes(self):
         verdict = Run().verdict()
@@ -136,10 +183,23 @@ class Checkers(unittest.TestCase):
             run.sell_later(units)
             self.assertIs(run.verdict().ok, ok, units)
 
+    def test_a_correct_run_with_an_exchange_passes(self):
+        verdict = ExchangeRun().verdict()
+        self.assertTrue(verdict.ok, verdict.as_dict())
+
+    def test_half_of_an_exchange_may_keep_its_new_units_off_sale(self):
+        for units, ok in ((5, False), (6, True), (9, True), (10, False)):
+            run = ExchangeRun()
+            del run.final["events"][-3:-1]
+            run.settled["orders"].remove(run.repeated)
+            run.sell_later(units)
+            self.assertIs(run.verdict().ok, ok, units)
+
     def test_corruptions_are_found(self):
-        for number, (checker, message, corrupt) in enumerate(CORRUPTIONS):
+        cases = [*((Run, *case) for case in CORRUPTIONS), *((ExchangeRun, *case) for case in EXCHANGE_CORRUPTIONS)]
+        for number, (make, checker, message, corrupt) in enumerate(cases):
             with self.subTest(number=number, message=message):
-                run = Run()
+                run = make()
                 corrupt(run)
                 result, = (result for result in run.verdict().results if result.checker == checker)
                 self.assertIn(message, "\n".join(result.problems))

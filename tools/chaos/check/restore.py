@@ -4,6 +4,7 @@ A change is *known* if the backup reaches its log index, or if PostgreSQL had it
 before the restore began, so the product's list of losses is only ever the thing that is checked. final.json has:
 
     survives                      both, log, postgres or neither
+    parts                         of the SKUs that have some
     backup_index                  the last index of the archived log, or that of the snapshot
     saved_at                      when `snapshot save` began, if it was used (all times are those of the history)
     events, denied                PostgreSQL's outbox, and the users whose denial was in its audit log
@@ -12,11 +13,15 @@ before the restore began, so the product's list of losses is only ever the thing
     losses, warning               the output of `cluster resume --dry-run`
     settled                       orders, payments to refund, denylist and offers after the listed commands
     orders, audit                 the end, after the crowd has bought the rest
+
+An exchange has events in several shards, and so has a refund after it. If PostgreSQL has only some of them, the product
+can neither repeat the change nor count its units exactly. The calls for that order then count as in doubt.
 """
 import collections
 from collections.abc import Iterable
 from typing import Any
 
+from check.model import in_parts
 from check.verdict import Case, Result
 from history import Call
 
@@ -38,8 +43,12 @@ def lines_of(order: dict[str, Any]) -> list[list[Any]]:
 def identify(event: dict[str, Any]) -> tuple[Any, ...]:
     """Returns what connects an event with the call that caused it."""
     kind = event["type"]
-    if kind == "order.placed":
+    if kind in ("order.placed", "order.exchange_placed"):
         return "place", event["order"]
+    if kind == "order.exchanged":
+        return "exchanged", event["order"]
+    if kind == "order.updated":
+        return "extras", event["order"], event["log_index"]
     if kind in REFUND_EVENTS:
         return "refund", event["order"], event["log_index"]
     if kind == "order.cancelled":
@@ -60,18 +69,35 @@ class Before:
         calls = [c for c in case.history.calls if c.t_ret is not None and c.t_ret <= final["destroyed_at"]]
         self.in_doubt = [c for c in calls if c.status == "unknown"]
         self.acknowledged = [c for c in calls if c.status == "ok" and c.op != "enter" and (not c.is_read or c.said("order"))]
-        self.known = [c for c in self.acknowledged if self.in_backup(c) or self.identify(c) in self.in_postgres]
+        later = [c for c in self.acknowledged if not self.in_backup(c)]
+        traced = [c for c in later if self.events_of(c) & self.in_postgres]
+        torn = {c.get("order") for c in traced if not self.events_of(c) <= self.in_postgres}
+        self.in_doubt += [c for c in traced if c.op in ("exchange", "refund") and c.get("order") in torn]
+        unknown = (set(later) - set(traced)) | set(self.in_doubt)
+        self.known = [c for c in self.acknowledged if c not in unknown]
+        # If `persist adopt` has ended the hold, payments have arrived before the restored orders were read.
+        self.paid_since = [c for c in case.history.calls if c.op == "pay" and final["resumed_by_adopt"] and
+                           (c.t_ret is None or c.t_ret > final["resumed_at"])]
 
     def in_backup(self, call: Call) -> bool:
         index = index_of_order(call.said("order")) if call.said("order") else call.index
         return bool(index <= self.final["backup_index"])
+
+    def events_of(self, call: Call) -> set[tuple[Any, ...]]:
+        first, holder = call.get("order"), call.get("holder")
+        if call.op == "exchange":
+            return {self.identify(call), ("exchanged", holder), *[("extras", first, call.index)] * (holder != first),
+                    *[("refund", first, call.index)] * (call.said("refunded_now") > 0)}
+        if call.op == "refund" and holder and call.get("kind") != "money":
+            return {self.identify(call), ("refund", holder, call.index)}
+        return {self.identify(call)}
 
     @staticmethod
     def identify(call: Call) -> tuple[Any, ...]:
         if call.said("order"):
             return "place", call.said("order")
         subject = {"refund": (call.get("order"), call.index), "price": (call.get("sku"), call.index),
-                   "cancel": (call.get("order"),), "deny": (call.get("user"),)}
+                   "extras": (call.get("order"), call.index), "cancel": (call.get("order"),), "deny": (call.get("user"),)}
         return call.op, *subject.get(call.op, (call.key,))
 
 
@@ -90,7 +116,8 @@ def check_hold(case: Case, result: Result) -> None:
         if not any(call.op == op and call.code == "ON_HOLD" for call in calls):
             result.wrong(f"no call of the kind {op} got ON_HOLD")
     for order in () if final["resumed_by_adopt"] else final["settled"]["orders"]:
-        if index_of_order(order["order_id"]) > final["backup_index"]:
+        is_listed = "paid_with" in order  # a listed command repeats an exchange
+        if index_of_order(order["order_id"]) > final["backup_index"] and not is_listed:
             result.wrong(f"order {order['order_id']} was placed during the hold")
     if final["survives"] in ("log", "neither"):
         if final["resumed_by_adopt"]:
@@ -100,6 +127,10 @@ def check_hold(case: Case, result: Result) -> None:
 
 
 # ---- losses ----
+
+def is_order_of(call: Call, order: dict[str, Any] | None) -> bool:
+    return bool(order and order["user_id"] == call.get("user") and lines_of(order) == sorted(call.get("lines")))
+
 
 class Settled:
     """The restored cluster after the listed commands, and the list. Each method tells whether a call is back or listed."""
@@ -112,34 +143,64 @@ class Settled:
         self.denied = {row["user_id"] for row in state["denylist"]}
         self.prices = {offer["sku"]: offer["unit_price"] for offer in state["offers"]}
         self.rows = {(row["kind"], row["id"]): row for row in before.final["losses"]}
+        self.later: dict[str, list[Call]] = collections.defaultdict(list)  # the calls for each order that may have survived
+        for call in (*before.known, *before.in_doubt, *before.paid_since):
+            self.later[call.get("order")].append(call)
         self.reasons = {word.rstrip(";") for row in before.final["losses"] if row["kind"] == "stock_change"
                         for word in row["description"].split()}
 
     def listed_order(self, order: str) -> dict[str, Any]:
         return dict(self.rows.get(("order", order), {}).get("order", {}))
 
+    def refunded(self, id_: str) -> int:
+        if self.listed_order(id_):
+            return sum(row["amount"] for row in self.before.final["losses"] if (row["kind"], row["id"]) == ("refund", id_))
+        return int(self.orders.get(id_, {}).get("refunded_amount", 0))
+
     def place(self, call: Call) -> bool:
         id_ = call.said("order")
         order = self.orders.get(id_) if self.before.in_backup(call) else self.listed_order(id_)
-        return bool(order and order["user_id"] == call.get("user") and lines_of(order) == sorted(call.get("lines")))
+        return is_order_of(call, order) and self.extras(call)
 
     read_turn = place
+
+    def extras(self, call: Call) -> bool:
+        """The order has the extras of this call or of a later one, unless it has ended unpaid."""
+        id_ = call.said("order") or call.get("order")
+        order = self.listed_order(id_) or self.orders.get(id_)
+        if not order or order["status"] not in HAS_UNITS:
+            return bool(order)
+        later = [c for c in self.later[id_] if c.t > call.t and c.op in ("extras", "pay")]
+        there = [[extra["label"], extra["amount"]] for extra in order.get("extras") or ()]
+        return any(c.get("extras", []) == there for c in (call, *later))
+
+    def exchange(self, call: Call) -> bool:
+        """It is in the backup, or listed with its lost first order, or listed and repeated. The difference is refunded once."""
+        first, new = call.get("order"), call.said("order")
+        if self.before.in_backup(call):
+            is_there = is_order_of(call, self.orders.get(new))
+        elif self.listed_order(first):
+            is_there = is_order_of(call, self.listed_order(new))
+        else:
+            is_there = ("exchange", new) in self.rows and \
+                any(order.get("paid_with") == first and is_order_of(call, order) for order in self.orders.values())
+        calls = self.later[first]
+        if any(c.op == "refund" or c in self.before.in_doubt for c in calls):
+            return is_there  # a refund tells the total
+        return is_there and bool(self.refunded(first) == sum(c.said("refunded_now") for c in calls if c.op == "exchange"))
 
     def pay(self, call: Call) -> bool:
         if call.said("state") not in WAS_PAID:
             return call.key in self.to_refund or ("payment", call.key) in self.rows
-        return self.orders.get(call.get("order"), {}).get("status") in WAS_PAID or \
-            self.listed_order(call.get("order")).get("payment_id") == call.key
+        return self.extras(call) and (self.orders.get(call.get("order"), {}).get("status") in WAS_PAID or
+                                      self.listed_order(call.get("order")).get("payment_id") == call.key)
 
     def cancel(self, call: Call) -> bool:
         order = self.orders.get(call.get("order")) or self.listed_order(call.get("order"))
         return bool(order) and order["status"] not in HAS_UNITS
 
     def refund(self, call: Call) -> bool:
-        id_ = call.get("order")
-        if self.listed_order(id_):
-            return bool(self.rows.get(("refund", id_), {}).get("amount") == call.said("refunded"))
-        return bool(self.orders.get(id_, {}).get("refunded_amount") == call.said("refunded"))
+        return bool(self.refunded(call.get("order")) == call.said("refunded"))
 
     def adjust(self, call: Call) -> bool:
         return self.before.in_backup(call) or call.key in self.reasons  # check_stock counts the units
@@ -171,26 +232,37 @@ def check_losses(case: Case, result: Result) -> None:
 
 # ---- stock ----
 
-def supplied(calls: Iterable[Call]) -> list[tuple[str, int]]:
+def supplied(calls: Iterable[Call], parts: dict[str, Any]) -> list[tuple[str, int]]:
     """Returns the units that these calls add to the stock or take from it."""
-    return [(sku, units) for call in calls
-            for sku, units in ([(call.get("sku"), call.get("delta"))] if call.op == "adjust" else call.get("restocks", []))]
+    changes = []
+    for call in calls:
+        if call.op == "adjust":
+            changes.append((call.get("sku"), call.get("delta")))
+        elif call.op == "exchange":
+            held, wanted = in_parts(call.get("held"), parts), in_parts(call.get("lines"), parts)
+            changes += [(sku, -units) for sku, units in (wanted - held).items()]
+            changes += (held - wanted).items() if call.get("restock") else ()
+        else:
+            changes += in_parts(call.get("restocks", ()), parts).items()
+    return changes
 
 
 def promised(before: Before) -> dict[str, list[list[Any]]]:
-    """Returns the order lines of every order whose buyer can expect its units, whether or not the cluster has it."""
+    """Returns the order lines of every order whose buyer can expect its units, whether or not the cluster has it.
+    An exchange counts as a change of the stock, because a listed command repeats it under another order id."""
     final = before.final
     last = {event["order"]: event for event in final["events"] if event["type"].startswith("order.")}
     last.update({order["order_id"]: order for order in final["orders"]})
     paid = {call.get("order") for call in before.known if call.op == "pay" and call.said("state") in WAS_PAID}
     paid |= {event["order"] for event in final["events"] if event["type"] == "order.paid"}
-    return {id_: lines_of(order) for id_, order in last.items() if order["status"] in HAS_UNITS or id_ in paid}
+    return {id_: lines_of(order) for id_, order in last.items()
+            if "paid_with" not in order and (order["status"] in HAS_UNITS or id_ in paid)}
 
 
 def check_stock(case: Case, result: Result) -> None:
     """The known orders of the old cluster and the orders of the new one add up to the stock, and not to more."""
     before = Before(case)
-    orders = promised(before)
+    orders, parts = promised(before), case.final.get("parts", {})
     result.looked_at = len(orders)
     present = {order["order_id"] for order in case.final["orders"]}
     later = [c for c in case.history.calls if c.op == "place" and c.t > case.final["resumed_at"]]
@@ -200,10 +272,12 @@ def check_stock(case: Case, result: Result) -> None:
     sold: collections.Counter[str] = collections.Counter()
     sold_later: collections.Counter[str] = collections.Counter()
     for id_, lines in orders.items():
-        sold.update(dict(lines))
+        sold.update(in_parts(lines, parts))
         if id_ in present and index_of_order(id_) > case.final["backup_index"]:
-            sold_later.update(dict(lines))
-    known, in_doubt = supplied(before.known), supplied(before.in_doubt)
+            sold_later.update(in_parts(lines, parts))
+    known, in_doubt = supplied(before.known, parts), supplied(before.in_doubt, parts)
+    # If only the new order of an exchange is known, all its units are held back.
+    in_doubt += [(sku, -n) for c in before.in_doubt if c.op == "exchange" for sku, n in in_parts(c.get("lines"), parts).items()]
     for sku in sorted({sku for sku, _ in known}):
         stock = sum(units for name, units in known if name == sku)
         least, most = (stock + sum(pick(units, 0) for name, units in in_doubt if name == sku) for pick in (min, max))
