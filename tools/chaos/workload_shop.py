@@ -6,7 +6,7 @@ compete for the last unit or meet a chargeback, and a kit competes with its own 
 Two rules keep every history decidable:
 
 - No order returns to an earlier total, and wrong payments are odd. A rejected payment that fits later would be accepted when
-  it is repeated, and one key would have two answers.
+  it is repeated, and one key would have two answers. For the same reason only paid orders are handed over.
 - Only one client reports the progress or the disputes of a payment. These events have no idempotency key, so only the outbox
   tells which attempt took effect (check/effects.py). Without PostgreSQL they are not sent.
 """
@@ -128,8 +128,9 @@ class Clerk:
         return [[sku, self.chance.choice((1, 1, 2))] for sku in self.chance.sample(list(PRICES), self.chance.choice((1, 1, 2)))]
 
     def quote(self) -> list[list[Any]]:
-        """Returns extras whose sum is even and has not occurred before. Now and then it takes any total below zero."""
-        voucher, charges = self.chance.choice((0, 170, 333)), 2 * next(self.shop.numbers)
+        """Returns extras whose sum is a new multiple of 4. That of the charges alone, which an exchange may keep, is no other
+        quote's sum. Now and then the extras take any total below zero."""
+        voucher, charges = self.chance.choice((0, 170, 334)), 4 * next(self.shop.numbers)
         if self.chance.random() < 0.03:
             return [["Gift card", -1_000_000]]
         return [["Delivery", charges + voucher], *([["Gutschein für Tee", -voucher]] if voucher else [])]
@@ -173,10 +174,11 @@ class Clerk:
         return "progress", {**fields, "failed": False}
 
     def exchange(self) -> Call | None:
-        order = self.recent(self.shop.paid if self.chance.random() < 0.75 else self.shop.unpaid)
+        is_paid = self.chance.random() < 0.75
+        order = self.recent(self.shop.paid if is_paid else self.shop.unpaid)
         if order is None:
             return None
-        names = self.chance.choice((["lines"], ["lines"], ["user"], ["lines", "user"]))
+        names = self.chance.choice((["lines"], ["lines"], ["user"], ["lines", "user"])) if is_paid else ["lines"]
         new = {name: self.user() if name == "user" else self.lines() for name in names}
         return "exchange", {"order": order.id, **new, "waive": self.chance.random() < 0.7, "restock": self.chance.random() < 0.7}
 

@@ -142,7 +142,7 @@ class ExchangeRun(Run):
         self.first = order(FIRST, "paid", 3, refunded_amount=50, extras=[{"label": "Tax", "amount": 40}])
         self.unpaid = order(UNPAID, "pending_payment", 1, extras=[{"label": "Delivery", "amount": 490}])
         self.repeated = order(order_id(500), "paid", 1, **kit)
-        self.rows["exchange"] = {"kind": "exchange", "id": EXCHANGED}
+        self.rows["exchange"] = {"kind": "exchange", "id": EXCHANGED, "amount": 50, "order": dict(kit), "command": "exchange"}
         self.settled["orders"] += [self.first, self.unpaid, self.repeated]
         self.final["orders"][:0] = [self.first, self.unpaid, self.repeated]
         self.final["parts"] = {"kit": [["A", 2]]}
@@ -166,7 +166,7 @@ EXCHANGE_CORRUPTIONS = [
     ("stock", "19 of 18", lambda r: r.sell_later(10)),
     ("stock", "after 17 of 18", lambda r: r.sell_later(8)),
     ("stock", "19 of 18", lambda r: r.sell_kits_later(5)),
-    ("stock", "18 of 17", lambda r: r.calls["exchange"][0].update(restock=False)),
+    ("stock", "18 of 15", lambda r: r.calls["exchange"][0].update(restock=False)),
 ]
 
 
@@ -186,6 +186,14 @@ class Checkers(unittest.TestCase):
     def test_a_correct_run_with_an_exchange_passes(self):
         verdict = ExchangeRun().verdict()
         self.assertTrue(verdict.ok, verdict.as_dict())
+
+    def test_an_exchange_without_a_command_is_listed_with_its_difference(self):
+        for amount, ok in ((50, True), (None, False)):
+            run = ExchangeRun()
+            run.rows["exchange"].update(command=None, amount=amount)
+            run.settled["orders"].remove(run.repeated)
+            run.first["refunded_amount"] = 0
+            self.assertIs(run.verdict().ok, ok, amount)
 
     def test_half_of_an_exchange_may_keep_its_new_units_off_sale(self):
         for units, ok in ((5, False), (6, True), (9, True), (10, False)):

@@ -185,7 +185,9 @@ class Checkers(unittest.TestCase):
     def test_a_call_in_doubt_may_have_happened(self):
         for op in ("extras", "progress", "dispute"):
             run = Run()
-            run.answer(op, code="OK").update(status="unknown", code="TimeoutError")
+            sent = [content(call) for call, _ in run.find(op)]  # a client repeats only what was answered
+            ret = run.answer(op, lambda call, _: sent.count(content(call)) == 1, code="OK")
+            ret.update(status="unknown", code="TimeoutError")
             for checker in ("witness", "invariants", "acknowledged", "postgres", "outbox"):
                 with self.subTest(op=op, checker=checker):
                     self.assertEqual([], run.result(checker).problems)

@@ -82,6 +82,11 @@ def in_parts(items, parts):
     return out
 
 
+def not_kept(items, others):
+    """The items that are not among the others. Without restocking, an exchange compares SKUs and not their parts."""
+    return tuple((collections.Counter(dict(items)) - collections.Counter(dict(others))).items())
+
+
 def made_of(parts, stock):
     """(available, reserved, sold) of a SKU with parts: what the scarcest part allows. stock: part -> its three figures."""
     free, unsold, every = (min(sum(stock(part)[:n]) // quantity for part, quantity in parts) for n in (1, 2, 3))
@@ -212,7 +217,7 @@ class Model:
             if any(need[p] > free[p] for p in free):
                 available = min(free[p] // n for p, n in parts)
                 on_shelf, *taken = self.figures(sku)
-                told = {available} if held or sku in self.parts else {available, on_shelf}  # data format 1 ignores the allowance
+                told = {available} if have or sku in self.parts else {available, on_shelf}  # data format 1 ignores the allowance
                 return [({"code": "SOLD_OUT", "line": line, "available": n, "stock": {sku: [n, *taken]}}, []) for n in told]
         return None
 

@@ -1,12 +1,12 @@
 """The model's calls of data format 5: extras, payments under way, exchanges, and chargebacks and won disputes.
 
-Left out: buyers as callers, free orders, prices that change, several payments under way for one order, and disputes of payments
-that paid no order.
+Left out: buyers as callers, free orders, prices that change, several payments under way for one order, payments for an
+unpaid order that was handed over, and disputes of payments that paid no order.
 """
 from collections.abc import Iterator
 from typing import Any
 
-from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, in_parts, summed, total,
+from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, not_kept, summed, total,
                          was_exchanged)
 
 Fields = dict[str, Any]
@@ -79,7 +79,7 @@ class Shop(Model):
         goods, held = sale.price(items), sale.price(old.left)
         new = Order(old.sale, user, items, 0, old.status, old.pay_by, 1, index, old.pay_by, items, replaces=call["order"])
         if old.status == PENDING:
-            extras = old.extras if goods == held else ()
+            extras = tuple(extra for extra in old.extras if goods == held or extra[1] >= 0)
             new = new._replace(extras=extras, amount=goods + total(extras))
             return self._answer("OK", self._in_turn(self._exchange_unpaid(number, new, index)), items[0][0], order=number,
                                 amount=new.amount, state=PENDING, pay_by_ms=new.pay_by)
@@ -103,7 +103,8 @@ class Shop(Model):
         held = (1, sum(n for _, n in old.left)) if user == old.user else (0, 0)
         if units > held[1] and self._is_over_limit(old.sale, user, units, held):
             return self._answer("ORDER_LIMIT_REACHED", sku=wanted[0][0])
-        return self._short(self.sales[old.sale], wanted, old.left)
+        gone = not_kept(old.left, [line[:2] for line in wanted]) if old.status == PAID and not call["restock"] else ()
+        return self._short(self.sales[old.sale], wanted, not_kept(old.left, gone))
 
     def _exchange_unpaid(self, number: Any, new: Any, index: int) -> Steps:
         old = self.orders[new.replaces]
@@ -112,10 +113,9 @@ class Shop(Model):
         yield self._moved(new.items, -1, 1, 0) + self._counted(new, 1) + [(self.orders, number, new)]
 
     def _exchange_paid(self, number: Any, new: Any, back: int, restock: bool, index: int) -> Steps:
-        """The parts that both orders have stay sold."""
         old = self.orders[new.replaces]
-        held, wanted = in_parts(old.left, self.parts), in_parts(new.items, self.parts)
-        yield self._moved((wanted - held).items(), -1, 0, 1) + self._returned((held - wanted).items(), restock)
+        yield self._returned(not_kept(old.left, new.items), restock)
+        yield self._moved(not_kept(new.items, old.left), -1, 0, 1)
         yield self._counted(old, -1)
         yield self._counted(new, 1) + [(self.orders, number, new)]
         for earlier in dict.fromkeys((new.replaces, new.paid_with)):

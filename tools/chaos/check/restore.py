@@ -21,7 +21,7 @@ import collections
 from collections.abc import Iterable
 from typing import Any
 
-from check.model import in_parts
+from check.model import in_parts, not_kept
 from check.verdict import Case, Result
 from history import Call
 
@@ -153,9 +153,18 @@ class Settled:
         return dict(self.rows.get(("order", order), {}).get("order", {}))
 
     def refunded(self, id_: str) -> int:
+        """Returns what an order has given back, in the cluster or in rows that no command has repeated."""
+        refunds = [row for row in self.before.final["losses"] if (row["kind"], row["id"]) == ("refund", id_)]
         if self.listed_order(id_):
-            return sum(row["amount"] for row in self.before.final["losses"] if (row["kind"], row["id"]) == ("refund", id_))
-        return int(self.orders.get(id_, {}).get("refunded_amount", 0))
+            return sum(row["amount"] for row in refunds)
+        manual = self.manual_exchanges(id_)
+        manual += [row for row in refunds if manual and row["command"] is None]
+        return int(self.orders.get(id_, {}).get("refunded_amount", 0)) + sum(row["amount"] or 0 for row in manual)
+
+    def manual_exchanges(self, first: str) -> list[dict[str, Any]]:
+        """Returns the rows of an order's exchanges that have no command, because prices have changed since."""
+        return [row for row in self.before.final["losses"] if row["kind"] == "exchange" and row["command"] is None and
+                row.get("order", {}).get("paid_with") == first]
 
     def place(self, call: Call) -> bool:
         id_ = call.said("order")
@@ -175,12 +184,14 @@ class Settled:
         return any(c.get("extras", []) == there for c in (call, *later))
 
     def exchange(self, call: Call) -> bool:
-        """It is in the backup, or listed with its lost first order, or listed and repeated. The difference is refunded once."""
+        """It is in the backup, or listed, and repeated if its row has a command. The difference is refunded once."""
         first, new = call.get("order"), call.said("order")
         if self.before.in_backup(call):
             is_there = is_order_of(call, self.orders.get(new))
         elif self.listed_order(first):
             is_there = is_order_of(call, self.listed_order(new))
+        elif (row := self.rows.get(("exchange", new))) in self.manual_exchanges(first):
+            is_there = is_order_of(call, row and row["order"])
         else:
             is_there = ("exchange", new) in self.rows and \
                 any(order.get("paid_with") == first and is_order_of(call, order) for order in self.orders.values())
@@ -239,9 +250,9 @@ def supplied(calls: Iterable[Call], parts: dict[str, Any]) -> list[tuple[str, in
         if call.op == "adjust":
             changes.append((call.get("sku"), call.get("delta")))
         elif call.op == "exchange":
-            held, wanted = in_parts(call.get("held"), parts), in_parts(call.get("lines"), parts)
-            changes += [(sku, -units) for sku, units in (wanted - held).items()]
-            changes += (held - wanted).items() if call.get("restock") else ()
+            change = in_parts(not_kept(call.get("held"), call.get("lines")) if call.get("restock") else (), parts)
+            change.subtract(in_parts(not_kept(call.get("lines"), call.get("held")), parts))
+            changes += change.items()
         else:
             changes += in_parts(call.get("restocks", ()), parts).items()
     return changes

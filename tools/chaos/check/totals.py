@@ -6,7 +6,7 @@ import collections
 from typing import Any
 
 from check.effects import Effect
-from check.model import in_parts
+from check.model import in_parts, not_kept
 from check.verdict import Result
 
 Record = dict[str, Any]
@@ -113,10 +113,10 @@ def check_received(events: list[Record], effects: list[Effect], final: Record, r
     expected = in_parts([(e.fields["sku"], e.fields["delta"]) for e in effects if e.op == "adjust" and e.ok], {})
     for event in events:
         if event["type"] in REFUND_EVENTS and not event["payload"].get("restocked") and event["aggregateid"] not in unpaid:
-            gone = in_parts(refund_in(event)[1], parts)
+            gone = refund_in(event)[1]
             if event["type"] == "order.exchanged":
-                gone -= in_parts(units(placed.get(event["payload"]["replaced_by"], {"lines": []})), parts)
-            expected.subtract(gone)
+                gone = not_kept(gone, units(placed.get(event["payload"]["replaced_by"], {"lines": []})))
+            expected.subtract(in_parts(gone, parts))
     for sku in skus.keys() - parts.keys():
         if skus[sku]["received"] != expected[sku]:
             result.wrong(f"{sku}: {skus[sku]['received']} received, the adjustments and the events make {expected[sku]}")
