@@ -40,7 +40,7 @@ static void test_what_grows_the_state_is_refused(void **state)
         COMMAND_ELIGIBILITY_GRANT, COMMAND_ORDER_PLACE,     COMMAND_LEASE_ACQUIRE,
         COMMAND_DENY_PUT,          COMMAND_STOCK_COUNT,     COMMAND_ORDER_REPLACE,
         COMMAND_ORDER_REFERENCE,   COMMAND_STOCK_WRITE_OFF, COMMAND_LINE_ENTER,
-        COMMAND_ORDER_DESCRIBE,    COMMAND_PAGE_SET};
+        COMMAND_ORDER_DESCRIBE,    COMMAND_PAGE_SET,        COMMAND_ORDER_EXCHANGE};
     size_t count = 0;
     for (int kind = 1; kind <= COMMAND_KIND_MAX; kind++) {
         count += command_kind_is((enum command_kind)kind, KIND_GROWS) ? 1 : 0;
@@ -52,6 +52,7 @@ static void test_what_grows_the_state_is_refused(void **state)
     assert_false(command_kind_is(COMMAND_ORDER_CANCEL, KIND_GROWS));
     assert_false(command_kind_is(COMMAND_PAYMENT_APPLY, KIND_GROWS));
     assert_false(command_kind_is(COMMAND_PAYMENT_REPORT, KIND_GROWS));
+    assert_false(command_kind_is(COMMAND_PAYMENT_PROGRESS, KIND_GROWS));
     assert_false(command_kind_is(COMMAND_PERSIST_ACK, KIND_GROWS));
 }
 
