@@ -16,6 +16,7 @@ import first_format
 import node_link
 from cluster import Cluster
 from private_pg import PrivatePostgres
+from time_jump import HOUR_MS, TimeJump
 
 BUILD = sys.argv.pop(1)
 OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
@@ -305,24 +306,67 @@ class Losses(unittest.TestCase):
         self.bought("a", "set", 2)
         self.ctl("order", "refund", self.bought("b", "set", 2), "--line", "set", "--restock")
         self.order("c", sku="cup")
-        for kit in ("pair", "unsold"):
-            self.ctl("sku", "put", kit, "--part", "cup=2", "--title", "A kit")
+        self.ctl("sku", "put", "pair", "--part", "cup=2", f"--title={ODD}; a=b")
+        self.ctl("sku", "put", "lid", "--title", "Lid")
+        self.ctl("sku", "put", "mug", "--part", "cup", "--part", "lid=3")
+        unclear = {"long": "€" * 40, "unsold": "saucer=1; A kit"}
+        for kit, title in unclear.items():
+            self.ctl("sku", "put", kit, "--part", "cup=2", "--title", title)
+            self.ctl("sku", "put", kit, "--title", "Renamed")
+        self.ctl("sku", "put", "set", "--part", "cup", "--part", "saucer=2", "--title", "Set")
         self.ctl("sale", "put", "S", "--offer", "pair=250")
         self.bought("d", "pair")
-        stock, losses = self.lose()
-        self.assertEqual((stock["cup"], stock.pop("unsold"), stock["saucer"]), (4, 2, 4))
 
-        self.assertEqual([(row["kind"], row["id"], row["command"]) for row in losses],
-                         [("sku", "pair", None), ("sku", "unsold", None)])
+        def definitions():
+            return {sku["id"]: (sku["title"], sku.get("parts")) for sku in self.ctl("sku", "list") if sku["id"] not in unclear}
+        defined = definitions()
+        stock, losses = self.lose()
+        self.assertEqual((stock["cup"], stock.pop("unsold"), stock.pop("long"), stock["saucer"]), (4, 2, 2, 4))
+
+        self.assertEqual([(row["kind"], row["id"], row["command"] is not None) for row in losses],
+                         [("sku", "pair", True), ("sku", "mug", True), ("sku", "long", False), ("sku", "unsold", False)])
+        self.assertIn("cut off", losses[2]["description"])
+        self.assertIn("ambiguous", losses[3]["description"])
         self.assertIn("--part", self.run_ctl(REFUSED, "cluster", "resume", "--yes", *self.postgres).stderr)
         self.assertEqual(self.cluster.stage.place("S", "e", "e", "cup").code, "ON_HOLD")
-        self.ctl("sku", "put", "pair", "--part", "cup=2")
+        self.repeat(losses)
         losses = self.resume()
         self.assertEqual(self.stock(), stock)
-        self.repeat(losses)  # this must not create the other kit without parts
+        self.repeat(losses)  # this must not create the other kits without parts
+        self.assertEqual(definitions(), defined)
         self.assertEqual(self.stock(), stock)
         self.release(losses, "a")
-        self.assertEqual(self.stock(), {"cup": 6, "saucer": 8, "set": 4, "pair": 3})
+        self.assertEqual(self.stock(), {"cup": 6, "saucer": 8, "set": 4, "pair": 3, "lid": 0, "mug": 0})
+        self.run_ctl(OK, "audit", *self.postgres)
+
+    def test_an_erasure_is_repeated_for_orders_that_the_backup_has_in_memory(self):
+        def erase():
+            TimeJump(pathlib.Path(BUILD), self.cluster).forward(72 * HOUR_MS)
+            self.cluster.wait("the cluster has forgotten the user", lambda: self.cluster.ctl(
+                "user", "erase", "zoe", "--dry-run", *self.postgres, check=False).returncode == OK)
+            return self.ctl("user", "erase", "zoe", "--yes", *self.postgres)
+
+        def traces():
+            return self.database.sql(" UNION ALL ".join(
+                f"SELECT t::text FROM holdfast.{table} t WHERE t::text ~* '\\mzoe\\M'"
+                for table in ("orders", "events", "set_aside", "audit_log", "refunds", "stock_changes")))
+        self.sale({"A": 5, "B": 5})
+        first = self.ctl("order", "place", "S", "--user", "zoe", "--line", "A=2", "--extra", "To ZOE street=50",
+                         "--reference", "ZOE-1", "--note", "Ring at ZOE")["id"]
+        self.pay(first, 550)
+        given = self.exchange(first, "--user", "yan")
+        self.ctl("order", "refund", given, "--line", "A=1", "--reason", "ZOE complained")
+        self.save()
+        erased = erase()
+        self.exchange(given, "--line", "B")
+        _, losses = self.lose()
+        self.assertIn("repeat user erase", next(row["description"] for row in losses if row["id"] == erased["pseudonym"]))
+        self.repeat([row for row in losses if row["kind"] == "exchange"])
+        self.resume()
+        self.wait_persisted()
+        self.assertIn("To ZOE street", traces())
+        again = erase()
+        self.assertEqual((again["orders"], again["pseudonym"], traces()), (1, erased["pseudonym"], ""))
         self.run_ctl(OK, "audit", *self.postgres)
 
     def test_a_short_part_pauses_the_sales_of_its_kits(self):

@@ -173,25 +173,29 @@ class StoredTotals(unittest.TestCase):
         self.assertNotRegex(self.cluster.ctl("audit-log", "-o", "json").stdout, rf"(?i)\b{user}\b")
 
     def erase(self, first, newest):
+        self.call(200, "POST", f"/v1/orders/{newest}/refund", {"amount": 10, "reason": "Kim complained"})
         self.erase_user("kim")
         self.assertEqual(self.get(f"orders/{first}")["extras"], [{**x, "label": "erased"} for x in (DELIVERY, VOUCHER)])
         self.assertEqual(self.get(f"orders/{newest}")["user_id"], "lee")
         refund = self.call(200, "POST", f"/v1/orders/{newest}/refund", {"lines": [{"sku": "XS", "quantity": 1}], "restock": True})
         self.assertEqual(refund["refunded_now"], 720)
-        self.assertEqual([self.row(o, "refunded_amount, refunded") for o in (first, newest)], ["1080|2", "0|1"])
+        self.assertEqual([self.row(o, "refunded_amount, refunded") for o in (first, newest)], ["1090|2", "0|1"])
         self.erase_user("lee")
 
     def prune(self):
         page = (SOURCE / "docs/reference/sql-schema.md").read_text(encoding="utf-8")
-        extras, revenue = (q for q in re.findall(r"^```sql\n(.*?)^```$", page, re.M | re.S) if "sale_id = 'spring'" in q)
-        self.assertEqual((self.sql(extras), self.sql(revenue)), (["erased|EUR|290"], ["EUR|2710"]))
+        extras, revenue = (q for q in re.findall(r"^```sql\n(.*?)^```$", page, re.M | re.S) if "sale_id = 'spring'" in q
+                           and "to_ship" not in q)
+        self.assertEqual((self.sql(extras), self.sql(revenue)), (["erased|EUR|290"], ["EUR|2700"]))
+        to_ship, = (q for q in re.findall(r"^```sql\n(.*?)^```$", page, re.M | re.S) if "AS to_ship" in q)
+        self.assertEqual([row.split("|")[2:] for row in self.sql(to_ship)], [["kit", "1"], ["XS", "1"]])
         self.forgotten()
         self.sql("""UPDATE holdfast.orders
                         SET created_at = created_at - interval '11 y', changed_at = changed_at - interval '11 y';
                     UPDATE holdfast.outbox SET created_at = created_at - interval '100 days'""")
         self.cluster.ctl("outbox", "prune", "--older-than", "90d", "--yes", "--postgres-url", self.url)
         self.cluster.ctl("order", "prune", "--older-than", "10y", "--yes", "--postgres-url", self.url)
-        self.assertEqual((self.sql("SELECT id FROM holdfast.orders"), self.sql(revenue)), ([], ["EUR|2710"]))
+        self.assertEqual((self.sql("SELECT id FROM holdfast.orders"), self.sql(revenue)), ([], ["EUR|2700"]))
         self.assertEqual(sorted(self.sql("SELECT sku, sum(quantity - refunded) FROM holdfast.pruned_lines GROUP BY 1")),
                          ["M|0", "S|0", "XS|1", "kit|1"])
         self.cluster.ctl("audit", "--postgres-url", self.url)

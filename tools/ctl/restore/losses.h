@@ -42,9 +42,10 @@ struct losses {
     bool any;              /* something was lost that the passing of time does not bring back */
 
     struct known_skus skus; /* of the restored cluster, for their parts; empty before format 5 */
-    json_t *lost_parts;     /* SKU: true, if it may have had parts and the cluster lacks it */
-    bool needs_parts;       /* lost orders name such a SKU, so nothing can be settled yet */
-    json_t *absent;         /* order id: true, if the cluster does not have it in its last state */
+    /* SKUs that may have had parts and that the cluster lacks: the audit entry that its row's command repeats, or true. */
+    json_t *lost_parts;
+    bool needs_parts; /* lost orders name such a SKU, so nothing can be settled yet */
+    json_t *absent;   /* order id: true, if the cluster does not have it in its last state */
 
     /* These name no SKU with parts, except short_skus. */
     json_t *units;      /* SKU: by how much the losses changed its available units */
@@ -116,6 +117,8 @@ void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t
                             const json_t *placed, int64_t factor);
 /* The order line of a SKU in an event, or NULL. */
 const json_t *losses_find_line(const json_t *event, const char *sku);
+/* Gives the row the command that repeats an audit entry sku.put with parts. Otherwise returns false, and the row says why. */
+bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *entry);
 /* Adds each SKU with a part that is in l->short_skus to these. */
 void losses_add_short_parts(struct losses *l);
 

@@ -191,12 +191,18 @@ static void list_entry(struct losses *l, const json_t *entry)
     const char *action = losses_text(entry, "action"), *reason = losses_text(entry, "reason");
     const char *about = losses_text(entry, "about"), *user = losses_text(entry, "user");
     bool denies = strcmp(action, "denylist.put") == 0;
-    if (strcmp(action, "sku.put") == 0 && json_object_get(l->lost_parts, about) != NULL) {
-        return; /* it has a row, and this command would create it without parts for good */
+    bool puts_sku = strcmp(action, "sku.put") == 0;
+    const json_t *kit = puts_sku ? json_object_get(l->lost_parts, about) : NULL;
+    if (kit == entry || json_is_true(kit)) {
+        return; /* it has a row; if that has no command, this one would create it without parts */
     }
+    const char *advice = denies ? "; add --until if the denial had an end"
+                         : strcmp(action, "person.erase") == 0
+                             ? "; the backup has the person's data again: repeat user erase with "
+                               "the name from your own records, when selling has resumed"
+                             : "";
     json_t *row = losses_add(l, "staff_change", user[0] != '\0' ? user : about, LOSS_MANUAL,
-                             "%s by %s%s", action, losses_text(entry, "by"),
-                             denies ? "; add --until if the denial had an end" : "");
+                             "%s by %s%s", action, losses_text(entry, "by"), advice);
     if (denies) {
         losses_add_command(row, "command", "denylist add --yes --reason=%s -- %s",
                            shell_word(reason), shell_word(user));
@@ -204,7 +210,9 @@ static void list_entry(struct losses *l, const json_t *entry)
         losses_add_command(row, "command", "denylist remove --yes -- %s", shell_word(user));
     } else if (strcmp(action, "credential.revoke") == 0) {
         losses_add_command(row, "command", "credential revoke --yes -- %s", shell_word(about));
-    } else if (strcmp(action, "sku.put") == 0) {
+    } else if (puts_sku && losses_number(entry, "amount") > 0) {
+        (void)losses_add_kit_command(l, row, entry);
+    } else if (puts_sku) {
         losses_add_command(row, "command", "sku put --title=%s -- %s", shell_word(reason),
                            shell_word(about));
     } else if (strcmp(action, "sale.draw") == 0) {

@@ -1,10 +1,11 @@
 /* SKUs with parts among the losses. See losses.h.
  *
- * Events name the SKU that was ordered, and only the engine knows its parts. So if such a SKU is lost together with its orders,
- * nobody can tell which units they took. A person must create the SKU again, and nothing is settled before that: each SKU's
- * units are taken off sale once, under one idempotency key. The cluster is on hold meanwhile. */
+ * Events name the SKU that was ordered, and not its parts. Those are only in the text of an audit entry, which can be cut or
+ * missing. So if such a SKU is lost together with its orders, a person must create it again, and nothing is settled before
+ * that: each SKU's units are taken off sale once, under one idempotency key. The cluster is on hold meanwhile. */
 #include <inttypes.h>
 
+#include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
 static void count_parts(const struct losses *l, json_t *counts, const char *sku, int64_t units)
@@ -64,21 +65,95 @@ void losses_add_short_parts(struct losses *l)
     }
 }
 
-/* Returns the SKUs that the cluster lacks and PostgreSQL knows the kind of, each with its number of parts. The audit entry of
- * the command that created a SKU has that number, and only a SKU without parts has stock changes. */
+/* ---- the audit entry of a SKU with parts: "parts cup=1 saucer=2; Tea set" ---- */
+
+#define PARTS_PREFIX   "parts "
+#define UTF8_TAIL_SIZE 3 /* a text is cut between characters, so up to this many bytes earlier */
+
+struct kit_text {
+    char text[REASON_SIZE_MAX + 1]; /* the others point into it */
+    const char *skus[SKU_PARTS_MAX], *quantities[SKU_PARTS_MAX], *title;
+    size_t count;
+};
+
+/* Returns why the entry does not tell the parts and the title, or NULL. An id or a title can contain "=2 " too, so the text is
+ * read only if no more places look like the end of a part than the SKU has parts. */
+static const char *read_kit(const json_t *entry, struct kit_text *k)
+{
+    static const char ambiguous[] = "the audit log's text is ambiguous";
+    const char *reason = losses_text(entry, "reason");
+    *k = (struct kit_text){.title = ""};
+    if (!str_copy(k->text, sizeof k->text - UTF8_TAIL_SIZE - 1, str_from(reason))) {
+        return "the audit log's text may be cut off";
+    }
+    if (strncmp(reason, PARTS_PREFIX, strlen(PARTS_PREFIX)) != 0) {
+        return "the audit log does not name the parts";
+    }
+    char *next = k->text + strlen(PARTS_PREFIX);
+    for (char *at = strchr(next, '='); at != NULL; at = strchr(at + 1, '=')) {
+        char *end = at + 1 + strspn(at + 1, "0123456789");
+        size_t gap = *end == ' ' ? 1 : strncmp(end, "; ", 2) == 0 ? 2 : 0;
+        if (end == at + 1 || (gap == 0 && *end != '\0')) {
+            continue;
+        }
+        if (k->count == SKU_PARTS_MAX) {
+            return ambiguous;
+        }
+        k->skus[k->count] = next;
+        k->quantities[k->count++] = at + 1;
+        *at = *end = '\0';
+        k->title = next = end + gap;
+        if (gap == 0) {
+            break;
+        }
+        at = next - 1;
+    }
+    return (int64_t)k->count == losses_number(entry, "amount") ? NULL : ambiguous;
+}
+
+bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *entry)
+{
+    struct kit_text k;
+    const char *why = read_kit(entry, &k);
+    if (why != NULL) {
+        json_object_set_new(row, "description",
+                            json_sprintf("%s; there is no command, because %s: %s",
+                                         losses_text(row, "description"), why,
+                                         losses_text(entry, "reason")));
+        return false;
+    }
+    struct text options = TEXT_INIT;
+    for (size_t i = 0; i < k.count; i++) {
+        if (known_skus_find(&l->skus, str_from(k.skus[i])) == NULL) { /* the part is lost too */
+            losses_add_command(row, "command", "sku put -- %s", shell_word(k.skus[i]));
+        }
+        text_appendf(&options, " --part=%s=%s", shell_word(k.skus[i]), k.quantities[i]);
+    }
+    losses_add_command(row, "command", "sku put --title=%s%s -- %s", shell_word(k.title),
+                       text_cstring(&options), shell_word(losses_text(entry, "about")));
+    text_close(&options);
+    return true;
+}
+
+/* ---- lost SKUs ---- */
+
+/* Returns the SKUs that the cluster lacks and PostgreSQL knows the kind of. One with parts has the audit entry that created it,
+ * whose amount is their number. Only a SKU without parts has stock changes. */
 static json_t *find_created(const struct losses *l)
 {
     json_t *created = json_object();
     for (size_t i = 0; i < json_array_size(l->entries); i++) {
-        const json_t *entry = json_array_get(l->entries, i);
+        json_t *entry = json_array_get(l->entries, i);
         const char *sku = losses_text(entry, "about");
         if (strcmp(losses_text(entry, "action"), "sku.put") == 0 &&
-            known_skus_find(&l->skus, str_from(sku)) == NULL && losses_number(created, sku) == 0) {
-            losses_count(created, sku, losses_number(entry, "amount"));
+            known_skus_find(&l->skus, str_from(sku)) == NULL &&
+            losses_number(json_object_get(created, sku), "amount") == 0) {
+            json_object_set(created, sku, entry);
         }
     }
     for (size_t i = 0; i < json_array_size(l->stock_changes); i++) {
-        losses_count(created, losses_text(json_array_get(l->stock_changes, i), "sku"), 0);
+        json_object_set_new(created, losses_text(json_array_get(l->stock_changes, i), "sku"),
+                            json_null());
     }
     return created;
 }
@@ -105,13 +180,14 @@ static void list_lost_parts(struct losses *l)
     const char *sku;
     json_object_foreach(created, sku, value)
     {
-        if (json_integer_value(value) > 0) {
-            json_object_set_new(l->lost_parts, sku, json_true());
-            losses_add(l, "sku", sku, LOSS_MANUAL,
-                       "the SKU was created with %" PRId64
-                       " %s, which PostgreSQL does not know: create it again with sku put --part",
-                       (int64_t)json_integer_value(value),
-                       json_integer_value(value) == 1 ? "part" : "parts");
+        int64_t parts = losses_number(value, "amount");
+        if (parts > 0) {
+            json_t *row = losses_add(l, "sku", sku, LOSS_MANUAL,
+                                     "the SKU was created with %" PRId64
+                                     " %s: create it again with sku put --part",
+                                     parts, parts == 1 ? "part" : "parts");
+            json_object_set(l->lost_parts, sku,
+                            losses_add_kit_command(l, row, value) ? value : json_true());
         }
     }
     json_object_foreach(ordered, sku, value)

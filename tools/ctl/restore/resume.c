@@ -27,10 +27,10 @@ static void append_rows(struct losses *l, json_t *rows)
 
 static void say_needs_parts(void)
 {
-    ctl_say("the losses cannot be settled yet, because lost orders name SKUs whose parts are not "
-            "known: the cluster stays on hold");
-    ctl_hint("holdfastctl sku put SKU --part PART=UNITS for each listed SKU, and then holdfastctl "
-             "cluster resume");
+    ctl_say("the losses cannot be settled yet, because lost orders name SKUs that the cluster "
+            "lacks: the cluster stays on hold");
+    ctl_hint("each listed SKU's command, or else holdfastctl sku put SKU --part PART=UNITS, and "
+             "then holdfastctl cluster resume");
 }
 
 static enum ctl_exit settle(struct losses *l)

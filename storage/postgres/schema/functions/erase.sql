@@ -38,22 +38,46 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
         || CASE WHEN content ->> 'user_id' = person THEN jsonb_build_object('user_id', pseudonym) ELSE '{}' END
 $$;
 
--- A person's orders, also those that were set aside.
+-- A person's orders, also those that were set aside. A cluster that is restored from a backup of before an erasure can have erased
+-- orders in memory. When one changes, its texts come back into its row, and only the event names the person.
 CREATE OR REPLACE FUNCTION holdfast.orders_of(person text) RETURNS bigint[]
 LANGUAGE sql STABLE AS $$
     SELECT coalesce(array_agg(o.id), '{}')
     FROM (SELECT x.id FROM holdfast.orders x WHERE x.user_id = person
           UNION SELECT (s.content ->> 'id')::bigint FROM holdfast.set_aside s
-          WHERE s.kind = 'order' AND s.content ->> 'user_id' = person) o
+          WHERE s.kind = 'order' AND s.content ->> 'user_id' = person
+          UNION SELECT holdfast.order_id(e.aggregateid) FROM holdfast.events e
+          WHERE e.shard = (SELECT holdfast.shard(person, c.shards) FROM holdfast.cluster c)
+            AND e.type LIKE 'order.%' AND e.payload ->> 'user' = person) o
 $$;
 
 -- What people typed about a refund stands in the audit log, and in the ledger of stock if the units did not go back on sale: in the
--- shard of the SKU, perhaps on another server than the order.
+-- shard of the SKU, perhaps on another server than the order. After a hand-over it is also on the order that holds the units, which
+-- is another user's.
 CREATE OR REPLACE FUNCTION holdfast.erase_reasons_of(of_orders bigint[]) RETURNS void
 LANGUAGE plpgsql AS $$
 DECLARE
-    ids text[] := ARRAY(SELECT holdfast.order_id_text(o) FROM unnest(of_orders) o);
+    later bigint[] := ARRAY(SELECT o.id FROM holdfast.orders o WHERE o.paid_with = ANY (of_orders));
+    ids   text[];
 BEGIN
+    UPDATE holdfast.outbox x SET payload = x.payload - 'reason'
+        FROM holdfast.refunds r WHERE r.order_id = ANY (later) AND x.shard = r.shard AND x.sequence = r.sequence;
+    UPDATE holdfast.last_events x SET payload = x.payload - 'reason'
+        FROM holdfast.refunds r
+        WHERE r.order_id = ANY (later) AND x.shard = r.shard AND x.aggregateid = holdfast.order_id_text(r.order_id)
+          AND x.sequence = r.sequence;
+    UPDATE holdfast.refunds r SET reason = NULL WHERE r.order_id = ANY (later) AND r.reason IS NOT NULL;
+    UPDATE holdfast.orders o SET reason = NULL WHERE o.id = ANY (later) AND o.reason IS NOT NULL;
+    UPDATE holdfast.set_aside s SET content = s.content || '{"reason": null}'
+        WHERE s.kind IN ('order', 'changed_order') AND (s.content ->> 'paid_with')::bigint = ANY (of_orders);
+    UPDATE holdfast.set_aside s SET content = s.content #- '{payload,reason}'
+        WHERE s.kind = 'event' AND s.content ->> 'type' IN ('order.refunded', 'order.partially_refunded')
+          AND holdfast.order_id(s.content -> 'payload' ->> 'paid_with') = ANY (of_orders);
+
+    of_orders := of_orders || later
+        || ARRAY(SELECT (s.content ->> 'id')::bigint FROM holdfast.set_aside s
+                 WHERE s.kind = 'order' AND (s.content ->> 'paid_with')::bigint = ANY (of_orders));
+    ids := ARRAY(SELECT holdfast.order_id_text(o) FROM unnest(of_orders) o);
     UPDATE holdfast.outbox x SET payload = x.payload || '{"reason": ""}'
         FROM holdfast.stock_changes c
         WHERE c.order_id = ANY (of_orders) AND c.reason IS NOT NULL AND x.shard = c.shard AND x.sequence = c.sequence;
@@ -69,11 +93,11 @@ END $$;
 -- end. So its texts are erased in two steps: which payments, and then the texts on each server.
 CREATE OR REPLACE FUNCTION holdfast.payments_of(person text) RETURNS text[]
 LANGUAGE sql STABLE AS $$
+    WITH theirs AS MATERIALIZED (SELECT unnest(holdfast.orders_of(person)) AS id)
     SELECT coalesce(array_agg(p.id), '{}')
-    FROM (SELECT x.payment_id AS id FROM holdfast.payments x JOIN holdfast.orders o ON o.id = x.order_id AND o.shard = x.shard
-          WHERE o.user_id = person
+    FROM (SELECT x.payment_id AS id FROM holdfast.payments x WHERE x.order_id = ANY (ARRAY(SELECT t.id FROM theirs t))
           UNION SELECT s.content ->> 'payment_id' FROM holdfast.set_aside s
-          WHERE s.kind = 'payment' AND (s.content ->> 'order_id')::bigint = ANY (holdfast.orders_of(person))) p
+          WHERE s.kind = 'payment' AND (s.content ->> 'order_id')::bigint IN (SELECT t.id FROM theirs t)) p
 $$;
 
 CREATE OR REPLACE FUNCTION holdfast.erase_texts_of(payments text[]) RETURNS void
@@ -104,6 +128,7 @@ DECLARE
     owner      holdfast.cluster%ROWTYPE;
     home       integer;
     new_id     text;
+    theirs     bigint[];
     aggregates text[]; -- the person's orders and eligibilities, as events name them
     touched    bigint;
 BEGIN
@@ -113,12 +138,16 @@ BEGIN
             coalesce('cluster ' || owner.cluster_id, 'nobody'), of_cluster USING ERRCODE = 'HF004';
     END IF;
     home := holdfast.shard(person, owner.shards);
-    new_id := holdfast.new_pseudonym(home, owner.shards);
+    theirs := holdfast.orders_of(person);
+    -- An erasure that is repeated after a restore keeps its id, so that all events of an order name one user.
+    new_id := coalesce((SELECT min(o.user_id) FROM holdfast.orders o
+                        WHERE o.id = ANY (theirs) AND o.shard = home AND o.user_id <> person AND o.user_id LIKE 'erased-%'),
+                       holdfast.new_pseudonym(home, owner.shards));
     pseudonym := new_id;
     PERFORM holdfast.erase_texts_of(holdfast.payments_of(person));
-    PERFORM holdfast.erase_reasons_of(holdfast.orders_of(person));
+    PERFORM holdfast.erase_reasons_of(theirs);
     aggregates := ARRAY(SELECT holdfast.order_id_text(o.id) FROM holdfast.orders o
-                        WHERE o.user_id = person AND o.shard = home
+                        WHERE o.id = ANY (theirs) AND o.shard = home
                         UNION ALL
                         SELECT holdfast.aggregate_part(g.sale_id) || '/' || holdfast.aggregate_part(person)
                         FROM holdfast.eligibilities g WHERE g.user_id = person AND g.shard = home);
@@ -126,7 +155,7 @@ BEGIN
     UPDATE holdfast.orders o
         SET user_id = new_id, reason = NULL,
             extras = CASE WHEN o.paid_with IS NULL THEN holdfast.without_labels(o.extras) ELSE o.extras END
-        WHERE o.user_id = person AND o.shard = home AND o.created_index <= last_index;
+        WHERE o.id = ANY (theirs) AND o.shard = home AND o.created_index <= last_index;
     GET DIAGNOSTICS orders = ROW_COUNT;
     PERFORM holdfast.put_texts(o.id, o.shard, holdfast.order_texts(),
                                VARIADIC array_fill(''::text, ARRAY[cardinality(holdfast.order_texts())]))
