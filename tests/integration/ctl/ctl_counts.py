@@ -215,7 +215,7 @@ class Counts(Case):
         file = "sku,stock\nbad-b,3\nBAD-A,1\n'88,1\n88,2\nTwin,1\ntwin,1\n" + "".join(f"bad-{i},x\n" for i in range(30))
         e(USAGE, "sku", "import", "-", stdin=file, says=hint)
         out, err = e(OK, "sku", "import", "-", "--skip-bad-rows", "-o", "json", stdin=file)
-        self.assertEqual(json.loads(out), {"rows": 36, "unchanged": 35, "created": 0, "titles_changed": 0,
+        self.assertEqual(json.loads(out), {"rows": 36, "unchanged": 0, "created": 0, "titles_changed": 0,
                                            "units_added": 3, "units_taken": 0, "skipped": 35})
         self.assertEqual(err.count("is not a whole number"), 30)
         # What concerns the whole file is not skipped.

@@ -74,7 +74,7 @@ def extras(s):
 
     s.run("support", f"order set {order} --extra '=1+1\t\x1b[2J=7'")
     row = s.run("viewer", "order list --sale shirts -o plain").stdout.rstrip("\n").split("\t")
-    assert row[12:] == ["2000", r"'=1+1\t\x1b[2J'=7", "no", "-", "-"], row
+    assert row[12:] == ["2000", r"'=1+1\t\x1b[2J'=7", "no", "-", "-", "m=1"], row
     assert s.json("support", f"order set {order} --extra ''")["amount"] == 2000
     assert s.shown(f"order get {order}")["EXTRAS"] == "-"
 
@@ -103,7 +103,9 @@ def exchanges(s):
     assert s.json("warehouse", "sku get m")["received"] == 99
     shown = s.shown(f"order get {first}")
     assert (shown["REPLACED BY"], shown["REFUNDED"]) == (second["id"], "0.00"), shown
-    assert s.shown(f"order get {second['id']}")["PAID WITH"] == first
+    assert (shown["LINES"], shown["HOLDS"]) == ("m=1", "-"), shown
+    shown = s.shown(f"order get {second['id']}")
+    assert (shown["PAID WITH"], shown["HOLDS"]) == (first, "silk=1"), shown
     assert second["id"] in s.run("support", f"order exchange {first} --line kids", REFUSED).stderr
 
     first = s.paid("cat", "--line m")
@@ -117,6 +119,8 @@ def exchanges(s):
     unpaid = s.place("guest-7", "--line m")
     moved = s.json("support", f"order exchange {unpaid} --user eve")
     assert (moved["status"], moved["amount"], moved["paid_with"]) == ("pending_payment", 2000, None) and moved["pay_by"], moved
+    assert s.shown(f"order get {unpaid}")["HOLDS"] == "-"
+    assert s.run("viewer", "order list --user eve -o plain").stdout.endswith("\tm=1\n")
 
 
 def parts(s):
@@ -127,6 +131,10 @@ def parts(s):
         s.run("warehouse", "sku put family --title Family --part chair=4")
     for sku, bad in (("single", "chair=2"), ("chair", "m"), ("new", "single"), ("new", "new"), ("new", "nothing")):
         assert s.json("warehouse", f"sku put {sku} --part {bad}", REFUSED)["code"] == "INVALID_PARTS", (sku, bad)
+    for bad in ("new", "single", "chair --part chair"):
+        assert "sku get new" not in s.run("warehouse", f"sku put new --part {bad}", REFUSED).stderr, bad
+    assert "sku missing chair" in s.run("warehouse", "sku missing family").stderr
+    assert s.run("warehouse", "sku missing chair").stderr == ""
     for bad in ("chair=0", "chair=1001", "''", "chair" + " --part chair" * 8):
         s.run("warehouse", f"sku put new --part {bad}", USAGE)
     assert s.json("warehouse", "sku adjust single +1", REFUSED)["code"] == "SKU_HAS_PARTS"

@@ -248,7 +248,7 @@ json_t *ctl_json_alias(json_t *record, const char *name, const char *former);
 
 /* ---- handlers, one file a resource ---- */
 
-ctl_handler sku_put_run, sku_adjust, sku_count, sku_write_off, sku_import, sku_export;
+ctl_handler sku_put_run, sku_adjust, sku_count, sku_write_off, sku_missing, sku_import, sku_export;
 ctl_handler sale_prune, sale_clear_run, sale_put_run, sale_pause, sale_resume, sale_close,
     sale_reopen, sale_draw_run, sale_verify_draw;
 ctl_handler page_set_run;

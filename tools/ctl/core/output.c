@@ -17,7 +17,7 @@
 
 #define FOLDED_ROWS_MAX 20 /* of a table that is wider than the terminal: its parts fit on a page */
 
-enum cell { CELL_PLAIN, CELL_MONEY, CELL_TIME, CELL_LIST, CELL_PARTS, CELL_VERDICT };
+enum cell { CELL_PLAIN, CELL_MONEY, CELL_TIME, CELL_LIST, CELL_PARTS, CELL_HELD, CELL_VERDICT };
 
 struct column {
     char key[32]; /* of the record */
@@ -29,7 +29,8 @@ struct column {
 /* "key:cell=TITLE" */
 static void parse_column(struct str text, struct column *c)
 {
-    static const char *const cells[] = {"", ":money", ":time", ":list", ":parts", ":verdict"};
+    static const char *const cells[] = {"",       ":money", ":time",   ":list",
+                                        ":parts", ":held",  ":verdict"};
     char copy[80];
     CHECK(str_copy(copy, sizeof copy, text));
     char *title = strchr(copy, '='), *colon;
@@ -164,6 +165,25 @@ static void append_offers_with_parts(struct text *t, const json_t *offers)
     text_appendf(t, "%s", count == 0 ? "-" : "");
 }
 
+static void append_held(struct text *t, const json_t *lines, const char *status)
+{
+    bool holds =
+        status != NULL && (strcmp(status, "paid") == 0 || strcmp(status, "pending_payment") == 0);
+    size_t i, count = 0;
+    json_t *line;
+    json_array_foreach(lines, i, line)
+    {
+        json_int_t units = json_integer_value(json_object_get(line, "quantity")) -
+                           json_integer_value(json_object_get(line, "refunded"));
+        if (holds && units > 0) {
+            text_appendf(t, "%s", count++ > 0 ? " " : "");
+            output_append_harmless(t, json_string_value(json_object_get(line, "sku")));
+            text_appendf(t, "=%lld", (long long)units);
+        }
+    }
+    text_appendf(t, "%s", count == 0 ? "-" : "");
+}
+
 static void append_lines(struct text *t, const json_t *lines, const char *currency)
 {
     size_t i;
@@ -248,6 +268,8 @@ static void append_cell(struct text *t, const struct column *column, const json_
         text_appendf(t, "-");
     } else if (column->cell == CELL_PARTS) {
         append_offers_with_parts(t, value);
+    } else if (column->cell == CELL_HELD) {
+        append_held(t, value, json_string_value(json_object_get(record, "status")));
     } else if (json_is_boolean(value) && column->cell == CELL_VERDICT) {
         text_appendf(t, "%s", json_is_true(value) ? "ok" : "WRONG");
     } else if (json_is_boolean(value)) {

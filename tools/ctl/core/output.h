@@ -29,6 +29,7 @@ struct output {
  *     time     a number of milliseconds: 250ms, 10s, 15m
  *     list     a list that is often empty: "-" then
  *     parts    offers: the SKUs of those that are made of parts
+ *     held     order lines: the units that the order still holds, "-" if none
  *     verdict  true: ok, in green; false: WRONG, in red */
 #define OUTPUT_COLUMNS_MAX 48
 

@@ -106,13 +106,12 @@ static struct first_plan *keep_first_plan(const struct import *m)
 static void print_sum(const struct import *m, const struct first_plan *plan, size_t count)
 {
     json_int_t created = 0, titles = 0, added = -m->again_added, taken = -m->again_taken;
-    json_int_t unchanged = (json_int_t)(m->file.count - count) + m->again_rows, skipped = 0;
+    json_int_t skipped = 0, skipped_later = 0;
     for (const struct first_plan *p = plan; p < plan + count; p++) {
         created += p->creates ? 1 : 0;
         titles += !p->creates && p->put ? 1 : 0;
-        if (p->row->state == STOCK_ROW_BAD && !m->deliveries[p->row - m->file.rows].counted) {
-            unchanged += p->put ? 0 : 1;
-        } else {
+        skipped_later += p->row->state == STOCK_ROW_BAD ? 1 : 0;
+        if (p->row->state != STOCK_ROW_BAD || m->deliveries[p->row - m->file.rows].counted) {
             added += p->units > 0 ? p->units : 0;
             taken += p->units < 0 ? -p->units : 0;
         }
@@ -120,6 +119,8 @@ static void print_sum(const struct import *m, const struct first_plan *plan, siz
     for (size_t i = 0; i < m->file.count; i++) {
         skipped += m->file.rows[i].state == STOCK_ROW_BAD ? 1 : 0;
     }
+    json_int_t unchanged =
+        (json_int_t)(m->file.count - count) - (skipped - skipped_later) + m->again_rows;
     json_t *sum = json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "rows", (json_int_t)m->file.count,
                             "unchanged", unchanged, "created", created, "titles_changed", titles,
                             "units_added", added, "units_taken", taken);

@@ -7,6 +7,7 @@
     "id=ORDER, sale, user, status, amount:money, currency, lines, created_at=CREATED, pay_by, "    \
     "version, reference, refunded_amount:money=REFUNDED"
 #define TOTAL_COLUMNS ", goods_amount:money=GOODS, extras:list, payment_pending, paid_with"
+#define HELD_COLUMN   ", lines:held=HOLDS"
 /* Lists have no room for them. */
 #define TEXT_COLUMN(ID, name, size_max, format, by_buyers) ", " #name
 #define LEASE_COLUMNS                                      "name=LEASE, owner, token, expires_at=EXPIRES"
@@ -26,13 +27,16 @@ static const struct ctl_command rows[] = {
      "Prints one order. Older orders that are no longer in the nodes' memory are read from\n"
      "PostgreSQL.\n"
      "\n"
+     "LINES is what was ordered. HOLDS is what the order still has, after refunds, exchanges,\n"
+     "cancellation or expiry.\n"
+     "\n"
      "AMOUNT is the total: GOODS, the sum of the order lines, plus EXTRAS. A paid order with\n"
      "REPLACED BY was exchanged and no longer holds its units. An order with PAID WITH was\n"
      "created by an exchange; the order that it names has the payment.",
      "holdfastctl order get 00000G0008041\n",
      OPERANDS(ORDER_OPERAND),
      READS(GET_ORDER, ORDER_COLUMNS ", replaces, replaced_by" ORDER_FURTHER_TEXTS(TEXT_COLUMN)
-                      TOTAL_COLUMNS)},
+                      TOTAL_COLUMNS HELD_COLUMN)},
     {"order payments", "show the payments and refunds of an order",
      "Lists the payments that were reported for an order and its refunds, with time, amount,\n"
      "reason and author. They are read from PostgreSQL.",
@@ -58,7 +62,7 @@ static const struct ctl_command rows[] = {
        {"to", CTL_TIME, "TIME", "only orders placed before this time", .flags = CTL_PAST},
        LIST_OPTIONS),
      .role = CTL_READER, .run = order_list, .asks = HOLDFAST__REQUEST__BODY_LIST_ORDERS,
-     .columns = ORDER_COLUMNS TOTAL_COLUMNS ", replaced_by"},
+     .columns = ORDER_COLUMNS TOTAL_COLUMNS ", replaced_by" HELD_COLUMN},
     {"order place", "place an order for a user",
      "Places an order and reserves its units until the payment deadline. Either all order\n"
      "lines are reserved or the order is refused.",

@@ -89,9 +89,11 @@ static const struct ctl_command rows[] = {
     {"sku missing", "list the orders affected by missing units",
      "Lists the orders that cannot be fulfilled because units were written off. Unpaid orders\n"
      "are listed before paid orders, each group newest first. The list ends when the orders in\n"
-     "it account for all missing units.",
+     "it account for all missing units. For a SKU with parts, ask for its parts.",
      "holdfastctl sku missing phone-x --all\n",
-     OPERANDS(SKU_OPERAND), OPTIONS(LIST_OPTIONS), READS(LIST_MISSING, MISSING_COLUMNS)},
+     OPERANDS(SKU_OPERAND), OPTIONS(LIST_OPTIONS),
+     .role = CTL_READER, .run = sku_missing, .asks = HOLDFAST__REQUEST__BODY_LIST_MISSING,
+     .columns = MISSING_COLUMNS},
     {"sku changes", "show the stock history of a SKU",
      "Lists every change to the received units of a SKU, newest first, with its author and\n"
      "reason. The history covers adjustments, counts, write-offs and refunds without\n"

@@ -1,4 +1,4 @@
-/* sku count|write-off: stock as a warehouse knows it. */
+/* sku count|write-off|missing: stock as a warehouse knows it. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -124,6 +124,25 @@ static json_t *read_missing(struct ctl *ctl, const char *id, bool *more)
     *more = pages.page->next_cursor[0] != '\0';
     ctl_free(pages.page);
     return records;
+}
+
+enum ctl_exit sku_missing(struct ctl *ctl)
+{
+    Holdfast__Response *response = NULL;
+    const char *wrong;
+    enum ctl_exit rv = ctl_read(ctl);
+    if (rv == CTL_OK &&
+        ctl_ask_quietly(ctl, ASK(GET_SKU, NULL, CTL_TARGET_CHOSEN), &response, &wrong) == CTL_OK) {
+        const Holdfast__Sku *sku = response->skus->items[0];
+        if (sku->n_parts > 0) {
+            ctl_say("this SKU has no stock of its own: its orders are listed under its parts");
+        }
+        for (size_t i = 0; i < sku->n_parts; i++) {
+            ctl_hint("holdfastctl sku missing %s", shell_word(sku->parts[i]->sku));
+        }
+    }
+    ctl_free(response);
+    return rv;
 }
 
 static void print_written_off(struct ctl *ctl, const char *id, const struct reply *r)
