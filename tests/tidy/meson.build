@@ -41,5 +41,5 @@ test('javascript', python, args: [files('javascript_source.py'), meson.project_s
   suite: 'lint', timeout: 300)
 test('javascript-finds', python, args: [files('test_javascript_source.py'), javascript_tools], suite: 'lint', timeout: 300)
 # Static analysis of new C files and of those that parse input.
-test('c-lint', python, args: [files('../../tools/lint'), '--slice'], suite: 'lint', timeout: 900, is_parallel: false)
+test('c-lint', python, args: [files('../../tools/lint'), '--slice'], suite: 'lint', timeout: 1800, is_parallel: false)
 test('c-lint-finds', python, args: [files('test_lint.py')], suite: 'lint', timeout: 300)

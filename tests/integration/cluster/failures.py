@@ -494,7 +494,7 @@ def test_a_client_of_another_version():
         assert outcome == message({1: message({1: 5})}), outcome  # MALFORMED
         while c.node(1).status()["format"] == 0:  # it has no state yet
             time.sleep(0.05)
-        assert c.node(1).status()["format"] == 4
+        assert c.node(1).status()["format"] == 5
         link.close()
 
 

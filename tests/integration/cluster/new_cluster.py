@@ -91,7 +91,7 @@ def test_one_command(build):
         nobody_leads(c)
         begun = init(c, arguments=["--confirm", "init"])
         assert begun["created"] and begun["nodes_ready"] == 3 and begun["cluster_id"] == c.id, begun
-        assert begun["format"] == 4, begun
+        assert begun["format"] == 5, begun
         stock(c, 7)
         again = init(c, says="there is a cluster already")
         assert not again["created"] and again["leader_id"] == begun["leader_id"], again
