@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "proto/command/command.h"
+#include "proto/credential.h"
 #include "proto/record/held_back.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
@@ -130,8 +131,10 @@ enum ctl_exit sku_missing(struct ctl *ctl)
 {
     Holdfast__Response *response = NULL;
     const char *wrong;
+    const uint32_t read_skus =
+        CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER | CREDENTIAL_MANAGER | CREDENTIAL_WAREHOUSE;
     enum ctl_exit rv = ctl_read(ctl);
-    if (rv == CTL_OK &&
+    if (rv == CTL_OK && ctl_may(ctl, read_skus) &&
         ctl_ask_quietly(ctl, ASK(GET_SKU, NULL, CTL_TARGET_CHOSEN), &response, &wrong) == CTL_OK) {
         const Holdfast__Sku *sku = response->skus->items[0];
         if (sku->n_parts > 0) {
