@@ -101,7 +101,7 @@ uint64_t sale_units(const struct engine *e, uint32_t sale)
     for (uint32_t i = 0; i < s->offers_count; i++) {
         bool counts = received[i] > 0; /* oversold and written off: below zero */
         for (uint32_t j = 0; has_parts && counts && j < s->offers_count; j++) {
-            bool larger = received[j] > received[i] || (received[j] == received[i] && j < i);
+            bool larger = j < i ? received[j] >= received[i] : received[j] > received[i];
             counts = !larger || !share_a_part(e, s->offer_skus[i], s->offer_skus[j]);
         }
         units += counts ? (uint64_t)received[i] : 0;

@@ -39,7 +39,7 @@ static inline struct stock_part entry_wish(const struct engine *e, const struct 
     struct stock_part p = sku_part(e, x->sku, 0);
     return (struct stock_part){p.sku, p.quantity * x->quantity};
 }
-_Static_assert(1ll * PART_QUANTITY_MAX * QUANTITY_MAX < UINT32_MAX, "the largest wish fits");
+_Static_assert(1LL * PART_QUANTITY_MAX * QUANTITY_MAX < UINT32_MAX, "the largest wish fits");
 
 /* The sum of the order lines. */
 static inline int64_t order_goods_amount(const struct engine *e, uint32_t slot)

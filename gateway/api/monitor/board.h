@@ -44,6 +44,7 @@ struct worker_report {
     _Atomic uint64_t commands_done;     /* of the supervisor */
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): each writer has cache lines of its own */
 struct board_slot {
     _Alignas(64) struct worker_report report;
     /* The rest is written by the supervisor. */

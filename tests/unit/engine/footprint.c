@@ -202,7 +202,8 @@ static void test_what_an_imported_sku_takes(void **state)
         .kind = COMMAND_SKU_PUT,
         .scope = STR_LITERAL("sys"),
         .sku_put = {.sku = STR_LITERAL("sku-0"), .expected_version = COMMAND_VERSION_ANY}};
-    for (uint32_t i = 0; i < count && w.engine->root->event_next - first_event < 2 * count; i++) {
+    for (uint32_t i = 0; i < count && w.engine->root->event_next - first_event < 2ULL * count;
+         i++) {
         (void)apply_command(w.engine, ++w.index, 12000, &none); /* stock.available is due */
     }
     assert_int_equal(w.engine->root->event_next - first_event, 2 * count);
