@@ -25,6 +25,7 @@
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_replace.h"
 #include "engine/orders/order_update.h"
+#include "engine/payments/hand_over.h"
 #include "engine/payments/payment.h"
 #include "engine/payments/payment_progress.h"
 #include "engine/payments/payment_refund.h"
@@ -451,8 +452,10 @@ static void apply_command(struct engine *e, struct intent *in, struct reply *r)
     if (in->hashed && in->command.key.len > 0 && format_in_force(e, 2)) {
         fingerprint_unite_lines(e, in);
     }
-    bool follows = in->command.kind != COMMAND_ORDER_PLACE && format_in_force(e, 5);
-    in->archived = follows ? payment_follow_hand_over(e, &in->command) : 0;
+    in->archived = 0;
+    if (in->command.kind != COMMAND_ORDER_PLACE) {
+        hand_over_redirect(e, in);
+    }
     if (!in->hashed && in->command.kind != COMMAND_INIT) {
         r->result = (uint8_t)refuse_capacity(r, LIMIT_NONE);
     } else if (!in->hashed || in->command.key.len == 0 || !idempotency_answer(e, in, r)) {

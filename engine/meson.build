@@ -11,7 +11,7 @@ engine_sources = files(
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',
   'orders/demand.c', 'orders/order_exchange.c', 'orders/order_extras.c', 'orders/refund_plan.c',
   'payments/payment.c', 'payments/payment_part.c', 'payments/payment_refund.c', 'payments/payment_regain.c',
-  'payments/payment_progress.c', 'payments/returnable.c',
+  'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c',
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',
   'audit_details.c', 'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',

@@ -101,6 +101,15 @@ void fingerprint_take(const struct engine *e, struct intent *in)
     in->fingerprint_as_written = in->fingerprint;
 }
 
+void fingerprint_take_payment(const struct engine *e, struct intent *in)
+{
+    uint8_t identity[PAYMENT_IDENTITY_SIZE];
+    memcpy(identity, in->command.body, sizeof identity);
+    store_u64(identity, in->command.payment.order);
+    in->fingerprint = hash_pair(&e->secret, hash_bytes(&e->secret, identity, sizeof identity),
+                                COMMAND_PAYMENT_APPLY);
+}
+
 static void sorted_lines(const struct command *c, struct line_sums *out)
 {
     const struct command_line *lines = NULL;

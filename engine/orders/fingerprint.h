@@ -15,6 +15,8 @@ struct hash128 idempotency_key_hash(const struct engine *e, struct str scope, st
 void lines_sum(const struct command_line *lines, uint32_t count, struct line_sums *out);
 /* Of a command with a key. */
 void fingerprint_take(const struct engine *e, struct intent *in);
+/* Of a payment that names another order than it was written with. */
+void fingerprint_take_payment(const struct engine *e, struct intent *in);
 /* Since format 2: however its lines are written. */
 void fingerprint_unite_lines(const struct engine *e, struct intent *in);
 /* The line that a reply names, as it is kept, and as whoever repeats the command is told. kept: the

@@ -24,7 +24,6 @@
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
 #include "engine/orders/refund_plan.h"
-#include "engine/payments/returnable.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
@@ -184,6 +183,19 @@ static int64_t price_today(const struct engine *e, uint32_t sale, const struct o
     return price;
 }
 
+/* In an even exchange the new units take over the price of the old ones, in proportion to their own. */
+static void take_over_prices(const struct engine *e, struct exchange *x, int64_t today)
+{
+    __extension__ typedef __int128 wide;
+    struct order_request *q = &x->q;
+    q->amount = 0;
+    for (struct order_line *l = q->line; l < q->line + q->count; l++) {
+        wide price = (wide)sale_offer(e, q->sale, l->sku)->unit_price * x->held_price / today;
+        l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
+        q->amount += l->unit_price * (int64_t)l->quantity;
+    }
+}
+
 /* Without restocking, only the units of SKUs that both orders have serve the new one. A kit that is gone has taken its parts. */
 static void set_gone_aside(const struct engine *e, struct exchange *x)
 {
@@ -225,6 +237,9 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     }
     int64_t today = price_today(e, q->sale, q->line, q->count);
     x->even = x->paid && today >= 0 && today == price_today(e, q->sale, q->held, q->held_count);
+    if (x->even && today > 0 && q->amount != x->held_price) {
+        take_over_prices(e, x, today);
+    }
     if (x->paid && !x->command->order_exchange.restock) {
         set_gone_aside(e, x);
     }
@@ -381,30 +396,4 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
         order_place_instead(e, c, &x.q, r);
     }
     return RESULT_OK;
-}
-
-#define HAND_OVERS_MAX 16 /* of one unpaid order, that a payment follows */
-
-uint64_t payment_follow_hand_over(const struct engine *e, struct command *c)
-{
-    uint64_t *id = command_reports_payment(c)            ? &c->payment.order
-                   : c->kind == COMMAND_PAYMENT_PROGRESS ? &c->payment_progress.order
-                   : c->kind == COMMAND_PAYMENT_REFUNDED ? &c->payment_refunded.order
-                                                         : NULL;
-    for (int i = 0; id != NULL && *id != 0 && i < HAND_OVERS_MAX; i++) {
-        uint32_t slot = order_find(e, *id);
-        uint64_t next_id =
-            order_at(e, slot)->status == ORDER_CANCELLED ? order_replaced_by(e, slot) : 0;
-        uint32_t next = next_id != 0 ? order_find(e, next_id) : 0;
-        if (next == 0) {
-            struct reply unused = e->blank;
-            return next_id != 0 && refuse_order(e, next_id, &unused) == RESULT_ARCHIVED ? next_id
-                                                                                        : 0;
-        }
-        if (order_at(e, next)->member == order_at(e, slot)->member) {
-            return 0; /* it was replaced, and the payment was for other units */
-        }
-        *id = next_id;
-    }
-    return 0;
 }

@@ -8,8 +8,4 @@
  * exchange has refunded of it. */
 enum result order_exchange(struct engine *e, const struct command *c, struct reply *r);
 
-/* A payment event may name an unpaid order that has since moved to another user, for its checkout began before. This makes the
- * command name the new order. Returns 0, or the id of an order that must be recalled to tell whether it has moved. */
-uint64_t payment_follow_hand_over(const struct engine *e, struct command *c);
-
 #endif

@@ -278,7 +278,8 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
     bool spent = is_spent(e, listed);
     bool corrected = payment_is_corrected(e, in);
     bool anew = corrected && returnable_at(e, listed)->result == RESULT_OK; /* it was late */
-    bool again = listed != 0 && !spent && !corrected && is_same_report(returnable_at(e, listed), c);
+    bool again =
+        listed != 0 && !spent && !corrected && is_same_report(e, returnable_at(e, listed), c);
     if (listed != 0 && !spent && !again && !corrected) {
         return RESULT_IDEMPOTENCY_KEY_REUSED;
     }

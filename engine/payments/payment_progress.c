@@ -11,6 +11,7 @@
 #include "engine/payments/payment_progress.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
@@ -88,7 +89,8 @@ enum result payment_progress(struct engine *e, const struct command *c, struct r
     }
     uint32_t slot = order_settle(e, c->payment_progress.order);
     if (slot == 0) {
-        return refuse_not_found(r, SUBJECT_ORDER); /* unpaid orders never leave memory */
+        /* It is not unpaid, but it may have moved to another user, whose order is. */
+        return refuse_order(e, c->payment_progress.order, r);
     }
     const struct order *o = order_at(e, slot);
     uint64_t timeout_ms = sale_settings_at(e, e->about.sale)->pending_payment_timeout_ms;

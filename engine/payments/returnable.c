@@ -8,6 +8,7 @@
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
+#include "engine/payments/hand_over.h"
 #include "engine/payments/payment_part.h"
 
 struct hash128 payment_key(const struct engine *e, struct str id)
@@ -142,6 +143,13 @@ static bool is_timed_anew(const struct returnable *p, const struct command *c)
     return p->result == RESULT_OK && c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid_ms;
 }
 
+bool is_same_report(const struct engine *e, const struct returnable *p, const struct command *c)
+{
+    return hand_over_follow(e, p->order, NULL) == c->payment.order &&
+           p->amount == c->payment.amount &&
+           memcmp(p->currency, c->payment.currency, CURRENCY_SIZE) == 0;
+}
+
 bool payment_fits(const struct engine *e, uint32_t order, const struct command *c)
 {
     const struct order *o = order_at(e, order);
@@ -152,8 +160,9 @@ bool payment_fits(const struct engine *e, uint32_t order, const struct command *
 /* Its amount was wrong, and is right with the extras that the order or the report has now. */
 static bool fits_now(const struct engine *e, const struct returnable *p, const struct command *c)
 {
-    uint32_t slot =
-        p->result == RESULT_AMOUNT_MISMATCH && format_in_force(e, 5) ? order_find(e, p->order) : 0;
+    uint32_t slot = p->result == RESULT_AMOUNT_MISMATCH && format_in_force(e, 5)
+                        ? order_find(e, c->payment.order)
+                        : 0;
     uint8_t status = order_at(e, slot)->status;
     return (status == ORDER_PENDING_PAYMENT || status == ORDER_EXPIRED) && payment_fits(e, slot, c);
 }
@@ -163,7 +172,7 @@ bool payment_is_corrected(const struct engine *e, const struct intent *in)
     uint32_t slot =
         command_reports_payment(&in->command) && is_listed(e) ? returnable_find(e, in->key) : 0;
     const struct returnable *p = returnable_at(e, slot);
-    return slot != 0 && (is_same_report(p, &in->command)
+    return slot != 0 && (is_same_report(e, p, &in->command)
                              ? is_timed_anew(p, &in->command) || fits_now(e, p, &in->command)
                              : p->result != RESULT_OK); /* else its order waits for the refund */
 }

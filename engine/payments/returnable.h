@@ -38,12 +38,7 @@ static inline struct hash128 key_of_order(const struct engine *e, uint32_t slot)
     return order_payment_at(e, slot)->key;
 }
 
-static inline bool is_same_report(const struct returnable *p, const struct command *c)
-{
-    return p->order == c->payment.order && p->amount == c->payment.amount &&
-           memcmp(p->currency, c->payment.currency, CURRENCY_SIZE) == 0;
-}
-
+bool is_same_report(const struct engine *e, const struct returnable *p, const struct command *c);
 /* The payment with this key that is to be returned, or was; 0: none. */
 uint32_t payment_find(const struct engine *e, struct hash128 key);
 /* Only one that is still to be returned. */

@@ -92,7 +92,7 @@ function paintDialog(element, held, returns, f) {
 /* Shows the link on the receipt. The dialog closes when its order can no longer be exchanged. */
 export function paintExchange(element, { sale, order, denied, waits }, f) {
     const { $, state, words } = element, dialog = $(".exchange")
-    const inTime = element.clock.now() < Date.parse(sale.buyer_exchange_until)
+    const inTime = element.clock.now() < Date.parse(sale?.buyer_exchange_until)
     const allowed = state === "paid" && inTime && sale.phase !== "paused" && !denied && !waits
     const held = allowed ? heldBy(order) : [], returns = returnsOf(element, held)
     setText($(".change"), returns[0] && words.exchange?.open)

@@ -429,33 +429,20 @@ static void remember(struct model *m, const struct command *c, const uint8_t *bo
     a->due = model_retention_end(m, a->sale, m->time);
 }
 
-/* An unpaid order that moved to another user takes its payment events along. Returns an order that is needed to tell, or 0. */
+/* Makes a payment event name the order that its own has become. Returns an order that must be recalled first, or 0. */
 static uint64_t follow_hand_over(struct model *m, struct command *c)
 {
-    uint64_t *id = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT
-                       ? &c->payment.order
-                   : c->kind == COMMAND_PAYMENT_PROGRESS ? &c->payment_progress.order
-                   : c->kind == COMMAND_PAYMENT_REFUNDED ? &c->payment_refunded.order
-                                                         : NULL;
-    for (int i = 0, at;
-         m->format >= 5 && id != NULL && i < 16 && (at = model_find_order(m, *id)) >= 0; i++) {
-        const struct model_order *o = &m->orders[at];
-        if (o->status != ORDER_CANCELLED || o->replaced_by == 0) {
-            return 0;
-        }
-        int next = model_find_order(m, o->replaced_by);
-        struct reply unused = {0};
-        if (next < 0) {
-            return model_unknown_order(m, o->replaced_by, &unused) == RESULT_ARCHIVED
-                       ? o->replaced_by
-                       : 0;
-        }
-        if (m->orders[next].user == o->user) {
-            return 0;
-        }
-        *id = o->replaced_by;
+    bool pays = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
+    uint64_t unknown = 0, *id = pays                                  ? &c->payment.order
+                                : c->kind == COMMAND_PAYMENT_PROGRESS ? &c->payment_progress.order
+                                : c->kind == COMMAND_PAYMENT_REFUNDED ? &c->payment_refunded.order
+                                                                      : NULL;
+    struct reply unused = {0};
+    if (id != NULL) {
+        *id = model_follow_hand_over(m, *id, &unknown);
     }
-    return 0;
+    return unknown != 0 && model_unknown_order(m, unknown, &unused) == RESULT_ARCHIVED ? unknown
+                                                                                       : 0;
 }
 
 /* Returns false: it was done before. */
@@ -467,6 +454,9 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
     uint32_t body_size = body_of(c, m->format >= 2, encoded, size, body);
     uint32_t written_size = body_of(c, false, encoded, size, written);
     uint64_t archived = follow_hand_over(m, c);
+    if (c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT) {
+        memcpy(body + 1, &c->payment.order, sizeof c->payment.order);
+    }
     bool keyed = c->key.len > 0;
     *r = blank;
     m->position = position;

@@ -173,4 +173,7 @@ void model_refund_rest(struct model *m, int order, const struct command *c, stru
 /* The strike for an order that was not paid is taken back. */
 void model_forgive(struct model *m, int order);
 
+/* An unpaid order that moved to another user takes its payment events along. unknown: a later order that is not in memory. */
+uint64_t model_follow_hand_over(const struct model *m, uint64_t id, uint64_t *unknown);
+
 #endif

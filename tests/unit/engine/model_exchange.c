@@ -191,6 +191,23 @@ static bool is_even(const struct model *m, const struct exchange *x)
     return x->paid && price[0] == price[1];
 }
 
+static void take_over_prices(const struct model *m, struct exchange *x)
+{
+    const struct command_offer *offers = m->sales[x->next.sale].now.offers;
+    struct model_order today = x->next;
+    for (uint32_t i = 0; i < today.lines_count; i++) {
+        today.lines[i].price = offers[model_offer_of(m, today.sale, today.lines[i].sku)].unit_price;
+    }
+    int64_t sum = model_goods(&today);
+    if (sum == 0 || model_goods(&x->next) == x->held_price) {
+        return;
+    }
+    for (uint32_t i = 0; i < today.lines_count; i++) {
+        __extension__ __int128 price = (__int128)today.lines[i].price * x->held_price / sum;
+        x->next.lines[i].price = price > UNIT_PRICE_MAX ? UNIT_PRICE_MAX : (int64_t)price;
+    }
+}
+
 static enum result check_price(const struct model *m, const struct exchange *x, struct reply *r)
 {
     int64_t more = is_even(m, x) ? 0 : model_goods(&x->next) - x->held_price;
@@ -247,6 +264,9 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     struct model_order *old = &m->orders[x->old], *first = &m->orders[x->first];
     int64_t credit = model_credit_for(old, x->held_price);
     bool even = is_even(m, x);
+    if (even) {
+        take_over_prices(m, x);
+    }
     int order = add_paid_order(m, x, credit);
     const struct model_order *o = &m->orders[order];
     struct refund_view back = {.total_amount = old->refunded};

@@ -264,10 +264,29 @@ enum result model_payment_returned(struct model *m, const struct command *c, str
 
 /* ---- reports ---- */
 
-static bool same_report(const struct model_return *p, const struct command *c)
+uint64_t model_follow_hand_over(const struct model *m, uint64_t id, uint64_t *unknown)
 {
-    return p->order == c->payment.order && p->amount == c->payment.amount &&
-           strcmp(p->currency, c->payment.currency) == 0;
+    for (int i = 0, at; m->format >= 5 && i < 16 && (at = model_find_order(m, id)) >= 0; i++) {
+        const struct model_order *o = &m->orders[at];
+        if (o->status != ORDER_CANCELLED || o->replaced_by == 0) {
+            break;
+        }
+        int next = model_find_order(m, o->replaced_by);
+        *unknown = next < 0 ? o->replaced_by : 0;
+        if (next < 0 || m->orders[next].user == o->user) {
+            break;
+        }
+        id = o->replaced_by;
+    }
+    return id;
+}
+
+static bool same_report(const struct model *m, const struct model_return *p,
+                        const struct command *c)
+{
+    uint64_t unknown;
+    return model_follow_hand_over(m, p->order, &unknown) == c->payment.order &&
+           p->amount == c->payment.amount && strcmp(p->currency, c->payment.currency) == 0;
 }
 
 bool model_payment_is_corrected(const struct model *m, const struct command *c)
@@ -278,13 +297,13 @@ bool model_payment_is_corrected(const struct model *m, const struct command *c)
     bool late = p->why == RESULT_OK,
          timed_anew = c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid;
     int order = known >= 0 && p->why == RESULT_AMOUNT_MISMATCH && m->format >= 5
-                    ? model_find_order(m, p->order)
+                    ? model_find_order(m, c->payment.order)
                     : -1;
     const struct model_order *o = &m->orders[order >= 0 ? order : 0];
     bool fits_now = order >= 0 &&
                     (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_EXPIRED) &&
                     model_payment_fits(m, o, c);
-    return known >= 0 && (same_report(p, c) ? (late && timed_anew) || fits_now : !late);
+    return known >= 0 && (same_report(m, p, c) ? (late && timed_anew) || fits_now : !late);
 }
 
 static void describe(struct model_event *v, const struct command *c, const char *reason)
@@ -440,7 +459,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
     bool spent = known >= 0 && m->returns[known].spent;
     bool corrected = model_payment_is_corrected(m, c);
     bool timed_anew = corrected && m->returns[known].why == RESULT_OK; /* it came too late */
-    if (known >= 0 && !spent && !same_report(&m->returns[known], c) &&
+    if (known >= 0 && !spent && !same_report(m, &m->returns[known], c) &&
         (m->returns[known].why == RESULT_OK || m->returns[known].gone)) {
         return RESULT_IDEMPOTENCY_KEY_REUSED;
     }
@@ -454,7 +473,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         return RESULT_IDEMPOTENCY_KEY_REUSED;
     }
     if (known >= 0 && !spent && (!corrected || (timed_anew && order < 0)) &&
-        same_report(&m->returns[known], c)) { /* its answer was forgotten */
+        same_report(m, &m->returns[known], c)) { /* its answer was forgotten */
         return order >= 0 ? pay_reply(m, &m->orders[order], m->returns[known].why, r)
                           : model_not_found(r, SUBJECT_ORDER);
     }
@@ -508,7 +527,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         return model_full(r, LIMIT_RETURNS);
     }
     if (known >= 0) {
-        m->reached[PATH_EXTRAS_FIT_NOW] += !timed_anew && same_report(&m->returns[known], c);
+        m->reached[PATH_EXTRAS_FIT_NOW] += !timed_anew && same_report(m, &m->returns[known], c);
         return_correct(m, known, accepted ? o->id : 0);
     }
     if (nothing) {

@@ -54,7 +54,7 @@ enum result model_payment_progress(struct model *m, const struct command *c, str
 {
     int order = model_settle(m, c->payment_progress.order);
     if (order < 0) {
-        return model_not_found(r, SUBJECT_ORDER);
+        return model_unknown_order(m, c->payment_progress.order, r);
     }
     struct model_order *o = &m->orders[order], next = *o;
     int64_t timeout = (int64_t)m->sales[o->sale].now.pending_payment_timeout_ms;

@@ -1,0 +1,48 @@
+/* A guest signs up while the checkout is open, and the platform goes on naming the guest's order. Its events apply to the new
+ * order, as if they had named it. Since format 5. docs/internals/adr/0076. */
+#include "engine/payments/hand_over.h"
+
+#include "engine/orders/fingerprint.h"
+#include "engine/orders/order.h"
+#include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
+
+#define HAND_OVERS_MAX 16 /* of one unpaid order, that are followed */
+
+uint64_t hand_over_follow(const struct engine *e, uint64_t id, uint64_t *archived)
+{
+    for (int i = 0; format_in_force(e, 5) && id != 0 && i < HAND_OVERS_MAX; i++) {
+        uint32_t slot = order_find(e, id);
+        uint64_t next_id =
+            order_at(e, slot)->status == ORDER_CANCELLED ? order_replaced_by(e, slot) : 0;
+        if (next_id == 0) {
+            break;
+        }
+        uint32_t next = order_find(e, next_id);
+        struct reply unused = e->blank;
+        if (next == 0 && archived != NULL && refuse_order(e, next_id, &unused) == RESULT_ARCHIVED) {
+            *archived = next_id;
+        }
+        if (next == 0 || order_at(e, next)->member == order_at(e, slot)->member) {
+            break; /* a replacement for the same user has other units than those that were paid for */
+        }
+        id = next_id;
+    }
+    return id;
+}
+
+void hand_over_redirect(const struct engine *e, struct intent *in)
+{
+    struct command *c = &in->command;
+    if (c->kind == COMMAND_PAYMENT_PROGRESS) {
+        c->payment_progress.order = hand_over_follow(e, c->payment_progress.order, &in->archived);
+    } else if (c->kind == COMMAND_PAYMENT_REFUNDED) {
+        c->payment_refunded.order = hand_over_follow(e, c->payment_refunded.order, &in->archived);
+    } else if (c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT) {
+        uint64_t named = c->payment.order;
+        c->payment.order = hand_over_follow(e, named, &in->archived);
+        if (c->payment.order != named) {
+            fingerprint_take_payment(e, in);
+        }
+    }
+}
