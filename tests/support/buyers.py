@@ -22,6 +22,7 @@ from selenium.webdriver.common.by import By
 
 import harness
 from cluster import Cluster
+from processes import free_port
 
 PATIENCE_S = 60
 PHONE, DESKTOP = (390, 664), (1280, 800)
@@ -208,7 +209,7 @@ def browser(language="en-GB", font_px=16, scripts=True):
     options.add_experimental_option("prefs", {"intl.accept_languages": language, "webkit.webprefs.default_font_size": font_px,
                                               "profile.managed_default_content_settings.javascript": 1 if scripts else 2})
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
+    driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver", port=free_port()), options=options)
     driver.set_script_timeout(2 * PATIENCE_S)
     driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WRONG_CLOCK + NOTE_STATES})
     try:

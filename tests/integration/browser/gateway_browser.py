@@ -15,6 +15,7 @@ from selenium.webdriver.chrome.service import Service
 
 import harness  # noqa: F401
 import gateway_harness
+from processes import free_port
 
 ORDER = {"sale_id": "open", "lines": [{"sku": "A", "quantity": 1}]}
 
@@ -73,7 +74,7 @@ def browser():
                  "--disable-background-networking", "--disable-component-update", "--disable-sync",
                  "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):
         options.add_argument(flag)
-    driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
+    driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver", port=free_port()), options=options)
     driver.set_script_timeout(gateway_harness.PATIENCE_S)
     try:
         yield driver
