@@ -214,7 +214,9 @@ void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str re
                      !was_whole ? (enum order_status)o->status
                      : late     ? ORDER_REFUND_DUE
                                 : ORDER_PAID);
-    event_add_order(e, EVENT_ORDER_PARTIALLY_REFUNDED, slot)->text = text_put(e, reason);
+    /* In this order: adding the event may free a text, and the slot of the new text is a part of the state. */
+    struct event *v = event_add_order(e, EVENT_ORDER_PARTIALLY_REFUNDED, slot);
+    v->text = text_put(e, reason);
     event_set_by(e, &c);
     event_describe_refund(e, slot, &p, false);
     for (uint32_t i = 0; i < restored.count; i++) {
