@@ -292,6 +292,11 @@ static enum result refuse_sold_out(struct engine *e, const struct order_request 
 enum result order_request_check_stock(struct engine *e, const struct order_request *q,
                                       struct reply *r)
 {
+    /* The order of a rush needs no sums. */
+    const struct demand_item only = {q->line[0].sku, q->allowance[0], q->line[0].quantity, 0};
+    if (q->count == 1 && !sku_has_parts(e, only.sku) && !is_short(e, q, &only)) {
+        return RESULT_OK;
+    }
     struct demand d;
     order_request_demand(e, q, &d);
     for (uint32_t line = 0; line < q->count; line++) {

@@ -52,6 +52,10 @@ static void move(struct engine *e, uint32_t slot, int64_t available, int64_t res
 static void move_parts(struct engine *e, uint32_t sku, int64_t available, int64_t reserved,
                        int64_t sold)
 {
+    if (!sku_has_parts(e, sku)) {
+        move(e, sku, available, reserved, sold);
+        return;
+    }
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
         move(e, p.sku, available * p.quantity, reserved * p.quantity, sold * p.quantity);
