@@ -111,6 +111,7 @@ static void judge_payload(struct sim_session *x, uint64_t sequence, const char *
     if (e == NULL) {
         sim_violation(x->db->sim, "the persister writes an event %" PRIu64 " that never was",
                       sequence);
+        return; /* not reached, which cppcheck cannot tell */
     }
     snprintf(wanted[0], sizeof wanted[0], "\"sequence\":%" PRIu64 ",", sequence);
     snprintf(wanted[1], sizeof wanted[1], "\"log_index\":%" PRIu64 ",", e->outbox.index);
