@@ -1,5 +1,6 @@
 """Runs the stages of tools/test, one after the other. Each stage finishes its build before it starts a test."""
 import argparse
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -9,7 +10,8 @@ import sys
 import tempfile
 import time
 
-from stages import QUICK, STAGES, Build, Run, Stage
+import node
+from stages import QUICK, STAGES, Build, Node, Run, Stage
 from tally import Tally
 
 ENVIRONMENT = {
@@ -77,9 +79,40 @@ class Runner:
         # Meson appends the name of the test setup to the name of its log.
         self.tally.read_log(stage, next(logs.glob(base + "*.json"), logs / base), good)
 
+    def find_node(self, stage: str) -> bool:
+        path = node.find_search_path(os.environ["PATH"])
+        if path is None:
+            print(node.MISSING)
+            return self.tally.count(f"{stage}: {node.MISSING}", False)
+        os.environ["PATH"] = path
+        return True
+
+    def test_with_node(self, stage: str, build: Build, part: Node) -> None:
+        environment = {"BUILD_DIR": os.path.abspath(build.folder)}
+        for command in part.checks:
+            print(" ".join(command))
+            self.tally.count(f"{stage}: {' '.join(command)}", call(*command, **environment))
+        tests = node.find_tests([pathlib.Path(package) for package in part.packages], slow=part.slow)
+        if part.packages and not tests:
+            self.tally.count(f"{stage}: no test file was found", False)
+        with concurrent.futures.ThreadPoolExecutor(part.jobs) as pool:
+            try:
+                results = pool.map(lambda test: node.run_test(*test, environment), tests)
+                for (package, source), (good, skipped, output) in zip(tests, results):
+                    print(f"{package / source}: OK" if good else f"{output}{package / source}: FAIL")
+                    if good and skipped:
+                        self.tally.skip(f"{stage}: {package / source}", skipped)
+                    else:
+                        self.tally.count(f"{stage}: {package / source}", good)
+            finally:
+                pool.shutdown(wait=False, cancel_futures=True)
+                node.interrupt()
+
     def stage(self, name: str, stage: Stage) -> None:
         print(f"\n== {name}")
         started = time.monotonic()
+        if stage.node and not self.find_node(name):
+            return
         if not all(self.build(build) for build in (stage.build, *stage.further_builds)):
             return
         for command in stage.prepare:
@@ -89,6 +122,8 @@ class Runner:
         built = time.monotonic()
         for number, run in enumerate(stage.runs, 1):
             self.test(name, number, stage.build, run)
+        if stage.node:
+            self.test_with_node(name, stage.build, stage.node)
         self.times.append(f"{name}: build {built - started:.0f} s, tests {time.monotonic() - built:.0f} s")
 
 

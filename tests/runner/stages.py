@@ -1,7 +1,7 @@
-"""The stages of tools/test: what each one builds, and which Meson tests it then runs.
+"""The stages of tools/test: what each one builds, and which tests it then runs.
 
-The suite of a test decides its stage. The stages sanitizers, threads and fuzz have no tests of their own: they repeat tests
-of other stages in a build with instrumentation.
+The suite of a Meson test decides its stage. The stages sanitizers, threads and fuzz have no tests of their own: they repeat
+tests of other stages in a build with instrumentation. The file name of a test in integrations/ decides its stage.
 """
 import dataclasses
 import os
@@ -35,6 +35,15 @@ class Run:
 
 
 @dataclasses.dataclass(frozen=True)
+class Node:
+    """The part of a stage that needs Node.js."""
+    checks: tuple[tuple[str, ...], ...] = ()  # Commands that count as one test each.
+    packages: tuple[str, ...] = ()  # The folders whose test files it runs.
+    slow: bool = False  # Either the files named *.slow.test.ts, or the others.
+    jobs: int = CORES
+
+
+@dataclasses.dataclass(frozen=True)
 class Stage:
     build: Build
     runs: tuple[Run, ...]
@@ -42,6 +51,7 @@ class Stage:
     further_builds: tuple[Build, ...] = ()
     prepare: tuple[tuple[str, ...], ...] = ()
     setup: str = "test"  # The argument of tools/setup.
+    node: Node | None = None
 
 
 # With the prefix and the linker of a package, because one test packs this build.
@@ -54,6 +64,9 @@ TSAN = Build("build-tsan", "gcc", ("-Db_sanitize=thread", "-Dwerror=false", *SAN
 FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true",), targets=(
     "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
 FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
+
+PACKAGES = ("integrations/client", "integrations/checkout")
+WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 
 
 def clusters(suite: str) -> Run:
@@ -76,6 +89,11 @@ STAGES = {
     "faults": Stage(GCC, (Run(("sim-long",), perturb=True), clusters("faults")), further_builds=(FAILPOINTS,)),
     "lint": Stage(GCC, (Run(("lint",)),), setup="lint",
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
+    "integrations": Stage(GCC, (), setup="node", prepare=WORKSPACE,
+                          node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),
+    "drop": Stage(GCC, (), setup="node", prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1)),
+    "vendure": Stage(GCC, (), setup="node", prepare=(*WORKSPACE, ("integrations/install", "vendure")),
+                     node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
     "browser": Stage(GCC, (Run(("browser",)),)),
     "https": Stage(GCC, (Run(("https",)),), setup="https"),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,)),

@@ -11,6 +11,7 @@ import sys
 import tempfile
 import unittest
 
+import node
 from stages import GCC, STAGES
 from tally import Tally
 
@@ -81,6 +82,25 @@ class Counting(unittest.TestCase):
         tally = Tally(skips_fail=False)
         tally.read_log("s", self.log.with_name("missing.json"), True)
         self.assertEqual(tally.report().splitlines()[-1], "0 passed, 1 failed")
+
+
+class FindingNode(unittest.TestCase):
+    def test_an_old_node_does_not_hide_a_recent_one(self):
+        with tempfile.TemporaryDirectory() as top:
+            for version in ("18", "20"):
+                pathlib.Path(top, version).mkdir()
+                for name in ("node", "npm"):
+                    pathlib.Path(top, version, name).write_text(f"#!/bin/sh\necho v{version}.1.0\n")
+                    pathlib.Path(top, version, name).chmod(0o755)
+            self.assertIsNone(node.find_search_path(f"{top}/18"))
+            self.assertEqual(node.find_search_path(f"{top}/18:{top}/20"), f"{top}/20:{top}/18:{top}/20")
+
+    def test_each_test_file_has_one_stage(self):
+        found = [package / source for stage in STAGES.values() if stage.node for package, source in
+                 node.find_tests([ROOT / package for package in stage.node.packages], slow=stage.node.slow)]
+        listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", "integrations/*.test.*",
+                                 ":!integrations/vendure"], cwd=ROOT, check=True, capture_output=True, text=True).stdout
+        self.assertEqual(sorted(found), sorted(ROOT / name for name in listed.splitlines() if (ROOT / name).exists()))
 
 
 if __name__ == "__main__":

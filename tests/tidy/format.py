@@ -7,7 +7,7 @@ import sys
 
 program, top, *write = sys.argv[1:]
 files = [str(path) for path in sorted(pathlib.Path(top).rglob("*.[ch]"))
-         if not path.relative_to(top).parts[0].startswith(("build", "."))]
+         if not path.relative_to(top).parts[0].startswith(("build", ".")) and "node_modules" not in path.parts]
 assert files, top
 how = ["-i"] if write == ["--write"] else ["--dry-run", "--Werror"]
 sys.exit(subprocess.run([program, "--style=file", *how, *files]).returncode != 0)

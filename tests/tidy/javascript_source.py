@@ -4,7 +4,7 @@
     javascript_source.py TOP TOOLS    exit 0: no finding; 1: findings; 77 (skipped): the tools are not installed
 
 TOOLS is a folder that javascript/install has filled. New files are those that javascript_older.txt does not name. When an
-older file is moved or deleted, change its line there. Never add one.
+older file is moved or deleted, change its line there. Never add one. integrations/ has its own rules and its own stage.
 """
 import pathlib
 import re
@@ -27,8 +27,8 @@ def main() -> int:
     if not programs.exists():
         print("SKIPPED: ESLint is not installed; tools/test --stage lint installs it")
         return SKIPPED
-    listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", *(f"*.{s}" for s in SUFFIXES)],
-                            cwd=top, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", *(f"*.{s}" for s in SUFFIXES),
+                             ":!integrations"], cwd=top, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
     present = {name for name in listed if (top / name).exists()}
     older = set((top / "tests/tidy/javascript_older.txt").read_text(encoding="utf-8").split())
     findings = "".join(f"tests/tidy/javascript_older.txt: {name} is gone\n" for name in sorted(older - present))

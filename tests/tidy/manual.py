@@ -17,7 +17,7 @@ FROZEN = re.compile(r"tests/(golden/(migrations/|format\d|programs_script)|fuzz/
 # A page named in a message, a unit, a comment or the OpenAPI document. Packages install docs/ in /usr/share/doc/holdfast.
 PAGE = re.compile(r"(?:(?<![\w/.-])docs|/usr/share/doc/holdfast)/([\w/-]+\.md)(?:#([\w-]+))?")
 SOURCE_FILE = re.compile(r"(?<![\w/.$-])((?:base|proto|net|engine|raft|storage|server|gateway|relay|tools|tests|"
-                         r"examples|packaging)/[a-z0-9_/-]+\.(?:c|h|py|js|sql|md|proto))(?![\w.]\w|\w)")
+                         r"examples|packaging|integrations)/[a-z0-9_/-]+\.(?:c|h|py|js|ts|sql|md|proto))(?![\w.]\w|\w)")
 GENERATED = {"proto/refusals.h", "proto/refusals.c", "gateway/api/definition/route_handlers.h"}
 COMMAND = re.compile(r"(?<![\w/-])holdfastctl ((?:(?!holdfastctl)[^`|;&#)\n])*)")
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")

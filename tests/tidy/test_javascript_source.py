@@ -12,6 +12,7 @@ GOOD = {
     "older.js": "undefinedName();\n",
     "gateway/pages/good.js": "document.title = 'x';\n",
     "good.ts": "export const twice = (n: number): number => 2 * n + process.pid;\n",
+    "integrations/client/own.ts": "import { absent } from 'a-dependency';\n",
     "tests/untyped.ts": "export const same = (n) => n;\n",
     "tests/tidy/javascript_older.txt": "older.js\n",
 }
