@@ -136,8 +136,9 @@ def write_schema(openapi: dict[str, Any], name: str, schema: dict[str, Any]) -> 
 
 
 def in_order(schemas: dict[str, Any]) -> Iterator[str]:
-    """Names that are mere aliases first: what refers to them is evaluated at once."""
-    return iter(sorted(schemas, key=lambda name: "properties" in schemas[name] or "allOf" in schemas[name]))
+    """Names that are mere aliases first: what refers to them is evaluated at once. So is a union, which comes last."""
+    return iter(sorted(schemas, key=lambda name: ("oneOf" in schemas[name],
+                                                  "properties" in schemas[name] or "allOf" in schemas[name])))
 
 
 def resolve(openapi: dict[str, Any], value: dict[str, Any]) -> dict[str, Any]:

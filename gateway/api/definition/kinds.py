@@ -1,4 +1,5 @@
 """The words in which schemas.py and parameters.py say what a field is."""
+import json
 from typing import Any
 
 Schema = dict[str, Any]
@@ -20,7 +21,7 @@ def field(kind: Kind, about: str = "", **keywords: Any) -> Schema:
 
 
 def one_of(*words: str) -> Schema:
-    return {"enum": list(words)}
+    return {"type": "string", "enum": list(words)}
 
 
 def list_of(kind: Kind) -> Schema:
@@ -33,12 +34,22 @@ def record(fields: Fields, about: str = "", **keywords: Any) -> Schema:
                  about, **({"required": required} if required else {}), **keywords)
 
 
+def default_in_words(kind: Kind) -> Schema:
+    """Generators take a field with the keyword `default` for one that is always there, and make it required."""
+    schema = dict(schema_of(kind))
+    if "default" not in schema:
+        return schema
+    words = "default: " + json.dumps(schema.pop("default"))
+    return field(schema, schema["description"] + "; " + words if "description" in schema else words)
+
+
 def body(fields: Fields, about: str = "", answer: Fields | None = None, **keywords: Any) -> Schema:
     """What a request may hold. Other fields of `answer` are ignored, so that what GET gives can be sent back."""
     names = [name.rstrip("!") for name in fields]
     ignored = {name.rstrip("!"): field(kind, readOnly=True) for name, kind in (answer or {}).items()
                if name.rstrip("!") not in names}
-    return record({**fields, **ignored}, about, additionalProperties=False, **keywords)
+    given: Fields = {name: default_in_words(kind) for name, kind in fields.items()}
+    return record({**given, **ignored}, about, additionalProperties=False, **keywords)
 
 
 def patch(fields: Fields, answer: Fields, about: str = "") -> Schema:
@@ -48,7 +59,7 @@ def patch(fields: Fields, answer: Fields, about: str = "") -> Schema:
         value = {keyword: v for keyword, v in schema_of(kind).items() if keyword != "default"}
         if not name.endswith("!") and "type" in value:
             value["type"] = [value["type"], "null"]
-        elif not name.endswith("!") and "enum" in value:
+        if not name.endswith("!") and "enum" in value:
             value["enum"] = [*value["enum"], None]
         changed[name.rstrip("!")] = value
     return body(changed, "a JSON merge patch (RFC 7396): what is not named stays as it is, null resets to the default" + about,

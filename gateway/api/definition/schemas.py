@@ -34,6 +34,7 @@ SKU: Fields = {
     "parts": field(list_of(record({"sku!": "Id", "quantity!": INT})),
                    "what one unit is made of; the figures are then what the scarcest part allows. Absent without parts"),
 }
+STOCK_CHANGE_KIND = one_of("adjustment", "count", "write_off", "refund")
 MISSING_ORDER: Fields = {
     "id!": "OrderId",
     "order_id!": "OrderId",
@@ -96,6 +97,8 @@ SALE: Fields = {
     "changed_by": field(TEXT, "name of an API key, or holdfastctl"),
     "offers!": list_of("Offer"),
 }
+CHANGED_FIELDS: Schema = {"type": "object", "additionalProperties": record({"old": {}, "new": {}}),
+                          "description": "the changed fields by name; null means that there was or is no value"}
 
 # ---- orders ----
 
@@ -166,12 +169,12 @@ PAYMENT_EVENT: Fields = {
     "currency": field(TEXT, "ISO 4217, in any case"),
     "paid_at": field(TEXT_OR_INT, "when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as "
                      "on time even if it is reported late", format="date-time"),
-    "extras": {"description": "for payment.succeeded: a list of up to 8 objects with label and amount. They replace the order's "
-               "extras if they add up to amount with its order lines. Anything else is ignored"},
+    "extras": field(list_of("Extra"), "for payment.succeeded: they replace the order's extras if they add up to amount with "
+                    "its order lines. Anything else is ignored", type=["array", "null"], maxItems=8),
     "refunded_amount": field(INT, "for payment.refunded: the total refunded from this payment so far, in minor units",
                              minimum=0),
     "as_of": field(TEXT_OR_INT, "for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in "
-                   "seconds); it lets a later event lower the total after a failed refund or a won dispute"),
+                   "seconds); it lets a later event lower the total after a failed refund or a won dispute", format="date-time"),
     "reason": field(TEXT, "for payment.refunded: the reason, such as chargeback", type=["string", "null"]),
 }
 PAYMENT_STATE = one_of("to_return", "returned")
@@ -226,7 +229,7 @@ SCHEMAS: dict[str, Schema] = {
     "MissingOrder": record(MISSING_ORDER, "An order that cannot be fulfilled."),
     "StockChange": record({
         "sequence!": INT,
-        "kind!": one_of("adjustment", "count", "write_off", "refund"),
+        "kind!": STOCK_CHANGE_KIND,
         "change!": INT,
         **UNIT_COUNTS,
         "missing!": field(INT, "written-off units that orders still hold"),
@@ -255,8 +258,7 @@ SCHEMAS: dict[str, Schema] = {
         "changed_at!": TIME,
         "by": field(TEXT, "name of the API key, or holdfastctl with the user"),
         "sku": "Id",
-        "fields": {"type": "object", "description": "the changed fields by name; null means that there was or is no value",
-                   "additionalProperties": record({"old": {}, "new": {}})},
+        "fields": CHANGED_FIELDS,
         "log_index": INT,
     }, "a change of the sale's own fields or, with sku, of one offer"),
 
@@ -285,7 +287,7 @@ SCHEMAS: dict[str, Schema] = {
         "order_id!": "OrderId",
         **WHOSE,
         "status!": "OrderStatus",
-        "lines!": list_of(record({"sku": "Id", "quantity": INT})),
+        "lines!": list_of(record({"sku!": "Id", "quantity!": INT})),
         **TOTAL,
         "currency!": "Currency",
         "created_at!": TIME,
@@ -311,10 +313,10 @@ SCHEMAS: dict[str, Schema] = {
         **WHOSE,
         "status!": "OrderStatus",
         "lines!": list_of(record({
-            "sku": "Id",
-            "quantity": INT,
-            "unit_price": INT,
-            "refunded": field(INT, "the number of refunded or exchanged units"),
+            "sku!": "Id",
+            "quantity!": INT,
+            "unit_price!": INT,
+            "refunded!": field(INT, "the number of refunded or exchanged units"),
         })),
         **TOTAL,
         "refunded_amount!": field(INT, "the total of all refunds"),
@@ -341,7 +343,8 @@ SCHEMAS: dict[str, Schema] = {
         "user_id": field("UserName", "the owner of the new order; default: the present one"),
         "waive_difference": field(FLAG, "accept units that cost more, without a charge", default=False),
         "restock": field(FLAG, "whether the units that a paid order gives back go on sale", default=True),
-    }, "send lines, user_id or both; a user can send only lines", anyOf=[{"required": ["lines"]}, {"required": ["user_id"]}]),
+    }, "send lines, user_id or both; a user can send only lines") |
+    {"if": {"required": ["lines"]}, "else": {"required": ["user_id"]}},  # generators make `unknown` of an anyOf here
     "OrderExchanged": record({
         **ORDER_CHANGED,
         "replaces!": "OrderId",

@@ -7,6 +7,7 @@ import pathlib
 import re
 import sys
 
+from events import EVENT_SCHEMAS
 from kinds import INT, TEXT, TIME, Kind, Schema, field, list_of, record, schema_of
 from parameters import HEADER_PARAMETERS, HEADERS, PARAMETERS
 from refusals import PROBLEMS, Problem
@@ -16,6 +17,7 @@ from schemas import SCHEMAS
 ROLES = ["user", "viewer", "payments", "backend", "shop", "support", "finance", "manager", "warehouse", "operator", "admin"]
 STATUS = {200: "done", 201: "created", 202: "accepted", 204: "done", 304: "not modified"}
 OF_PROBLEMS = ["Retry-After", "RateLimit", "RateLimit-Policy", "WWW-Authenticate", "Allow"]
+SIGNATURE = ["WebhookId", "WebhookTimestamp", "WebhookSignature"]
 SERVERS = [{"url": "http://127.0.0.1:8080", "description": "public"},
            {"url": "http://127.0.0.1:8081", "description": "administration"},
            {"url": "/", "description": "the listener that served this document, over HTTP or HTTPS"}]
@@ -76,7 +78,7 @@ def parameters() -> dict[str, Schema]:
 def parameters_of(route: Route) -> list[str]:
     names = re.findall(r"{(\w+)}", route.path) + route.query.split()
     if "BODY_RAW" in route.flags:
-        names += ["WebhookId", "WebhookTimestamp", "WebhookSignature"]
+        names += SIGNATURE
     if route.key:
         names.append("IdempotencyKey" if route.key == "needed" else "IdempotencyKeyOptional")
     if route.may_wait:
@@ -139,6 +141,18 @@ def operation(route: Route) -> Schema:
     return found
 
 
+def webhook() -> Schema:
+    return {
+        "operationId": "receiveEvent",
+        "summary": "An event that holdfast sends to your webhook, signed per Standard Webhooks",
+        "description": "See docs/guides/events.md. A repeated event has the same webhook-id.",
+        "security": [],
+        "parameters": [refer("parameters", name) for name in SIGNATURE],
+        "requestBody": {"required": True, "content": {"application/json": {"schema": schema_of("WebhookEvent")}}},
+        "responses": {"2XX": {"description": "the event is delivered"}},
+    }
+
+
 def problem_name(problem: Problem) -> str:
     return "Problem" + problem.code.title().replace("_", "")
 
@@ -164,6 +178,7 @@ def all_schemas() -> dict[str, Schema]:
         **{page: record({"items!": list_of(page.removesuffix("Page")), "next_cursor": field(TEXT, "absent on the last page")})
            for page in sorted(pages)},
         **SCHEMAS,
+        **EVENT_SCHEMAS,
         "Problem": problem,
         **{problem_name(p): problem_schema(p) for p in PROBLEMS},
     }
@@ -181,6 +196,7 @@ def openapi(version: str) -> Schema:
         "servers": SERVERS,
         "security": [{"bearer": []}],
         "paths": paths,
+        "webhooks": {"event": {"post": webhook()}},
         "components": {
             "securitySchemes": {"bearer": {"type": "http", "scheme": "bearer",
                                            "description": "an API key or a user token (JWT)"}},

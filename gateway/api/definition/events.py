@@ -1,0 +1,138 @@
+"""What holdfast sends to webhooks: a schema for each type of event. Written as in schemas.py.
+
+storage/postgres/writer/persister_json.c writes the payloads, and the relay adds `type`.
+"""
+from kinds import FLAG, INT, TEXT, TIME, Fields, Schema, field, list_of, one_of, record, schema_of
+from schemas import CHANGED_FIELDS, ORDER_TEXTS, STOCK_CHANGE_KIND, UNIT_COUNTS
+
+EVERY: Fields = {
+    "occurred_at!": TIME,
+    "log_index!": INT,
+    "sequence!": field(INT, "the number of the event; it has no gaps across the cluster"),
+}
+OF_SALE: Fields = {
+    "sale!": "Id",
+    "user!": "Id",
+    "rehearsal": field(FLAG, "true in a rehearsal, whose orders must not be shipped; absent otherwise"),
+}
+LINE: Fields = {"sku!": "Id", "quantity!": INT, "unit_price!": INT}
+ORDER: Fields = {
+    "order!": "OrderId",
+    "status!": "OrderStatus",
+    "version!": INT,
+    **OF_SALE,
+    "lines!": list_of(record(LINE)),
+    "amount!": field(INT, "the total, with extras"),
+    "currency!": "Currency",
+    "pay_by!": TIME,
+    "extras": field(list_of("Extra"), "absent if there are none"),
+    "goods_amount": field(INT, "the sum of the order lines; absent if there are no extras"),
+    **ORDER_TEXTS,
+    "payment_pending": field(FLAG, "true while a payment is under way; absent otherwise"),
+    "from_line": field(FLAG, "true if the order came from the waiting line; absent otherwise"),
+    "replaces": field("OrderId", "the previous order, after a replacement, a partial cancellation or an exchange"),
+    "replaced_by": field("OrderId", "the next order, after a replacement, a partial cancellation or an exchange"),
+    "paid_with": field("OrderId", "the order that has the payment, if an exchange created this one"),
+}
+BY: Fields = {"by": field(TEXT, "an API key's name, ctl for holdfastctl, platform for the payment platform; absent if the "
+                          "buyer acted")}
+REFUND: Fields = {
+    **ORDER,
+    "lines!": list_of(record({
+        **LINE,
+        "refunded_now!": field(INT, "the units that this event gives back; negative if they count as sold again"),
+        "refunded!": field(INT, "the units given back so far"),
+    })),
+    "refunded_now!": field(INT, "the amount of this refund; negative after a failed refund or a won dispute"),
+    "refunded_amount!": field(INT, "the total of all refunds of the order"),
+    "restocked!": field(FLAG, "whether the units went back on sale"),
+    **BY,
+    "reason": TEXT,
+}
+PAYMENT: Fields = {
+    "payment!": field(TEXT, "the payment's id"),
+    "paid_amount!": INT,
+    "paid_currency!": TEXT,
+    "paid_at": field(TIME, "when the buyer paid, if the platform reported it"),
+}
+UNREADABLE: Fields = {"unreadable": field(TEXT, "the original text of fields that could not be parsed")}
+PAYMENT_TO_RETURN: Fields = {
+    **PAYMENT,
+    **UNREADABLE,
+    "order": field("OrderId", "the order that the platform named, if any"),
+    "reason!": field(TEXT, "why the payment has to be returned: LATE or a refusal code"),
+}
+REPORTED: Fields = {"reported!": field(INT, "the sequence of the event that recorded the payment")}
+RETURNED: Fields = {
+    "refunded_now!": field(INT, "the amount that this event returns; negative if a refund was reversed"),
+    "refunded_amount!": field(INT, "the amount returned so far"),
+}
+STOCK: Fields = {"sku!": "Id", **UNIT_COUNTS, "missing!": field(INT, "written-off units that orders still hold")}
+
+# What several types have in common.
+FAMILIES: dict[str, Schema] = {
+    "OrderEventFields": record({**ORDER, **EVERY}, "the order immediately after the event"),
+    "RefundEventFields": record({**REFUND, **EVERY}, "the order immediately after the event, and what was given back"),
+    "ReturnEventFields": record({**PAYMENT_TO_RETURN, **EVERY}, "a payment that must be refunded"),
+    "EligibilityEventFields": record({**OF_SALE, "granted!": FLAG, **EVERY}),
+    "StockEventFields": record({**STOCK, **EVERY}, "the stock immediately after the event"),
+}
+
+
+def optional(fields: Fields) -> Fields:
+    return {name.rstrip("!"): kind for name, kind in fields.items()}
+
+
+# For each type: what it means, its family if it has one, and its own fields.
+TYPES: dict[str, tuple[str, str, Fields]] = {
+    "order.placed": ("An order was placed. With from_line, the buyer's turn has come", "Order", {}),
+    "order.paid": ("The order was paid. A free order has no payment", "Order", optional(PAYMENT)),
+    "order.cancelled": ("The order was cancelled", "Order", BY),
+    "order.expired": ("The order was not paid in time", "Order", {}),
+    "order.refund_due": ("A payment came too late and must be refunded", "Order", PAYMENT),
+    "order.refunded": ("The order was refunded in full", "Refund", {}),
+    "order.partially_refunded": ("Part of the order was refunded, or a refund was reversed", "Refund", {}),
+    "order.updated": ("pay_by, reference, note, extras, payment_pending or replaced_by changed", "Order", BY),
+    "order.exchanged": ("A paid order gave back all its units; replaced_by is the new order", "Refund", {}),
+    "order.exchange_placed": ("An exchange created this order, which is already paid", "Order", BY),
+    "payment.rejected": ("A payment could not pay its order", "Order", {**PAYMENT, **UNREADABLE, "reason": TEXT}),
+    "payment.unmatched": ("A payment matched no order", "Return", {}),
+    "payment.returned": ("A payment to refund was returned in full; the amounts are absent if that took one step", "Return",
+                         {**REPORTED, **optional(RETURNED), "returned_by": TEXT}),
+    "payment.partially_returned": ("Part of a payment to refund was returned, or its refund was reversed", "Return",
+                                   {**REPORTED, **RETURNED}),
+    "eligibility.granted": ("A user gained an eligibility", "Eligibility",
+                            {"use_by": field(TIME, "the deadline for ordering; absent if there is none")}),
+    "eligibility.revoked": ("A user lost an eligibility", "Eligibility",
+                            {"lapsed": field(FLAG, "true if it expired unused; absent otherwise")}),
+    "stock.changed": ("A row was added to the stock ledger", "Stock",
+                      {"kind!": STOCK_CHANGE_KIND, "change!": INT, "by!": TEXT, "reason!": TEXT,
+                       "order": field("OrderId", "only for a refund")}),
+    "stock.sold_out": ("A SKU sold out", "Stock", {}),
+    "stock.available": ("A SKU became available again", "Stock", {}),
+    "stock.low": ("A SKU is running low", "Stock", {}),
+    "sale.changed": ("A sale or, with sku, one of its offers changed", "",
+                     {"sale!": "Id", "version!": INT, "sku": "Id", "fields!": CHANGED_FIELDS, "by!": TEXT, **EVERY}),
+    "test": ("Sent by holdfastctl webhook test", "", {"test!": FLAG, "occurred_at!": TIME}),
+}
+
+
+def schema_name(event_type: str) -> str:
+    return event_type.title().replace(".", "").replace("_", "") + "Event"
+
+
+def event_schema(event_type: str) -> Schema:
+    about, family, fields = TYPES[event_type]
+    own = record({"type!": one_of(event_type), **fields})
+    return field({"allOf": [schema_of(family + "EventFields"), own]} if family else own, about)
+
+
+EVENT_SCHEMAS: dict[str, Schema] = {
+    **FAMILIES,
+    **{schema_name(event_type): event_schema(event_type) for event_type in TYPES},
+    "WebhookEvent": field(
+        {"oneOf": [schema_of(schema_name(event_type)) for event_type in TYPES]},
+        "The body of a webhook. Later releases may add types and fields: ignore those that you do not know.",
+        discriminator={"propertyName": "type",
+                       "mapping": {event_type: schema_of(schema_name(event_type))["$ref"] for event_type in TYPES}}),
+}

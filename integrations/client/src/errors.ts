@@ -1,0 +1,27 @@
+import type { Schemas } from "./types.js"
+
+/** holdfast refused the request. `problem` also has the further members of its code. */
+export class HoldfastError extends Error {
+    override readonly name = "HoldfastError"
+    readonly status: number
+    readonly code: string
+    readonly problem: Schemas["Problem"] & Record<string, unknown>
+
+    constructor(problem: Schemas["Problem"]) {
+        super(`${problem.code}: ${problem.detail ?? problem.title}`)
+        this.status = problem.status
+        this.code = problem.code
+        this.problem = problem
+    }
+}
+
+/** A write may or may not have been executed. If it has a key, repeat it with that key and never with a new one. */
+export class OutcomeUnknownError extends Error {
+    override readonly name = "OutcomeUnknownError"
+    readonly idempotencyKey?: string
+
+    constructor(operationId: string, idempotencyKey: string | undefined, cause: unknown) {
+        super(`the outcome of ${operationId} is unknown: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+        this.idempotencyKey = idempotencyKey
+    }
+}

@@ -1,0 +1,53 @@
+// Checked by tsc and never run: what the types must allow and refuse.
+import type { Holdfast, HoldfastEvent, Schemas } from "../src/index.js"
+
+const lines = [{ sku: "a", quantity: 1 }]
+
+export async function calls(holdfast: Holdfast): Promise<unknown[]> {
+    const placed: Schemas["OrderPlaced"] = await holdfast.placeOrder({ sale_id: "s", lines })
+    // @ts-expect-error it can be an entry of the waiting line
+    const either: Schemas["OrderPlaced"] = await holdfast.placeOrder({ sale_id: "s", lines, if_sold_out: "line" })
+    const path = { order: placed.order_id }
+    const order: Schemas["Order"] = await holdfast.call("getOrder", { path })
+    const time: string = (await holdfast.call("getTime")).time
+    const nothing: Promise<undefined> = holdfast.call("removeDenial", { path: { user: "u" } })
+    await holdfast.call("refundOrder", { path })
+    await holdfast.call("refundOrder", { path, body: { amount: 1 }, idempotencyKey: "k" })
+    await holdfast.call("exchangeOrder", { path, body: { lines } })
+    await holdfast.call("patchSale", { path: { sale: "s" }, body: { late_payment: null } })
+    await holdfast.call("putSale", {
+        path: { sale: "s" },
+        body: { currency: "EUR", opens_at: time, closes_at: time, offers: [{ sku: "a", unit_price: 1 }] },
+    })
+    // @ts-expect-error the path is missing
+    await holdfast.call("getOrder")
+    // @ts-expect-error the body is missing
+    await holdfast.call("payOrder", { path })
+    // @ts-expect-error the body has no such field
+    await holdfast.call("exchangeOrder", { path, body: { line: lines } })
+    // @ts-expect-error the route takes no key
+    await holdfast.call("clearSale", { path: { sale: "s" }, idempotencyKey: "k" })
+    // @ts-expect-error the query needs a state
+    holdfast.list("listPayments")
+    // @ts-expect-error it is no list
+    holdfast.list("getTime")
+    // @ts-expect-error an extra has an amount
+    await holdfast.reportPayment({ type: "payment.succeeded", extras: [{ label: "Delivery" }] }, "")
+    const units: number[] = []
+    for await (const { lines } of holdfast.list("listOrders", { query: { status: ["paid"] } })) {
+        units.push(...lines.map(line => line.quantity))
+    }
+    return [either, order, nothing, units]
+}
+
+export function narrows(event: HoldfastEvent): number | undefined {
+    switch (event.type) {
+    case "order.refunded":
+        return event.lines[0]?.refunded_now
+    case "stock.low":
+        // @ts-expect-error only stock.changed has it
+        return event.change as number
+    default:
+        return undefined
+    }
+}
