@@ -1,0 +1,36 @@
+/** The kinds of mail. A mail is a job whose key names its occasion, so it is queued once however often that is reported. */
+import type { Queryable } from "../database.js"
+import type { Service } from "../service.js"
+
+interface AboutOrder {
+    order: string
+    sale: string
+    user: string
+}
+
+/** It is stored with the job, so it holds no personal data. */
+export type Mail =
+    | { kind: "sign-in", link: string }
+    | { kind: "turn" | "receipt" | "expired" } & AboutOrder
+    | { kind: "refunded", refund: string, amount: number, accepted: boolean } & AboutOrder
+    | { kind: "not-drawn", sale: string, user: string, entry: string }
+    | { kind: "staff", occasion: string, order: string, sale: string, payment: string, amount: number, advice: string }
+
+/** A buyer whose turn has come has minutes to pay, and must not wait behind a crowd that signs in or was not drawn. */
+const PRIORITIES: Record<Mail["kind"], number> = {
+    "turn": 0, "staff": 0, "sign-in": 1, "receipt": 2, "refunded": 2, "expired": 2, "not-drawn": 3,
+}
+
+function occasionOf(mail: Mail): string {
+    switch (mail.kind) {
+    case "sign-in": return mail.link
+    case "refunded": return mail.refund
+    case "not-drawn": return `${mail.sale} ${mail.user} ${mail.entry}`
+    case "staff": return mail.occasion
+    default: return `${mail.order} ${mail.user}`
+    }
+}
+
+export function queueMail(service: Service, db: Queryable, mail: Mail): Promise<void> {
+    return service.jobs.addOnce(db, "mail", `${mail.kind} ${occasionOf(mail)}`, mail, PRIORITIES[mail.kind])
+}

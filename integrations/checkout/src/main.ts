@@ -1,0 +1,85 @@
+#!/usr/bin/env node
+/** The command line. */
+import { parseArgs } from "node:util"
+import { normalizeAddress } from "./address.js"
+import { erase } from "./buyers.js"
+import { check } from "./check.js"
+import { ConfigError, readConfig } from "./config.js"
+import { migrate } from "./database.js"
+import { messageOf } from "./errors.js"
+import { Mailer } from "./mail/send.js"
+import { serve } from "./serve.js"
+import { Service } from "./service.js"
+import { warehouseList } from "./warehouse.js"
+
+const DEFAULT_CONFIG = "/etc/holdfast-checkout/checkout.toml"
+const USAGE = `Usage: holdfast-checkout [--config FILE] COMMAND
+
+  serve           run the service
+  check           try the configuration against PostgreSQL, holdfast, Stripe and the mail server
+  warehouse SALE  print the orders to ship, with their addresses, as CSV
+  erase ADDRESS   delete the personal data of the buyer with this mail address
+
+FILE defaults to ${DEFAULT_CONFIG}.
+`
+
+function print(text: string): Promise<void> {
+    return new Promise((resolve, reject) => process.stdout.write(text, error => error ? reject(error) : resolve()))
+}
+
+async function printFindings(service: Service): Promise<void> {
+    const findings = await check(service, new Mailer(service))
+    await print(findings.map(({ result, option, detail }) => `${result.padEnd(12)}${option}${detail && `: ${detail}`}\n`).join(""))
+    if (findings.some(finding => finding.result === "wrong")) throw new ConfigError("Correct the options that are wrong.")
+    if (findings.some(finding => finding.result !== "ok")) throw new Error("Not all options could be checked.")
+}
+
+async function printWarehouseList(service: Service, id: string): Promise<void> {
+    const sale = await service.sales.get(id)
+    if (!sale) throw new Error(`There is no sale ${id}. holdfastctl sale list shows all sales.`)
+    await migrate(service.db)
+    await print(await warehouseList(service, sale))
+}
+
+async function eraseBuyer(service: Service, address: string): Promise<void> {
+    const email = normalizeAddress(address)
+    if (!email) throw new ConfigError(`${address} is not a mail address.`)
+    await migrate(service.db)
+    const erased = await erase(service.db, email)
+    if (!erased) throw new Error(`Nothing is stored about ${email}.`)
+    console.error(`The data of ${email} is erased.${erased.userId ? " Their user ID in holdfast was:" : ""}`)
+    if (erased.userId) await print(`${erased.userId}\n`)
+}
+
+const COMMANDS = new Map<string, { operands: number, run: (service: Service, operand: string) => Promise<void> }>([
+    ["serve", { operands: 0, run: serve }],
+    ["check", { operands: 0, run: printFindings }],
+    ["warehouse", { operands: 1, run: printWarehouseList }],
+    ["erase", { operands: 1, run: eraseBuyer }],
+])
+
+function readArguments() {
+    try {
+        return parseArgs({ allowPositionals: true, options: { config: { type: "string" }, help: { type: "boolean", short: "h" } } })
+    } catch (error) {
+        throw new ConfigError(`${messageOf(error)}\n\n${USAGE}`)
+    }
+}
+
+async function main(): Promise<void> {
+    const { values, positionals: [name = "", ...operands] } = readArguments()
+    if (values.help) return print(USAGE)
+    const command = COMMANDS.get(name)
+    if (command?.operands !== operands.length) throw new ConfigError(USAGE)
+    await command.run(new Service(readConfig(values.config ?? DEFAULT_CONFIG)), operands[0] ?? "")
+}
+
+// The error of a closed pipe also reaches the callback in `print`.
+process.stdout.on("error", () => undefined)
+try {
+    await main()
+    process.exit(0)
+} catch (error) {
+    console.error(messageOf(error).trimEnd())
+    process.exit(error instanceof ConfigError ? 2 : 1)
+}

@@ -1,0 +1,119 @@
+/**
+ * The payment job: it reads one Checkout Session from Stripe and its order from holdfast, and makes the two agree.
+ *
+ * Events only start the job, so their number and sequence do not matter. Every step can be repeated, so the process can
+ * be killed between any two.
+ */
+import type { Schemas } from "@holdfast/client"
+import type Stripe from "stripe"
+import type { Queryable } from "../database.js"
+import type { Job } from "../jobs.js"
+import type { Service } from "../service.js"
+import { fromStripe } from "./currency.js"
+import { expireSession, isPayable } from "./open.js"
+import { Refunds } from "./refunds.js"
+import { findSessions, storeAddress, updateSession, type Extra, type SessionRow } from "./sessions.js"
+
+type Session = Stripe.Checkout.Session
+
+const EXTRAS_MAX = 8
+/** In case Stripe's event is lost, a payment under way is also read at this interval. */
+const PENDING_POLL_MS = 3600_000
+/** In case Stripe's event is lost and the buyer does not return, an open session is read once before its deadline. */
+const BEFORE_DEADLINE_MS = 30_000
+
+function expanded<T extends object>(field: string | T | null | undefined): T | undefined {
+    if (typeof field === "string") throw new Error(`Stripe did not expand ${field}.`)
+    return field ?? undefined
+}
+
+function fetchSession(service: Service, id: string): Promise<Session> {
+    return service.stripe.checkout.sessions.retrieve(id,
+        { expand: ["payment_intent.latest_charge.refunds", "shipping_cost.shipping_rate"] })
+}
+
+/** The figures are Stripe's own. An extra that was calculated as the difference would let any amount pay any order. */
+function extrasOf(row: SessionRow, session: Session, currency: string): Extra[] {
+    const { labels, taxAdded, extras: earlier } = row.terms
+    const { amount_shipping = 0, amount_tax = 0, amount_discount = 0 } = session.total_details ?? {}
+    const added = [
+        { label: labels.delivery, amount: amount_shipping ?? 0 },
+        { label: labels.discount, amount: -amount_discount },
+        { label: labels.tax, amount: taxAdded ? amount_tax : 0 },
+    ].filter(extra => extra.amount !== 0).map(extra => ({ ...extra, amount: fromStripe(extra.amount, currency) }))
+    if (earlier.length + added.length <= EXTRAS_MAX) return [...earlier, ...added]
+    const merged = [earlier.filter(extra => extra.amount >= 0), earlier.filter(extra => extra.amount < 0)]
+        .filter(group => group.length > 0).map(group => ({
+            label: group.map(extra => extra.label).join(", "), amount: group.reduce((sum, extra) => sum + extra.amount, 0),
+        }))
+    return [...merged, ...added]
+}
+
+/** Returns when to look at the session again, or nothing if it must end now. */
+async function nextLookAt(service: Service, row: SessionRow, session: Session): Promise<Date | undefined> {
+    const order = await service.order(row.order_id)
+    if (!order || !isPayable(order) || order.amount !== row.terms.amount) return undefined
+    const deadline = Math.min(Date.parse(order.pay_by ?? ""), session.expires_at * 1000)
+    return [deadline - BEFORE_DEADLINE_MS, deadline].filter(time => time > Date.now()).map(time => new Date(time))[0]
+}
+
+async function keepAddress(db: Queryable, row: SessionRow, session: Session): Promise<void> {
+    const details = session.collected_information?.shipping_details
+    if (!details) return
+    const delivery = expanded(session.shipping_cost?.shipping_rate)?.display_name ?? null
+    await storeAddress(db, row, { name: details.name, ...details.address, delivery })
+}
+
+async function settle(service: Service, db: Queryable, row: SessionRow, session: Session): Promise<void> {
+    const currency = (session.currency ?? "").toUpperCase()
+    const charge = expanded(expanded(session.payment_intent)?.latest_charge)
+    const payment = { id: row.payment_intent ?? row.id, amount: fromStripe(session.amount_total ?? 0, currency), currency }
+    const refunds = await Refunds.read(service, db, row, payment, charge)
+    // A payment that has paid its order is never reported again. After the order was pruned, it would match none.
+    if (row.state !== "paid") {
+        // The refunds come first, so that money which has gone back already pays no order.
+        await refunds.report()
+        const outcome = await report(service, row, {
+            type: "payment.succeeded", amount: payment.amount, currency, extras: extrasOf(row, session, currency),
+            ...charge && { paid_at: charge.created },
+        })
+        const paid = outcome.outcome === "paid"
+        await updateSession(db, row, paid ? { state: "paid", order_id: outcome.order_id ?? row.order_id } : { state: "to_return" })
+        if (!paid) return refunds.returnPayment(outcome)
+    }
+    await refunds.executeRecorded()
+}
+
+function report(service: Service, row: SessionRow, event: Schemas["PaymentEvent"]): Promise<Schemas["PaymentOutcome"]> {
+    return service.holdfast.reportPayment({ payment_id: row.payment_intent ?? row.id, order_id: row.order_id, ...event },
+        service.config.holdfast.payment_secret_file.newest)
+}
+
+export async function reconcile(service: Service, { key, db }: Job): Promise<Date | undefined> {
+    const [row] = await findSessions(db, "id", key)
+    if (!row || row.state === "ended") return
+    let session = await fetchSession(service, key)
+    if (session.status === "open") {
+        const next = await nextLookAt(service, row, session)
+        if (next) return next
+        session = await expireSession(service.stripe, key)
+        if (session.status === "complete") session = await fetchSession(service, key)
+    }
+    if (session.status === "expired") return void await updateSession(db, row, { state: "ended" })
+
+    const intent = expanded(session.payment_intent)
+    if (intent && !row.payment_intent) {
+        // Refunds and disputes name only the PaymentIntent. One that came after the fetch above has found no row.
+        await updateSession(db, row, { payment_intent: intent.id })
+        await service.jobs.request(db, "payment", key)
+    }
+    await keepAddress(db, row, session)
+    if (intent ? intent.status === "succeeded" : session.payment_status !== "unpaid") {
+        return void await settle(service, db, row, session)
+    }
+    if (row.state !== "open" && row.state !== "pending") throw new Error(`A payment that had succeeded is ${intent?.status}.`)
+    const failed = intent?.status === "canceled" || intent?.status === "requires_payment_method"
+    await report(service, row, { type: failed ? "payment.failed" : "payment.pending" })
+    await updateSession(db, row, { state: failed ? "ended" : "pending" })
+    return failed ? undefined : new Date(Date.now() + PENDING_POLL_MS)
+}

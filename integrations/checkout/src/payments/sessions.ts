@@ -1,0 +1,108 @@
+/** The table of the Checkout Sessions that this service began. It never touches any other payment of the Stripe account. */
+import type Stripe from "stripe"
+import type { Queryable } from "../database.js"
+import type { Service } from "../service.js"
+
+export interface Extra {
+    label: string
+    amount: number
+}
+
+/** What the session was made for. The configuration and the order can change before the buyer pays. */
+export interface Terms {
+    amount: number
+    extras: Extra[]
+    taxAdded: boolean
+    labels: { delivery: string, tax: string, discount: string }
+}
+
+export interface Address {
+    name: string
+    line1: string | null
+    line2: string | null
+    postal_code: string | null
+    city: string | null
+    state: string | null
+    country: string | null
+    delivery: string | null
+}
+
+export interface SessionRow {
+    id: string
+    /** Once the state is paid, this is the order that holdfast paid with the money. */
+    order_id: string
+    sale_id: string
+    user_id: string
+    terms: Terms
+    /** A session is ended if it expired or its payment failed. to_return is money that holdfast did not accept. */
+    state: "open" | "pending" | "ended" | "paid" | "to_return"
+    payment_intent: string | null
+    /** The refunds that the shop has paid without Stripe. It is a bigint. */
+    manual_refunds: string
+    /** When holdfast was last told a total of refunds. */
+    as_of: Date | null
+    /** Why the warehouse must not ship. */
+    hold: string | null
+}
+
+export type NewSession = Pick<SessionRow, "id" | "order_id" | "sale_id" | "user_id" | "terms">
+
+/** Stripe keeps a copy of the row, from which `adoptSession` restores it after the database has lost data. */
+export function metadataOf(service: Service, row: Omit<NewSession, "id">): Stripe.MetadataParam {
+    const { extras, ...terms } = row.terms
+    return {
+        holdfast_checkout: service.installation, order_id: row.order_id, sale_id: row.sale_id, user_id: row.user_id,
+        terms: JSON.stringify(terms),
+        // A value can have 500 characters, which is not enough for all extras.
+        ...Object.fromEntries(extras.map((extra, index) => [`extra_${index}`, JSON.stringify(extra)])),
+    }
+}
+
+export async function adoptSession(service: Service, id: string, metadata: Stripe.Metadata | null): Promise<void> {
+    const { holdfast_checkout, order_id, sale_id, user_id, terms } = metadata ?? {}
+    if (holdfast_checkout !== service.installation || !order_id || !sale_id || !user_id || !terms) return
+    const extras = Object.entries(metadata ?? {}).filter(([name]) => name.startsWith("extra_")).sort()
+        .map(([, extra]) => JSON.parse(extra) as Extra)
+    await insertSession(service.db, { id, order_id, sale_id, user_id, terms: { ...JSON.parse(terms) as Terms, extras } })
+}
+
+export async function insertSession(db: Queryable, row: NewSession): Promise<void> {
+    await db.query(`INSERT INTO checkout.sessions (id, order_id, sale_id, user_id, terms) VALUES ($1, $2, $3, $4, $5)
+                    ON CONFLICT DO NOTHING`, [row.id, row.order_id, row.sale_id, row.user_id, row.terms])
+}
+
+export async function findSessions(db: Queryable, column: "id" | "order_id" | "payment_intent", value: string):
+    Promise<SessionRow[]> {
+    return (await db.query<SessionRow>(`SELECT * FROM checkout.sessions WHERE ${column} = $1 ORDER BY created_at`, [value])).rows
+}
+
+export async function updateSession(db: Queryable, row: SessionRow, changes: Partial<SessionRow>): Promise<void> {
+    Object.assign(row, changes)
+    await db.query(`UPDATE checkout.sessions SET order_id = $2, state = $3, payment_intent = $4, manual_refunds = $5, hold = $6
+                    WHERE id = $1`, [row.id, row.order_id, row.state, row.payment_intent, row.manual_refunds, row.hold])
+}
+
+/** Runs the payment jobs of the sessions that match, and returns those sessions. */
+export async function reconcileSoon(service: Service, column: "id" | "order_id" | "payment_intent", value: string):
+    Promise<SessionRow[]> {
+    const rows = await findSessions(service.db, column, value)
+    for (const row of rows) if (row.state !== "ended") await service.jobs.request(service.db, "payment", row.id)
+    return rows
+}
+
+/** Stores nothing for a buyer who has been erased. */
+export async function storeAddress(db: Queryable, row: SessionRow, address: Address): Promise<void> {
+    await db.query(`INSERT INTO checkout.addresses (session_id, user_id, address)
+                    SELECT $1, user_id, $3 FROM checkout.buyers WHERE user_id = $2 ON CONFLICT DO NOTHING`,
+    [row.id, row.user_id, JSON.stringify(address, (_, value: unknown) =>
+        typeof value === "string" ? value.replace(/[\p{Cc}\p{Cs}]/gu, " ") : value)])
+}
+
+/** A time that is later than that of every earlier report about the session, even if a clock was set back. */
+export async function nextReportTime(db: Queryable, row: SessionRow): Promise<string> {
+    const { rows } = await db.query<{ as_of: Date }>(`
+        UPDATE checkout.sessions SET as_of = greatest(now(), as_of + interval '1 millisecond') WHERE id = $1 RETURNING as_of`,
+    [row.id])
+    row.as_of = rows[0]!.as_of
+    return row.as_of.toISOString()
+}

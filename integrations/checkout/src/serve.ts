@@ -1,0 +1,57 @@
+/** The running service: its start, its jobs and its stop. */
+import { once } from "node:events"
+import { setTimeout } from "node:timers/promises"
+import { deleteOldLinks } from "./buyers.js"
+import { check } from "./check.js"
+import { ConfigError } from "./config.js"
+import { migrate } from "./database.js"
+import { messageOf } from "./errors.js"
+import { notifyNotDrawn } from "./mail/draw.js"
+import { Mailer } from "./mail/send.js"
+import { reconcile } from "./payments/reconcile.js"
+import { PLACES, type Service } from "./service.js"
+import { privateApp, publicApp } from "./web/apps.js"
+import { listen } from "./web/listen.js"
+
+/** Jobs that take longer are repeated after the next start. */
+const STOP_MS = 20_000
+/** The start does not wait longer for a system that is unavailable. */
+const CHECK_MS = 3000
+const CLEAN_MS = 3600_000
+
+async function checkAtStart(service: Service, mailer: Mailer): Promise<void> {
+    service.members.load()
+    const checked = check(service, mailer).then(findings => {
+        for (const { option, result, detail } of findings) {
+            if (detail) service.log[({ ok: "info", unavailable: "warn", wrong: "error" } as const)[result]](`${option}: ${detail}`)
+        }
+        return findings.filter(finding => finding.result === "wrong").map(finding => finding.option)
+    })
+    const wrong = await Promise.race([checked, setTimeout(CHECK_MS, [])])
+    if (wrong.length > 0) throw new ConfigError(`Correct these options: ${wrong.join(", ")}`)
+}
+
+export async function serve(service: Service): Promise<void> {
+    const { config, jobs, log } = service
+    const stopSignal = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")])
+    const mailer = new Mailer(service)
+    service.installation = await migrate(service.db)
+    await checkAtStart(service, mailer)
+    const servers = [await listen(publicApp(service), config.listen, log, config.tls_file),
+        await listen(privateApp(service), config.listen_private, log)]
+    await jobs.retryNow()
+    jobs.work("payment", PLACES.payment, job => reconcile(service, job))
+    jobs.work("mail", PLACES.mail, job => mailer.send(job))
+    jobs.work("draw", PLACES.draw, job => notifyNotDrawn(service, job))
+    const clean = () => void deleteOldLinks(service.db).catch(error => log.warn(`PostgreSQL: ${messageOf(error)}`))
+    clean()
+    setInterval(clean, CLEAN_MS)
+    log.info({ url: config.url }, "ready")
+
+    await stopSignal
+    // A connection whose request is under way becomes idle only afterwards.
+    setInterval(() => servers.forEach(server => server.closeIdleConnections()), 100)
+    await Promise.race([Promise.all([jobs.stop(), ...servers.map(server => once(server.close(), "close"))]), setTimeout(STOP_MS)])
+    mailer.close()
+    log.info("stopped")
+}

@@ -1,0 +1,61 @@
+/** The routes of the two listeners: the public one for buyers and Stripe, and the private one for holdfast and monitoring. */
+import express, { type ErrorRequestHandler, type Express } from "express"
+import { messageOf } from "../errors.js"
+import type { Service } from "../service.js"
+import { WORDS } from "../words/index.js"
+import { receiveHoldfastEvent, receiveStripeEvent } from "./events.js"
+import { html, languageOf, sendNotFound, sendPage } from "./html.js"
+import { payRoutes } from "./pay.js"
+import { signInRoutes } from "./sign-in.js"
+import { warehouseRoutes } from "./warehouse.js"
+
+const signedBody = express.raw({ type: () => true, limit: "1mb", inflate: false })
+
+function newApp(): Express {
+    return express().disable("x-powered-by").disable("etag").use((_request, response, next) => {
+        // Addresses contain tokens, so other sites must not learn them. With no-referrer, forms would send no Origin.
+        response.set({ "Cache-Control": "no-store", "Referrer-Policy": "same-origin", "X-Content-Type-Options": "nosniff" })
+        next()
+    })
+}
+
+/** Whatever is not the caller's mistake gets 503, after which Stripe and holdfast send their event again. */
+function failed(service: Service): ErrorRequestHandler {
+    return (error: Error & { status?: number, expose?: boolean }, request, response, next) => {
+        if (response.headersSent) return next(error)
+        const status = (error.expose || error instanceof URIError) && error.status || 503
+        if (status === 503) service.log.error({ route: request.path }, messageOf(error))
+        const language = languageOf(request)
+        const words = WORDS[language].page
+        const retry = status === 503 && request.method === "GET"
+        sendPage(response, status, { language, heading: words.failed, body: html`${retry && html`<a href="">${words.tryAgain}</a>`}` })
+    }
+}
+
+export function publicApp(service: Service): Express {
+    return newApp().set("trust proxy", service.config.trusted_proxies)
+        .post("/events/stripe", signedBody, (request, response) => receiveStripeEvent(service, request, response))
+        .use((request, response, next) => {
+            // A form on another site could otherwise sign a visitor in as somebody else.
+            if (request.method !== "POST" || (request.get("origin") ?? service.config.url) === service.config.url) return next()
+            response.status(403).type("text").send(`Please use this form at ${service.config.url}.\n`)
+        })
+        .use(express.urlencoded({ limit: "32kb", parameterLimit: 16, inflate: false }))
+        .use(signInRoutes(service), payRoutes(service))
+        .use("/warehouse", warehouseRoutes(service))
+        .use(sendNotFound)
+        .use(failed(service))
+}
+
+export function privateApp(service: Service): Express {
+    return newApp()
+        .post("/events/holdfast", signedBody, (request, response) => receiveHoldfastEvent(service, request, response))
+        .get("/health", async (_request, response) => {
+            const summary = await service.jobs.summary()
+                .catch((error: unknown) => ({ problems: [`PostgreSQL: ${messageOf(error)}`] }))
+            const ok = summary.problems.length === 0
+            response.status(ok ? 200 : 503).json({ status: ok ? "ok" : "failing", ...summary })
+        })
+        .use(sendNotFound)
+        .use(failed(service))
+}

@@ -1,0 +1,43 @@
+/** Listeners, with HTTPS from a file that can be replaced while the service runs. */
+import { once } from "node:events"
+import { readFileSync, watchFile } from "node:fs"
+import http from "node:http"
+import https from "node:https"
+import { createSecureContext } from "node:tls"
+import type { Logger } from "pino"
+import { ConfigError } from "../config.js"
+import { messageOf } from "../errors.js"
+
+const TIMEOUTS = { headersTimeout: 15_000, requestTimeout: 30_000, keepAliveTimeout: 65_000 }
+const CERTIFICATE_POLL_MS = 2000
+const BACKLOG = 4096
+
+export function readCertificate(file: string): { key: Buffer, cert: Buffer } {
+    try {
+        const pem = readFileSync(file)
+        createSecureContext({ key: pem, cert: pem })
+        return { key: pem, cert: pem }
+    } catch (error) {
+        throw new ConfigError(`${file} must contain a private key and its certificate chain: ${messageOf(error)}`)
+    }
+}
+
+function httpsServer(app: http.RequestListener, file: string, log: Logger): https.Server {
+    const server = https.createServer({ ...TIMEOUTS, ...readCertificate(file), handshakeTimeout: TIMEOUTS.headersTimeout }, app)
+    watchFile(file, { persistent: false, interval: CERTIFICATE_POLL_MS }, () => {
+        try {
+            server.setSecureContext(readCertificate(file))
+            log.info("The certificate was reloaded.")
+        } catch (error) {
+            log.error(`The previous certificate stays in use. ${messageOf(error)}`)
+        }
+    })
+    return server
+}
+
+export async function listen(app: http.RequestListener, address: { host: string, port: number }, log: Logger, tlsFile?: string):
+    Promise<http.Server> {
+    const server = tlsFile ? httpsServer(app, tlsFile, log) : http.createServer(TIMEOUTS, app)
+    await once(server.listen({ ...address, backlog: BACKLOG }), "listening")
+    return server
+}

@@ -1,0 +1,127 @@
+/**
+ * Signing in by a mailed link. The buyer returns to the sale page with a user token, and a cookie saves the mail next time.
+ * The only address to return to is made from the configuration, because whoever chose another would receive the token.
+ */
+import { signUserToken } from "@holdfast/client"
+import { parseCookie } from "cookie"
+import { Router, type Request, type Response } from "express"
+import ipaddr from "ipaddr.js"
+import { normalizeAddress } from "../address.js"
+import { findBuyer, findLink, requestLink, seal, unseal, useLink, type Buyer } from "../buyers.js"
+import type { Sale } from "../sales.js"
+import type { Service } from "../service.js"
+import { WORDS, type Language } from "../words/index.js"
+import { captchaWidget, solvedCaptcha } from "./captcha.js"
+import { field, html, languageOf, sendNotFound, sendPage } from "./html.js"
+
+const COOKIE = "holdfast_checkout"
+const COOKIE_MS = 30 * 24 * 3600_000
+const USER_TOKEN_S = 12 * 3600
+
+/** The buyer of this browser, if they signed in within `maxAgeMs`. */
+export async function signedIn(service: Service, request: Request, maxAgeMs = COOKIE_MS): Promise<Buyer | undefined> {
+    const [userId, time] = unseal(service, "cookie", parseCookie(request.headers.cookie ?? "")[COOKIE] ?? "")?.split(":") ?? []
+    return userId && Date.now() - Number(time) < maxAgeMs ? findBuyer(service.db, userId) : undefined
+}
+
+/** An IPv6 customer has a whole network, so that counts as one client. */
+function clientOf(request: Request): string {
+    if (!ipaddr.isValid(request.ip ?? "")) return "unknown"
+    const address = ipaddr.process(request.ip ?? "")
+    return address instanceof ipaddr.IPv6 ? address.parts.slice(0, 4).map(part => part.toString(16)).join(":") : address.toString()
+}
+
+/** Without a sale, the sign-in is for the warehouse. */
+function admits(service: Service, sale: Sale | undefined, email: string): boolean {
+    return sale ? service.members.admits(email) : service.config.warehouse.addresses.includes(email)
+}
+
+interface Form {
+    sale: Sale | undefined
+    language: Language
+    problem?: "badAddress" | "badCaptcha" | "tooMany" | "linkUsed"
+}
+
+export async function sendForm(service: Service, request: Request, response: Response, { sale, language, problem }: Form):
+    Promise<void> {
+    const words = WORDS[language].page
+    const buyer = sale && await signedIn(service, request)
+    const known = buyer && admits(service, sale, buyer.email)
+    const captcha = service.config.sign_in.captcha && captchaWidget(service.config.sign_in.captcha)
+    const hidden = html`<input type="hidden" name="sale" value="${sale?.id}"><input type="hidden" name="lang" value="${language}">`
+    const status = problem ? { badAddress: 400, badCaptcha: 403, tooMany: 429, linkUsed: 410 }[problem] : 200
+    sendPage(response, status, {
+        language, sale, heading: sale ? words.signIn : words.warehouse, sources: captcha?.sources, body: html`
+${problem && html`<p role="alert">${words[problem]}</p>`}
+${known && html`<form method="post" action="/continue">${hidden}<button>${words.continueAs(buyer.email)}</button></form>`}
+<p>${known ? words.otherAddress : words.intro}</p>
+<form method="post" action="/sign-in">${hidden}
+<label for="email">${words.email}</label>
+<input id="email" name="email" type="email" autocomplete="email" maxlength="254" required value="${field(request, "email")}">
+${captcha?.markup}<button>${words.send}</button></form>`,
+    })
+}
+
+async function sendToSale(service: Service, response: Response, sale: Sale, buyer: Buyer): Promise<void> {
+    const token = await signUserToken(buyer.user_id, service.config.holdfast.user_secret_file.newest,
+        { expiresInSeconds: USER_TOKEN_S })
+    response.redirect(303, `${service.salePage(sale.id)}#token=${token}`)
+}
+
+async function mailLink(service: Service, request: Request, response: Response): Promise<void> {
+    const sale = await service.sales.get(field(request, "sale"))
+    if (!sale && (field(request, "sale") || service.config.warehouse.addresses.length === 0)) return sendNotFound(request, response)
+    const language = languageOf(request, sale)
+    const refuse = (problem: Form["problem"]) => sendForm(service, request, response, { sale, language, problem })
+    const email = normalizeAddress(field(request, "email"))
+    if (!email) return refuse("badAddress")
+    const { captcha } = service.config.sign_in
+    if (captcha && !await solvedCaptcha(captcha, request)) return refuse("badCaptcha")
+    const link = { email, sale_id: sale?.id ?? null, language }
+    if (!await requestLink(service, link, clientOf(request), admits(service, sale, email))) return refuse("tooMany")
+    const words = WORDS[language].page
+    sendPage(response, 200, {
+        language, sale, heading: words.sentTitle,
+        body: html`<p>${words.sent(email)}</p>${(!sale || service.members.required) && html`<p>${words.membersOnly}</p>`}`,
+    })
+}
+
+/** Mail scanners open links, so GET only shows a button, and its POST uses the link up. */
+async function followLink(service: Service, request: Request, response: Response): Promise<void> {
+    const token = field(request, "token")
+    const id = unseal(service, "link", token)
+    const link = id ? await findLink(service.db, id) : undefined
+    if (!link) {
+        const language = languageOf(request)
+        return sendPage(response, 410, { language, heading: WORDS[language].page.linkUsed })
+    }
+    const { language } = link
+    const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
+    if (link.sale_id !== null && !sale) return sendNotFound(request, response)
+    const usable = link.usable && admits(service, sale, link.email)
+    if (usable && request.method !== "POST") return sendPage(response, 200, {
+        language, sale, heading: WORDS[language].page.signIn, body: html`<form method="post" action="/link">
+<input type="hidden" name="token" value="${token}"><button>${WORDS[language].page.continueAs(link.email)}</button></form>`,
+    })
+    const buyer = usable && await useLink(service.db, link.id)
+    if (!buyer) return sendForm(service, request, response, { sale, language, problem: "linkUsed" })
+    response.cookie(COOKIE, seal(service, "cookie", `${buyer.user_id}:${Date.now()}`),
+        { httpOnly: true, sameSite: "lax", secure: service.config.url.startsWith("https:"), maxAge: COOKIE_MS })
+    return sale ? sendToSale(service, response, sale, buyer) : response.redirect(303, "/warehouse")
+}
+
+export function signInRoutes(service: Service): Router {
+    const resume = async (request: Request, response: Response) => {
+        const sale = await service.sales.get(field(request, "sale"))
+        if (!sale) return sendNotFound(request, response)
+        const buyer = request.method === "POST" ? await signedIn(service, request) : undefined
+        if (buyer && admits(service, sale, buyer.email)) return sendToSale(service, response, sale, buyer)
+        await sendForm(service, request, response, { sale, language: languageOf(request, sale) })
+    }
+    return Router()
+        .get("/sign-in", resume)
+        .post("/continue", resume)
+        .post("/sign-in", (request, response) => mailLink(service, request, response))
+        .get("/link", (request, response) => followLink(service, request, response))
+        .post("/link", (request, response) => followLink(service, request, response))
+}

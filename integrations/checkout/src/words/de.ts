@@ -1,0 +1,70 @@
+import type { Words } from "./en.js"
+
+export const de: Words = {
+    page: {
+        signIn: "Anmelden",
+        intro: "Geben Sie Ihre E-Mail-Adresse ein. Wir schicken Ihnen einen Link zum Anmelden.",
+        email: "E-Mail-Adresse",
+        send: "Link senden",
+        continueAs: email => `Weiter als ${email}`,
+        otherAddress: "Oder melden Sie sich mit einer anderen Adresse an.",
+        sentTitle: "Sehen Sie in Ihr Postfach",
+        sent: email => `Wir schicken einen Link an ${email}. Falls er nicht ankommt, sehen Sie im Spam-Ordner nach.`,
+        membersOnly: "Nur Adressen, die auf der Liste des Shops stehen, erhalten einen Link.",
+        badAddress: "Das ist keine gültige E-Mail-Adresse.",
+        badCaptcha: "Bitte schließen Sie die Prüfung ab und versuchen Sie es erneut.",
+        tooMany: "Es wurden zu viele Links angefordert. Nutzen Sie den letzten oder versuchen Sie es später.",
+        linkUsed: "Dieser Link ist abgelaufen oder wurde schon benutzt.",
+        notFound: "Diese Seite gibt es nicht. Bitte prüfen Sie den Link.",
+        payEnded: "Dieser Zahlungslink gilt nicht mehr. Bitte kehren Sie zum Verkauf zurück.",
+        failed: "Etwas ist schiefgegangen. Bitte versuchen Sie es gleich noch einmal.",
+        tryAgain: "Erneut versuchen",
+        privacy: "Datenschutz",
+        imprint: "Impressum",
+        warehouse: "Lagerlisten",
+    },
+    order: {
+        heading: id => `Bestellung ${id}`,
+        colon: ": ",
+        delivery: "Versand",
+        tax: "Steuer",
+        discount: "Rabatt",
+        total: "Gesamt",
+        address: "Lieferadresse",
+    },
+    mail: {
+        private: "Leiten Sie diese E-Mail nicht weiter. Wer den Link hat, kann sich in Ihrem Namen anmelden.",
+        signIn: {
+            subject: sale => `Anmeldung: ${sale}`,
+            text: minutes => `Öffnen Sie diesen Link, um sich anzumelden. Er gilt einmal und ${minutes} Minuten lang.`,
+            notYou: "Wenn Sie ihn nicht angefordert haben, können Sie diese E-Mail ignorieren.",
+        },
+        turn: {
+            subject: sale => `Sie sind dran: ${sale}`,
+            text: time => `Ihre Bestellung ist bis ${time} reserviert. Öffnen Sie diesen Link, um zu bezahlen:`,
+        },
+        receipt: {
+            subject: sale => `Ihr Beleg: ${sale}`,
+            text: "Vielen Dank. Ihre Bestellung ist bezahlt.",
+            link: "Hier sehen Sie Ihre Bestellung:",
+        },
+        expired: {
+            subject: sale => `Ihre Reservierung ist abgelaufen: ${sale}`,
+            text: id =>
+                `Die Zahlung für die Bestellung ${id} ist nicht rechtzeitig eingegangen, daher ist sie nicht mehr reserviert.`,
+            link: "Hier sehen Sie, ob noch etwas zu haben ist:",
+        },
+        refunded: {
+            subject: sale => `Ihre Erstattung: ${sale}`,
+            notAccepted:
+                "Wir konnten eine Zahlung von Ihnen nicht annehmen, weil die Bestellung schon beendet, geändert oder bezahlt war.",
+            text: (amount, id) =>
+                `Wir haben ${amount} für die Bestellung ${id} erstattet. Die Gutschrift kann zehn Werktage dauern.`,
+        },
+        notDrawn: {
+            subject: sale => `Sie wurden nicht gezogen: ${sale}`,
+            text: "Leider wurde Ihr Los nicht gezogen. Ihnen wurde nichts berechnet.",
+            waiting: "Wenn jemand seinen Gewinn nicht bezahlt, können Sie noch nachrücken. Dann schreiben wir Ihnen.",
+        },
+    },
+}

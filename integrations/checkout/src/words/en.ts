@@ -1,0 +1,68 @@
+export const en = {
+    page: {
+        signIn: "Sign in",
+        intro: "Enter your email address. We will send you a link to sign in.",
+        email: "Email address",
+        send: "Send the link",
+        continueAs: (email: string): string => `Continue as ${email}`,
+        otherAddress: "Or sign in with another address.",
+        sentTitle: "Check your email",
+        sent: (email: string): string => `We are sending a link to ${email}. If it does not arrive, check your spam folder.`,
+        membersOnly: "Only addresses that the shop has on its list receive a link.",
+        badAddress: "This is not a valid email address.",
+        badCaptcha: "Please complete the check, and try again.",
+        tooMany: "Too many links have been requested. Use the last one, or try again later.",
+        linkUsed: "This link has expired or has already been used.",
+        notFound: "This page does not exist. Please check the link.",
+        payEnded: "This payment link is no longer valid. Please return to the sale.",
+        failed: "Something went wrong. Please try again in a moment.",
+        tryAgain: "Try again",
+        privacy: "Privacy",
+        imprint: "Legal notice",
+        warehouse: "Warehouse lists",
+    },
+    order: {
+        heading: (id: string): string => `Order ${id}`,
+        colon: ": ",
+        delivery: "Delivery",
+        tax: "Tax",
+        discount: "Discount",
+        total: "Total",
+        address: "Delivery address",
+    },
+    mail: {
+        private: "Do not forward this email. Anyone who has the link can sign in as you.",
+        signIn: {
+            subject: (sale: string): string => `Sign in: ${sale}`,
+            text: (minutes: number): string => `Open this link to sign in. It works once, for ${minutes} minutes.`,
+            notYou: "If you did not ask for it, you can ignore this email.",
+        },
+        turn: {
+            subject: (sale: string): string => `It is your turn: ${sale}`,
+            text: (time: string): string => `Your order is reserved until ${time}. Open this link to pay:`,
+        },
+        receipt: {
+            subject: (sale: string): string => `Your receipt: ${sale}`,
+            text: "Thank you. Your order is paid.",
+            link: "You can see your order here:",
+        },
+        expired: {
+            subject: (sale: string): string => `Your reservation has expired: ${sale}`,
+            text: (id: string): string => `We did not receive a payment for order ${id} in time, so it is no longer reserved.`,
+            link: "You can see here whether any are left:",
+        },
+        refunded: {
+            subject: (sale: string): string => `Your refund: ${sale}`,
+            notAccepted: "We could not accept a payment of yours, because the order had already ended, changed or been paid.",
+            text: (amount: string, id: string): string =>
+                `We have refunded ${amount} for order ${id}. It can take ten working days to reach you.`,
+        },
+        notDrawn: {
+            subject: (sale: string): string => `You were not drawn: ${sale}`,
+            text: "We are sorry: your entry was not drawn. You have not been charged.",
+            waiting: "If a winner does not pay, your turn may still come. We will then write to you again.",
+        },
+    },
+}
+
+export type Words = typeof en

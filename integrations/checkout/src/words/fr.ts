@@ -1,0 +1,68 @@
+import type { Words } from "./en.js"
+
+export const fr: Words = {
+    page: {
+        signIn: "Se connecter",
+        intro: "Saisissez votre adresse e-mail. Nous vous enverrons un lien de connexion.",
+        email: "Adresse e-mail",
+        send: "Envoyer le lien",
+        continueAs: email => `Continuer en tant que ${email}`,
+        otherAddress: "Ou connectez-vous avec une autre adresse.",
+        sentTitle: "Consultez vos e-mails",
+        sent: email => `Nous envoyons un lien à ${email}. S’il n’arrive pas, vérifiez vos courriers indésirables.`,
+        membersOnly: "Seules les adresses figurant sur la liste de la boutique reçoivent un lien.",
+        badAddress: "Cette adresse e-mail n’est pas valide.",
+        badCaptcha: "Veuillez effectuer la vérification, puis réessayer.",
+        tooMany: "Trop de liens ont été demandés. Utilisez le dernier ou réessayez plus tard.",
+        linkUsed: "Ce lien a expiré ou a déjà été utilisé.",
+        notFound: "Cette page n’existe pas. Veuillez vérifier le lien.",
+        payEnded: "Ce lien de paiement n’est plus valable. Veuillez retourner à la vente.",
+        failed: "Une erreur s’est produite. Veuillez réessayer dans un instant.",
+        tryAgain: "Réessayer",
+        privacy: "Confidentialité",
+        imprint: "Mentions légales",
+        warehouse: "Listes pour l’entrepôt",
+    },
+    order: {
+        heading: id => `Commande ${id}`,
+        colon: "\u00a0: ",
+        delivery: "Livraison",
+        tax: "Taxes",
+        discount: "Remise",
+        total: "Total",
+        address: "Adresse de livraison",
+    },
+    mail: {
+        private: "Ne transférez pas cet e-mail. Toute personne ayant le lien peut se connecter à votre place.",
+        signIn: {
+            subject: sale => `Connexion\u00a0: ${sale}`,
+            text: minutes => `Ouvrez ce lien pour vous connecter. Il est valable une fois, pendant ${minutes} minutes.`,
+            notYou: "Si vous ne l’avez pas demandé, vous pouvez ignorer cet e-mail.",
+        },
+        turn: {
+            subject: sale => `C’est votre tour\u00a0: ${sale}`,
+            text: time => `Votre commande est réservée jusqu’au ${time}. Ouvrez ce lien pour payer\u00a0:`,
+        },
+        receipt: {
+            subject: sale => `Votre reçu\u00a0: ${sale}`,
+            text: "Merci. Votre commande est payée.",
+            link: "Vous pouvez consulter votre commande ici\u00a0:",
+        },
+        expired: {
+            subject: sale => `Votre réservation a expiré\u00a0: ${sale}`,
+            text: id => `Nous n’avons pas reçu à temps le paiement de la commande ${id}\u00a0: elle n’est plus réservée.`,
+            link: "Vous pouvez voir ici s’il en reste\u00a0:",
+        },
+        refunded: {
+            subject: sale => `Votre remboursement\u00a0: ${sale}`,
+            notAccepted:
+                "Nous n’avons pas pu accepter l’un de vos paiements, car la commande était déjà terminée, modifiée ou payée.",
+            text: (amount, id) => `Nous avons remboursé ${amount} pour la commande ${id}. Cela peut prendre dix jours ouvrés.`,
+        },
+        notDrawn: {
+            subject: sale => `Vous n’avez pas été tiré au sort\u00a0: ${sale}`,
+            text: "Nous sommes désolés, votre participation n’a pas été retenue. Rien ne vous a été facturé.",
+            waiting: "Si un gagnant ne paie pas, votre tour peut encore venir. Nous vous écrirons alors.",
+        },
+    },
+}
