@@ -21,7 +21,7 @@ export function warehouseRoutes(service: Service): Router {
         })
         .get("/", async (request, response) => {
             const items = []
-            for await (const { id, title } of service.holdfast.list("listSales")) {
+            for await (const { id, title } of service.holdfast.list("listSales", {})) {
                 items.push(html`<li><a href="/warehouse/${encodeURIComponent(id)}.csv">${title || id}</a></li>`)
             }
             const language = languageOf(request)
