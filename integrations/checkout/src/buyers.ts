@@ -57,7 +57,8 @@ export async function createLink(db: Queryable, link: Omit<Link, "id">, expiresA
  * Queues a sign-in mail, and returns false if the address or the client has had too many within an hour.
  * An address that is not `admitted` gets no mail but counts all the same, so that the response does not reveal the list.
  */
-export async function requestLink(service: Service, link: Omit<Link, "id">, client: string, admitted: boolean): Promise<boolean> {
+export async function requestLink(service: Service, link: Omit<Link, "id">, client: string, admitted: boolean):
+    Promise<boolean> {
     const mailbox = mailboxOf(link.email)
     const accepted = await serialized(service.db, `client ${client}`, async db => {
         await lockUntilCommit(db, `mailbox ${mailbox}`)

@@ -32,7 +32,7 @@ async function checkShopKey({ holdfast }: Service): Promise<void> {
 }
 
 async function checkUserSecret(service: Service): Promise<void> {
-    const token = await signUserToken("checkout-check", service.config.holdfast.user_secret_file.newest, { expiresInSeconds: 300 })
+    const token = await signUserToken("checkout-check", service.config.holdfast.user_secret_file.newest)
     await unlessMissing(service.holdfastAs(token).call("getOrderRequest", { path: { key: "check" } }))
 }
 
@@ -50,7 +50,8 @@ export function check(service: Service, mailer: Mailer): Promise<Finding[]> {
         "holdfast.key_file": () => checkShopKey(service),
         "holdfast.user_secret_file": () => checkUserSecret(service),
         // holdfast verifies the signature, and then ignores an event of this type.
-        "holdfast.payment_secret_file": () => holdfast.reportPayment({ type: "check" }, config.holdfast.payment_secret_file.newest),
+        "holdfast.payment_secret_file": () =>
+            holdfast.reportPayment({ type: "check" }, config.holdfast.payment_secret_file.newest),
         "stripe.key_file": () => checkStripe(service),
         "mail.smtp_url": () => mailer.verify(),
         "sign_in.members_file": members.required ? () => `${members.load()} members` : undefined,

@@ -141,7 +141,8 @@ export class Jobs {
     async request(db: Queryable, queue: QueueName, key: string): Promise<void> {
         await db.query(`
             INSERT INTO checkout.jobs AS job (queue, key) VALUES ($1, $2)
-            ON CONFLICT (queue, key) DO UPDATE SET due_at = least(job.due_at, now()), requests = job.requests + 1`, [queue, key])
+            ON CONFLICT (queue, key) DO UPDATE SET due_at = least(job.due_at, now()), requests = job.requests + 1`,
+        [queue, key])
         this.wake(queue)
     }
 

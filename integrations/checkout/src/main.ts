@@ -29,7 +29,7 @@ function print(text: string): Promise<void> {
 
 async function printFindings(service: Service): Promise<void> {
     const findings = await check(service, new Mailer(service))
-    await print(findings.map(({ result, option, detail }) => `${result.padEnd(12)}${option}${detail && `: ${detail}`}\n`).join(""))
+    for (const { result, option, detail } of findings) await print(`${result.padEnd(12)}${option}${detail && `: ${detail}`}\n`)
     if (findings.some(finding => finding.result === "wrong")) throw new ConfigError("Correct the options that are wrong.")
     if (findings.some(finding => finding.result !== "ok")) throw new Error("Not all options could be checked.")
 }
@@ -60,7 +60,8 @@ const COMMANDS = new Map<string, { operands: number, run: (service: Service, ope
 
 function readArguments() {
     try {
-        return parseArgs({ allowPositionals: true, options: { config: { type: "string" }, help: { type: "boolean", short: "h" } } })
+        const options = { config: { type: "string" }, help: { type: "boolean", short: "h" } } as const
+        return parseArgs({ allowPositionals: true, options })
     } catch (error) {
         throw new ConfigError(`${messageOf(error)}\n\n${USAGE}`)
     }

@@ -43,7 +43,9 @@ export class Members {
             const stamp = `${status?.ino} ${status?.size} ${status?.ctimeMs}`
             if (stamp === this.stamp) return this.addresses.size
             this.stamp = stamp
-            if (status && (!status.isFile() || status.size > FILE_BYTES_MAX)) throw new Error("it must be a file of up to 32 MiB")
+            if (status && (!status.isFile() || status.size > FILE_BYTES_MAX)) {
+                throw new Error("it must be a file of up to 32 MiB")
+            }
             this.addresses = parseMembers(readFileSync(this.file))
             return this.addresses.size
         } catch (error) {

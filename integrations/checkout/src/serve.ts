@@ -18,12 +18,13 @@ const STOP_MS = 20_000
 /** The start does not wait longer for a system that is unavailable. */
 const CHECK_MS = 3000
 const CLEAN_MS = 3600_000
+const LOG_LEVELS = { ok: "info", unavailable: "warn", wrong: "error" } as const
 
 async function checkAtStart(service: Service, mailer: Mailer): Promise<void> {
     service.members.load()
     const checked = check(service, mailer).then(findings => {
         for (const { option, result, detail } of findings) {
-            if (detail) service.log[({ ok: "info", unavailable: "warn", wrong: "error" } as const)[result]](`${option}: ${detail}`)
+            if (detail) service.log[LOG_LEVELS[result]](`${option}: ${detail}`)
         }
         return findings.filter(finding => finding.result === "wrong").map(finding => finding.option)
     })
@@ -51,7 +52,8 @@ export async function serve(service: Service): Promise<void> {
     await stopSignal
     // A connection whose request is under way becomes idle only afterwards.
     setInterval(() => servers.forEach(server => server.closeIdleConnections()), 100)
-    await Promise.race([Promise.all([jobs.stop(), ...servers.map(server => once(server.close(), "close"))]), setTimeout(STOP_MS)])
+    const finished = Promise.all([jobs.stop(), ...servers.map(server => once(server.close(), "close"))])
+    await Promise.race([finished, setTimeout(STOP_MS)])
     mailer.close()
     log.info("stopped")
 }

@@ -5,8 +5,8 @@ import type { Address } from "./payments/sessions.js"
 import type { Sale } from "./sales.js"
 import type { Service } from "./service.js"
 
-const COLUMNS = ["order_id", "paid_with", "replaces", "sku", "title", "quantity", "name", "line1", "line2", "postal_code", "city",
-    "state", "country", "email", "delivery", "hold"] as const
+const COLUMNS = ["order_id", "paid_with", "replaces", "sku", "title", "quantity", "name", "line1", "line2", "postal_code",
+    "city", "state", "country", "email", "delivery", "hold"] as const
 
 type Row = Partial<Record<typeof COLUMNS[number], string | number | null>>
 

@@ -81,7 +81,8 @@ async function aboutOrder(service: Service, db: Queryable, mail: Of<"turn" | "re
     const link = await createLink(db, { email: buyer.email, sale_id: sale.id, language }, deadline)
     return {
         subject: words.turn.subject(title),
-        paragraphs: [words.turn.text(time(deadline, language)), linkUrl(service, link), bill(order, sale, language), words.private],
+        paragraphs: [words.turn.text(time(deadline, language)), linkUrl(service, link), bill(order, sale, language),
+            words.private],
     }
 }
 
@@ -89,14 +90,16 @@ async function notDrawn(service: Service, mail: Of<"not-drawn">, sale: Sale, buy
     const words = WORDS[buyer.language].mail.notDrawn
     const entry = await unlessMissing(service.holdfast.call("getEntry", { path: { sale: sale.id, user: mail.user } }))
     if (entry?.state === "ordered" || entry?.state === "left") return undefined
-    return { subject: words.subject(titleOf(sale)), paragraphs: [words.text, ...entry?.state === "waiting" ? [words.waiting] : []] }
+    const paragraphs = entry?.state === "waiting" ? [words.text, words.waiting] : [words.text]
+    return { subject: words.subject(titleOf(sale)), paragraphs }
 }
 
 function refunded(mail: Of<"refunded">, sale: Sale, buyer: Buyer): Text {
     const words = WORDS[buyer.language].mail.refunded
     return {
         subject: words.subject(titleOf(sale)),
-        paragraphs: [...mail.accepted ? [] : [words.notAccepted], words.text(money(mail.amount, sale, buyer.language), mail.order)],
+        paragraphs: [...mail.accepted ? [] : [words.notAccepted],
+            words.text(money(mail.amount, sale, buyer.language), mail.order)],
     }
 }
 
@@ -106,7 +109,8 @@ async function signIn(service: Service, db: Queryable, mail: Of<"sign-in">): Pro
     const words = WORDS[link.language]
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
     return {
-        to: link.email, language: link.language, subject: words.mail.signIn.subject(sale ? titleOf(sale) : words.page.warehouse),
+        to: link.email, language: link.language,
+        subject: words.mail.signIn.subject(sale ? titleOf(sale) : words.page.warehouse),
         paragraphs: [words.mail.signIn.text(LINK_MINUTES), linkUrl(service, link.id), words.mail.private,
             words.mail.signIn.notYou, ...signature(sale)],
     }
@@ -128,6 +132,7 @@ export async function compose(service: Service, db: Queryable, mail: Mail): Prom
     const buyer = await findBuyer(db, mail.user)
     if (!buyer || !sale) return undefined
     const text = mail.kind === "refunded" ? refunded(mail, sale, buyer)
-        : mail.kind === "not-drawn" ? await notDrawn(service, mail, sale, buyer) : await aboutOrder(service, db, mail, sale, buyer)
+        : mail.kind === "not-drawn" ? await notDrawn(service, mail, sale, buyer)
+            : await aboutOrder(service, db, mail, sale, buyer)
     return text && { ...text, to: buyer.email, language: buyer.language, paragraphs: [...text.paragraphs, ...signature(sale)] }
 }

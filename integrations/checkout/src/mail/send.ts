@@ -78,13 +78,16 @@ export class Mailer {
         let mark: Promise<unknown> | undefined
         // The caller sets due_at again after the job, from its result.
         this.onWritten.set(messageId, () => {
-            mark = db.query("UPDATE checkout.jobs SET due_at = NULL WHERE queue = 'mail' AND key = $1", [key]).catch(() => undefined)
+            mark = db.query("UPDATE checkout.jobs SET due_at = NULL WHERE queue = 'mail' AND key = $1", [key])
+                .catch(() => undefined)
         })
         try {
             await this.transport.sendMail({
                 from: config.mail.from, to: { name: "", address: message.to }, messageId, subject: message.subject,
                 text: message.paragraphs.join("\n\n") + "\n",
-                headers: { "X-Holdfast-Mail": mail.kind, "Auto-Submitted": "auto-generated", "Content-Language": message.language },
+                headers: {
+                    "X-Holdfast-Mail": mail.kind, "Auto-Submitted": "auto-generated", "Content-Language": message.language,
+                },
             })
         } catch (error) {
             // Servers quote the address, which must stay out of the log and of the job's row.

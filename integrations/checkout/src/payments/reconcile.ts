@@ -78,7 +78,8 @@ async function settle(service: Service, db: Queryable, row: SessionRow, session:
             ...charge && { paid_at: charge.created },
         })
         const paid = outcome.outcome === "paid"
-        await updateSession(db, row, paid ? { state: "paid", order_id: outcome.order_id ?? row.order_id } : { state: "to_return" })
+        await updateSession(db, row,
+            paid ? { state: "paid", order_id: outcome.order_id ?? row.order_id } : { state: "to_return" })
         if (!paid) return refunds.returnPayment(outcome)
     }
     await refunds.executeRecorded()

@@ -28,8 +28,8 @@ const ADVICE = {
     failed: "A refund has failed at Stripe, so the buyer does not have the money. The service makes no further refunds of this "
         + "payment. Pay the buyer by other means. If holdfast does not show the refund, record it with the reason \"manual\", "
         + "or with `holdfastctl payment returned` if the payment is on the list of payments to refund.",
-    disputed: "A refund was recorded for a payment that is disputed, and Stripe has not executed it. If you win the dispute and "
-        + "holdfast no longer shows the refund, record it again.",
+    disputed: "A refund was recorded for a payment that is disputed, and Stripe has not executed it. If you win the dispute "
+        + "and holdfast no longer shows the refund, record it again.",
     refused: "Stripe refuses a refund. The service keeps trying.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
         + "money. If it belongs to the buyer, refund it in Stripe's dashboard.",
@@ -121,14 +121,16 @@ export class Refunds {
         if (sum(refunds) !== order.refunded_amount) throw new NotYet("holdfast has not written the refund to PostgreSQL yet.")
         const recorded = refunds.filter(refund => refund.by !== "platform")
         // The sum is stored and never falls, because erasing the buyer in holdfast deletes the reasons.
-        const manual = Math.max(sum(recorded.filter(refund => MANUAL.test(refund.reason ?? ""))), Number(this.row.manual_refunds))
-        if (manual > Number(this.row.manual_refunds)) await updateSession(this.db, this.row, { manual_refunds: String(manual) })
+        const known = Number(this.row.manual_refunds)
+        const manual = Math.max(sum(recorded.filter(refund => MANUAL.test(refund.reason ?? ""))), known)
+        if (manual > known) await updateSession(this.db, this.row, { manual_refunds: String(manual) })
         return sum(recorded) - manual
     }
 
     /** A failed refund of the whole order makes it paid again, although its buyer no longer expects it. */
     private async updateHold(): Promise<void> {
-        const hold = this.refunds.some(hasFailed) ? "a refund has failed" : this.withdrawn > 0 ? "the payment is disputed" : null
+        const hold = this.refunds.some(hasFailed) ? "a refund has failed"
+            : this.withdrawn > 0 ? "the payment is disputed" : null
         if (hold !== this.row.hold) await updateSession(this.db, this.row, { hold })
     }
 

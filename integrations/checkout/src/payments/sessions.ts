@@ -73,7 +73,8 @@ export async function insertSession(db: Queryable, row: NewSession): Promise<voi
 
 export async function findSessions(db: Queryable, column: "id" | "order_id" | "payment_intent", value: string):
     Promise<SessionRow[]> {
-    return (await db.query<SessionRow>(`SELECT * FROM checkout.sessions WHERE ${column} = $1 ORDER BY created_at`, [value])).rows
+    const query = `SELECT * FROM checkout.sessions WHERE ${column} = $1 ORDER BY created_at`
+    return (await db.query<SessionRow>(query, [value])).rows
 }
 
 export async function updateSession(db: Queryable, row: SessionRow, changes: Partial<SessionRow>): Promise<void> {

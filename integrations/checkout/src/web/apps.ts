@@ -27,8 +27,8 @@ function failed(service: Service): ErrorRequestHandler {
         if (status === 503) service.log.error({ route: request.path }, messageOf(error))
         const language = languageOf(request)
         const words = WORDS[language].page
-        const retry = status === 503 && request.method === "GET"
-        sendPage(response, status, { language, heading: words.failed, body: html`${retry && html`<a href="">${words.tryAgain}</a>`}` })
+        const retry = status === 503 && request.method === "GET" && html`<a href="">${words.tryAgain}</a>`
+        sendPage(response, status, { language, heading: words.failed, body: html`${retry}` })
     }
 }
 

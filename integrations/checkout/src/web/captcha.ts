@@ -18,7 +18,8 @@ const PROVIDERS = {
 
 export function captchaWidget(captcha: Captcha): { markup: Html, sources: string } {
     const { script, sources, name } = PROVIDERS[captcha.provider]
-    return { sources, markup: html`<script src="${script}" async></script><div class="${name}" data-sitekey="${captcha.site_key}"></div>` }
+    const markup = html`<script src="${script}" async></script><div class="${name}" data-sitekey="${captcha.site_key}"></div>`
+    return { sources, markup }
 }
 
 /** Throws if the provider cannot say. Nobody signs in without its consent. */

@@ -57,10 +57,11 @@ export interface Page {
 export function sendPage(response: Response, status: number, { language, sale, heading, body, sources = "" }: Page): void {
     const words = WORDS[language].page
     const style = STYLE + accentStyle(sale?.page.accent)
+    const hash = createHash("sha256").update(style).digest("base64")
     const link = (url: string | undefined, label: string) => url ? html`<a href="${url}">${label}</a>` : undefined
     response.status(status).type("html").set("Content-Security-Policy", [
         `default-src ${sources || "'none'"}`, "base-uri 'none'", "frame-ancestors 'none'",
-        `style-src ${sources ? `'unsafe-inline' ${sources}` : `'sha256-${createHash("sha256").update(style).digest("base64")}'`}`,
+        `style-src ${sources ? `'unsafe-inline' ${sources}` : `'sha256-${hash}'`}`,
     ].join("; ")).send(html`<!doctype html>
 <html lang="${language}">
 <meta charset="utf-8">

@@ -28,7 +28,8 @@ export async function signedIn(service: Service, request: Request, maxAgeMs = CO
 function clientOf(request: Request): string {
     if (!ipaddr.isValid(request.ip ?? "")) return "unknown"
     const address = ipaddr.process(request.ip ?? "")
-    return address instanceof ipaddr.IPv6 ? address.parts.slice(0, 4).map(part => part.toString(16)).join(":") : address.toString()
+    return address instanceof ipaddr.IPv6 ? address.parts.slice(0, 4).map(part => part.toString(16)).join(":")
+        : address.toString()
 }
 
 /** Without a sale, the sign-in is for the warehouse. */
@@ -48,7 +49,8 @@ export async function sendForm(service: Service, request: Request, response: Res
     const buyer = sale && await signedIn(service, request)
     const known = buyer && admits(service, sale, buyer.email)
     const captcha = service.config.sign_in.captcha && captchaWidget(service.config.sign_in.captcha)
-    const hidden = html`<input type="hidden" name="sale" value="${sale?.id}"><input type="hidden" name="lang" value="${language}">`
+    const hidden = html`<input type="hidden" name="sale" value="${sale?.id}">
+<input type="hidden" name="lang" value="${language}">`
     const status = problem ? { badAddress: 400, badCaptcha: 403, tooMany: 429, linkUsed: 410 }[problem] : 200
     sendPage(response, status, {
         language, sale, heading: sale ? words.signIn : words.warehouse, sources: captcha?.sources, body: html`
@@ -70,7 +72,8 @@ async function sendToSale(service: Service, response: Response, sale: Sale, buye
 
 async function mailLink(service: Service, request: Request, response: Response): Promise<void> {
     const sale = await service.sales.get(field(request, "sale"))
-    if (!sale && (field(request, "sale") || service.config.warehouse.addresses.length === 0)) return sendNotFound(request, response)
+    const forWarehouse = !field(request, "sale") && service.config.warehouse.addresses.length > 0
+    if (!sale && !forWarehouse) return sendNotFound(request, response)
     const language = languageOf(request, sale)
     const refuse = (problem: Form["problem"]) => sendForm(service, request, response, { sale, language, problem })
     const email = normalizeAddress(field(request, "email"))

@@ -11,5 +11,6 @@ export type Language = keyof typeof WORDS
 
 /** The first language that has texts, from tags such as de-CH. */
 export function chooseLanguage(tags: (string | undefined)[]): Language {
-    return tags.map(tag => tag?.split("-")[0]?.toLowerCase() ?? "").find((tag): tag is Language => Object.hasOwn(WORDS, tag)) ?? "en"
+    return tags.map(tag => tag?.split("-")[0]?.toLowerCase() ?? "")
+        .find((tag): tag is Language => Object.hasOwn(WORDS, tag)) ?? "en"
 }
