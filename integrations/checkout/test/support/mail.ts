@@ -1,0 +1,101 @@
+// A real SMTP server on loopback, with an inbox.
+import { EventEmitter, once } from "node:events"
+import { type ParsedMail, simpleParser } from "mailparser"
+import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from "smtp-server"
+import { listen } from "./ports.js"
+import { PATIENCE_MS } from "./wait.js"
+
+export interface Mail {
+    /** The recipients of the envelope. */
+    to: string[]
+    /** The header X-Holdfast-Mail. */
+    kind: string
+    subject: string
+    text: string
+    messageId: string
+    parsed: ParsedMail
+}
+
+/** 451 asks the sender to try again later, and 550 refuses for good. */
+export type Refusal = 451 | 550
+
+export class MailServer {
+    url = ""
+    readonly inbox: Mail[] = []
+    /** The addresses that were refused, once for each attempt. */
+    readonly refused: string[] = []
+    /** Runs when a mail is in the inbox. The sender gets its confirmation only afterwards. */
+    onMail: (mail: Mail) => void | Promise<void> = () => undefined
+    /** Mails that have arrived in full and are not in the inbox yet. */
+    parsing = 0
+    private readonly byAddress = new Map<string, Mail[]>()
+    private readonly arrivals = new EventEmitter().setMaxListeners(0)
+    private readonly refusals = new Set<{ code: Refusal, address: string | undefined }>()
+    private readonly server = new SMTPServer({
+        disabledCommands: ["STARTTLS", "AUTH"], disableReverseLookup: true, closeTimeout: 1,
+        onRcptTo: ({ address }, _session, done) => done(this.refusalOf(address)),
+        onData: (stream, session, done) => this.receive(stream, session, done),
+    }).on("error", () => undefined) // a sender that is killed resets its connection
+
+    static async start(port = 0): Promise<MailServer> {
+        const mail = new MailServer()
+        mail.url = `smtp://127.0.0.1:${await listen(mail.server.server, port)}`
+        return mail
+    }
+
+    /** The mails to an address so far, oldest first. */
+    to(address: string, kind?: string): Mail[] {
+        return (this.byAddress.get(address.toLowerCase()) ?? []).filter(mail => kind === undefined || mail.kind === kind)
+    }
+
+    /** Waits for a mail of this kind to this address; `skip` of them do not count. */
+    async waitFor(address: string, kind: string, skip = 0): Promise<Mail> {
+        for (const signal = AbortSignal.timeout(PATIENCE_MS); ;) {
+            const mail = this.to(address, kind)[skip]
+            if (mail) return mail
+            await once(this.arrivals, `to ${address.toLowerCase()}`, { signal }).catch(() => {
+                throw new Error(`gave up waiting for the mail "${kind}" to ${address}`)
+            })
+        }
+    }
+
+    /** Refuses one recipient, or all, until the returned function is called. */
+    refuse(code: Refusal, address?: string): () => void {
+        const refusal = { code, address }
+        this.refusals.add(refusal)
+        return () => void this.refusals.delete(refusal)
+    }
+
+    stop(): Promise<void> {
+        return new Promise(resolve => this.server.close(resolve))
+    }
+
+    private refusalOf(address: string): Error | undefined {
+        const refusal = [...this.refusals].find(refusal => (refusal.address ?? address) === address)
+        if (!refusal) return undefined
+        this.refused.push(address)
+        const message = refusal.code === 451 ? "Try again later" : "No such user"
+        return Object.assign(new Error(message), { responseCode: refusal.code })
+    }
+
+    /** The stream ends only with the final dot. From then on the mail counts, whether or not the sender is still there. */
+    private receive(stream: SMTPServerDataStream, session: SMTPServerSession, done: () => void): void {
+        const to = session.envelope.rcptTo.map(({ address }) => address), chunks: Buffer[] = []
+        stream.on("data", (chunk: Buffer) => chunks.push(chunk))
+        stream.on("end", () => void this.record(to, Buffer.concat(chunks)).then(done))
+    }
+
+    private async record(to: string[], source: Buffer): Promise<void> {
+        this.parsing++
+        const parsed = await simpleParser(source, { skipTextToHtml: true, skipTextLinks: true })
+        const { subject = "", text = "", messageId = "" } = parsed, kind = parsed.headers.get("x-holdfast-mail")
+        const mail = { to, kind: typeof kind === "string" ? kind : "", subject, text, messageId, parsed }
+        this.inbox.push(mail)
+        for (const address of to.map(address => address.toLowerCase())) {
+            this.byAddress.set(address, [...this.to(address), mail])
+            this.arrivals.emit(`to ${address}`)
+        }
+        this.parsing--
+        await this.onMail(mail)
+    }
+}

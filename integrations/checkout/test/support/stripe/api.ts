@@ -1,0 +1,101 @@
+// The routes of Stripe's API that the stand-in has, with `expand` and the pages of lists.
+import type Stripe from "stripe"
+import { ApiError } from "./errors.js"
+import * as schemas from "./parameters.js"
+import type { Payment, Payments } from "./payments.js"
+import type { Checkout, Sessions } from "./sessions.js"
+
+export type Operation =
+    `sessions.${"create" | "retrieve" | "expire" | "list"}` | `refunds.${"create" | "list"}` | "disputes.list"
+
+/** A request whose parameters are valid, and that has not been executed yet. */
+export interface Call {
+    operation: Operation
+    /** Of the buyer whom it concerns. */
+    email: string | null
+    execute: () => object
+}
+
+const EXPANDABLE = ["payment_intent", "payment_intent.latest_charge", "payment_intent.latest_charge.refunds",
+    "shipping_cost.shipping_rate"]
+
+function page<T extends { id: string }>(url: string, oldestFirst: T[], given: schemas.ListParameters = {}): Stripe.ApiList<T> {
+    const all = oldestFirst.toReversed(), { limit = 10, starting_after } = given
+    const start = all.findIndex(({ id }) => id === starting_after) + 1
+    if (starting_after !== undefined && start === 0) {
+        throw new ApiError(400, `No such object: '${starting_after}'`, { code: "resource_missing", param: "starting_after" })
+    }
+    return { object: "list", url, data: all.slice(start, start + limit), has_more: all.length > start + limit }
+}
+
+function expander(paths: string[] = []): (checkout: Checkout) => Stripe.Checkout.Session {
+    const wrong = paths.find(path => !EXPANDABLE.includes(path))
+    if (wrong !== undefined) throw new ApiError(400, `This property cannot be expanded (${wrong}).`)
+    const wanted = (path: string) => paths.some(given => `${given}.`.startsWith(`${path}.`))
+    const intentOf = ({ intent, charge, refunds }: Payment): Stripe.PaymentIntent => {
+        if (!charge || !wanted("payment_intent.latest_charge")) return intent
+        if (!wanted("payment_intent.latest_charge.refunds")) return { ...intent, latest_charge: charge }
+        return { ...intent, latest_charge: { ...charge, refunds: page(`/v1/charges/${charge.id}/refunds`, refunds) } }
+    }
+    return ({ session, payment, rates }) => {
+        const shown = { ...session }, cost = session.shipping_cost
+        if (payment && wanted("payment_intent")) shown.payment_intent = intentOf(payment)
+        if (cost && wanted("shipping_cost.shipping_rate")) {
+            shown.shipping_cost = { ...cost, shipping_rate: rates.find(({ id }) => id === cost.shipping_rate) ?? null }
+        }
+        return shown
+    }
+}
+
+export class Api {
+    constructor(private readonly sessions: Sessions, private readonly payments: Payments) {}
+
+    prepare(method: string, url: URL, parameters: unknown): Call {
+        const id = /cs_\w+/.exec(url.pathname)?.[0] ?? ""
+        const route = `${method} ${id ? url.pathname.replace(id, "ID") : url.pathname}`
+        switch (route) {
+        case "POST /v1/checkout/sessions": {
+            const given = schemas.parse(schemas.sessionCreate, parameters), show = expander(given.expand)
+            const execute = () => show(this.sessions.create(given, url.origin))
+            return { operation: "sessions.create", email: given.customer_email ?? null, execute }
+        }
+        case "GET /v1/checkout/sessions/ID":
+            return this.onSession("sessions.retrieve", id, parameters)
+        case "POST /v1/checkout/sessions/ID/expire":
+            return this.onSession("sessions.expire", id, parameters)
+        case "GET /v1/checkout/sessions":
+            return this.list("sessions.list", url, parameters, intent => [...this.sessions.all.values()]
+                .map(({ session }) => session).filter(session => !intent || session.payment_intent === intent))
+        case "POST /v1/refunds": {
+            const given = schemas.parse(schemas.refundCreate, parameters), payment = this.payments.get(given.payment_intent)
+            return { operation: "refunds.create", email: payment.email, execute: () => payment.refund(given.amount, given) }
+        }
+        case "GET /v1/refunds":
+            return this.list("refunds.list", url, parameters, intent => this.ofPayments(intent, payment => payment.refunds))
+        case "GET /v1/disputes":
+            return this.list("disputes.list", url, parameters, intent => this.ofPayments(intent, payment => payment.disputes))
+        default:
+            throw new ApiError(404, `Unrecognized request URL (${method}: ${url.pathname}).`)
+        }
+    }
+
+    private onSession(operation: Operation, id: string, parameters: unknown): Call {
+        const show = expander(schemas.parse(schemas.retrieve, parameters).expand), checkout = this.sessions.get(id)
+        const execute = () => {
+            if (operation === "sessions.expire") checkout.expire()
+            return show(checkout)
+        }
+        return { operation, email: checkout.session.customer_email, execute }
+    }
+
+    private list(operation: Operation, url: URL, parameters: unknown, all: (intent?: string) => { id: string }[]): Call {
+        const given = schemas.parse(schemas.list, parameters)
+        const email = given.payment_intent === undefined ? null : this.payments.get(given.payment_intent).email
+        return { operation, email, execute: () => page(url.pathname, all(given.payment_intent), given) }
+    }
+
+    private ofPayments<T extends { created: number }>(intent: string | undefined, of: (payment: Payment) => T[]): T[] {
+        if (intent !== undefined) return of(this.payments.get(intent))
+        return [...this.payments.all.values()].flatMap(of).sort((a, b) => a.created - b.created)
+    }
+}

@@ -1,0 +1,234 @@
+// The money of the account: charges, refunds, disputes and the balance.
+import type Stripe from "stripe"
+import { format, step } from "./currencies.js"
+import { ApiError, find } from "./errors.js"
+import { envelope, newCharge, newDispute, newIntent, newRefund, newTransaction, now } from "./objects.js"
+import type { IntentData, RefundParameters } from "./parameters.js"
+
+/** Announces an event. `email` is that of the buyer whom it concerns. */
+export type Emit = (event: Stripe.Event, email: string | null) => void
+
+const DISPUTE_FEE = 2000
+
+/** A PaymentIntent with all that belongs to it. Its methods are what banks and the dashboard do. */
+export class Payment {
+    charge: Stripe.Charge | undefined
+    readonly refunds: Stripe.Refund[] = []
+    readonly disputes: Stripe.Dispute[] = []
+    readonly transactions: Stripe.BalanceTransaction[] = []
+    /** How new refunds begin. `pending` ones wait for `settleRefund` or `failRefund`. */
+    refundsBegin: "succeeded" | "pending" = "succeeded"
+
+    constructor(readonly intent: Stripe.PaymentIntent, readonly email: string | null, private readonly announce: Emit) {}
+
+    get id(): string {
+        return this.intent.id
+    }
+
+    /** What the shop has of this payment now, in Stripe's units and before fees. */
+    get balance(): number {
+        return this.transactions.reduce((sum, transaction) => sum + transaction.amount, 0)
+    }
+
+    begin(method: string, created = now()): void {
+        const charge = this.charge = newCharge(this.intent, method, created)
+        this.intent.status = "processing"
+        this.intent.latest_charge = charge.id
+        this.intent.last_payment_error = null
+        this.intent.payment_method_types = [method]
+        if (method === "card") return
+        this.emit({ ...envelope(), type: "charge.pending", data: { object: charge } })
+        this.emit({ ...envelope(), type: "payment_intent.processing", data: { object: this.intent } })
+    }
+
+    succeed(): void {
+        const charge = this.chargeThatIs("pending")
+        charge.status = this.intent.status = "succeeded"
+        charge.paid = charge.captured = true
+        charge.amount_captured = this.intent.amount_received = charge.amount
+        charge.balance_transaction = this.book(charge, "charge", charge.amount).id
+        this.emit({ ...envelope(), type: "charge.succeeded", data: { object: charge } })
+        this.emit({ ...envelope(), type: "payment_intent.succeeded", data: { object: this.intent } })
+    }
+
+    fail(): void {
+        const charge = this.chargeThatIs("pending")
+        charge.status = "failed"
+        charge.failure_code = "insufficient_funds"
+        this.intent.status = "requires_payment_method"
+        this.intent.last_payment_error = { type: "card_error", code: "insufficient_funds", charge: charge.id }
+        this.emit({ ...envelope(), type: "charge.failed", data: { object: charge } })
+        this.emit({ ...envelope(), type: "payment_intent.payment_failed", data: { object: this.intent } })
+    }
+
+    cancel(): void {
+        this.intent.status = "canceled"
+        this.intent.canceled_at = now()
+        this.intent.cancellation_reason = "expired"
+        this.emit({ ...envelope(), type: "payment_intent.canceled", data: { object: this.intent } })
+    }
+
+    /** Without an amount, all that is left. */
+    refund(amount?: number, given: RefundParameters = { payment_intent: this.id }): Stripe.Refund {
+        const charge = this.chargeThatIs("succeeded"), left = charge.amount - charge.amount_refunded
+        amount ??= left
+        if (left === 0) {
+            throw new ApiError(400, `Charge ${charge.id} has already been refunded.`, { code: "charge_already_refunded" })
+        }
+        if (this.disputes.some(dispute => !dispute.is_charge_refundable)) {
+            throw new ApiError(400, `Charge ${charge.id} has been charged back.`, { code: "charge_disputed" })
+        }
+        if (amount > left) {
+            throw new ApiError(400, `Refund amount (${format(amount, charge.currency)}) is greater than unrefunded amount on ` +
+                `charge (${format(left, charge.currency)})`, { param: "amount" })
+        }
+        if (amount % step(charge.currency) !== 0) {
+            throw new ApiError(400, `The amount must be evenly divisible by ${step(charge.currency)}.`, { param: "amount" })
+        }
+        const refund = newRefund(charge, amount, given)
+        refund.status = this.refundsBegin
+        refund.balance_transaction = this.book(refund, "refund", -amount).id
+        this.refunds.push(refund)
+        this.countRefunded(amount)
+        this.emit({ ...envelope(), type: "refund.created", data: { object: refund } })
+        this.emit({ ...envelope(), type: "charge.refunded", data: { object: charge } })
+        return refund
+    }
+
+    settleRefund(refund: Stripe.Refund): void {
+        if (refund.status !== "pending") throw new Error(`${refund.id} is ${refund.status}`)
+        refund.status = "succeeded"
+        this.refundUpdated(refund)
+    }
+
+    /** The money comes back to the shop. This can happen to a refund that had succeeded, too. */
+    failRefund(refund: Stripe.Refund, reason = "expired_or_canceled_card"): void {
+        if (refund.status === "failed") throw new Error(`${refund.id} has failed already`)
+        refund.status = "failed"
+        refund.failure_reason = reason
+        refund.failure_balance_transaction = this.book(refund, "refund_failure", refund.amount).id
+        this.countRefunded(-refund.amount)
+        this.refundUpdated(refund)
+        this.emit({ ...envelope(), type: "refund.failed", data: { object: refund } })
+    }
+
+    /** The bank asks; no money moves. Without an amount, it is about all that has not been refunded for good. */
+    inquire(amount?: number): Stripe.Dispute {
+        const dispute = this.openDispute(amount)
+        this.emit({ ...envelope(), type: "charge.dispute.created", data: { object: dispute } })
+        return dispute
+    }
+
+    /** A chargeback: the money is withdrawn at once. */
+    dispute(amount?: number): Stripe.Dispute {
+        const dispute = this.openDispute(amount)
+        this.withdraw(dispute, "charge.dispute.created")
+        return dispute
+    }
+
+    /** An inquiry becomes a chargeback. */
+    escalate(inquiry: Stripe.Dispute): void {
+        this.withdraw(inquiry, "charge.dispute.updated")
+    }
+
+    closeDispute(dispute: Stripe.Dispute, status: "won" | "lost" | "warning_closed"): void {
+        if (dispute.status !== (status === "warning_closed" ? "warning_needs_response" : "needs_response")) {
+            throw new Error(`${dispute.id} is ${dispute.status}`)
+        }
+        dispute.status = status
+        dispute.is_charge_refundable = status !== "lost"
+        if (status === "won") dispute.balance_transactions.push(this.book(dispute, "adjustment", dispute.amount))
+        this.emit({ ...envelope(), type: "charge.dispute.closed", data: { object: dispute } })
+        if (status === "won") this.emit({ ...envelope(), type: "charge.dispute.funds_reinstated", data: { object: dispute } })
+    }
+
+    private openDispute(amount?: number): Stripe.Dispute {
+        const charge = this.chargeThatIs("succeeded")
+        const refunded = this.refunds.reduce((sum, refund) => sum + (refund.status === "succeeded" ? refund.amount : 0), 0)
+        const dispute = newDispute(charge, amount ?? charge.amount - refunded)
+        charge.disputed = true
+        this.disputes.push(dispute)
+        return dispute
+    }
+
+    private withdraw(dispute: Stripe.Dispute, type: "charge.dispute.created" | "charge.dispute.updated"): void {
+        for (const refund of this.refunds) {
+            if (refund.status === "pending") this.failRefund(refund, "charge_for_pending_refund_disputed")
+        }
+        dispute.status = "needs_response"
+        dispute.is_charge_refundable = false
+        dispute.balance_transactions.push(this.book(dispute, "adjustment", -dispute.amount, DISPUTE_FEE))
+        this.emit({ ...envelope(), type, data: { object: dispute } })
+        this.emit({ ...envelope(), type: "charge.dispute.funds_withdrawn", data: { object: dispute } })
+    }
+
+    private refundUpdated(refund: Stripe.Refund): void {
+        this.emit({ ...envelope(), type: "refund.updated", data: { object: refund } })
+        this.emit({ ...envelope(), type: "charge.refund.updated", data: { object: refund } })
+    }
+
+    private countRefunded(amount: number): void {
+        const charge = this.chargeThatIs("succeeded")
+        charge.amount_refunded += amount
+        charge.refunded = charge.amount_refunded === charge.amount
+    }
+
+    private chargeThatIs(status: Stripe.Charge.Status): Stripe.Charge {
+        if (this.charge?.status !== status) throw new ApiError(400, `PaymentIntent ${this.id} has no charge that is ${status}.`)
+        return this.charge
+    }
+
+    private book(
+        source: { id: string, currency: string }, type: Stripe.BalanceTransaction.Type, amount: number, fee = 0,
+    ): Stripe.BalanceTransaction {
+        const transaction = newTransaction(source, type, amount, fee)
+        this.transactions.push(transaction)
+        return transaction
+    }
+
+    private emit(event: Stripe.Event): void {
+        this.announce(event, this.email)
+    }
+}
+
+export class Payments {
+    readonly all = new Map<string, Payment>()
+    private readonly foreign = new Set<Payment>()
+
+    constructor(private readonly emit: Emit) {}
+
+    create(amount: number, currency: string, data: IntentData, email: string | null): Payment {
+        const payment = new Payment(newIntent(amount, currency, data), email, this.emit)
+        this.all.set(payment.id, payment)
+        this.emit({ ...envelope(), type: "payment_intent.created", data: { object: payment.intent } }, email)
+        return payment
+    }
+
+    get(id: string): Payment {
+        return find(this.all, "payment_intent", id, 400)
+    }
+
+    /** A card payment that belongs to other business on the same account. */
+    chargeForeign(amount: number, currency: string, metadata: Record<string, string> = {}): Payment {
+        const payment = this.create(amount, currency, { metadata }, null)
+        payment.begin("card")
+        payment.succeed()
+        return this.markForeign(payment)
+    }
+
+    /** Leaves a payment out of the balance. */
+    markForeign(payment: Payment): Payment {
+        this.foreign.add(payment)
+        return payment
+    }
+
+    /** By lower-case currency, in Stripe's units, before fees and without other business. */
+    balance(): Map<string, number> {
+        const sums = new Map<string, number>()
+        for (const payment of this.all.values()) {
+            const { currency } = payment.intent
+            if (!this.foreign.has(payment)) sums.set(currency, (sums.get(currency) ?? 0) + payment.balance)
+        }
+        return sums
+    }
+}
