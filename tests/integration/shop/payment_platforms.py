@@ -3,12 +3,15 @@
 each platform, and what holdfast makes of it.
 
 Usage: payment_platforms.py BUILD
+
+The events are written here. The functions stripe, adyen and paypal name the sources of their shapes.
 """
 from __future__ import annotations
 
 import datetime
 import itertools
 import pathlib
+import sqlite3
 import tempfile
 import time
 from typing import Any
@@ -47,11 +50,54 @@ def expect_order(order: str, **fields: Any) -> None:
     expect(shop.http("GET", f"/v1/orders/{order}"), **fields)
 
 
+def new_order(sale: str = "spring") -> str:
+    return payments.place(sale, f"buyer-{next(EVENTS)}")["order_id"]
+
+
+def expect_skipped(*bodies: Event) -> None:
+    for body in bodies:
+        expect(tell(body), outcome="ignored", reason="NO_PAYMENT")
+
+
 # ---- Stripe ----
 
-def stripe(kind: str, second: int, **thing: Any) -> Event:
-    return {"id": f"evt_{second}", "object": "event", "type": kind, "created": BEGUN + second, "livemode": False,
-            "data": {"object": thing}}
+BEFORE_BASIL, BASIL = "2025-02-24.acacia", "2025-03-31.basil"
+
+
+def stripe(kind: str, second: int, version: str | None = BEFORE_BASIL, **thing: Any) -> Event:
+    """Shapes: the types Event, Charge, Refund and Dispute of Stripe's library for Node."""
+    return {"id": f"evt_{second}", "object": "event", "api_version": version, "type": kind, "created": BEGUN + second,
+            "livemode": False, "data": {"object": thing}}
+
+
+def stripe_charge(order: str | None, amount: int = 1000, **more: Any) -> Event:
+    return {"id": f"ch_n{next(EVENTS)}", "object": "charge", "amount": amount, "amount_captured": amount, "amount_refunded": 0,
+            "captured": True, "currency": "eur", "created": BEGUN, "metadata": {"order_id": order} if order else {}, **more}
+
+
+def test_stripe_versions(translate: Any) -> None:
+    """1000 of 1500 are captured, and 300 or 600 refunded. Source: Stripe's changelog for 2025-03-31.basil,
+    "remove-refund-from-partial-capture-and-payment-cancellation-flow"."""
+    for version, stated, total in ((BASIL, 300, 300), (BASIL, 600, 600), ("2025-09-30.clover", 600, 600), (None, 800, 300),
+                                   (BEFORE_BASIL, 800, 300), (BEFORE_BASIL, 300, 300)):  # the last was captured with Basil
+        charge = stripe_charge(new_order(), 1500, amount_captured=1000)
+        expect(tell(translate(stripe("charge.captured", 1, version, **charge))), outcome="paid")
+        refunded = stripe("charge.refunded", 2, version, **{**charge, "amount_refunded": stated})
+        expect(tell(translate(refunded)), outcome="refunded", refunded_amount=total)
+
+
+def test_stripe_failed_refunds(translate: Any) -> None:
+    """Of three refunds, two fail in the same second, and several events describe each failure."""
+    for order in ((0, 1, 2, 3, 4), (4, 3, 2, 1, 0)):
+        charge = stripe_charge(new_order())
+        expect(tell(translate(stripe("charge.succeeded", 0, **charge))), outcome="paid")
+        failed = {"object": "refund", "charge": charge["id"], "currency": "eur", "status": "failed"}
+        events = [stripe("charge.refunded", 1, **{**charge, "amount_refunded": 700}),
+                  stripe("refund.failed", 5, id="re_a", amount=100, **failed),
+                  stripe("charge.refund.updated", 5, id="re_b", amount=200, **failed),
+                  stripe("refund.updated", 6, id="re_a", amount=100, **failed),
+                  stripe("refund.updated", 7, id="re_b", amount=200, **failed)]
+        expect([tell(translate(events[n])) for n in order][-1], refunded_amount=400)
 
 
 def test_stripe(translate: Any) -> None:
@@ -71,6 +117,7 @@ def test_stripe(translate: Any) -> None:
     failed = stripe("refund.failed", 20, **refund, amount=300, status="failed", failure_reason="expired_or_canceled_card")
     for event in (failed, failed, refunded):
         expect(tell(translate(event)), outcome="refunded", refunded_amount=0)
+    refund["id"] = "re_2"
     refunded = stripe("charge.refunded", 22, **{**charge, "amount_refunded": 700})
     expect(tell(translate(refunded)), outcome="refunded", refunded_amount=200)
     expect(tell(translate(stripe("refund.updated", 23, **refund, amount=200, status="succeeded"))), outcome="ignored")
@@ -84,6 +131,8 @@ def test_stripe(translate: Any) -> None:
 # ---- Adyen ----
 
 def adyen(kind: str, second: int, reference: str, original: str | None = None, success: str = "true", **more: Any) -> Event:
+    """Shapes: the examples in json/Webhooks-v1.json of Adyen/adyen-openapi, which has one for each event code used here except
+    SCHEME_ARBITRATION_*, and mocks/notification of Adyen/adyen-java-api-library."""
     return {"eventCode": kind, "eventDate": at(second), "merchantAccountCode": "Shop", "pspReference": reference,
             "success": success, "amount": {"currency": "EUR", "value": 1000}, "reason": "", "paymentMethod": "visa",
             **({"originalReference": original} if original else {}), **more}
@@ -114,7 +163,36 @@ def test_adyen(translate: Any, module: dict[str, Any]) -> None:
         expect(tell(translate(adyen("AUTHORISATION", 30, f"PSP3{number}", merchantReference=order))), outcome="paid")
         back = adyen(kind, 40, f"BACK{number}", f"PSP3{number}", merchantReference=order, additionalData=more)
         expect(tell(translate(back)), status="refunded", order_id=order)
+    for kind, original in (("TECHNICAL_CANCEL", True), ("EXPIRE", False)):
+        order, payment = adyen_paid(translate)
+        references = ("CANCEL1", payment) if original else (payment,)
+        expect(tell(translate(adyen(kind, 40, *references, merchantReference=order))), status="refunded", order_id=order)
+    test_adyen_disputes(translate)
     test_adyen_by_hand(translate, module)
+    test_adyen_methods_by_hand(translate)
+    module["CAPTURES_BY_HAND"] = False
+
+
+def adyen_paid(translate: Any, **more: Any) -> tuple[str, str]:
+    order, payment = new_order(), f"PAY{next(EVENTS)}"
+    expect(tell(translate(adyen("AUTHORISATION", 1, payment, merchantReference=order, **more))), outcome="paid")
+    return order, payment
+
+
+def test_adyen_disputes(translate: Any) -> None:
+    """In Adyen's examples, only CHARGEBACK has an originalReference. "Dispute webhooks" in its manual gives all events the
+    dispute's pspReference, but also says that this needs a setting, so the payment's is tried too."""
+    part = {"currency": "EUR", "value": 400}  # holdfast would cap a full amount that is counted twice
+    steps = (("CHARGEBACK", 400), ("CHARGEBACK_REVERSED", 0), ("SECOND_CHARGEBACK", 400), ("PREARBITRATION_WON", 0),
+             ("PREARBITRATION_LOST", 400), ("SCHEME_ARBITRATION_WON", 0), ("SCHEME_ARBITRATION_LOST", 400))
+    for names_payment, arrival in itertools.product((False, True), (range(len(steps)), (1, 0), (2, 1, 0), (0, 2, 1, 0))):
+        order, payment = adyen_paid(translate)
+        dispute = "DISPUTE-" + payment
+        for count, n in enumerate(arrival, 1):
+            references = (dispute, payment) if n == 0 else (payment if names_payment else dispute,)
+            tell(translate(adyen(steps[n][0], 10 + n, *references, merchantReference=order, amount=part)))
+            if 0 in arrival[:count]:
+                expect_order(order, refunded_amount=steps[max(arrival[:count])][1])
 
 
 def test_adyen_by_hand(translate: Any, module: dict[str, Any]) -> None:
@@ -133,9 +211,24 @@ def test_adyen_by_hand(translate: Any, module: dict[str, Any]) -> None:
     expect(tell(translate(adyen("CAPTURE", agreed + 500, "CAP1", "PSP2", merchantReference=order))), status="paid")
 
 
+def test_adyen_methods_by_hand(translate: Any) -> None:
+    """No CAPTURE follows for a method without separate captures. For a card it can overtake the AUTHORISATION."""
+    for method in ("ideal", "blik", "swish"):
+        order, payment = adyen_paid(translate, paymentMethod=method)
+        back = adyen("REFUND", 9, "BACK-" + payment, payment, merchantReference=order, paymentMethod=method)
+        expect(tell(translate(back)), status="refunded")
+    order = new_order()
+    expect_skipped(translate(adyen("CAPTURE", 5, "CAP5", "PSP5", merchantReference="parcel-1")))
+    expect(tell(translate(adyen("AUTHORISATION", 0, "PSP5", merchantReference=order))), outcome="paid", order_id=order)
+    expect_skipped(translate(adyen("EXPIRE", 9, "PSP5", merchantReference=order)))  # the part that was not captured
+
+
 # ---- PayPal ----
 
 def paypal(kind: str, second: int, **resource: Any) -> Event:
+    """Shapes: the webhook simulator's sample of PAYMENT.CAPTURE.REVERSED for the envelope and the links. The resources follow
+    payments_payment_v2.json and customer_disputes_v1.json of paypal/paypal-rest-api-specifications. No sample of
+    PAYMENT.REFUND.FAILED was found: it has the refund resource here."""
     return {"id": f"WH-{second}", "event_version": "1.0", "resource_version": "2.0", "event_type": kind,
             "create_time": at(second).replace("+00:00", ".123Z"), "resource": resource}
 
@@ -168,19 +261,97 @@ def test_paypal(translate: Any) -> None:
         event = paypal("CUSTOMER.DISPUTE.RESOLVED", 30, **resolved, dispute_outcome={"outcome_code": outcome})
         expect(tell(translate(event)), status=status)
     expect_order(order, status="paid", refunded_amount=500)
+    failed = paypal("PAYMENT.REFUND.FAILED", 40, id="REF2", status="FAILED", amount={"currency_code": "EUR", "value": "2.50"},
+                    links=up("captures/CAP9"))
+    expect(tell(translate(failed)), refunded_amount=250)
+    reversal["resource"]["amount"]["value"], reversal["create_time"] = "-5.00", at(50)  # the schema allows a sign
+    expect(tell(translate(reversal)), refunded_amount=750)
+
+
+# ---- All platforms ----
+
+def paid_and_refunded(platforms: Any, platform: str, order: str | None, currency: str, paid: Any, back: Any) -> list[Event]:
+    """The translations of a payment and of its refund, with amounts as the platform writes them."""
+    payment = f"PAY{next(EVENTS)}"
+    if platform == "stripe":
+        charge = stripe_charge(order, paid, currency=currency.lower())
+        events = [stripe("charge.succeeded", 1, **charge), stripe("charge.refunded", 2, **{**charge, "amount_refunded": back})]
+    elif platform == "adyen":
+        events = [adyen(kind, 1, *references, merchantReference=order or "", amount={"currency": currency, "value": value})
+                  for kind, references, value in (("AUTHORISATION", [payment], paid), ("REFUND", ["R" + payment, payment], back))]
+    else:
+        events = [paypal("PAYMENT.CAPTURE.COMPLETED", 1, id=payment, amount={"currency_code": currency, "value": paid},
+                         create_time=at(1), **({"custom_id": order} if order else {})),
+                  paypal("PAYMENT.CAPTURE.REFUNDED", 2, id="R" + payment, amount={"currency_code": currency, "value": back},
+                         links=up("captures/" + payment))]
+    return [getattr(platforms, platform)(event) for event in events]
+
+
+def test_other_business(platforms: Any) -> None:
+    for reference in (None, "4711", "INV-2026-0001"):
+        for platform, amount in (("stripe", 1000), ("adyen", 1000), ("paypal", "10.00")):
+            expect_skipped(*paid_and_refunded(platforms, platform, reference, "EUR", amount, amount))
+    charge = stripe_charge(None)
+    dispute = stripe("charge.dispute.funds_withdrawn", 2, id="dp_2", amount=1000, charge=charge["id"], currency="eur")
+    expect_skipped(platforms.stripe(stripe("charge.succeeded", 1, **charge)), platforms.stripe(dispute))
+    assert payments.to_return() == {}
+    unknown = paid_and_refunded(platforms, "stripe", "0000000000001", "EUR", 1000, 1000)  # ours, so it must not be skipped
+    expect(tell(unknown[0]), outcome="unmatched")
+    expect(tell(unknown[1]), state="returned")
+
+
+def test_currencies(platforms: Any) -> None:
+    """500 major units are paid, and 200 refunded. Sources: "Supported currencies" (zero-decimal currencies and special cases) in
+    Stripe's manual, decimalNumbers in Adyen/adyen-magento2, and the schema `money` of PayPal."""
+    digits = {"ISK": (0, {"stripe": 2, "adyen": 2}), "UGX": (0, {"stripe": 2, "adyen": 0}), "MGA": (2, {"stripe": 0}),
+              "CLP": (0, {"stripe": 0, "adyen": 2}), "CVE": (2, {"stripe": 2, "adyen": 0}), "IDR": (2, {"stripe": 2, "adyen": 0}),
+              "HUF": (2, {"stripe": 2, "adyen": 2, "paypal": 0}), "TWD": (2, {"stripe": 2, "paypal": 0}),
+              "JPY": (0, {"stripe": 0, "adyen": 0, "paypal": 0}), "KWD": (3, {"stripe": 3, "adyen": 3})}
+    for currency, (iso, by_platform) in digits.items():
+        shop.ctl("sale", "put", currency, "--offer", f"shirt={500 * 10 ** iso}", "--currency", currency, "--opens", "now",
+                 "--closes", "+1h")
+        for platform, places in by_platform.items():
+            amounts = ("500", "200") if platform == "paypal" else (500 * 10 ** places, 200 * 10 ** places)
+            paid, refunded = paid_and_refunded(platforms, platform, new_order(currency), currency, *amounts)
+            expect(tell(paid), outcome="paid")
+            expect(tell(refunded), refunded_amount=200 * 10 ** iso)
+    fraction, _ = paid_and_refunded(platforms, "adyen", new_order("ISK"), "ISK", 50050, 0)
+    expect(tell(fraction), outcome="rejected", reason="AMOUNT_MISMATCH")
+
+
+def test_earlier_file(module: dict[str, Any], path: str) -> None:
+    """The file of release 0.2.0's code, after a refund, a chargeback, and a reversal that it could not link."""
+    order = new_order()
+    expect(payments.report("earlier", order, "OLD"), outcome="paid")
+    db = sqlite3.connect(path)
+    db.executescript(f"""
+        CREATE TABLE payments (id PRIMARY KEY, order_id, paid_at);
+        CREATE TABLE moves (payment, id, at, amount, PRIMARY KEY (payment, id));
+        INSERT INTO payments VALUES ('OLD', '{order}', '{at(0)}');
+        INSERT INTO moves VALUES ('OLD', 'R', {BEGUN + 1}, 100), ('OLD', 'D', {BEGUN + 2}, 400), ('D', 'D', {BEGUN + 3}, 0)""")
+    db.close()
+    for kind, second, total in (("SECOND_CHARGEBACK", 4, 500), ("PREARBITRATION_WON", 5, 100)):
+        event = adyen(kind, second, "D", merchantReference=order, amount={"currency": "EUR", "value": 400})
+        expect(tell(module["Platforms"](path).adyen(event)), order_id=order, refunded_amount=total)
 
 
 def main() -> None:
     with shop.demo(), tempfile.TemporaryDirectory() as directory:
         begun = time.monotonic()
         shop.sell()
+        shop.ctl("sku", "adjust", "shirt", "+100")
         shop.ctl("sale", "put", "brief", "--offer", "shirt=1000", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
                  "--payment-timeout", "3s", "--late-payment", "refund")
         module = read_module()
         platforms = module["Platforms"](str(pathlib.Path(directory, "platforms")))
         test_stripe(platforms.stripe)
+        test_stripe_versions(platforms.stripe)
+        test_stripe_failed_refunds(platforms.stripe)
         test_adyen(platforms.adyen, module)
         test_paypal(platforms.paypal)
+        test_other_business(platforms)
+        test_currencies(platforms)
+        test_earlier_file(module, str(pathlib.Path(directory, "earlier")))
         shop.audit()
         print(f"ok, {time.monotonic() - begun:.1f} s")
 
