@@ -3,7 +3,6 @@
 
 Usage: new_cluster.py BUILD [NAME ...]     NAME: a test function below
 """
-import contextlib
 import json
 import pathlib
 import shutil
@@ -13,25 +12,10 @@ import threading
 import time
 
 import harness  # noqa: F401
-from cluster import Cluster
+from clusters.unstarted import nodes
 
 OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN = range(6)
 QUIET_S = 4  # so long nobody may be elected: several election timeouts
-
-
-@contextlib.contextmanager
-def nodes(build, count=3):
-    """A cluster of which nothing runs yet."""
-    cluster = Cluster(build, nodes=count, gateway=False)
-    try:
-        yield cluster
-    except BaseException:
-        for p in cluster.processes:
-            print(f"--- {p.name} ---", *p.lines[-25:], sep="\n", flush=True)
-        cluster.close()
-        raise
-    wrong = cluster.close()
-    assert not wrong, wrong
 
 
 def init(cluster, status=OK, says="", **changes):

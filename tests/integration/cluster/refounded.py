@@ -17,6 +17,7 @@ import harness  # noqa: F401
 from cluster import Cluster
 from private_pg import PrivatePostgres
 from processes import children
+from clusters.unstarted import nodes
 
 REFUSED = 4
 ALARM = "has lost its data"
@@ -65,8 +66,8 @@ def put_sku(cluster):
     return cluster.stage.call("PUT", "/v1/skus/B", {"title": "B"}, who="admin", listener="admin", headers={"If-None-Match": "*"})
 
 
-def selling(build, nodes):
-    return Cluster(build, nodes=nodes, gateway_options=["--workers", "2"])
+def selling(build, count):
+    return Cluster(build, nodes=count, gateway_options=["--workers", "2"])
 
 
 def found_again(cluster):
@@ -179,9 +180,8 @@ def test_database_remembers(build):
     with PrivatePostgres() as server:
         url = server.database("shop")
         init = ["cluster", "init", "--yes", "--postgres-url", url]
-        c = Cluster(build, nodes=1, gateway=False, node_options=["--postgres-url", url, "--shards", "2"])
-        node = c.node(1)
-        try:
+        with nodes(build, 1, node_options=["--postgres-url", url, "--shards", "2"]) as c:
+            node = c.node(1)
             node.start().process.wait_for("waits for 'holdfastctl cluster init'")
             c.ctl("migrate", "up", "--postgres-url", url)  # as far as an interrupted init gets
             c.ctl(*init)
@@ -210,9 +210,6 @@ def test_database_remembers(build):
             node.start("--new-cluster")
             is_refused(c, "a leader of a later term")
             assert server.sql("SELECT * FROM holdfast.outbox ORDER BY sequence", url) == history
-        finally:
-            wrong = c.close()
-        assert not wrong, wrong
 
 
 def main():

@@ -8,14 +8,13 @@ orders of the old release get extras and are exchanged, including those that hav
 """
 import json
 import pathlib
-import subprocess
 import sys
 import time
 
 import harness  # noqa: F401
 from cluster import Cluster, Load
-from earlier_build import PROGRAMS, SKIPPED, build_of
-from private_pg import PrivatePostgres
+from earlier_build import PROGRAMS, build_of
+from clusters.earlier import earlier_cluster, replace_gateway
 from upgrade_postgres import Shop, format_2, format_3
 from upgrade_rolling import mixture, replace
 
@@ -171,9 +170,7 @@ def upgrade(shop: Orders, new: pathlib.Path) -> None:
         for node in [n for n in c.nodes if n is not leader] + [leader]:
             replace(c, node, new)
             mixture(c, load, 0, in_turn=node is not leader)
-        c.stage.gateway_path = str(new / PROGRAMS[1])
-        c.stage.gateway.stop()
-        c.start_gateway()
+        replace_gateway(c, new)
         expect_refusals(shop)
         assert answers_to_new_events(shop, "new") == before
         raise_format(shop)
@@ -185,25 +182,16 @@ def main() -> None:
     new = pathlib.Path(sys.argv[2]).resolve()
     old = build_of(sys.argv[1], new)
     begun = time.monotonic()
-    with PrivatePostgres() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            raise SystemExit(SKIPPED)
-        url = server.database("shop")
-        subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
-        with Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s",
-                                        "--idempotency-retention", "1s"], cluster_key=True) as c:
-            for node in c.nodes:
-                node.build = old
-            shop = Orders(c, url)
-            write_old_data(shop)
-            upgrade(shop, new)
-            change_unpaid_orders(shop)
-            for sale in ("running", "past"):
-                change_paid_orders(shop, sale)
-            format_5.write(c, next(shop.parts), shop.post, 5)
-            shop.audit()
-            assert len(set(c.digests().values())) == 1, c.digests()
+    with earlier_cluster(old, "--idempotency-retention", "1s") as (c, url):
+        shop = Orders(c, url)
+        write_old_data(shop)
+        upgrade(shop, new)
+        change_unpaid_orders(shop)
+        for sale in ("running", "past"):
+            change_paid_orders(shop, sale)
+        format_5.write(c, next(shop.parts), shop.post, 5)
+        shop.audit()
+        assert len(set(c.digests().values())) == 1, c.digests()
     print(f"ok, {time.monotonic() - begun:.0f} s")
 
 

@@ -8,14 +8,12 @@ they are, and the audit is right at each step.
 """
 import json
 import pathlib
-import subprocess
 import sys
 import time
 
 import harness  # noqa: F401
-from cluster import Cluster
-from private_pg import PrivatePostgres
-from earlier_build import PROGRAMS, SKIPPED, build_of
+from earlier_build import PROGRAMS, build_of
+from clusters.earlier import earlier_cluster, replace_gateway
 from upgrade_rolling import replace
 
 
@@ -90,37 +88,23 @@ def main():
     new = pathlib.Path(sys.argv[2]).resolve()
     old = build_of(sys.argv[1], new)
     begun = time.monotonic()
-    with PrivatePostgres() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            raise SystemExit(SKIPPED)
-        url = server.database("shop")
-        subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
-        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"],
-                          cluster_key=True)
-        # A gateway of the first release refuses a file that has them.
-        for role in ("support", "finance", "manager", "warehouse", "operator"):
-            cluster.stage.keys.pop(role)
-        cluster.stage.write_secrets()
-        with cluster as c:
-            shop = Shop(c, url)
-            c.shop("long", "A", units=100)
-            c.stage.put_sale("short", ["A"], orders_per_user_max=9, payment_timeout_ms=3000, late_payment="refund")
-            orders = old_payments(shop)
-            shop.audit("the first release:")
-            c.holdfastctl = new / PROGRAMS[2]
-            c.ctl("migrate", "up", "--postgres-url", url, timeout=120)
-            leader = c.wait("a leader", c.leader)
-            for node in [n for n in c.nodes if n is not leader] + [leader]:
-                replace(c, node, new)
-            c.stage.gateway_path = str(new / PROGRAMS[1])
-            c.stage.gateway.stop()
-            c.start_gateway()
-            assert shop.report("old-1", orders[0])[1]["outcome"] == "paid"
-            assert shop.report("mid-1", "0000000000001")[0] == 404  # nobody would know of it later: the platform repeats it
-            shop.audit("the new programs:")
-            c.ctl("cluster", "format", "raise", "--to", 2, "--yes")
-            outcomes(shop, *orders)
+    with earlier_cluster(old, unknown_roles=("support", "finance", "manager", "warehouse", "operator")) as (c, url):
+        shop = Shop(c, url)
+        c.shop("long", "A", units=100)
+        c.stage.put_sale("short", ["A"], orders_per_user_max=9, payment_timeout_ms=3000, late_payment="refund")
+        orders = old_payments(shop)
+        shop.audit("the first release:")
+        c.holdfastctl = new / PROGRAMS[2]
+        c.ctl("migrate", "up", "--postgres-url", url, timeout=120)
+        leader = c.wait("a leader", c.leader)
+        for node in [n for n in c.nodes if n is not leader] + [leader]:
+            replace(c, node, new)
+        replace_gateway(c, new)
+        assert shop.report("old-1", orders[0])[1]["outcome"] == "paid"
+        assert shop.report("mid-1", "0000000000001")[0] == 404  # nobody would know of it later: the platform repeats it
+        shop.audit("the new programs:")
+        c.ctl("cluster", "format", "raise", "--to", 2, "--yes")
+        outcomes(shop, *orders)
     print(f"ok, {time.monotonic() - begun:.0f} s")
 
 

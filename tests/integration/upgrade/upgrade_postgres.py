@@ -6,14 +6,13 @@ Usage: upgrade_postgres.py OLD NEW_BUILD    (see upgrade_rolling.py)
 """
 import itertools
 import pathlib
-import subprocess
 import sys
 import time
 
 import harness  # noqa: F401
 from cluster import Cluster
-from private_pg import PrivatePostgres
-from earlier_build import PROGRAMS, SKIPPED, build_of
+from earlier_build import PROGRAMS, build_of
+from clusters.earlier import earlier_cluster, replace_gateway
 from upgrade_rolling import format_2, move, replace
 
 import format_3
@@ -47,39 +46,24 @@ def main() -> None:
     new = pathlib.Path(sys.argv[2]).resolve()
     old = build_of(sys.argv[1], new)
     begun = time.monotonic()
-    with PrivatePostgres() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            raise SystemExit(SKIPPED)
-        url = server.database("shop")
-        subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
-        cluster = Cluster(old, node_options=["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"],
-                          cluster_key=True)
-        for role in ("warehouse", "operator"):  # its gateway refuses a file that has them
-            del cluster.stage.keys[role]
-        cluster.stage.write_secrets()
-        with cluster as c:
-            for node in c.nodes:
-                node.build = old
-            c.ctl("cluster", "format", "raise", "--to", 2, "--yes")
-            shop, leader = Shop(c, url), c.wait("a leader", c.leader)
-            nodes = [n for n in c.nodes if n is not leader] + [leader]
-            replace(c, nodes[0], new)
-            shop.write_with_each("one node is new")
-            c.holdfastctl = new / PROGRAMS[2]
-            c.ctl("migrate", "up", "--postgres-url", url, timeout=120)
-            shop.write_with_each("migrated")
-            for node in nodes[1:]:
-                replace(c, node, new)
-            c.stage.gateway_path = str(new / PROGRAMS[1])
-            c.stage.gateway.stop()
-            c.start_gateway()
-            c.ctl("cluster", "format", "raise", "--to", 3, "--yes")
-            asked = {"title": "asked", "currency": "EUR", "opens_at": "2100-01-01T00:00:00Z", "closes_at": "2100-01-02T00:00:00Z",
-                     "offers": [], "eligibility_granted_by": "users"}
-            c.wait("the gateway knows the format", lambda: c.stage.call(
-                "PUT", "/v1/sales/known", asked, who="admin", listener="admin").status != 501)
-            shop.write("format 3", data_format=3)
+    with earlier_cluster(old, unknown_roles=("warehouse", "operator")) as (c, url):
+        c.ctl("cluster", "format", "raise", "--to", 2, "--yes")
+        shop, leader = Shop(c, url), c.wait("a leader", c.leader)
+        nodes = [n for n in c.nodes if n is not leader] + [leader]
+        replace(c, nodes[0], new)
+        shop.write_with_each("one node is new")
+        c.holdfastctl = new / PROGRAMS[2]
+        c.ctl("migrate", "up", "--postgres-url", url, timeout=120)
+        shop.write_with_each("migrated")
+        for node in nodes[1:]:
+            replace(c, node, new)
+        replace_gateway(c, new)
+        c.ctl("cluster", "format", "raise", "--to", 3, "--yes")
+        asked = {"title": "asked", "currency": "EUR", "opens_at": "2100-01-01T00:00:00Z", "closes_at": "2100-01-02T00:00:00Z",
+                 "offers": [], "eligibility_granted_by": "users"}
+        c.wait("the gateway knows the format", lambda: c.stage.call(
+            "PUT", "/v1/sales/known", asked, who="admin", listener="admin").status != 501)
+        shop.write("format 3", data_format=3)
     print(f"ok, {time.monotonic() - begun:.0f} s")
 
 
