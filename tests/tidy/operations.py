@@ -28,7 +28,7 @@ METRIC = re.compile(r"\bholdfast_[a-z0-9_]+\b")
 CODE = re.compile(r"\b(?:4\d\d|5\d\d) `([A-Z_]+)`")
 COMMAND = re.compile(r"holdfastctl ([a-z]+)(?: ([a-z][a-z-]+))?")
 ALERTS, RULES = pathlib.Path("docs/operations/monitoring.md"), pathlib.Path("packaging/examples/prometheus/holdfast.rules.yml")
-ALERT = re.compile(r"`(Holdfast[A-Z]\w+)`")
+ALERT = re.compile(r"`(Holdfast(?!Error\b)[A-Z]\w+)`")  # HoldfastError is a class of the client library
 SECONDS = {"": 1, "ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3600, "d": 86400}
 SOURCES = ("base", "proto", "net", "server", "gateway", "relay", "storage", "raft", "engine", "tools")
 

@@ -30,7 +30,7 @@ function routeTable(openapi: string): string {
         .filter(([, operation]) => answersInJson(operation))
         .map(([method, { operationId, parameters }]) => {
             const takesKey = parameters.some(parameter => parameter.$ref.includes("/IdempotencyKey"))
-            return `    ${operationId}: { method: "${method.toUpperCase()}", path: "${path}", takesKey: ${String(takesKey)} },\n`
+            return `    ${operationId}: { method: "${method.toUpperCase()}", path: "${path}", takesKey: ${takesKey} },\n`
         }))
     return `export const routes = {\n${rows.join("")}} as const\n`
 }

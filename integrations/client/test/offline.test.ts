@@ -1,0 +1,60 @@
+// What needs no cluster.
+import assert from "node:assert/strict"
+import { createRequire } from "node:module"
+import { test } from "node:test"
+import { SignJWT } from "jose"
+import { Webhook } from "standardwebhooks"
+import { Holdfast, signUserToken, verifyOrderToken, verifyWebhook } from "../src/index.js"
+import { serve } from "./support/http.js"
+
+const SECRET = "s".repeat(32)
+
+test("a CommonJS program can load the package", () => {
+    assert.equal((createRequire(import.meta.url)("@holdfast/client") as { Holdfast: unknown }).Holdfast, Holdfast)
+})
+
+test("wrong options are refused without showing a secret", () => {
+    const hidden = (error: Error): boolean => error instanceof TypeError && !error.message.includes("hush")
+    for (const url of ["", "localhost:8080", "ftp://shop.example", "https://a:hush@shop.example", "https://shop.example/?a"]) {
+        assert.throws(() => new Holdfast({ url }), hidden)
+    }
+    for (const token of ["", "hush\nhush"]) {
+        assert.throws(() => new Holdfast({ url: "https://shop.example", token }), hidden)
+    }
+    for (const timeoutMs of [0, NaN, Infinity]) {
+        assert.throws(() => new Holdfast({ url: "https://shop.example", timeoutMs }), RangeError)
+    }
+})
+
+test("a call that cannot be right is not sent", async t => {
+    let requests = 0
+    const { url, close } = await serve((_, response) => response.writeHead(204).end(() => requests++))
+    t.after(close)
+    const holdfast = new Holdfast({ url })
+    for (const user of ["", ".", "..", undefined as never]) {
+        await assert.rejects(holdfast.call("removeDenial", { path: { user } }), /path.user must be an ID/)
+    }
+    await assert.rejects(holdfast.call("constructor" as "getTime"), /no operation/)
+    await assert.rejects(holdfast.call("clearSale", { path: { sale: "a" }, idempotencyKey: "k" as never }), /takes no/)
+    assert.equal(requests, 0)
+})
+
+test("a user token needs a user and a secret that a gateway can have", async () => {
+    await assert.rejects(signUserToken("", SECRET), /userId/)
+    for (const secret of ["short", "s".repeat(129), `${SECRET}\n${SECRET}\n`]) {
+        await assert.rejects(signUserToken("ann", secret), /one line of 32 to 128 bytes/)
+    }
+})
+
+test("an expired order token is refused", async () => {
+    const claims = { order_id: "00000G0008041", sale_id: "a", sub: "ann", amount: 1, currency: "EUR", exp: 1 }
+    const token = await new SignJWT(claims).setProtectedHeader({ alg: "HS256", typ: "order+jwt" }).sign(Buffer.from(SECRET))
+    await assert.rejects(verifyOrderToken(token, [SECRET, "x".repeat(32)]), { code: "ERR_JWT_EXPIRED" })
+})
+
+test("an old webhook is refused", () => {
+    const secret = "whsec_" + SECRET
+    const signature = new Webhook(secret).sign("a", new Date(1000), "{}")
+    const headers = { "webhook-id": "a", "webhook-timestamp": "1", "webhook-signature": signature }
+    assert.throws(() => verifyWebhook("{}", headers, secret), /too old/)
+})

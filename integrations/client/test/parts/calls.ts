@@ -1,0 +1,75 @@
+import assert from "node:assert/strict"
+import { test } from "node:test"
+import { Holdfast, HoldfastError } from "../../src/index.js"
+import { PRICE, type Cluster } from "../support/cluster.js"
+import { proxy } from "../support/http.js"
+
+export function calls(cluster: Cluster): void {
+    test("any ID reaches holdfast unchanged, in paths and queries", async () => {
+        const [id, user] = ["GTIN 400/blue+red?#%41", "o'neil+a&b=c,d@müller.example"]
+        const wish = await cluster.sale(id, 5)
+        const order = await cluster.admin.placeOrder(wish(user))
+        assert.equal((await cluster.admin.call("getSale", { path: { sale: id } })).id, id)
+        const query = { sale_id: id, user_id: user, reference: undefined }
+        const { items } = await cluster.admin.call("listOrders", { query: { ...query, status: ["paid", "pending_payment"] } })
+        assert.deepEqual(items.map(item => item.order_id), [order.order_id])
+    })
+
+    test("a list follows the cursors and keeps its filter", async t => {
+        const wish = await cluster.sale("list", 10)
+        const placed = []
+        for (const user of ["a", "b", "c", "d", "e"]) {
+            placed.push((await cluster.admin.placeOrder(wish(user))).order_id)
+        }
+        const { url, seen } = await proxy(t, cluster.url)
+        const listed = []
+        const holdfast = new Holdfast({ url, token: cluster.secret("backend.key") })
+        for await (const order of holdfast.list("listOrders", { query: { sale_id: "list", limit: 2 } })) {
+            listed.push(order.order_id)
+        }
+        assert.deepEqual(listed.sort(), placed.sort())
+        assert.ok(seen.length >= 3)
+    })
+
+    test("a refusal is an error with the problem; a full line gives an entry", async () => {
+        const wish = await cluster.sale("line", 1, { allocation: "line" })
+        await cluster.admin.placeOrder(wish("ann"))
+        await assert.rejects(cluster.admin.placeOrder({ ...wish("bob"), sale_id: "none" }), (error: unknown) => {
+            assert.ok(error instanceof HoldfastError)
+            assert.deepEqual([error.status, error.code, error.problem.type], [404, "NOT_FOUND", "/problems/not-found"])
+            return true
+        })
+        const entry = await cluster.admin.placeOrder({ ...wish("bob"), if_sold_out: "line" })
+        assert.ok(!("status" in entry))
+        assert.equal(entry.state, "waiting")
+        assert.equal(await cluster.admin.call("leaveLine", { path: { sale: "line", user: "bob" } }), undefined)
+    })
+
+    test("an asynchronous order is read by the caller's key", async () => {
+        const wish = await cluster.sale("async", 1)
+        const headers = { "Prefer": "respond-async", "Idempotency-Key": "cart:1|a+b" }
+        await cluster.admin.call("placeOrder", { body: wish("ann"), headers })
+        const result = await cluster.admin.call("getOrderRequest", { path: { key: "cart:1|a+b" }, query: { wait: 20 } })
+        assert.equal(result.state, "placed")
+    })
+
+    test("an ETag makes a change conditional", async () => {
+        await cluster.sale("etag", 1)
+        const path = { sale: "etag" }
+        let etag = ""
+        await cluster.admin.call("getSale", { path, onHeaders: headers => etag = headers.get("etag") ?? "" })
+        await cluster.admin.call("patchSale", { path, body: { title: "One" }, headers: { "If-Match": etag } })
+        await assert.rejects(cluster.admin.call("patchSale", { path, body: { title: "Two" }, headers: { "If-Match": etag } }),
+            { status: 412 })
+    })
+
+    test("a payment needs the right secret and an ID", async () => {
+        const { order_id } = await cluster.admin.placeOrder((await cluster.sale("pay", 1))("ann"))
+        const [type, data] = ["payment.succeeded", { order_id, amount: PRICE, currency: "eur" }]
+        const secret = cluster.secret("payment-webhook")
+        await assert.rejects(cluster.admin.reportPayment({ type, ...data }, secret), /needs a payment_id/)
+        const event = { type, data: { ...data, payment_id: "zahlung-ü" } }
+        await assert.rejects(cluster.admin.reportPayment(event, "whsec_" + "A".repeat(32)), { status: 401 })
+        assert.equal((await cluster.admin.reportPayment(event, secret)).outcome, "paid")
+    })
+}
