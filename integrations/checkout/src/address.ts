@@ -12,7 +12,7 @@ export function normalizeAddress(text: string): string | undefined {
     return LOCAL_PART.test(local) && DOMAIN.test(ascii) ? `${local}@${ascii}` : undefined
 }
 
-/** The address without a +tag. Most providers deliver all such addresses to one mailbox. */
+/** What the limit on sign-in mails counts. All +tags of an address share a limit, but cannot use up that of the address. */
 export function mailboxOf(address: string): string {
-    return address.replace(/\+[^@]*@/, "@")
+    return address.replace(/\+[^@]*@/, "+@")
 }

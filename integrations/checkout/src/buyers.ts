@@ -59,7 +59,9 @@ export async function createLink(db: Queryable, link: Omit<Link, "id">, expiresA
  */
 export async function requestLink(service: Service, link: Omit<Link, "id">, client: string, admitted: boolean):
     Promise<boolean> {
-    const mailbox = mailboxOf(link.email)
+    // Requests that send no mail must not use up the limit of an address that would get one.
+    const mailbox = link.sale_id === null ? `warehouse ${link.email}`
+        : service.members.required ? link.email : mailboxOf(link.email)
     const accepted = await serialized(service.db, `client ${client}`, async db => {
         await lockUntilCommit(db, `mailbox ${mailbox}`)
         const { rows: [row] } = await db.query<{ id: string }>(`

@@ -36,9 +36,9 @@ async function checkUserSecret(service: Service): Promise<void> {
     await unlessMissing(service.holdfastAs(token).call("getOrderRequest", { path: { key: "check" } }))
 }
 
-async function checkStripe({ stripe, config }: Service): Promise<string> {
+async function checkStripe({ stripe, live }: Service): Promise<string> {
     await stripe.checkout.sessions.list({ limit: 1 })
-    return config.stripe.key_file.newest.includes("_live_") ? "live mode" : "test mode: payments are not real"
+    return live ? "live mode" : "test mode: payments are not real"
 }
 
 export function check(service: Service, mailer: Mailer): Promise<Finding[]> {

@@ -43,6 +43,7 @@ const MIGRATIONS = [`
         payment_intent text UNIQUE,
         manual_refunds bigint NOT NULL DEFAULT 0,
         as_of timestamptz,
+        refund_refused boolean NOT NULL DEFAULT false,
         hold text,
         created_at timestamptz NOT NULL DEFAULT now());
     CREATE INDEX ON checkout.sessions (order_id);
@@ -74,6 +75,8 @@ export function connect(url: string, connectionsMax: number, log: Logger): pg.Po
     const pool = new pg.Pool({
         connectionString: url, max: connectionsMax, connectionTimeoutMillis: 15_000, query_timeout: 60_000, keepAlive: true,
         application_name: "holdfast-checkout",
+        // If this host vanishes, the server ends its connections, and so frees its jobs, after a minute instead of hours.
+        options: "-c tcp_keepalives_idle=30 -c tcp_keepalives_interval=10 -c tcp_keepalives_count=3",
     })
     // Without a listener, a broken connection ends the process. Its user gets the error from the next query.
     pool.on("connect", client => client.on("error", error => log.warn(`PostgreSQL: ${messageOf(error)}`)))

@@ -14,8 +14,17 @@ export type QueueName = "payment" | "mail" | "draw"
 export interface Job {
     key: string
     data: unknown
+    /** Since when every run has failed. */
+    failingSince: Date | null
     /** The connection that holds the job's lock. A handler uses no other, so that it cannot wait for the pool. */
     db: pg.PoolClient
+}
+
+interface Row {
+    data: unknown
+    requests: number
+    failures: number
+    failing_since: Date | null
 }
 
 /** Returns when the job is to run again, or nothing if only a new request needs to run it. */
@@ -33,6 +42,8 @@ const LOCK = "hashtextextended('checkout job ' || $1 || ' ' || $2, 0)"
 
 class Worker {
     readonly running = new Map<string, Promise<void>>()
+    /** When a job was last found to be running in another instance. It must not keep the jobs behind it waiting. */
+    private readonly elsewhere = new Map<string, number>()
     private timer: NodeJS.Timeout | undefined
     private looking: Promise<void> | undefined
     private lookAgain = false
@@ -61,15 +72,18 @@ class Worker {
 
     private async startDueJobs(): Promise<void> {
         if (this.running.size >= this.places) return
+        for (const [key, time] of this.elsewhere) if (performance.now() - time > POLL_MS / 2) this.elsewhere.delete(key)
         const { rows } = await this.pool.query<{ key: string }>(`
             SELECT key FROM checkout.jobs WHERE queue = $1 AND due_at <= now() AND key <> ALL($2)
-            ORDER BY priority, due_at LIMIT $3`, [this.queue, [...this.running.keys()], this.places - this.running.size])
+            ORDER BY priority, due_at LIMIT $3`,
+        [this.queue, [...this.running.keys(), ...this.elsewhere.keys()], this.places - this.running.size])
         for (const { key } of rows) {
             this.running.set(key, this.runLocked(key)
                 .catch(error => this.log.warn(`PostgreSQL: ${messageOf(error)}`))
                 .then(ran => {
                     this.running.delete(key)
-                    if (ran) this.wake()
+                    if (ran === false) this.elsewhere.set(key, performance.now())
+                    if (ran !== undefined) this.wake()
                 }))
         }
     }
@@ -93,14 +107,13 @@ class Worker {
     }
 
     private async run(db: pg.PoolClient, key: string): Promise<void> {
-        const { rows: [row] } = await db.query<{ data: unknown, requests: number, failures: number }>(
-            "SELECT data, requests, failures FROM checkout.jobs WHERE queue = $1 AND key = $2 AND due_at <= now()",
-            [this.queue, key])
+        const { rows: [row] } = await db.query<Row>(
+            "SELECT * FROM checkout.jobs WHERE queue = $1 AND key = $2 AND due_at <= now()", [this.queue, key])
         if (!row) return
         let next: Date | undefined
         let failure: string | undefined
         try {
-            next = await this.handler({ key, data: row.data, db })
+            next = await this.handler({ key, data: row.data, failingSince: row.failing_since, db })
         } catch (error) {
             failure = messageOf(error)
             next = new Date(Date.now() + Math.min(RETRY_FIRST_MS * 2 ** row.failures, RETRY_MAX_MS) * (1 - Math.random() / 4))

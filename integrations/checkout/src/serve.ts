@@ -7,6 +7,7 @@ import { ConfigError } from "./config.js"
 import { migrate } from "./database.js"
 import { messageOf } from "./errors.js"
 import { notifyNotDrawn } from "./mail/draw.js"
+import { queueMail } from "./mail/queue.js"
 import { Mailer } from "./mail/send.js"
 import { reconcile } from "./payments/reconcile.js"
 import { PLACES, type Service } from "./service.js"
@@ -17,7 +18,7 @@ import { listen } from "./web/listen.js"
 const STOP_MS = 20_000
 /** The start does not wait longer for a system that is unavailable. */
 const CHECK_MS = 3000
-const CLEAN_MS = 3600_000
+const HOUSEKEEPING_MS = 300_000
 const LOG_LEVELS = { ok: "info", unavailable: "warn", wrong: "error" } as const
 
 async function checkAtStart(service: Service, mailer: Mailer): Promise<void> {
@@ -32,6 +33,21 @@ async function checkAtStart(service: Service, mailer: Mailer): Promise<void> {
     if (wrong.length > 0) throw new ConfigError(`Correct these options: ${wrong.join(", ")}`)
 }
 
+/** A small shop has no monitoring, so the staff hear once a day of work that keeps failing. */
+async function keepHouse(service: Service): Promise<void> {
+    try {
+        await deleteOldLinks(service.db)
+        const { failing, problems } = await service.jobs.summary()
+        if (failing > 0) await queueMail(service, service.db, {
+            kind: "staff", occasion: `failing ${new Date().toISOString().slice(0, 10)}`,
+            advice: `Payments or mails keep failing (${failing} in all). The service retries them, so do not refund by other `
+                + `means. Run \`holdfast-checkout check\` and read the log.\n\n${problems.join("\n")}`,
+        })
+    } catch (error) {
+        service.log.warn(`PostgreSQL: ${messageOf(error)}`)
+    }
+}
+
 export async function serve(service: Service): Promise<void> {
     const { config, jobs, log } = service
     const stopSignal = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")])
@@ -44,9 +60,8 @@ export async function serve(service: Service): Promise<void> {
     jobs.work("payment", PLACES.payment, job => reconcile(service, job))
     jobs.work("mail", PLACES.mail, job => mailer.send(job))
     jobs.work("draw", PLACES.draw, job => notifyNotDrawn(service, job))
-    const clean = () => void deleteOldLinks(service.db).catch(error => log.warn(`PostgreSQL: ${messageOf(error)}`))
-    clean()
-    setInterval(clean, CLEAN_MS)
+    void keepHouse(service)
+    setInterval(() => void keepHouse(service), HOUSEKEEPING_MS)
     log.info({ url: config.url }, "ready")
 
     await stopSignal

@@ -47,6 +47,10 @@ export class Service {
         })
     }
 
+    get live(): boolean {
+        return /^[sr]k_live_/.test(this.config.stripe.key_file.newest)
+    }
+
     holdfastAs(token: string): Holdfast {
         return new Holdfast({ url: this.config.holdfast.api_url ?? this.config.holdfast.url, token, timeoutMs: 10_000 })
     }

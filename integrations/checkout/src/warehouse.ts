@@ -1,7 +1,7 @@
 /** The warehouse list: one row for each order line that is to be shipped, with the address of its payment. */
 import type { Schemas } from "@holdfast/client"
 import { stringify } from "csv-stringify/sync"
-import type { Address } from "./payments/sessions.js"
+import { isLeftFromTestMode, type Address } from "./payments/sessions.js"
 import type { Sale } from "./sales.js"
 import type { Service } from "./service.js"
 
@@ -11,6 +11,7 @@ const COLUMNS = ["order_id", "paid_with", "replaces", "sku", "title", "quantity"
 type Row = Partial<Record<typeof COLUMNS[number], string | number | null>>
 
 interface Payment {
+    id: string
     order_id: string
     user_id: string
     hold: string | null
@@ -29,8 +30,12 @@ export function inert(text: string): string {
 function rowsOf(service: Service, sale: Sale, order: Schemas["Order"], payment: Payment | undefined): Row[] {
     const handedOver = payment !== undefined && order.paid_with !== undefined && payment.user_id !== order.user_id
     const address = handedOver ? undefined : payment?.address
-    const hold = payment?.hold ?? (handedOver ? "handed over to another person: ask for the address"
-        : !address && service.config.stripe.countries.length > 0 ? "no address" : null)
+    const hold = [
+        payment && isLeftFromTestMode(service, payment.id) && "paid in Stripe's test mode",
+        payment?.hold,
+        handedOver && "handed over to another person: ask for the address",
+        !address && service.config.stripe.countries.length > 0 && "no address",
+    ].find(reason => typeof reason === "string")
     return order.lines.map(({ sku, quantity, refunded = 0 }) => ({
         order_id: order.order_id, paid_with: order.paid_with, replaces: order.replaces,
         sku, title: sale.offers.find(offer => offer.sku === sku)?.title, quantity: quantity - refunded,
@@ -44,7 +49,7 @@ export async function warehouseList(service: Service, sale: Sale): Promise<strin
     const query = { sale_id: sale.id, status: ["paid" as const], consistency: "strong" as const, limit: 1000 }
     for await (const order of service.holdfast.list("listOrders", { query })) if (!order.rehearsal) orders.push(order)
     const { rows: payments } = await service.db.query<Payment>(`
-        SELECT order_id, sessions.user_id, hold, address, email FROM checkout.sessions
+        SELECT id, order_id, sessions.user_id, hold, address, email FROM checkout.sessions
         LEFT JOIN checkout.addresses ON session_id = id LEFT JOIN checkout.buyers ON buyers.user_id = sessions.user_id
         WHERE sale_id = $1 AND state = 'paid'`, [sale.id])
     const byOrder = new Map(payments.map(payment => [payment.order_id, payment]))

@@ -4,7 +4,7 @@ import { createLink, findBuyer, findLink, LINK_MINUTES, linkUrl, type Buyer } fr
 import type { Queryable } from "../database.js"
 import { unlessMissing } from "../errors.js"
 import { NotYet } from "../jobs.js"
-import { findSessions, type Address } from "../payments/sessions.js"
+import type { Address } from "../payments/sessions.js"
 import { articleName, titleOf, type Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { WORDS, type Language } from "../words/index.js"
@@ -43,33 +43,34 @@ function bill(order: Schemas["Order"], sale: Sale, language: Language): string {
     ].join("\n")
 }
 
-async function deliveryAddress(db: Queryable, order: string, language: Language): Promise<string[]> {
+async function deliveryAddress(db: Queryable, order: string, { user_id, language }: Buyer): Promise<string[]> {
     const { rows } = await db.query<{ address: Address }>(`
         SELECT address FROM checkout.addresses JOIN checkout.sessions ON id = session_id
-        WHERE order_id = $1 AND state = 'paid'`, [order])
+        WHERE order_id = $1 AND state = 'paid' AND addresses.user_id = $2`, [order, user_id])
     return rows.map(({ address: { name, line1, line2, postal_code, city, state, country } }) => [
         WORDS[language].order.address, name, line1, line2, [postal_code, city].join(" ").trim(), state, country,
     ].filter(line => line).join("\n"))
 }
 
 /** The payment job decides which address belongs to a receipt, and whether a last-second payment saves an order. */
-async function awaitPaymentJob(db: Queryable, order: string, states: string[]): Promise<void> {
-    const sessions = await findSessions(db, "order_id", order)
-    if (sessions.some(row => row.state === "paid") || !sessions.some(row => states.includes(row.state))) return
-    throw new NotYet("The order's payment has not been settled yet.")
+async function awaitPaymentJob(db: Queryable, order: string): Promise<void> {
+    const { rowCount } = await db.query(`
+        SELECT FROM checkout.sessions JOIN checkout.jobs ON queue = 'payment' AND key = id
+        WHERE order_id = $1 AND state IN ('open', 'pending') AND (due_at <= now() OR failures > 0)`, [order])
+    if (rowCount) throw new NotYet("The order's payment has not been settled yet.")
 }
 
 async function aboutOrder(service: Service, db: Queryable, mail: Of<"turn" | "receipt" | "expired">, sale: Sale, buyer: Buyer):
     Promise<Text | undefined> {
     const { language } = buyer
     const words = WORDS[language].mail
-    if (mail.kind !== "turn") await awaitPaymentJob(db, mail.order, ["open"])
+    if (mail.kind !== "turn") await awaitPaymentJob(db, mail.order)
     const order = await service.order(mail.order)
     if (!order) return undefined
     const title = titleOf(sale)
     if (mail.kind === "receipt") return {
         subject: words.receipt.subject(title),
-        paragraphs: [words.receipt.text, bill(order, sale, language), ...await deliveryAddress(db, mail.order, language),
+        paragraphs: [words.receipt.text, bill(order, sale, language), ...await deliveryAddress(db, mail.order, buyer),
             `${words.receipt.link}\n${service.salePage(sale.id)}`],
     }
     if (mail.kind === "expired") return order.status !== "expired" ? undefined : {
@@ -116,6 +117,17 @@ async function signIn(service: Service, db: Queryable, mail: Of<"sign-in">): Pro
     }
 }
 
+async function forStaff(service: Service, { advice, payment }: Of<"staff">): Promise<Message> {
+    const envelope = { to: service.config.mail.staff, language: "en" } as const
+    if (!payment) return { ...envelope, subject: "The checkout service needs your attention", paragraphs: [advice] }
+    const sale = await service.sales.get(payment.sale)
+    const amount = sale ? money(payment.amount, sale, "en") : `${payment.amount} minor units`
+    return {
+        ...envelope, subject: `The payment of order ${payment.order} needs your attention`,
+        paragraphs: [advice, `Order: ${payment.order}\nPayment: ${payment.id}\nAmount: ${amount}`],
+    }
+}
+
 function signature(sale: Sale | undefined): string[] {
     const lines = [sale?.page.shop, sale?.page.help_url].filter(line => line)
     return lines.length > 0 ? [lines.join("\n")] : []
@@ -123,12 +135,8 @@ function signature(sale: Sale | undefined): string[] {
 
 export async function compose(service: Service, db: Queryable, mail: Mail): Promise<Message | undefined> {
     if (mail.kind === "sign-in") return signIn(service, db, mail)
+    if (mail.kind === "staff") return forStaff(service, mail)
     const sale = await service.sales.get(mail.sale)
-    if (mail.kind === "staff") return {
-        to: service.config.mail.staff, language: "en", subject: `The payment of order ${mail.order} needs your attention`,
-        paragraphs: [mail.advice, [`Order: ${mail.order}`, `Payment: ${mail.payment}`,
-            `Amount: ${sale ? money(mail.amount, sale, "en") : `${mail.amount} minor units`}`].join("\n")],
-    }
     const buyer = await findBuyer(db, mail.user)
     if (!buyer || !sale) return undefined
     const text = mail.kind === "refunded" ? refunded(mail, sale, buyer)

@@ -14,7 +14,7 @@ export type Mail =
     | { kind: "turn" | "receipt" | "expired" } & AboutOrder
     | { kind: "refunded", refund: string, amount: number, accepted: boolean } & AboutOrder
     | { kind: "not-drawn", sale: string, user: string, entry: string }
-    | { kind: "staff", occasion: string, order: string, sale: string, payment: string, amount: number, advice: string }
+    | { kind: "staff", occasion: string, advice: string, payment?: { id: string, order: string, sale: string, amount: number } }
 
 /** A buyer whose turn has come has minutes to pay, and must not wait behind a crowd that signs in or was not drawn. */
 const PRIORITIES: Record<Mail["kind"], number> = {

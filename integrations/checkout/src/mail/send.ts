@@ -14,8 +14,9 @@ import { PLACES, type Service } from "../service.js"
 import { compose } from "./compose.js"
 import type { Mail } from "./queue.js"
 
+const REFUSED_MAX_MS = 3 * 24 * 3600_000
+
 interface SmtpError {
-    code?: string
     command?: string
     responseCode?: number
     response?: string
@@ -45,6 +46,11 @@ function isUnknownRecipient({ command, responseCode = 0, response = "" }: SmtpEr
         && (status ? /^5\.(1\.[0-6]|1\.10|2\.\d+)$/.test(status) : !/relay|auth|sender/i.test(response))
 }
 
+function isHopeless(error: SmtpError, failingSince: Date | null): boolean {
+    const failingMs = failingSince ? Date.now() - failingSince.getTime() : 0
+    return (error.responseCode ?? 0) >= 500 && failingMs > REFUSED_MAX_MS || isUnknownRecipient(error)
+}
+
 export class Mailer {
     private readonly transport: ReturnType<typeof connect>
     private readonly onWritten = new Map<unknown, () => void>()
@@ -68,7 +74,7 @@ export class Mailer {
         this.transport.close()
     }
 
-    async send({ key, data, db }: Job): Promise<undefined> {
+    async send({ key, data, failingSince, db }: Job): Promise<undefined> {
         const { config, installation, log } = this.service
         const mail = data as Mail
         const message = await compose(this.service, db, mail)
@@ -92,7 +98,7 @@ export class Mailer {
         } catch (error) {
             // Servers quote the address, which must stay out of the log and of the job's row.
             const reason = `SMTP: ${messageOf(error).replaceAll(message.to, "…")}`
-            if (mail.kind === "staff" || !isUnknownRecipient(error as SmtpError)) throw new Error(reason)
+            if (mail.kind === "staff" || !isHopeless(error as SmtpError, failingSince)) throw new Error(reason)
             log.warn({ key }, `The mail is dropped. ${reason}`)
         } finally {
             this.onWritten.delete(messageId)

@@ -7,7 +7,7 @@ import { articleName, titleOf, type Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { WORDS } from "../words/index.js"
 import { toStripe } from "./currency.js"
-import { findSessions, insertSession, metadataOf, type NewSession } from "./sessions.js"
+import { findSessions, insertSession, isLeftFromTestMode, metadataOf, type NewSession } from "./sessions.js"
 
 type Order = Schemas["Order"]
 type Params = Stripe.Checkout.SessionCreateParams
@@ -95,6 +95,7 @@ async function create(service: Service, sale: Sale, order: Order, buyer: Buyer):
 export function openSession(service: Service, sale: Sale, order: Order, buyer: Buyer): Promise<string | undefined> {
     return serialized(service.openingDb, `order ${order.order_id}`, async db => {
         for (const row of await findSessions(db, "order_id", order.order_id)) {
+            if (isLeftFromTestMode(service, row.id)) continue
             if (row.state === "pending") return undefined
             if (row.state !== "open") continue
             let session = await service.stripe.checkout.sessions.retrieve(row.id) as Stripe.Checkout.Session

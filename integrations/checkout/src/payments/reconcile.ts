@@ -12,13 +12,14 @@ import type { Service } from "../service.js"
 import { fromStripe } from "./currency.js"
 import { expireSession, isPayable } from "./open.js"
 import { Refunds } from "./refunds.js"
-import { findSessions, storeAddress, updateSession, type Extra, type SessionRow } from "./sessions.js"
+import { findSessions, isLeftFromTestMode, storeAddress, updateSession, type Extra, type SessionRow } from "./sessions.js"
 
 type Session = Stripe.Checkout.Session
 
 const EXTRAS_MAX = 8
-/** In case Stripe's event is lost, a payment under way is also read at this interval. */
-const PENDING_POLL_MS = 3600_000
+/** In case an event is lost, a payment is read again whenever its age has doubled, for as long as disputes are usual. */
+const RECHECK_FIRST_MS = 3600_000
+const RECHECK_AGE_MAX_MS = 180 * 24 * 3600_000
 /** In case Stripe's event is lost and the buyer does not return, an open session is read once before its deadline. */
 const BEFORE_DEADLINE_MS = 30_000
 
@@ -57,6 +58,11 @@ async function nextLookAt(service: Service, row: SessionRow, session: Session): 
     return [deadline - BEFORE_DEADLINE_MS, deadline].filter(time => time > Date.now()).map(time => new Date(time))[0]
 }
 
+function recheckAt(row: SessionRow): Date | undefined {
+    const age = Date.now() - row.created_at.getTime()
+    return age < RECHECK_AGE_MAX_MS ? new Date(Date.now() + Math.max(age, RECHECK_FIRST_MS)) : undefined
+}
+
 async function keepAddress(db: Queryable, row: SessionRow, session: Session): Promise<void> {
     const details = session.collected_information?.shipping_details
     if (!details) return
@@ -69,10 +75,10 @@ async function settle(service: Service, db: Queryable, row: SessionRow, session:
     const charge = expanded(expanded(session.payment_intent)?.latest_charge)
     const payment = { id: row.payment_intent ?? row.id, amount: fromStripe(session.amount_total ?? 0, currency), currency }
     const refunds = await Refunds.read(service, db, row, payment, charge)
+    // The refunds come first, so that money which has gone back already pays no order.
+    await refunds.report()
     // A payment that has paid its order is never reported again. After the order was pruned, it would match none.
     if (row.state !== "paid") {
-        // The refunds come first, so that money which has gone back already pays no order.
-        await refunds.report()
         const outcome = await report(service, row, {
             type: "payment.succeeded", amount: payment.amount, currency, extras: extrasOf(row, session, currency),
             ...charge && { paid_at: charge.created },
@@ -92,7 +98,7 @@ function report(service: Service, row: SessionRow, event: Schemas["PaymentEvent"
 
 export async function reconcile(service: Service, { key, db }: Job): Promise<Date | undefined> {
     const [row] = await findSessions(db, "id", key)
-    if (!row || row.state === "ended") return
+    if (!row || row.state === "ended" || isLeftFromTestMode(service, key)) return
     let session = await fetchSession(service, key)
     if (session.status === "open") {
         const next = await nextLookAt(service, row, session)
@@ -110,11 +116,12 @@ export async function reconcile(service: Service, { key, db }: Job): Promise<Dat
     }
     await keepAddress(db, row, session)
     if (intent ? intent.status === "succeeded" : session.payment_status !== "unpaid") {
-        return void await settle(service, db, row, session)
+        await settle(service, db, row, session)
+        return recheckAt(row)
     }
     if (row.state !== "open" && row.state !== "pending") throw new Error(`A payment that had succeeded is ${intent?.status}.`)
     const failed = intent?.status === "canceled" || intent?.status === "requires_payment_method"
     await report(service, row, { type: failed ? "payment.failed" : "payment.pending" })
     await updateSession(db, row, { state: failed ? "ended" : "pending" })
-    return failed ? undefined : new Date(Date.now() + PENDING_POLL_MS)
+    return failed ? undefined : new Date(Date.now() + RECHECK_FIRST_MS)
 }

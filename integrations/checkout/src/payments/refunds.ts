@@ -24,15 +24,18 @@ interface Payment {
 /** The reason of a refund that the shop pays without Stripe. */
 const MANUAL = /^\s*manual\b/i
 
+const NO_MORE = "The service makes no further refunds of this payment."
 const ADVICE = {
-    failed: "A refund has failed at Stripe, so the buyer does not have the money. The service makes no further refunds of this "
-        + "payment. Pay the buyer by other means. If holdfast does not show the refund, record it with the reason \"manual\", "
-        + "or with `holdfastctl payment returned` if the payment is on the list of payments to refund.",
-    disputed: "A refund was recorded for a payment that is disputed, and Stripe has not executed it. If you win the dispute "
-        + "and holdfast no longer shows the refund, record it again.",
-    refused: "Stripe refuses a refund. The service keeps trying.",
+    failed: `A refund has failed at Stripe, so the buyer does not have the money. ${NO_MORE} Pay the buyer by other means. `
+        + "If holdfast does not show the refund, record it with the reason \"manual\", or with `holdfastctl payment returned` "
+        + "if the payment is on the list of payments to refund.",
+    refused: `Stripe has refused a refund. ${NO_MORE} Refund it in Stripe's dashboard, or pay the buyer by other means.`,
+    disputed: "A refund has not been made, because the payment is disputed. Do not pay the buyer by other means: the dispute "
+        + "may do that. If you win it and holdfast no longer shows the refund, record it again.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
         + "money. If it belongs to the buyer, refund it in Stripe's dashboard.",
+    mismatch: "The payment does not equal the order with the delivery, tax and discount that Stripe names, so it is being "
+        + "refunded. If this happens to other orders too, pause the sale and check the options for tax and delivery.",
 }
 
 const sum = (items: { amount: number }[]) => items.reduce((total, item) => total + item.amount, 0)
@@ -71,10 +74,19 @@ export class Refunds {
         return Math.min(this.refunded + this.withdrawn + Number(this.row.manual_refunds), this.payment.amount)
     }
 
-    /** Tells holdfast what has gone back, if anything ever has. Returns holdfast's total if it names one. */
-    async report(): Promise<number | undefined> {
+    private get failed(): number {
+        return fromStripe(sum(this.refunds.filter(hasFailed)), this.payment.currency)
+    }
+
+    /** Why the service must not refund. After a failure or a refusal, staff may have paid the buyer by other means. */
+    private get obstacle(): "disputed" | "failed" | "refused" | undefined {
+        return this.withdrawn > 0 ? "disputed" : this.failed > 0 ? "failed" : this.row.refund_refused ? "refused" : undefined
+    }
+
+    /** Tells holdfast what has gone back, if anything ever has. */
+    async report(): Promise<void> {
         const total = this.total
-        if (total === 0 && this.refunds.length === 0 && !this.row.as_of) return undefined
+        if (total === 0 && this.refunds.length === 0 && !this.row.as_of) return
         const outcome = await this.service.holdfast.reportPayment({
             type: "payment.refunded", payment_id: this.payment.id, order_id: this.row.order_id, refunded_amount: total,
             currency: this.payment.currency, as_of: await nextReportTime(this.db, this.row),
@@ -83,36 +95,31 @@ export class Refunds {
         if (outcome.outcome === "ignored" && outcome.reason !== "NOT_FOUND") {
             throw new Error(`holdfast ignores the refunds of ${this.payment.id}: ${outcome.detail ?? outcome.reason}`)
         }
-        return outcome.refunded_amount
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
-    async returnPayment({ outcome }: Schemas["PaymentOutcome"]): Promise<void> {
+    async returnPayment({ outcome, reason, detail }: Schemas["PaymentOutcome"]): Promise<void> {
         const rest = this.payment.amount - this.total
+        if (reason === "AMOUNT_MISMATCH") await this.alert("mismatch", "", this.payment.amount, detail)
         if (outcome === "ignored") {
-            if (rest > 0 && !this.refunds.some(hasFailed)) await this.alert("marked", "", rest)
+            if (rest > 0 && !this.obstacle) await this.alert("marked", "", rest)
         } else if (this.payment.amount === 0) {
             await this.service.holdfast.call("paymentReturned", { path: { payment: this.payment.id } })
-        } else if (rest > 0) {
-            await this.refund(rest)
+        } else {
+            await this.payBack(rest, this.payment.amount - this.withdrawn)
         }
-        await this.sendMails()
+        await this.mailBuyer()
     }
 
-    /** For a payment that has paid its order. */
+    /** For a payment that has paid its order, after `report`. */
     async executeRecorded(): Promise<void> {
+        await this.updateHold()
         const order = await this.service.order(this.row.order_id)
         if (order) {
-            const forStripe = order.refunded_amount > 0 ? await this.readRecorded(order) : 0
-            await this.updateHold()
-            // A refund that was recorded after `order` was read may be a manual one. Its event runs the job again.
-            const owed = Math.min(await this.report() ?? order.refunded_amount, order.refunded_amount) - this.total
-            if (owed > 0) await this.refund(owed)
-            if (this.withdrawn > 0 && forStripe > this.refunded) {
-                await this.alert("disputed", forStripe, forStripe - this.refunded)
-            }
+            const recorded = order.refunded_amount > 0 || this.obstacle ? await this.readRecorded(order) : 0
+            await this.payBack(order.refunded_amount - this.total, recorded)
         }
-        await this.sendMails()
+        await this.mailBuyer()
     }
 
     /** Counts the manual refunds into the row, and returns the sum of the other refunds that the shop has recorded. */
@@ -123,57 +130,63 @@ export class Refunds {
         // The sum is stored and never falls, because erasing the buyer in holdfast deletes the reasons.
         const known = Number(this.row.manual_refunds)
         const manual = Math.max(sum(recorded.filter(refund => MANUAL.test(refund.reason ?? ""))), known)
-        if (manual > known) await updateSession(this.db, this.row, { manual_refunds: String(manual) })
+        if (manual > known) {
+            await updateSession(this.db, this.row, { manual_refunds: String(manual) })
+            await this.report()
+        }
         return sum(recorded) - manual
     }
 
     /** A failed refund of the whole order makes it paid again, although its buyer no longer expects it. */
     private async updateHold(): Promise<void> {
-        const hold = this.refunds.some(hasFailed) ? "a refund has failed"
-            : this.withdrawn > 0 ? "the payment is disputed" : null
+        const hold = this.failed > 0 ? "a refund has failed" : this.withdrawn > 0 ? "the payment is disputed" : null
         if (hold !== this.row.hold) await updateSession(this.db, this.row, { hold })
     }
 
-    private async refund(amount: number): Promise<void> {
-        // Staff may have paid a failed refund by other means, so what holdfast shows is no longer known to be owed.
-        if (this.refunds.some(hasFailed)) {
-            const failed = fromStripe(sum(this.refunds.filter(hasFailed)), this.payment.currency)
-            return amount === failed ? undefined : this.alert("failed", this.total + amount, amount)
-        }
+    /** Refunds what is `owed`, or tells the staff why not. `promised` is all that Stripe was ever meant to refund. */
+    private async payBack(owed: number, promised: number): Promise<void> {
+        const refusal = owed > 0 && !this.obstacle ? await this.refund(owed) : undefined
+        const { obstacle } = this
+        // A chargeback or a failure can hide a refund from holdfast's total, so `owed` alone is not enough.
+        const unpaid = Math.max(owed, promised - this.refunded, this.failed)
+        if (obstacle && unpaid > 0) await this.alert(obstacle, `${promised} ${this.failed}`, unpaid, refusal)
+    }
+
+    /** Returns Stripe's reason if it refuses. */
+    private async refund(amount: number): Promise<string | undefined> {
+        const { stripe } = this.service
+        const payment = { payment_intent: this.payment.id }
         try {
             // Stripe forgets a key after a day, but by then the refund is in the list that this job has read. The key has no
             // amount, so that an earlier attempt that is still in transit cannot be executed beside this one.
-            this.refunds.push(await this.service.stripe.refunds.create(
-                { payment_intent: this.payment.id, amount: toStripe(amount, this.payment.currency) },
-                { idempotencyKey: `holdfast-refund-${this.payment.id}-${this.refunds.length}-${this.closedDisputes}` }))
+            this.refunds.push(await stripe.refunds.create({ ...payment, amount: toStripe(amount, this.payment.currency) },
+                { idempotencyKey: `holdfast-refund-${this.payment.id}-${this.refunds.length}-${this.disputes.length}` }))
         } catch (error) {
             if (!(error instanceof Stripe.errors.StripeInvalidRequestError)) throw error
-            await this.alert("refused", this.total + amount, amount, error.message)
-            throw error
+            // A refund or a dispute that has come since the job read them explains the refusal, and the next run sees it.
+            const movements = [...await all(stripe.refunds.list(payment)), ...await all(stripe.disputes.list(payment))]
+            if (movements.length !== this.refunds.length + this.disputes.length) throw error
+            await updateSession(this.db, this.row, { refund_refused: true })
+            return error.message
         }
         await this.report()
     }
 
-    /** Stripe repeats a refusal for the same key, so the end of a dispute must change the key. */
-    private get closedDisputes(): number {
-        return this.disputes.filter(dispute => ["won", "lost", "warning_closed"].includes(dispute.status)).length
-    }
-
-    private async sendMails(): Promise<void> {
+    private async mailBuyer(): Promise<void> {
         const { order_id: order, sale_id: sale, user_id: user } = this.row
-        for (const refund of this.refunds) {
-            const amount = fromStripe(refund.amount, this.payment.currency)
-            if (hasFailed(refund)) await this.alert("failed", refund.id, amount)
-            else await queueMail(this.service, this.db,
-                { kind: "refunded", refund: refund.id, order, sale, user, amount, accepted: this.row.state === "paid" })
+        for (const { id, amount } of this.refunds.filter(({ status }) => status === "succeeded" || status === "pending")) {
+            await queueMail(this.service, this.db, {
+                kind: "refunded", refund: id, order, sale, user, amount: fromStripe(amount, this.payment.currency),
+                accepted: this.row.state === "paid",
+            })
         }
     }
 
     /** Mails the staff, once for each `occasion` of a problem. */
-    private async alert(problem: keyof typeof ADVICE, occasion: string | number, amount: number, detail = ""): Promise<void> {
+    private async alert(problem: keyof typeof ADVICE, occasion: string, amount: number, detail = ""): Promise<void> {
         await queueMail(this.service, this.db, {
-            kind: "staff", occasion: `${this.payment.id} ${problem} ${occasion}`, order: this.row.order_id,
-            sale: this.row.sale_id, payment: this.payment.id, amount, advice: `${ADVICE[problem]} ${detail}`.trim(),
+            kind: "staff", occasion: `${this.payment.id} ${problem} ${occasion}`, advice: `${ADVICE[problem]} ${detail}`.trim(),
+            payment: { id: this.payment.id, order: this.row.order_id, sale: this.row.sale_id, amount },
         })
     }
 }

@@ -41,8 +41,10 @@ export interface SessionRow {
     manual_refunds: string
     /** When holdfast was last told a total of refunds. */
     as_of: Date | null
+    refund_refused: boolean
     /** Why the warehouse must not ship. */
     hold: string | null
+    created_at: Date
 }
 
 export type NewSession = Pick<SessionRow, "id" | "order_id" | "sale_id" | "user_id" | "terms">
@@ -66,6 +68,11 @@ export async function adoptSession(service: Service, id: string, metadata: Strip
     await insertSession(service.db, { id, order_id, sale_id, user_id, terms: { ...JSON.parse(terms) as Terms, extras } })
 }
 
+/** Once the shop has changed to its live key, Stripe no longer shows the sessions of its trials. */
+export function isLeftFromTestMode(service: Service, id: string): boolean {
+    return service.live && id.startsWith("cs_test_")
+}
+
 export async function insertSession(db: Queryable, row: NewSession): Promise<void> {
     await db.query(`INSERT INTO checkout.sessions (id, order_id, sale_id, user_id, terms) VALUES ($1, $2, $3, $4, $5)
                     ON CONFLICT DO NOTHING`, [row.id, row.order_id, row.sale_id, row.user_id, row.terms])
@@ -79,8 +86,9 @@ export async function findSessions(db: Queryable, column: "id" | "order_id" | "p
 
 export async function updateSession(db: Queryable, row: SessionRow, changes: Partial<SessionRow>): Promise<void> {
     Object.assign(row, changes)
-    await db.query(`UPDATE checkout.sessions SET order_id = $2, state = $3, payment_intent = $4, manual_refunds = $5, hold = $6
-                    WHERE id = $1`, [row.id, row.order_id, row.state, row.payment_intent, row.manual_refunds, row.hold])
+    await db.query(`UPDATE checkout.sessions SET order_id = $2, state = $3, payment_intent = $4, manual_refunds = $5,
+                    refund_refused = $6, hold = $7 WHERE id = $1`,
+    [row.id, row.order_id, row.state, row.payment_intent, row.manual_refunds, row.refund_refused, row.hold])
 }
 
 /** Runs the payment jobs of the sessions that match, and returns those sessions. */
