@@ -46,7 +46,7 @@ function rowsOf(service: Service, sale: Sale, order: Schemas["Order"], payment: 
 /** The whole file is made before any of it is delivered, so that an error cannot leave a list that looks complete. */
 export async function warehouseList(service: Service, sale: Sale): Promise<string> {
     const orders: Schemas["Order"][] = []
-    const query = { sale_id: sale.id, status: ["paid" as const], consistency: "strong" as const, limit: 1000 }
+    const query = { sale_id: sale.id, status: ["paid" as const], consistency: "strong" as const, limit: 500 }
     for await (const order of service.holdfast.list("listOrders", { query })) if (!order.rehearsal) orders.push(order)
     const { rows: payments } = await service.db.query<Payment>(`
         SELECT id, order_id, sessions.user_id, hold, address, email FROM checkout.sessions

@@ -8,7 +8,7 @@ const ASK_AGAIN_MS = 2000
 
 export async function notifyNotDrawn(service: Service, { key: sale, db }: Job): Promise<Date | undefined> {
     try {
-        const query = { outcome: "not_drawn", limit: 1000 } as const
+        const query = { outcome: "not_drawn", limit: 500 } as const
         for await (const entry of service.holdfast.list("listEntries", { path: { sale }, query })) {
             await queueMail(service, db, { kind: "not-drawn", sale, user: entry.user_id, entry: entry.entry_id ?? "" })
         }
