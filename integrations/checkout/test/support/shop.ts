@@ -29,6 +29,8 @@ export interface ShopOptions extends ClusterOptions {
     program?: string
     /** With false, the test starts the service itself. */
     serve?: boolean
+    /** The address of a proxy that gets holdfast's events in place of the private listener. */
+    eventProxy?: string
 }
 
 /** A sale that is open now. Each SKU is named SALE-SIZE, such as `sale-1-42`. */
@@ -112,7 +114,7 @@ export class Shop {
         const shop = new Shop(cluster, stripe, mail, family, port, privatePort, options.program)
         await cluster.db.query(`CREATE DATABASE ${shop.name}`)
         const sink = z.object({ secret: z.string() }).parse(await cluster.ctl("webhook", "add", shop.name,
-            `${shop.privateUrl}/events/holdfast`, "--type", "order,payment,sale"))
+            `${options.eventProxy ?? shop.privateUrl}/events/holdfast`, "--type", "order,payment,sale"))
         mkdirSync(shop.dir)
         const { key, webhooks } = stripe
         const files = { "holdfast-webhook": sink.secret, "stripe-key": key, "stripe-webhook": webhooks.secret }
