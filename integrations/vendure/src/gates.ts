@@ -1,0 +1,66 @@
+// Three checks inside Vendure's transactions: before the payment, when the order is placed, and before shipping.
+import { Holdfast, type Schemas } from "@holdfast/client"
+import { Injectable } from "@nestjs/common"
+import {
+    type FulfillmentStateTransitionEvent, IllegalOperationError, Logger, Order, type OrderPlacedEvent, OrderService,
+    type RequestContext, TransactionalConnection,
+} from "@vendure/core"
+import { dropLines, extras, mismatch, money, paymentId, quantityOf } from "./cart.js"
+import { HoldfastLink } from "./link.js"
+
+@Injectable()
+export class HoldfastGates {
+    constructor(private holdfast: Holdfast, private db: TransactionalConnection, private orders: OrderService) {}
+
+    /** Returns the reason why the order cannot proceed to payment. This spares buyers a payment that would be returned. */
+    async beforePayment(ctx: RequestContext, order: Order): Promise<string | undefined> {
+        if (dropLines(order).length === 0) return
+        const link = await this.db.getRepository(ctx, HoldfastLink).findOneBy({ orderId: order.id })
+        const refusal = mismatch(order, link?.reservation)
+        if (refusal) return refusal
+        const reservation = await this.read(link!)
+        if (!reservation) return "HOLDFAST_UNAVAILABLE"
+        if (reservation.status !== "pending_payment" || reservation.payment_pending) return "HOLDFAST_RESERVATION_ENDED"
+    }
+
+    /** Records the confirmation. The money is already taken, so this neither calls holdfast nor refuses the transition. */
+    async placed({ ctx, order }: OrderPlacedEvent): Promise<void> {
+        const links = this.db.getRepository(ctx, HoldfastLink)
+        const link = await links.findOneBy({ orderId: order.id })
+        if (dropLines(order).length === 0) return void await links.delete({ orderId: order.id })
+        const refusal = mismatch(order, link?.reservation) ?? null
+        const payment = {
+            payment_id: paymentId(order), amount: money(order, ["Authorized", "Settled"]).taken, currency: order.currencyCode,
+            extras: extras(order), paid_at: new Date().toISOString(),
+        }
+        await links.save({
+            id: link?.id, orderId: order.id, channelToken: ctx.channel.token, state: refusal ? "refused" : "paying", refusal,
+            payment, due: (link?.due ?? 0) + 1,
+        })
+    }
+
+    /** Throws, which undoes the fulfillment, unless holdfast has sold every drop article of the order to this order. */
+    async beforeShipping({ ctx, fulfillment, fromState, toState }: FulfillmentStateTransitionEvent): Promise<void> {
+        if (toState === "Cancelled" || fromState === "Shipped") return
+        const orders = await this.db.getRepository(ctx, Order).findBy({ fulfillments: { id: fulfillment.id } })
+        for (const { id } of orders) {
+            const order = (await this.orders.findOne(ctx, id, ["lines.productVariant", "payments"]))!
+            const skus = dropLines(order).map(line => line.productVariant.sku)
+            if (skus.length === 0) continue
+            const link = await this.db.getRepository(ctx, HoldfastLink).findOneBy({ orderId: id, state: "sold" })
+            const sold = link && await this.read(link)
+            if (link && !sold) throw new IllegalOperationError("HOLDFAST_UNAVAILABLE")
+            const covered = (sku: string) =>
+                sold?.lines.some(line => line.sku === sku && line.quantity - (line.refunded ?? 0) >= quantityOf(order, sku))
+            if (sold?.status !== "paid" || sold.rehearsal || !skus.every(covered)) {
+                throw new IllegalOperationError("HOLDFAST_NOT_SOLD")
+            }
+            if (money(order).taken < sold.amount) throw new IllegalOperationError("HOLDFAST_NOT_PAID")
+        }
+    }
+
+    private read(link: HoldfastLink): Promise<Schemas["Order"] | void> {
+        return this.holdfast.call("getOrder", { path: { order: link.reservationId! }, query: { consistency: "strong" } })
+            .catch(error => Logger.warn(`Cannot read the reservation ${link.reservationId}: ${String(error)}`, "holdfast"))
+    }
+}

@@ -1,0 +1,170 @@
+// A holdfast cluster and a Vendure on loopback ports, with a proxy between them that can lose requests and answers.
+import { Holdfast } from "@holdfast/client"
+import * as vendure from "@vendure/core"
+import assert from "node:assert/strict"
+import { execFile, spawnSync } from "node:child_process"
+import { randomBytes } from "node:crypto"
+import { once } from "node:events"
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import http from "node:http"
+import type { AddressInfo } from "node:net"
+import { tmpdir } from "node:os"
+import { join, resolve } from "node:path"
+import { setTimeout as sleep } from "node:timers/promises"
+import { promisify } from "node:util"
+import pg from "pg"
+import { HoldfastPlugin } from "../src/index.js"
+
+process.env.VENDURE_DISABLE_TELEMETRY = "true"
+/** Vendure's public address in the gateway's configuration. A Browser goes to Vendure's port instead. */
+const SHOP = "https://shop.example"
+const program = resolve(process.env.BUILD_DIR ?? "../../build-test", "tools/ctl/holdfastctl")
+const dir = mkdtempSync(join(tmpdir(), "vendure-"))
+const env: NodeJS.ProcessEnv = {
+    PATH: process.env.PATH, HOLDFAST_DEMO_DIR: join(dir, "cluster"),
+    HOLDFAST_USERS_MAX: "500000", HOLDFAST_ELIGIBILITIES_MAX: "1000000",
+    HOLDFAST_ORDERS_MAX: "500000", HOLDFAST_IDEMPOTENCY_MAX: "1000000", HOLDFAST_SEGMENT_SIZE: "8MiB",
+}
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the answers of GraphQL and holdfastctl
+export type Json = any
+
+export async function ctl(...args: string[]): Promise<Json> {
+    return JSON.parse((await promisify(execFile)(program, [...args, "-o", "json"], { env })).stdout)
+}
+
+export async function until<T>(what: string, probe: () => T | Promise<T>): Promise<NonNullable<T>> {
+    for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(200)) {
+        const result = await probe()
+        if (result) return result
+    }
+    assert.fail(`timed out waiting until ${what}`)
+}
+
+/** What the payment platform was asked to do, by order code. */
+export const platform = new Map<string, string[]>()
+const record = (order: vendure.Order, action: string) => platform.set(order.code, [...platform.get(order.code) ?? [], action])
+const card = new vendure.PaymentMethodHandler({
+    code: "card", description: [], args: {},
+    createPayment: (_ctx, order, amount, _args, metadata) => {
+        record(order, `${metadata.direct ? "charge" : "authorize"} ${amount}`)
+        return { amount, state: metadata.direct ? "Settled" : "Authorized", metadata }
+    },
+    settlePayment: (_ctx, order, payment) => {
+        if (payment.metadata.captureFails) return { success: false, errorMessage: "declined" }
+        record(order, "capture")
+        return { success: true }
+    },
+    cancelPayment: (_ctx, order) => (record(order, "void"), { success: true }),
+    createRefund: (_ctx, _input, amount, order, payment) => {
+        record(order, `refund ${amount}`)
+        return { state: payment.metadata.slowRefund ? "Pending" : "Settled" }
+    },
+})
+
+/** `away` drops every request. The others name the end of a path: its requests are dropped, or only their answers. */
+export const network = { away: false, loseRequests: "", loseAnswers: "" }
+const proxy = http.createServer((request, response) => {
+    const matches = (end: string) => end !== "" && request.url!.endsWith(end)
+    if (network.away || matches(network.loseRequests)) return void response.destroy()
+    request.pipe(http.request(urls.holdfast + request.url, { method: request.method, headers: request.headers }, answer => {
+        if (!matches(network.loseAnswers)) {
+            return void answer.pipe(response.writeHead(answer.statusCode!, answer.headers))
+        }
+        answer.resume()
+        response.destroy()
+    }).on("error", () => response.destroy()))
+})
+
+/** A browser with its own session cookie. */
+export class Browser {
+    private cookies = new Map<string, string>()
+
+    constructor(private api: "shop-api" | "admin-api") {}
+
+    async get(url: string, init: RequestInit = {}): Promise<Response> {
+        const headers = { "content-type": "application/json", cookie: [...this.cookies.values()].join("; ") }
+        const response = await fetch(new URL(url.replace(SHOP, ""), urls.vendure), { ...init, headers, redirect: "manual" })
+        for (const cookie of response.headers.getSetCookie()) this.cookies.set(cookie.split("=")[0]!, cookie.split(";")[0]!)
+        return response
+    }
+
+    /** Returns the only field of the answer, and throws GraphQL's errors. */
+    async ask(query: string): Promise<Json> {
+        const answer: Json = await (await this.get(`/${this.api}`, { method: "POST", body: JSON.stringify({ query }) })).json()
+        if (answer.errors) throw new Error(answer.errors[0].message)
+        return Object.values(answer.data)[0]
+    }
+}
+
+export const urls = { holdfast: "", vendure: "" }
+export const admin = new Browser("admin-api")
+/** The public listener with the shop's key, not through the proxy. */
+export let holdfast: Holdfast
+let app: Awaited<ReturnType<typeof vendure.bootstrap>> | undefined
+
+async function listen(server: http.Server): Promise<number> {
+    await once(server.listen(0, "127.0.0.1"), "listening")
+    return (server.address() as AddressInfo).port
+}
+
+export async function start(): Promise<void> {
+    const gatewayConfig = join(dir, "gateway.conf")
+    const checkoutSecret = randomBytes(32).toString("hex")
+    writeFileSync(join(dir, "checkout.secret"), checkoutSecret, { mode: 0o600 })
+    writeFileSync(gatewayConfig, `[holdfast-gateway]
+sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}
+checkout-url = ${SHOP}/holdfast/checkout?order={token}
+checkout-secret-file = ${join(dir, "checkout.secret")}
+`)
+    const cluster = await ctl("demo", "up", "--no-backup", "--gateway-config", gatewayConfig)
+    Object.assign(env, {
+        HOLDFAST_ENDPOINTS: cluster.endpoints, HOLDFAST_CLUSTER_KEY_FILE: cluster.secrets.cluster_key_file,
+        HOLDFAST_POSTGRES_URL: cluster.postgres_url, HOLDFAST_API_KEYS_FILE: cluster.secrets.api_keys_file,
+    })
+    const { key } = await ctl("key", "add", "vendure", "shop")
+    const processes: Json[] = await ctl("demo", "status")
+    process.kill(processes.find(({ name }) => name === "gateway").pid, "SIGHUP")
+    const database = new pg.Client(cluster.postgres_url)
+    await database.connect()
+    await database.query("CREATE DATABASE vendure").finally(() => database.end())
+    app = await vendure.bootstrap({
+        apiOptions: { hostname: "127.0.0.1", port: 0 },
+        authOptions: { requireVerification: false, superadminCredentials: { identifier: "anna", password: "test" } },
+        dbConnectionOptions: {
+            type: "postgres", host: database.host, port: database.port, username: database.user, password: database.password,
+            database: "vendure", synchronize: true,
+        },
+        paymentOptions: { paymentMethodHandlers: [card] },
+        schedulerOptions: { runTasksInWorkerOnly: false },
+        logger: new vendure.DefaultLogger({ level: vendure.LogLevel.Error }),
+        plugins: [vendure.DefaultSchedulerPlugin.init(), HoldfastPlugin.init({
+            url: cluster.url, apiUrl: `http://127.0.0.1:${await listen(proxy)}`, key,
+            userSecret: readFileSync(cluster.secrets.user_token_secret_file, "utf8").trim(),
+            checkoutSecret, signInUrl: "/storefront/sign-in?next={next}", checkoutUrl: "/storefront/checkout",
+        })],
+    })
+    Object.assign(urls, { holdfast: cluster.url, vendure: await app.getUrl() })
+    holdfast = new Holdfast({ url: cluster.url, token: key })
+    await until("the gateway knows the key", () =>
+        holdfast.call("listPayments", { query: { state: "to_return" } }).catch(() => undefined))
+
+    await app.get(vendure.Populator).populateInitialData({
+        defaultLanguage: vendure.LanguageCode.en, defaultZone: "Europe", collections: [],
+        countries: [{ code: "DE", name: "Germany", zone: "Europe" }], taxRates: [{ name: "Standard", percentage: 19 }],
+        shippingMethods: [{ name: "Parcel", price: 490 }],
+        paymentMethods: [{ name: "card", handler: { code: "card", arguments: [] } }],
+    })
+    await admin.ask(`mutation { login(username: "anna", password: "test") { __typename } }`)
+}
+
+export async function stop(): Promise<void> {
+    await app?.close()
+    proxy.close().closeAllConnections()
+}
+
+// Vendure ends the process if it cannot start, so the cluster is stopped here and not in `stop`.
+process.on("exit", () => {
+    spawnSync(program, ["demo", "down", "--wipe", "--yes"], { env })
+    rmSync(dir, { recursive: true })
+})
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1))
