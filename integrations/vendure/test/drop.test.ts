@@ -94,7 +94,8 @@ test("the gate refuses a cart that has changed, another price, and another custo
     const drop = await createDrop(3)
     const buyer = await Buyer.atPayment(drop, 2)
     const line = async () => (await buyer.inVendure()).lines[0].id
-    await assert.rejects(change(buyer, `adjustOrderLine(orderLineId: ${await line()}, quantity: 3)`), /ORDER_MODIFICATION_ERROR/)
+    await assert.rejects(change(buyer, `adjustOrderLine(orderLineId: ${await line()}, quantity: 3)`),
+        /ORDER_MODIFICATION_ERROR/)
     await change(buyer, `transitionOrderToState(state: "AddingItems")`)
     for (const edit of [
         async () => `adjustOrderLine(orderLineId: ${await line()}, quantity: 3)`,
@@ -272,5 +273,6 @@ test("units that holdfast has not sold, or has refunded, do not ship", async () 
 
 test("no payment is left to refund, and the audit is clean", async () => {
     assert.deepEqual((await holdfast.call("listPayments", { query: { state: "to_return" } })).items, [])
-    await ctl("audit")
+    const checks: { ok: boolean }[] = await ctl("audit")
+    assert.ok(checks.length > 0 && checks.every(check => check.ok), JSON.stringify(checks))
 })
