@@ -48,6 +48,9 @@ async function all<T>(pages: AsyncIterable<T>): Promise<T[]> {
 }
 
 export class Refunds {
+    /** Whether the payment was on holdfast's list of payments to refund at the last `report`. */
+    private listed = false
+
     private constructor(private readonly service: Service, private readonly db: Queryable, private readonly row: SessionRow,
                         private readonly payment: Payment, private readonly refunds: Stripe.Refund[],
                         private readonly disputes: Stripe.Dispute[]) {}
@@ -95,13 +98,15 @@ export class Refunds {
         if (outcome.outcome === "ignored" && outcome.reason !== "NOT_FOUND") {
             throw new Error(`holdfast ignores the refunds of ${this.payment.id}: ${outcome.detail ?? outcome.reason}`)
         }
+        this.listed = outcome.state === "to_return"
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
     async returnPayment({ outcome, reason, detail }: Schemas["PaymentOutcome"]): Promise<void> {
         const rest = this.payment.amount - this.total
         if (reason === "AMOUNT_MISMATCH") await this.alert("mismatch", "", this.payment.amount, detail)
-        if (outcome === "ignored") {
+        // If the money had gone back before the first report, holdfast repeats that response even after a won dispute.
+        if (outcome === "ignored" && !this.listed) {
             if (rest > 0 && !this.obstacle) await this.alert("marked", "", rest)
         } else if (this.payment.amount === 0) {
             await this.service.holdfast.call("paymentReturned", { path: { payment: this.payment.id } })
