@@ -25,11 +25,13 @@ interface Payment {
 const MANUAL = /^\s*manual\b/i
 
 const NO_MORE = "The service makes no further refunds of this payment."
+const IN_ALL = "The amount is the total for this payment. Subtract what you have paid after earlier mails about it."
 const ADVICE = {
     failed: `A refund has failed at Stripe, so the buyer does not have the money. ${NO_MORE} Pay the buyer by other means. `
         + "If holdfast does not show the refund, record it with the reason \"manual\", or with `holdfastctl payment returned` "
-        + "if the payment is on the list of payments to refund.",
-    refused: `Stripe has refused a refund. ${NO_MORE} Refund it in Stripe's dashboard, or pay the buyer by other means.`,
+        + `if the payment is on the list of payments to refund. ${IN_ALL}`,
+    refused: `Stripe has refused a refund. ${NO_MORE} Refund it in Stripe's dashboard, or pay the buyer by other means. `
+        + IN_ALL,
     disputed: "A refund has not been made, because the payment is disputed. Do not pay the buyer by other means: the dispute "
         + "may do that. If you win it and holdfast no longer shows the refund, record it again.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
