@@ -1,0 +1,323 @@
+// Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
+import assert from "node:assert/strict"
+import { after, describe, test } from "node:test"
+import type Stripe from "stripe"
+import { type Payment, type Purchase, Shop } from "./support/index.js"
+import { alertsOf, assertOutcome, beforeExpiry, cancel, holdOf, type Outcome, recordRefund } from "./support/purchases.js"
+
+const shop = await Shop.start({ config: { stripe: { promotion_codes: true } } })
+after(() => shop.stop())
+shop.stripe.webhooks.disturb({ seed: 1, delayMs: 30 })
+const sale = await shop.createSale({ prices: { 42: 12_000, 43: 12_000, sandal: 9000 } })
+
+/** What Stripe still has of refunds that holdfast shows, because the shop has paid them by other means. */
+let paidOtherwise = 0
+
+type Paid = Purchase & { payment: Payment }
+
+async function buy(sizes?: Record<string, number>, code?: string): Promise<Paid> {
+    const purchase = await shop.buy(sale, sizes, { code })
+    return { ...purchase, payment: purchase.checkout.paymentMade() }
+}
+
+/** A payment of 120.00 for a cancelled order. `prepare` runs before the service learns of it. */
+async function payCancelled(prepare: (payment: Payment) => unknown): Promise<Paid> {
+    const purchase = await shop.reachCheckout(sale)
+    await Promise.all([cancel(shop, purchase.order), beforeExpiry(shop, purchase, () => {
+        purchase.checkout.pay()
+        prepare(purchase.checkout.paymentMade())
+    })])
+    return { ...purchase, payment: purchase.checkout.paymentMade() }
+}
+
+/** The mails of a paid order with this many refunds. */
+const mails = (refunds: number) => ["receipt", ...Array<string>(refunds).fill("refunded")]
+
+/** An order of 120.00 after these refunds, all of which have succeeded. */
+function afterRefunds(...refunds: number[]): Outcome {
+    const refunded = refunds.reduce((sum, amount) => sum + amount, 0)
+    const status = refunded < 12_000 ? "paid" : "refunded"
+    return { status, refunded, kept: 12_000 - refunded, refunds, mails: mails(refunds.length) }
+}
+
+const lastRefund = ({ payment }: Paid): Stripe.Refund => payment.refunds.at(-1) ?? assert.fail("there is no refund")
+
+async function refund({ order }: Purchase, amount?: number, reason?: string): Promise<void> {
+    await recordRefund(shop, order, { amount, reason })
+    await shop.idle()
+}
+
+describe("money that goes back", { concurrency: true }, () => {
+    describe("a refund that is recorded in holdfast", { concurrency: true }, () => {
+        test("is executed, in parts and then in full", async () => {
+            const paid = await buy()
+            await refund(paid, 1000)
+            await assertOutcome(shop, paid, afterRefunds(1000))
+            await refund(paid, 1000)
+            await refund(paid)
+            await assertOutcome(shop, paid, afterRefunds(1000, 1000, 10_000))
+        })
+
+        test("by line is the price less its share of the discount", async () => {
+            const paid = await buy({ 42: 1, sandal: 1 }, "TEN")
+            await recordRefund(shop, paid.order, { lines: [{ sku: `${sale}-sandal`, quantity: 1 }] })
+            await assertOutcome(shop, paid, { ...afterRefunds(8100), kept: 10_800 })
+        })
+
+        test("while another is being executed is executed too", async () => {
+            const paid = await buy()
+            shop.stripe.once("before", "refunds.create", paid.email, async () => {
+                await recordRefund(shop, paid.order, { amount: 700, reason: "manual" })
+                await recordRefund(shop, paid.order, { amount: 2000 })
+            })
+            await refund(paid, 1000)
+            await assertOutcome(shop, paid, { ...afterRefunds(1000, 2000), refunded: 3700 })
+            paidOtherwise += 700
+        })
+
+        test("as manual is left out, and does not hide later refunds", async () => {
+            const paid = await buy()
+            await refund(paid, 3000, "Manual: cash at the counter")
+            await assertOutcome(shop, paid, { ...afterRefunds(), refunded: 3000 })
+            paid.payment.refund(500)
+            await assertOutcome(shop, paid, { ...afterRefunds(500), refunded: 3500 })
+            await refund(paid)
+            await assertOutcome(shop, paid, { ...afterRefunds(500, 8500), status: "refunded", refunded: 12_000 })
+            paidOtherwise += 3000
+        })
+
+        test("by a cheaper exchange is executed, and so is a refund of the new order", async () => {
+            const paid = await buy(), lines = [{ sku: `${sale}-sandal`, quantity: 1 }]
+            const { order_id } = await shop.admin.call("exchangeOrder", { path: { order: paid.order }, body: { lines } })
+            await assertOutcome(shop, paid, afterRefunds(3000))
+            await recordRefund(shop, order_id)
+            await assertOutcome(shop, paid, afterRefunds(3000, 9000))
+        })
+
+        test("is not repeated while it is pending", async () => {
+            const paid = await buy()
+            paid.payment.refundsBegin = "pending"
+            await refund(paid, 4000)
+            await assertOutcome(shop, paid, afterRefunds(4000))
+            paid.payment.settleRefund(lastRefund(paid))
+            await assertOutcome(shop, paid, afterRefunds(4000))
+        })
+
+        test("is not repeated if somebody makes it at Stripe before the service does", async () => {
+            const paid = await buy()
+            shop.stripe.once("before", "sessions.retrieve", paid.email, () => void paid.payment.refund(4000))
+            await refund(paid, 4000)
+            await assertOutcome(shop, paid, afterRefunds(4000))
+        })
+
+        for (const [when, fault] of [["before", 500], ["before", 429], ["after", 500], ["after", "disconnect"]] as const) {
+            test(`is made once after ${fault} ${when} Stripe executes it`, async () => {
+                const paid = await buy()
+                shop.stripe.once(when, "refunds.create", paid.email, () => fault)
+                await refund(paid, 4000)
+                await assertOutcome(shop, paid, afterRefunds(4000))
+            })
+        }
+    })
+
+    describe("a refund at Stripe", { concurrency: true }, () => {
+        test("reaches holdfast and causes no other", async () => {
+            const paid = await buy()
+            paid.payment.refund(2500)
+            await assertOutcome(shop, paid, afterRefunds(2500))
+            await refund(paid, 500)
+            paid.payment.refund()
+            await assertOutcome(shop, paid, afterRefunds(2500, 500, 9000))
+        })
+
+        test("is counted beyond the first page of the list", async () => {
+            const paid = await buy(), amounts = Array.from({ length: 23 }, (_, i) => 100 + i)
+            for (const amount of amounts) paid.payment.refund(amount)
+            await shop.idle()
+            await refund(paid, 1000)
+            await assertOutcome(shop, paid, afterRefunds(...amounts, 1000))
+        })
+
+        test("before the service knows the payment keeps it from paying the order", async () => {
+            const purchase = await shop.reachCheckout(sale)
+            purchase.checkout.pay()
+            purchase.checkout.paymentMade().refund()
+            await assertOutcome(shop, purchase, { status: "pending_payment", kept: 0, refunds: [12_000], mails: ["refunded"] })
+        })
+
+        test("of a part of a rejected payment leaves the rest to the service", async () => {
+            const paid = await payCancelled(payment => payment.refund(2000))
+            await assertOutcome(shop, paid,
+                { status: "cancelled", kept: 0, refunds: [2000, 10_000], mails: ["refunded", "refunded"] })
+        })
+
+        test("is not made for a payment that somebody has marked as returned", async () => {
+            const purchase = await shop.reachCheckout(sale)
+            shop.stripe.once("before", "refunds.create", purchase.email, async () => {
+                await shop.admin.call("paymentReturned", { path: { payment: purchase.checkout.paymentMade().id } })
+                return 429 // Stripe's library does not retry this itself
+            })
+            await Promise.all([beforeExpiry(shop, purchase, () => purchase.checkout.pay()), cancel(shop, purchase.order)])
+            await assertOutcome(shop, purchase, { status: "cancelled", kept: 12_000, mails: [], alerts: 1 })
+            paidOtherwise += 12_000
+        })
+    })
+
+    describe("a refund that fails", { concurrency: true }, () => {
+        const FAILED = { status: "paid" as const, kept: 12_000, alerts: 1, mails: mails(1) }
+
+        test("is taken back in holdfast, told to the staff and not repeated", async () => {
+            const paid = await buy()
+            await refund(paid)
+            paid.payment.failRefund(lastRefund(paid))
+            await assertOutcome(shop, paid, { ...FAILED, refunds: [12_000] })
+            assert.match(await holdOf(shop, paid) ?? "", /refund has failed/)
+            await refund(paid, undefined, "manual transfer")
+            await assertOutcome(shop, paid, { ...FAILED, status: "refunded", refunded: 12_000, refunds: [12_000] })
+            paidOtherwise += 12_000
+        })
+
+        test("makes the next refund a matter for the staff, even if it has the same amount", async () => {
+            const paid = await buy()
+            await refund(paid, 3000)
+            paid.payment.failRefund(lastRefund(paid))
+            await shop.idle()
+            await refund(paid, 3000, "manual")
+            await refund(paid, 3000)
+            await assertOutcome(shop, paid, { ...FAILED, refunded: 6000, refunds: [3000], alerts: 2 })
+            paidOtherwise += 6000
+        })
+
+        test("before the service has seen it is not repeated either, and the staff is told the total", async () => {
+            const paid = await buy()
+            shop.stripe.once("after", "refunds.create", paid.email, () => {
+                paid.payment.failRefund(lastRefund(paid))
+                return 429
+            })
+            await refund(paid, 3000)
+            await assertOutcome(shop, paid, { ...FAILED, refunded: 3000, refunds: [3000], mails: mails(0) })
+            await refund(paid, 2000)
+            assert.deepEqual(alertsOf(shop, paid).map(text => /Amount: (.*)/.exec(text)?.[1]), ["€30.00", "€50.00"])
+            assert.match(alertsOf(shop, paid)[1] ?? "", /total for this payment/)
+            assert.equal(paid.payment.refunds.length, 1)
+            paidOtherwise += 5000
+        })
+
+        test("because Stripe refuses it is left to the staff", async () => {
+            const paid = await buy()
+            shop.stripe.once("before", "refunds.create", paid.email, () => 400)
+            await refund(paid, 3000)
+            await assertOutcome(shop, paid, { ...afterRefunds(), refunded: 3000, alerts: 1 })
+            paid.payment.refund(3000) // as the mail advises
+            await assertOutcome(shop, paid, { ...afterRefunds(3000), alerts: 1 })
+        })
+
+        test("puts a rejected payment back on the list", async () => {
+            const paid = await payCancelled(() => undefined), payment = paid.payment.id
+            await shop.idle()
+            paid.payment.failRefund(lastRefund(paid))
+            const outcome = { ...FAILED, status: "cancelled" as const, refunds: [12_000], mails: ["refunded"] }
+            await assertOutcome(shop, paid, outcome)
+            const { items } = await shop.admin.call("listPayments", { query: { state: "to_return" } })
+            assert.ok(items.some(item => item.payment_id === payment))
+            await shop.admin.call("paymentReturned", { path: { payment } })
+            await assertOutcome(shop, paid, outcome)
+            paidOtherwise += 12_000
+        })
+    })
+
+    describe("a dispute", { concurrency: true }, () => {
+        const WITHDRAWN = { status: "refunded" as const, refunded: 12_000, kept: 0, mails: mails(0) }
+
+        for (const end of ["won", "lost"] as const) {
+            test(`takes the money, and is ${end}`, async () => {
+                const paid = await buy(), dispute = paid.payment.dispute()
+                await assertOutcome(shop, paid, WITHDRAWN)
+                paid.payment.closeDispute(dispute, end)
+                await assertOutcome(shop, paid, end === "won" ? afterRefunds() : WITHDRAWN)
+            })
+
+            test(`that overtakes a recorded refund is told to the staff, and is ${end}`, async () => {
+                const paid = await buy()
+                shop.stripe.once("before", "refunds.create", paid.email, () => void paid.payment.dispute())
+                await refund(paid)
+                await assertOutcome(shop, paid, { ...WITHDRAWN, alerts: 1 })
+                paid.payment.closeDispute(paid.payment.disputes[0] ?? assert.fail(), end)
+                await assertOutcome(shop, paid, { ...end === "won" ? afterRefunds() : WITHDRAWN, alerts: 1 })
+                if (end === "lost") return
+                await refund(paid) // as the mail advises
+                await assertOutcome(shop, paid, { ...afterRefunds(12_000), alerts: 1 })
+            })
+
+            test(`about a part blocks a recorded refund, and is ${end}`, async () => {
+                const paid = await buy(), dispute = paid.payment.dispute(5000)
+                await shop.idle()
+                await refund(paid, 2000)
+                const blocked = { status: "paid" as const, refunded: 7000, kept: 7000, mails: mails(0), alerts: 1 }
+                await assertOutcome(shop, paid, blocked)
+                paid.payment.closeDispute(dispute, end)
+                await assertOutcome(shop, paid, end === "won" ? { ...afterRefunds(2000), alerts: 1 } : blocked)
+                if (end === "lost") paidOtherwise += 2000
+            })
+
+            test(`of a rejected payment replaces its refund, and is ${end}`, async () => {
+                const paid = await payCancelled(payment => payment.dispute())
+                const returned = { status: "cancelled" as const, kept: 0, mails: [] }
+                await assertOutcome(shop, paid, returned)
+                paid.payment.closeDispute(paid.payment.disputes[0] ?? assert.fail(), end)
+                await assertOutcome(shop, paid, { ...returned, ...end === "won" && { refunds: [12_000], mails: ["refunded"] } })
+            })
+        }
+
+        test("that is won leaves an earlier refund as it is", async () => {
+            const paid = await buy()
+            await refund(paid, 2000)
+            const dispute = paid.payment.dispute()
+            await assertOutcome(shop, paid, { ...WITHDRAWN, refunds: [2000], mails: mails(1) })
+            paid.payment.closeDispute(dispute, "won")
+            await assertOutcome(shop, paid, afterRefunds(2000))
+        })
+
+        test("about a part holds the parcel until it is won", async () => {
+            const paid = await buy(), dispute = paid.payment.dispute(5000)
+            await shop.idle()
+            assert.match(await holdOf(shop, paid) ?? "", /disputed/)
+            paid.payment.closeDispute(dispute, "won")
+            await shop.idle()
+            assert.equal(await holdOf(shop, paid), "")
+        })
+
+        test("that makes a pending refund fail does not ask the staff to pay the buyer again", async () => {
+            const paid = await buy()
+            paid.payment.refundsBegin = "pending"
+            await refund(paid)
+            const dispute = paid.payment.dispute()
+            await assertOutcome(shop, paid, { ...WITHDRAWN, refunds: [12_000], mails: mails(1), alerts: 1 })
+            assert.doesNotMatch(alertsOf(shop, paid).join(), /Pay the buyer/)
+            paid.payment.closeDispute(dispute, "won")
+            await assertOutcome(shop, paid, { status: "paid", kept: 12_000, refunds: [12_000], mails: mails(1), alerts: 2 })
+            assert.match(alertsOf(shop, paid).join(), /Pay the buyer/)
+        })
+
+        test("that is only an inquiry moves no money and allows refunds, until it escalates", async () => {
+            const paid = await buy(), inquiry = paid.payment.inquire(11_000)
+            await assertOutcome(shop, paid, afterRefunds())
+            await refund(paid, 1000)
+            await assertOutcome(shop, paid, afterRefunds(1000))
+            paid.payment.escalate(inquiry)
+            await assertOutcome(shop, paid, { ...WITHDRAWN, refunds: [1000], mails: mails(1) })
+        })
+    })
+})
+
+test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced({ EUR: paidOtherwise }))
+
+test("holdfast's events, delivered once more, move no money and send no mail", async () => {
+    const effects = () => [shop.stripe.payments.balance(), shop.mail.inbox.length]
+    const before = effects()
+    await shop.cluster.ctl("outbox", "replay", shop.name, "--from", "1", "--confirm", shop.name)
+    shop.stripe.forgetIdempotencyKeys()
+    shop.stripe.webhooks.send(shop.stripe.webhooks.history)
+    await shop.assertBalanced({ EUR: paidOtherwise })
+    assert.deepEqual(effects(), before)
+})

@@ -1,0 +1,109 @@
+// The stand-ins refuse what Stripe and a mail server refuse. Otherwise the tests that rely on them would prove little.
+import assert from "node:assert/strict"
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { connect } from "node:net"
+import { after, test } from "node:test"
+import { fileURLToPath } from "node:url"
+import { createTransport } from "nodemailer"
+import Stripe from "stripe"
+import { MailServer, reservePort, StripeStandIn, until } from "./support/index.js"
+
+const standIn = await StripeStandIn.start(), mail = await MailServer.start()
+after(() => {
+    standIn.stop()
+    return mail.stop()
+})
+const clientOf = (key: string, port: string | number = new URL(standIn.url).port) =>
+    new Stripe(key, { protocol: "http", host: "127.0.0.1", port, maxNetworkRetries: 0 })
+const stripe = clientOf(standIn.key)
+
+const item = (currency: string, unit_amount: number) =>
+    ({ quantity: 1, price_data: { currency, unit_amount, product_data: { name: "<b>Runner</b>" } } })
+const SESSION = {
+    mode: "payment" as const, success_url: "http://127.0.0.1/{CHECKOUT_SESSION_ID}", line_items: [item("eur", 1000)],
+}
+
+async function paid(): Promise<string> {
+    const checkout = standIn.sessions.get((await stripe.checkout.sessions.create(SESSION)).id)
+    checkout.pay()
+    return checkout.paymentMade().id
+}
+
+test("a wrong key and invalid parameters are refused", async () => {
+    await assert.rejects(clientOf("sk_test_other").checkout.sessions.list(), Stripe.errors.StripeAuthenticationError)
+    const now = Math.floor(Date.now() / 1000)
+    const cases: [Stripe.Checkout.SessionCreateParams, string][] = [
+        [{ submit_type: "pay" }, "submit_type"], [{ locale: "xx" }, "locale"],
+        [{ expires_at: now + 29 * 60 }, "expires_at"], [{ expires_at: now + 25 * 3600 }, "expires_at"],
+        [{ metadata: { long: "x".repeat(501) } }, "metadata[long]"], [{ automatic_tax: { enabled: true } }, "line_items"],
+        [{ line_items: [item("eur", 49)] }, "line_items"], [{ line_items: [item("isk", 19_950)] }, "line_items"],
+        [{ line_items: [item("eur", 100), item("usd", 100)] }, "line_items"],
+    ]
+    for (const [changes, param] of cases) {
+        await assert.rejects(stripe.checkout.sessions.create({ ...SESSION, ...changes }), { statusCode: 400, param })
+    }
+})
+
+test("the payment page completes a session, which then cannot expire, and is expanded only on request", async () => {
+    const { id, url } = await stripe.checkout.sessions.create(SESSION)
+    assert.match(await (await fetch(url ?? "")).text(), /&#60;b&#62;Runner/)
+    const response = await fetch(url ?? "", { method: "POST", body: "name=Ada&code=&method=card", redirect: "manual" })
+    assert.equal(response.headers.get("location"), `http://127.0.0.1/${id}`)
+    await assert.rejects(stripe.checkout.sessions.expire(id), /status of "complete"/)
+    assert.equal(typeof (await stripe.checkout.sessions.retrieve(id)).payment_intent, "string")
+    const { payment_intent } = await stripe.checkout.sessions.retrieve(id, { expand: ["payment_intent.latest_charge"] })
+    assert.ok(typeof payment_intent === "object" && typeof payment_intent?.latest_charge === "object")
+    assert.deepEqual([payment_intent.latest_charge?.amount, payment_intent.latest_charge?.refunds], [1000, undefined])
+    await assert.rejects(stripe.checkout.sessions.retrieve(id, { expand: ["status"] }), /cannot be expanded/)
+})
+
+test("refunds are limited, and listed newest first in pages of ten", async () => {
+    const payment_intent = await paid()
+    for (let amount = 1; amount <= 11; amount++) await stripe.refunds.create({ payment_intent, amount })
+    const { data, has_more } = await stripe.refunds.list({ payment_intent })
+    assert.deepEqual([data.map(refund => refund.amount), has_more], [[11, 10, 9, 8, 7, 6, 5, 4, 3, 2], true])
+    await assert.rejects(stripe.refunds.create({ payment_intent, amount: 935 }), /greater than unrefunded/)
+    standIn.payments.get(payment_intent).dispute()
+    await assert.rejects(stripe.refunds.create({ payment_intent, amount: 1 }), { code: "charge_disputed" })
+})
+
+test("an idempotency key repeats its answer until it is forgotten", async () => {
+    const payment_intent = await paid()
+    const refund = async (amount: number) =>
+        (await stripe.refunds.create({ payment_intent, amount }, { idempotencyKey: "k" })).id
+    const first = await refund(100)
+    assert.equal(await refund(100), first)
+    await assert.rejects(refund(200), Stripe.errors.StripeIdempotencyError)
+    standIn.forgetIdempotencyKeys()
+    assert.notEqual(await refund(100), first)
+})
+
+test("the SMTP server refuses on request, and keeps a mail whose sender leaves with the final dot", async () => {
+    for (const responseCode of [451, 550] as const) {
+        const accept = mail.refuse(responseCode)
+        await assert.rejects(createTransport(mail.url).sendMail({ from: "a@x.example", to: "b@x.example" }), { responseCode })
+        accept()
+    }
+    const socket = connect(Number(new URL(mail.url).port), "127.0.0.1")
+    for (const line of ["HELO x", "MAIL FROM:<a@x.example>", "RCPT TO:<b@x.example>", "DATA"]) {
+        await once(socket, "data")
+        socket.write(`${line}\r\n`)
+    }
+    await once(socket, "data")
+    socket.write("X-Holdfast-Mail: receipt\r\n\r\nThanks\r\n.\r\n", () => socket.destroy())
+    assert.equal((await mail.waitFor("b@x.example", "receipt")).text.trim(), "Thanks")
+})
+
+test("the standalone program serves both, and prints mails", async t => {
+    const [stripePort, smtpPort] = [await reservePort(), await reservePort()]
+    const program = fileURLToPath(new URL("support/stand-ins.js", import.meta.url))
+    const child = spawn(process.execPath, [program, String(stripePort), String(smtpPort), standIn.url])
+    t.after(() => child.kill())
+    let output = ""
+    child.stdout.on("data", chunk => output += String(chunk))
+    const key = await until("its key", () => /sk_test_\w+/.exec(output)?.[0])
+    assert.deepEqual((await clientOf(key, stripePort).checkout.sessions.list()).data, [])
+    await createTransport(`smtp://127.0.0.1:${smtpPort}`).sendMail({ from: "a@x.example", to: "b@x.example", text: "Grüße" })
+    await until("the mail", () => output.includes("Grüße"))
+})

@@ -1,0 +1,95 @@
+// What the tests of money share: situations of a purchase, and its outcome on all sides.
+import assert from "node:assert/strict"
+import type { Schemas } from "@holdfast/client"
+import { parse } from "csv-parse/sync"
+import { locationOf, type Purchase, type SaleOptions, type Shop, STAFF } from "./shop.js"
+import { Signal, until } from "./wait.js"
+
+export interface Outcome {
+    status: Schemas["OrderStatus"]
+    /** The order's refunded_amount; by default 0. */
+    refunded?: number
+    /** What the shop has at Stripe from all of the buyer's sessions, in Stripe's units. */
+    kept: number
+    /** The amounts of the refunds at Stripe, oldest first, also of failed ones; by default none. */
+    refunds?: number[]
+    /** The kinds of the buyer's mails about the order, in alphabetical order. */
+    mails: string[]
+    /** The number of mails to the staff about the order; by default 0. */
+    alerts?: number
+}
+
+export function alertsOf(shop: Shop, { order }: Pick<Purchase, "order">): string[] {
+    return shop.mail.to(STAFF, "staff").map(mail => mail.text).filter(text => text.includes(order))
+}
+
+/** Waits until the shop is idle, and compares holdfast, Stripe and the inbox with what is expected. */
+export async function assertOutcome(shop: Shop, purchase: Pick<Purchase, "order" | "email">, expected: Outcome): Promise<void> {
+    await shop.idle()
+    const order = await shop.getOrder(purchase.order)
+    const payments = shop.stripe.sessions.ofBuyer(purchase.email).flatMap(({ payment }) => payment ?? [])
+    assert.deepEqual({
+        status: order.status,
+        refunded: order.refunded_amount,
+        kept: payments.reduce((sum, payment) => sum + payment.balance, 0),
+        refunds: payments.flatMap(payment => payment.refunds.map(refund => refund.amount)),
+        mails: shop.mail.to(purchase.email).filter(mail => mail.text.includes(purchase.order)).map(mail => mail.kind).sort(),
+        alerts: alertsOf(shop, purchase).length,
+    }, { refunded: 0, refunds: [], alerts: 0, ...expected })
+}
+
+export function recordRefund(shop: Shop, order: string, body: Schemas["OrderRefund"] = {}): Promise<Schemas["OrderRefunded"]> {
+    return shop.admin.call("refundOrder", { path: { order }, body })
+}
+
+export async function cancel(shop: Shop, order: string): Promise<void> {
+    await shop.admin.call("cancelOrder", { path: { order }, body: {} })
+}
+
+/** The order's `hold` in the warehouse list, or undefined if it is not listed. */
+export async function holdOf(shop: Shop, { buyer, order }: Purchase): Promise<string | undefined> {
+    const { status, stdout, stderr } = await shop.service.run("warehouse", buyer.sale)
+    assert.equal(status, 0, stderr)
+    return parse<Record<string, string>>(stdout, { columns: true, bom: true }).find(row => row.order_id === order)?.hold
+}
+
+/** Does `act` when the service is about to expire the buyer's session, and makes the service wait for it. */
+export function beforeExpiry(shop: Shop, { email }: Purchase, act: () => void | Promise<void>): Promise<void> {
+    const done = new Signal()
+    shop.stripe.once("before", "sessions.expire", email, async () => {
+        await act()
+        done.fire()
+    })
+    return done.fired
+}
+
+/** Waits until the order has expired, and until a charge, whose time has whole seconds, would be late too. */
+export async function untilLate(shop: Shop, order: string, payBy: number): Promise<void> {
+    await until("the order to expire", async () =>
+        Math.floor(Date.now() / 1000) * 1000 > payBy && (await shop.getOrder(order)).status === "expired")
+}
+
+/**
+ * A buyer at the payment page of a new sale, with about two seconds left to pay. `prepare` has run before the deadline too.
+ * If the machine is too slow for that, another buyer gets twice the time.
+ */
+export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepare?: (purchase: Purchase) => Promise<unknown>):
+    Promise<Purchase & { payBy: number }> {
+    for (let payment_timeout_ms = 2500; ; payment_timeout_ms *= 2) {
+        const buyer = await shop.signIn(await shop.createSale({ ...options, payment_timeout_ms }))
+        const order = await shop.order(buyer), { created_at } = await shop.getOrder(order)
+        const payBy = Date.parse(created_at) + payment_timeout_ms
+        try {
+            const purchase = { buyer, email: buyer.email, order, checkout: await shop.startPayment(buyer), payBy }
+            await prepare?.(purchase)
+            if (Date.now() < payBy - 100) return purchase
+        } catch (error) {
+            if (Date.now() < payBy - 1000) throw error // the order token ends at a whole second
+        }
+    }
+}
+
+/** The buyer follows Stripe's redirect after paying. Returns where the service sends them. */
+export async function comeBack(shop: Shop, { checkout }: Purchase): Promise<string> {
+    return locationOf(await shop.fetch(checkout.successUrl))
+}
