@@ -77,6 +77,7 @@ export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepar
     Promise<Purchase & { payBy: number }> {
     for (let payment_timeout_ms = 2500; ; payment_timeout_ms *= 2) {
         const buyer = await shop.signIn(await shop.createSale({ ...options, payment_timeout_ms }))
+        await shop.idle() // lets the rush of concurrent tests pass
         const order = await shop.order(buyer), { created_at } = await shop.getOrder(order)
         const payBy = Date.parse(created_at) + payment_timeout_ms
         try {

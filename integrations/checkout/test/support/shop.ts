@@ -288,10 +288,16 @@ export class Shop {
     private async whatIsBusy(): Promise<string> {
         const { webhooks } = this.stripe, stripeEvents = webhooks.history.length
         if (webhooks.pending > 0) return `Stripe has events to deliver (${webhooks.lastFailure})`
+        const jobs = async () => {
+            const state = await this.health().catch(String)
+            return typeof state === "string" || state.due > 0 ? `/health: ${JSON.stringify(state)}` : ""
+        }
+        const earlyJobs = await jobs() // only spares the dearer questions
+        if (earlyJobs) return earlyJobs
         const before = await this.cluster.eventsIfDelivered(this.name)
         if (!before) return "holdfast has events to deliver"
-        const state = await this.health().catch(String)
-        if (typeof state === "string" || state.due > 0) return `/health: ${JSON.stringify(state)}`
+        const lateJobs = await jobs()
+        if (lateJobs) return lateJobs
         const after = await this.cluster.eventsIfDelivered(this.name)
         const moved = after?.events !== before.events || webhooks.history.length !== stripeEvents || webhooks.pending > 0
         return moved || this.mail.parsing > 0 ? "new events" : ""
