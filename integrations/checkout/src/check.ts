@@ -54,7 +54,7 @@ export function check(service: Service, mailer: Mailer): Promise<Finding[]> {
             holdfast.reportPayment({ type: "check" }, config.holdfast.payment_secret_file.newest),
         "stripe.key_file": () => checkStripe(service),
         "mail.smtp_url": () => mailer.verify(),
-        "sign_in.members_file": members.required ? () => `${members.load()} members` : undefined,
+        "sign_in.members_file": members.required ? async () => `${await members.load()} members` : undefined,
     }
     return Promise.all(Object.entries(checks).filter(([, run]) => run).map(async ([option, run]): Promise<Finding> => {
         try {

@@ -22,7 +22,7 @@ const HOUSEKEEPING_MS = 300_000
 const LOG_LEVELS = { ok: "info", unavailable: "warn", wrong: "error" } as const
 
 async function checkAtStart(service: Service, mailer: Mailer): Promise<void> {
-    service.members.load()
+    await service.members.load()
     const checked = check(service, mailer).then(findings => {
         for (const { option, result, detail } of findings) {
             if (detail) service.log[LOG_LEVELS[result]](`${option}: ${detail}`)

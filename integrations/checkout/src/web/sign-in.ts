@@ -33,7 +33,7 @@ function clientOf(request: Request): string {
 }
 
 /** Without a sale, the sign-in is for the warehouse. */
-function admits(service: Service, sale: Sale | undefined, email: string): boolean {
+async function admits(service: Service, sale: Sale | undefined, email: string): Promise<boolean> {
     return sale ? service.members.admits(email) : service.config.warehouse.addresses.includes(email)
 }
 
@@ -47,7 +47,7 @@ export async function sendForm(service: Service, request: Request, response: Res
     Promise<void> {
     const words = WORDS[language].page
     const buyer = sale && await signedIn(service, request)
-    const known = buyer && admits(service, sale, buyer.email)
+    const known = buyer && await admits(service, sale, buyer.email)
     const captcha = service.config.sign_in.captcha && captchaWidget(service.config.sign_in.captcha)
     const hidden = html`<input type="hidden" name="sale" value="${sale?.id}">
 <input type="hidden" name="lang" value="${language}">`
@@ -81,7 +81,7 @@ async function mailLink(service: Service, request: Request, response: Response):
     const { captcha } = service.config.sign_in
     if (captcha && !await solvedCaptcha(captcha, request)) return refuse("badCaptcha")
     const link = { email, sale_id: sale?.id ?? null, language }
-    if (!await requestLink(service, link, clientOf(request), admits(service, sale, email))) return refuse("tooMany")
+    if (!await requestLink(service, link, clientOf(request), await admits(service, sale, email))) return refuse("tooMany")
     const words = WORDS[language].page
     sendPage(response, 200, {
         language, sale, heading: words.sentTitle,
@@ -101,7 +101,7 @@ async function followLink(service: Service, request: Request, response: Response
     const { language } = link
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
     if (link.sale_id !== null && !sale) return sendNotFound(request, response)
-    const usable = link.usable && admits(service, sale, link.email)
+    const usable = link.usable && await admits(service, sale, link.email)
     if (usable && request.method !== "POST") return sendPage(response, 200, {
         language, sale, heading: WORDS[language].page.signIn, body: html`<form method="post" action="/link">
 <input type="hidden" name="token" value="${token}"><button>${WORDS[language].page.continueAs(link.email)}</button></form>`,
@@ -118,7 +118,7 @@ export function signInRoutes(service: Service): Router {
         const sale = await service.sales.get(field(request, "sale"))
         if (!sale) return sendNotFound(request, response)
         const buyer = request.method === "POST" ? await signedIn(service, request) : undefined
-        if (buyer && admits(service, sale, buyer.email)) return sendToSale(service, response, sale, buyer)
+        if (buyer && await admits(service, sale, buyer.email)) return sendToSale(service, response, sale, buyer)
         await sendForm(service, request, response, { sale, language: languageOf(request, sale) })
     }
     return Router()
