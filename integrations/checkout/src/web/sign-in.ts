@@ -26,8 +26,10 @@ export async function signedIn(service: Service, request: Request, maxAgeMs = CO
 
 /** An IPv6 customer has a whole network, so that counts as one client. */
 function clientOf(request: Request): string {
-    if (!ipaddr.isValid(request.ip ?? "")) return "unknown"
-    const address = ipaddr.process(request.ip ?? "")
+    // Some proxies append the client's port.
+    const text = (request.ip ?? "").replace(/^(?:\[(.*)\]|([\d.]+))(?::\d+)?$/, "$1$2")
+    if (!ipaddr.isValid(text)) return "unknown"
+    const address = ipaddr.process(text)
     return address instanceof ipaddr.IPv6 ? address.parts.slice(0, 4).map(part => part.toString(16)).join(":")
         : address.toString()
 }
