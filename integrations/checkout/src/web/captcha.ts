@@ -31,6 +31,9 @@ export async function solvedCaptcha(captcha: Captcha, request: Request): Promise
         method: "POST", signal: AbortSignal.timeout(10_000),
         body: new URLSearchParams({ secret: captcha.secret_file.newest, response: token, remoteip: request.ip ?? "" }),
     })
+    if (response.status >= 500 || response.status === 429) {
+        throw new Error(`The captcha's provider responds with the status ${response.status}.`)
+    }
     const result = await response.json() as { "success"?: unknown, "error-codes"?: string[] }
     const fault = result["error-codes"]?.find(code => /secret|internal/.test(code))
     if (fault) throw new Error(`The captcha's provider responds with ${fault}.`)
