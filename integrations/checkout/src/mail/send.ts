@@ -96,8 +96,8 @@ export class Mailer {
                 },
             })
         } catch (error) {
-            // Servers quote the address, which must stay out of the log and of the job's row.
-            const reason = `SMTP: ${messageOf(error).replaceAll(message.to, "…")}`
+            // Servers quote the address, in any spelling. It must stay out of the log and of the job's row.
+            const reason = `SMTP: ${messageOf(error).replace(/[^\s<>]+@[^\s<>]+/g, "…")}`
             if (mail.kind === "staff" || !isHopeless(error as SmtpError, failingSince)) throw new Error(reason)
             log.warn({ key }, `The mail is dropped. ${reason}`)
         } finally {
