@@ -25,7 +25,11 @@ function readText(file: string): string {
     return decodeText(bytes)
 }
 
-const webUrl = z.url({ protocol: /^https?$/, error: "must be a URL that starts with https:// or http://" })
+function urlWith(protocol: RegExp, beginnings: string) {
+    return z.string().pipe(z.url({ protocol, hostname: /./, error: `must be a URL that starts with ${beginnings}` }))
+}
+
+const webUrl = urlWith(/^https?$/, "https:// or http://")
 const baseUrl = webUrl.transform(text => text.replace(/\/+$/, ""))
 const origin = webUrl.pipe(z.string().refine(text => new URL(text).href === new URL(text).origin + "/", "must have no path"))
     .transform(text => new URL(text).origin)
@@ -45,8 +49,9 @@ const address = z.string().transform((text, context) => {
 
 const delivery = z.strictObject({
     label: z.string().min(1).max(100),
-    amounts: z.record(z.string().regex(/^[A-Z]{3}$/, "must be a currency such as EUR"),
-        z.int("must be a whole number of minor units, such as 490 for 4.90").nonnegative()),
+    amounts: z.record(z.string().regex(/^[A-Z]{3}$/),
+        z.int("must be a whole number of minor units, such as 490 for 4.90").nonnegative(),
+        { error: issue => issue.code === "invalid_key" ? "must be a currency such as EUR" : undefined }),
 })
 
 function schemaIn(folder: string) {
@@ -70,13 +75,13 @@ function schemaIn(folder: string) {
         listen: listener,
         listen_private: listener.prefault("127.0.0.1:8070"),
         tls_file: file.optional(),
-        trusted_proxies: z.array(z.string().refine(text => isIP(text) || ipaddr.isValidCIDR(text),
+        trusted_proxies: z.array(z.string().refine(text => isIP(text) || ipaddr.isValidCIDR(text) && !/\/0+$/.test(text),
             "must be an IP address or a range such as 10.0.0.0/8")).default([]),
         postgres_url: z.string().regex(/^postgres(ql)?:\/\//, "must start with postgresql://"),
         holdfast: z.strictObject({
             url: baseUrl,
             api_url: baseUrl.optional(),
-            key_file: secrets(),
+            key_file: secrets(/^[!-~]+$/, "only an API key"),
             user_secret_file: tokenSecrets,
             checkout_secret_file: tokenSecrets,
             payment_secret_file: webhookSecrets,
@@ -93,7 +98,7 @@ function schemaIn(folder: string) {
         }).refine(stripe => stripe.countries.length > 0 || stripe.delivery.length === 0,
             { path: ["countries"], error: "is needed for delivery" }),
         mail: z.strictObject({
-            smtp_url: z.url({ protocol: /^smtps?$/, error: "must be a URL that starts with smtp:// or smtps://" }),
+            smtp_url: urlWith(/^smtps?$/, "smtp:// or smtps://"),
             password_file: secrets().optional(),
             from: z.string().refine(text => normalizeAddress(/<(.*)>$/.exec(text)?.[1] ?? text),
                 "must be a mail address, or a name and an <address>"),
