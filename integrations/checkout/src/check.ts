@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto"
 import { HoldfastError, signUserToken } from "@holdfast/client"
 import Stripe from "stripe"
 import { ConfigError } from "./config.js"
+import { isRefusedByPostgres } from "./database.js"
 import { messageOf, unlessMissing } from "./errors.js"
 import type { Mailer } from "./mail/send.js"
 import type { Service } from "./service.js"
@@ -18,12 +19,12 @@ export interface Finding {
 function isRefusal(error: unknown): boolean {
     return error instanceof ConfigError || error instanceof HoldfastError && [401, 403].includes(error.status)
         || error instanceof Stripe.errors.StripeAuthenticationError || error instanceof Stripe.errors.StripePermissionError
-        || (error as { responseCode?: number }).responseCode === 535
+        || (error as { responseCode?: number }).responseCode === 535 || isRefusedByPostgres(error)
 }
 
 async function checkShopKey({ holdfast }: Service): Promise<void> {
-    await holdfast.call("listPayments", { query: { state: "to_return", limit: 1 } })
     try {
+        await holdfast.call("listPayments", { query: { state: "to_return", limit: 1 } })
         await unlessMissing(holdfast.call("listEntries", { path: { sale: randomUUID() } }))
     } catch (error) {
         if (!(error instanceof HoldfastError) || ![403, 405].includes(error.status)) throw error

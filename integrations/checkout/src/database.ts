@@ -104,6 +104,11 @@ export async function lockUntilCommit(client: pg.PoolClient, lock: string): Prom
     await client.query("SELECT pg_advisory_xact_lock(hashtextextended('checkout ' || $1, 0))", [lock])
 }
 
+/** The user, the password or the name of the database is wrong, or the user lacks a privilege. */
+export function isRefusedByPostgres(error: unknown): boolean {
+    return error instanceof pg.DatabaseError && ["28000", "28P01", "3D000", "42501"].includes(error.code ?? "")
+}
+
 /** Creates or upgrades the schema, and returns the ID that marks this installation's sessions at Stripe. */
 export function migrate(pool: pg.Pool): Promise<string> {
     return serialized(pool, "schema", async client => {
@@ -117,5 +122,7 @@ export function migrate(pool: pg.Pool): Promise<string> {
         for (const migration of MIGRATIONS.slice(version)) await client.query(migration)
         await client.query("UPDATE checkout.installation SET version = $1 WHERE version < $1", [MIGRATIONS.length])
         return (await read())!.id
+    }).catch((error: unknown) => {
+        throw isRefusedByPostgres(error) ? new ConfigError(`postgres_url: ${messageOf(error)}`) : error
     })
 }
