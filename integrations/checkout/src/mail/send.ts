@@ -7,6 +7,7 @@
  */
 import { createHash } from "node:crypto"
 import { createTransport } from "nodemailer"
+import { encodeWord } from "nodemailer/lib/mime-funcs"
 import type { Config } from "../config.js"
 import { messageOf } from "../errors.js"
 import type { Job } from "../jobs.js"
@@ -51,6 +52,12 @@ function isHopeless(error: SmtpError, failingSince: Date | null): boolean {
     return (error.responseCode ?? 0) >= 500 && failingMs > REFUSED_MAX_MS || isUnknownRecipient(error)
 }
 
+/** The library passes on text that looks like an encoded word, which the reader's program would then decode. */
+function asHeader(text: string): string {
+    const line = text.replace(/\p{Cc}+/gu, " ")
+    return line.includes("=?") ? encodeWord(line, "B", 52) : line
+}
+
 export class Mailer {
     private readonly transport: ReturnType<typeof connect>
     private readonly onWritten = new Map<unknown, () => void>()
@@ -89,7 +96,7 @@ export class Mailer {
         })
         try {
             await this.transport.sendMail({
-                from: config.mail.from, to: { name: "", address: message.to }, messageId, subject: message.subject,
+                from: config.mail.from, to: { name: "", address: message.to }, messageId, subject: asHeader(message.subject),
                 text: message.paragraphs.join("\n\n") + "\n",
                 headers: {
                     "X-Holdfast-Mail": mail.kind, "Auto-Submitted": "auto-generated", "Content-Language": message.language,
