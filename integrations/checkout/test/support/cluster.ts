@@ -113,6 +113,22 @@ export class Cluster {
         await this.ctl("demo", "up", "--wait", "120s")
     }
 
+    /** PostgreSQL crashes, and starts again after `meanwhile`. */
+    async withoutPostgres(meanwhile: () => Promise<void>): Promise<void> {
+        await run(PRIVATE_PG, ["crash", `${this.dir}/pg`], { env: ENVIRONMENT })
+        await meanwhile().finally(() => this.runPostgres())
+    }
+
+    /** Returns the file of a new API key, once the gateway knows it. */
+    async addKey(name: string, role: string): Promise<string> {
+        const { key } = z.object({ key: z.string() }).parse(await this.ctl("key", "add", name, role))
+        process.kill(this.pidOf("gateway"), "SIGHUP")
+        const asOwner = new Holdfast({ url: this.adminUrl, token: key })
+        await until("the gateway to accept the new key", () => asOwner.call("listOrders", { query: { user_id: "nobody" } })
+            .catch((error: { status?: number }) => error.status === 403))
+        return this.write(`${name}.key`, [key])
+    }
+
     /** The number of events so far, if the relay has delivered all that concern `sink`. */
     async eventsIfDelivered(sink: string): Promise<{ events: number } | undefined> {
         const status = z.object({ events_next: z.number(), events_pending: z.number() })
@@ -155,10 +171,14 @@ export class Cluster {
         return path.join(this.dir, name)
     }
 
+    private async runPostgres(): Promise<void> {
+        await run(PRIVATE_PG, ["start", `${this.dir}/pg`, "max_connections=300"], { env: ENVIRONMENT })
+    }
+
     private async startPostgres(): Promise<void> {
         chmodSync(this.dir, 0o711) // for root, PostgreSQL runs as another user
         mkdirSync(`${this.dir}/pg`)
-        await run(PRIVATE_PG, ["start", `${this.dir}/pg`, "max_connections=300"], { env: ENVIRONMENT })
+        await this.runPostgres()
         const first = new pg.Client(this.postgresUrl("postgres"))
         await first.connect()
         await first.query("CREATE DATABASE holdfast").finally(() => first.end())
@@ -179,11 +199,6 @@ export class Cluster {
         this.url = this.environment.HOLDFAST_URL ?? ""
         this.adminUrl = this.environment.HOLDFAST_ADMIN_URL ?? ""
 
-        const { key } = z.object({ key: z.string() }).parse(await this.ctl("key", "add", "checkout", "shop"))
-        this.write(path.basename(this.shopKeyFile), [key])
-        process.kill(this.pidOf("gateway"), "SIGHUP")
-        const asShop = new Holdfast({ url: this.url, token: key })
-        await until("the gateway to accept the new key", () => asShop.call("listOrders", { query: { user_id: "nobody" } })
-            .catch(() => undefined))
+        await this.addKey("shop", "shop")
     }
 }

@@ -1,5 +1,5 @@
 export { Cluster } from "./cluster.js"
-export { type Mail, MailServer } from "./mail.js"
+export { type Mail, MailServer, tokenIn } from "./mail.js"
 export { listen, reservePort } from "./ports.js"
 export { Service } from "./service.js"
 export {

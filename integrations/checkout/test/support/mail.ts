@@ -19,13 +19,22 @@ export interface Mail {
 /** 451 asks the sender to try again later, and 550 refuses for good. */
 export type Refusal = 451 | 550
 
+/** The token of the sign-in link in a mail. */
+export function tokenIn({ text }: Mail): string {
+    const token = /\/link\?token=(\S+)/.exec(text)?.[1]
+    if (!token) throw new Error(`no link in: ${text}`)
+    return token
+}
+
 export class MailServer {
     url = ""
     readonly inbox: Mail[] = []
     /** The addresses that were refused, once for each attempt. */
     readonly refused: string[] = []
-    /** Runs when a mail is in the inbox. The sender gets its confirmation only afterwards. */
+    /** Runs when a mail is in the inbox. The sender gets its confirmation only afterwards, or a refusal if it throws. */
     onMail: (mail: Mail) => void | Promise<void> = () => undefined
+    /** Runs before a recipient is accepted, and so before the sender can begin with the mail itself. */
+    onRecipient: (address: string) => void | Promise<void> = () => undefined
     /** Mails that have arrived in full and are not in the inbox yet. */
     parsing = 0
     private readonly byAddress = new Map<string, Mail[]>()
@@ -33,7 +42,8 @@ export class MailServer {
     private readonly refusals = new Set<{ code: Refusal, address: string | undefined }>()
     private readonly server = new SMTPServer({
         disabledCommands: ["STARTTLS", "AUTH"], disableReverseLookup: true, closeTimeout: 1,
-        onRcptTo: ({ address }, _session, done) => done(this.refusalOf(address)),
+        onRcptTo: ({ address }, _session, done) =>
+            void Promise.resolve(this.onRecipient(address)).then(() => done(this.refusalOf(address))),
         onData: (stream, session, done) => this.receive(stream, session, done),
     }).on("error", () => undefined) // a sender that is killed resets its connection
 
@@ -82,7 +92,7 @@ export class MailServer {
     private receive(stream: SMTPServerDataStream, session: SMTPServerSession, done: () => void): void {
         const to = session.envelope.rcptTo.map(({ address }) => address), chunks: Buffer[] = []
         stream.on("data", (chunk: Buffer) => chunks.push(chunk))
-        stream.on("end", () => void this.record(to, Buffer.concat(chunks)).then(done))
+        stream.on("end", () => void this.record(to, Buffer.concat(chunks)).then(done, done))
     }
 
     private async record(to: string[], source: Buffer): Promise<void> {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict"
 import { mkdirSync, writeFileSync } from "node:fs"
 import path from "node:path"
 import { Holdfast, type Schemas } from "@holdfast/client"
+import pg from "pg"
 import { stringify } from "smol-toml"
 import { z } from "zod"
 import { Cluster, type ClusterOptions } from "./cluster.js"
@@ -149,6 +150,13 @@ export class Shop {
 
     get postgresUrl(): string {
         return this.cluster.postgresUrl(this.name)
+    }
+
+    /** Runs a statement in the service's database. */
+    async query(statement: string, ...values: unknown[]): Promise<Record<string, unknown>[]> {
+        const client = new pg.Client(this.postgresUrl)
+        await client.connect()
+        return (await client.query<Record<string, unknown>>(statement, values).finally(() => client.end())).rows
     }
 
     /** Writes the defaults with these changes. Another file in `dir` can serve a second instance: `new Service(file)`. */
