@@ -1,0 +1,231 @@
+// Signing in by a mailed link: the link, the cookie, the limits, the captcha and the members' list.
+import assert from "node:assert/strict"
+import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs"
+import { createServer } from "node:http"
+import path from "node:path"
+import { text } from "node:stream/consumers"
+import { after, describe, test } from "node:test"
+import { decodeJwt } from "jose"
+import { listen, locationOf, Shop, tokenIn, until } from "./support/index.js"
+
+const shop = await Shop.start()
+after(() => shop.stop())
+const sale = await shop.createSale()
+
+async function ask(email: string, at = shop, form: Record<string, string> = {}, headers = {}): Promise<number> {
+    const response = await at.fetch("/sign-in", { sale, email, ...form }, headers)
+    await response.text()
+    return response.status
+}
+
+async function linkFor(email: string, at = shop): Promise<string> {
+    const earlier = at.mail.to(email).length
+    assert.equal(await ask(email, at), 200)
+    return tokenIn(await at.mail.waitFor(email, "sign-in", earlier))
+}
+
+const userIn = (location: string) => decodeJwt(location.split("#token=")[1] ?? "").sub
+const count = (statuses: number[], status: number) => statuses.filter(found => found === status).length
+const times = <T>(length: number, make: (index: number) => Promise<T>) =>
+    Promise.all(Array.from({ length }, (_, at) => make(at)))
+
+describe("sign-in", { concurrency: 3 }, () => {
+    test("opening a link does not use it up, and of many presses of its button one signs in", async () => {
+        const token = await linkFor("once@mail.example")
+        for (const method of ["HEAD", "GET", "GET"]) {
+            const response = await fetch(`${shop.url}/link?token=${token}`, { method, redirect: "manual" })
+            assert.deepEqual([response.status, response.headers.getSetCookie()], [200, []])
+        }
+        const presses = await times(8, () => shop.fetch("/link", { token }))
+        assert.deepEqual(presses.map(press => press.status).sort(), [303, 410, 410, 410, 410, 410, 410, 410])
+        const location = await locationOf(presses.find(press => press.status === 303)!)
+        assert.ok(location.startsWith(`${shop.cluster.url}/s/${sale}#token=`), location)
+        assert.match(userIn(location) ?? "", /^buyer-[0-9a-f]{24}$/)
+        assert.equal((await shop.fetch(`/link?token=${token}`)).status, 410)
+    })
+
+    test("a link works for an hour", async () => {
+        const age = (minutes: number) => shop.query(
+            "UPDATE checkout.links SET expires_at = expires_at - $1 * interval '1 minute' WHERE email LIKE 'late@%'", minutes)
+        const token = await linkFor("late@mail.example")
+        await age(55)
+        assert.equal((await shop.fetch(`/link?token=${token}`)).status, 200)
+        await age(5)
+        const response = await shop.fetch("/link", { token })
+        assert.deepEqual([response.status, response.headers.getSetCookie()], [410, []])
+        assert.match(await response.text(), /has expired[^]*name="email"/)
+    })
+
+    test("a damaged link signs nobody in", async () => {
+        const token = await linkFor("damaged@mail.example"), [id = ""] = token.split(".")
+        for (const damaged of ["", id, token.slice(0, -1), `${id}.${"A".repeat(32)}`, `${token}\0`]) {
+            assert.equal((await shop.fetch("/link", { token: damaged })).status, 410)
+        }
+        assert.equal((await shop.fetch("/link", { token })).status, 303)
+    })
+
+    test("the cookie signs the same buyer in to another sale without a mail", async () => {
+        const used = await shop.fetch("/link", { token: await linkFor("back@mail.example") })
+        const [setCookie = ""] = used.headers.getSetCookie(), [cookie = ""] = setCookie.split(";")
+        assert.match(setCookie, /Max-Age=2592000;.*HttpOnly; SameSite=Lax/)
+        const other = await shop.createSale()
+        assert.match(await (await shop.fetch(`/sign-in?sale=${other}`, undefined, { cookie })).text(), /Continue as back@/)
+        const location = await locationOf(await shop.fetch("/continue", { sale: other }, { cookie }))
+        assert.ok(location.startsWith(`${shop.cluster.url}/s/${other}#token=`), location)
+        assert.equal(userIn(location), userIn(await locationOf(used)))
+        for (const wrong of ["", cookie.slice(0, -1), cookie.replace(/%3A\d/, "%3A9"), "holdfast_checkout=%"]) {
+            const response = await shop.fetch("/continue", { sale }, { cookie: wrong })
+            assert.equal(response.status, 200)
+            assert.doesNotMatch(await response.text(), /Continue as/)
+        }
+    })
+
+    test("a form on another site has no effect", async () => {
+        const { cookie } = await shop.signIn(sale), token = await linkFor("origin@mail.example")
+        for (const origin of ["https://other.example", "null", `${shop.url}0`]) {
+            for (const route of ["/sign-in", "/link", "/continue"]) {
+                const response = await shop.fetch(route, { sale, token, email: "origin@mail.example" }, { origin, cookie })
+                assert.equal(response.status, 403)
+            }
+        }
+        assert.equal((await shop.fetch("/link", { token }, { origin: shop.url })).status, 303)
+    })
+
+    test("an address gets five links an hour, and so do all its +tags together", async () => {
+        const statuses = await times(14, index =>
+            ask(`${index % 3 ? "flood" : "FLOOD"}${index % 2 ? `+${index}` : ""}@mail.example`))
+        assert.deepEqual([count(statuses, 200), count(statuses, 429)], [10, 4])
+        await shop.idle()
+        for (const start of ["flood@", "flood+"]) {
+            assert.equal(shop.mail.inbox.filter(mail => mail.to[0]?.startsWith(start)).length, 5)
+        }
+        await shop.query("UPDATE checkout.links SET created_at = created_at - interval '1 hour' WHERE email LIKE 'flood%'")
+        assert.equal(await ask("flood@mail.example"), 200)
+    })
+
+    test("a client is limited, and only a trusted proxy can name another", async () => {
+        const config = { sign_in: { mails_per_client: 3 }, trusted_proxies: ["192.0.2.0/24"] }
+        const limited = await shop.sibling({ config })
+        let serial = 0
+        const from = (client: string) => ask(`client${++serial}@mail.example`, limited, {}, { "X-Forwarded-For": client })
+        const statuses = await times(12, index => from(`198.51.100.${index}`))
+        assert.deepEqual([count(statuses, 200), count(statuses, 429)], [3, 9])
+
+        limited.configure({ ...config, trusted_proxies: ["127.0.0.0/8", "192.0.2.1"] })
+        await limited.service.stop()
+        await limited.service.start()
+        for (const spellings of [
+            ["198.51.100.1", "::ffff:198.51.100.1", "203.0.113.9, 198.51.100.1", "198.51.100.1, 192.0.2.1",
+                "198.51.100.1:4711"],
+            ["2001:db8:0:1::1", "2001:db8:0:1::2", "2001:DB8:0:1:ffff::", "[2001:db8:0:1::3]:4711"],
+            ["2001:db8:0:2::1", "2001:db8:0:2::2", "2001:db8:0:2::3"],
+        ]) assert.equal(count(await Promise.all(spellings.map(from)), 200), 3, spellings[0])
+    })
+
+    test("odd addresses get their mail, and other texts get an explanation", async () => {
+        for (const email of ["o'brien&co@mail.example", "=a/b{c}@mail.example", "-x@mail.example"]) {
+            assert.deepEqual((await shop.mail.waitFor((await shop.signIn(sale, email)).email, "sign-in")).to, [email])
+        }
+        const first = await shop.signIn(sale, "case@mail.example")
+        assert.equal(await ask(" CASE@Mail.Example "), 200)
+        const token = tokenIn(await shop.mail.waitFor(first.email, "sign-in", 1))
+        assert.equal(userIn(await locationOf(await shop.fetch("/link", { token }))), first.userId)
+        for (const email of ["", "ada", "a@b.example, c@b.example", "a@b.example\r\nBcc: c@b.example", "a\0@b.example"]) {
+            const response = await shop.fetch("/sign-in", { sale, email })
+            assert.equal(response.status, 400)
+            assert.match(await response.text(), /not a valid email address/)
+        }
+    })
+
+    test("titles and form fields stay text", async () => {
+        const markup = "\"'><script>alert(1)</script>&amp;", id = await shop.createSale({ title: markup })
+        await shop.admin.call("patchSalePage", { path: { sale: id }, body: { shop: markup } })
+        const escaped = "&#34;&#39;&#62;&#60;script&#62;alert(1)&#60;/script&#62;&#38;amp;"
+        const response = await shop.fetch("/sign-in", { sale: id, email: markup, lang: markup }), page = await response.text()
+        assert.ok(page.includes(`<header>${escaped} · ${escaped}</header>`) && page.includes(`value="${escaped}"`), page)
+        assert.doesNotMatch(page, /<script/)
+        assert.match(response.headers.get("content-security-policy") ?? "", /default-src 'none'/)
+    })
+
+    test("an unknown sale is not found, and a malformed request is the sender's mistake", async () => {
+        for (const id of ["none", "", "..", ".", "../skus", "a/b", "a?b", "%", "a\\b", "\0", " ", "ü", "x".repeat(65)]) {
+            assert.equal((await shop.fetch(`/sign-in?sale=${encodeURIComponent(id)}`)).status, 404, id)
+            assert.equal(await ask("lost@mail.example", shop, { sale: id }), 404, id)
+        }
+        assert.equal((await shop.fetch(`/sign-in?sale=${sale}&sale=${sale}`)).status, 404)
+        assert.equal(await ask("x".repeat(40_000)), 413)
+        assert.equal(await ask("json@mail.example", shop, {}, { "Content-Type": "application/json" }), 404)
+        assert.equal((await shop.fetch("/warehouse")).status, 404)
+    })
+
+    test("pages are in the browser's language", async () => {
+        for (const [query, accepted, language] of [["", "de-CH,en;q=0.5", "de"], ["", "nl,en;q=0.1,fr;q=0.8", "fr"],
+            ["&lang=es", "de", "es"], ["&lang=constructor", "zh-Hans-CN", "zh"], ["", "nl", "en"]] as const) {
+            const response = await shop.fetch(`/sign-in?sale=${sale}${query}`, undefined, { "Accept-Language": accepted })
+            assert.ok((await response.text()).includes(`<html lang="${language}">`), accepted)
+        }
+    })
+
+    for (const [provider, name] of [["turnstile", "cf-turnstile"], ["hcaptcha", "h-captcha"]]) {
+        test(`with ${provider}, only a solved captcha gets a mail`, async context => {
+            const asked: Record<string, string>[] = []
+            const verifier = createServer((request, response) => void text(request).then(body => {
+                const form = Object.fromEntries(new URLSearchParams(body))
+                asked.push(form)
+                if (form.response === "away") return request.socket.destroy()
+                if (form.response === "broken") return response.writeHead(502).end("<h1>Bad gateway</h1>")
+                if (form.response === "overloaded") return response.writeHead(503).end("{}")
+                const success = form.response === "solved"
+                response.end(JSON.stringify({ success, "error-codes": success ? [] : [form.response] }))
+            }))
+            context.after(() => void verifier.close())
+            const verify_url = `http://127.0.0.1:${await listen(verifier)}`
+            const captcha = { provider, site_key: "site", secret_file: "captcha", verify_url }
+            const guarded = await shop.sibling({ config: { sign_in: { captcha } }, files: { captcha: "hush\n" } })
+            const page = await (await guarded.fetch(`/sign-in?sale=${sale}`)).text()
+            assert.match(page, RegExp(`class="${name}" data-sitekey="site"`))
+            for (const [answer, status] of Object.entries({
+                "": 403, "invalid-input-response": 403, "away": 503, "broken": 503, "overloaded": 503,
+                "invalid-input-secret": 503, "solved": 200,
+            })) assert.equal(await ask(`to-${answer}@mail.example`, guarded, { [`${name}-response`]: answer }), status, answer)
+            assert.deepEqual(asked.at(-1), { secret: "hush", response: "solved", remoteip: "127.0.0.1" })
+            await guarded.idle()
+            assert.deepEqual(guarded.mail.inbox.flatMap(mail => mail.to), ["to-solved@mail.example"])
+            await until("the log", () => guarded.service.log.some(line => line.includes("invalid-input-secret")))
+        })
+    }
+
+    test("only members sign in, by the latest valid list", async () => {
+        const club = await shop.sibling({
+            config: { sign_in: { members_file: "members.csv" } },
+            files: { "members.csv": "\ufeffName;Mail\r\nAda;ADA@mail.example\r\nBob;bob@mail.example\r\n" },
+        })
+        const file = path.join(club.dir, "members.csv")
+        const page = async (email: string) => (await (await club.fetch("/sign-in", { sale, email })).text()).replace(email, "")
+        assert.equal(await page("eve@mail.example"), await page("bob@mail.example"))
+        await page("ada+tag@mail.example")
+        const ada = await club.signIn(sale, "ada@mail.example"), unused = await linkFor(ada.email, club)
+        await club.idle()
+        assert.deepEqual(club.mail.inbox.flatMap(mail => mail.to).sort(), [ada.email, ada.email, "bob@mail.example"])
+
+        writeFileSync(`${file}.new`, "eve@mail.example\n")
+        renameSync(`${file}.new`, file)
+        const { cookie } = await club.signIn(sale, "eve@mail.example")
+        assert.equal((await club.fetch("/link", { token: unused })).status, 410)
+        assert.equal((await club.fetch("/continue", { sale }, { cookie: ada.cookie })).status, 200)
+
+        for (const [damage, cause] of [
+            [() => writeFileSync(file, "ada@mail.example\nbob@\n"), "line 2 has an invalid mail address"],
+            [() => writeFileSync(file, ""), "no mail address"],
+            [() => truncateSync(file, (32 << 20) + 1), "up to 32 MiB"],
+            [() => rmSync(file), "no such file"],
+        ] as const) {
+            damage()
+            assert.equal((await club.fetch("/continue", { sale }, { cookie })).status, 303)
+            assert.equal((await club.fetch("/continue", { sale }, { cookie: ada.cookie })).status, 200)
+            await until(cause, () => club.service.log.some(line => line.includes("stays in use") && line.includes(cause)))
+        }
+        writeFileSync(file, "ada@mail.example")
+        assert.equal((await club.fetch("/continue", { sale }, { cookie: ada.cookie })).status, 303)
+    })
+})
