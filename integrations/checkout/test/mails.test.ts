@@ -1,0 +1,179 @@
+// The mails to buyers: what they say, and that each arrives once, whatever events and the mail server do.
+import assert from "node:assert/strict"
+import { after, describe, test } from "node:test"
+import { decodeJwt } from "jose"
+import { type Buyer, locationOf, MailServer, reservePort, Shop, Signal, tokenIn, until } from "./support/index.js"
+
+const shop = await Shop.start({
+    config: { stripe: { countries: ["DE"], delivery: [{ label: "Standard", amounts: { EUR: 490 } }] } },
+})
+after(() => shop.stop())
+const sale = await shop.createSale()
+
+const kindsTo = (email: string) => shop.mail.to(email).map(mail => mail.kind).filter(kind => kind !== "sign-in").sort()
+
+function enter({ holdfast, sale }: Buyer) {
+    return holdfast.call("enterLine", { path: { sale }, body: { sku: `${sale}-42`, quantity: 1 } })
+}
+
+async function askForLink(at: Shop, email: string): Promise<void> {
+    assert.equal((await at.fetch("/sign-in", { sale, email })).status, 200)
+}
+
+/** Six people enter a draw for two units, and one of them leaves. */
+async function draw(): Promise<{ winners: Buyer[], losers: Buyer[], left: Buyer }> {
+    const draws_at = new Date(Date.now() + 3_600_000).toISOString()
+    const id = await shop.createSale({ allocation: "draw", draws_at, draw_source: "dice", prices: { 42: 12_000 }, units: 2 })
+    const left = await shop.signIn(id), others = await Promise.all(Array.from({ length: 5 }, () => shop.signIn(id)))
+    await Promise.all([left, ...others].map(enter))
+    await left.holdfast.call("leaveLine", { path: { sale: id, user: left.userId } })
+    const path = { sale: id }
+    await shop.admin.call("patchSale", { path, body: { draws_at: new Date().toISOString() } })
+    await until("the seal", async () => (await shop.admin.call("getDraw", { path })).state === "sealed")
+    await shop.admin.call("makeDraw", { path, body: { value: "8d61d9100567de44682506aea1a7a6fa" } })
+    const notDrawn = await until("the result", () =>
+        shop.admin.call("listEntries", { path, query: { outcome: "not_drawn" } }).catch(() => undefined))
+    const losers = others.filter(buyer => notDrawn.items.some(entry => entry.user_id === buyer.userId))
+    return { winners: others.filter(buyer => !losers.includes(buyer)), losers, left }
+}
+
+describe("mails", { concurrency: 4 }, () => {
+    test("each of the five kinds arrives once, also after holdfast and Stripe have repeated all events", async () => {
+        const slow = await shop.signIn(await shop.createSale({ payment_timeout_ms: 1000 })), missed = await shop.order(slow)
+        const { winners, losers, left } = await draw()
+        assert.deepEqual([winners.length, losers.length], [2, 3])
+        const [payer, waverer] = winners as [Buyer, Buyer]
+        const turn = await shop.mail.waitFor(payer.email, "turn"), checkout = await shop.startPayment(payer)
+        const order = checkout.session.client_reference_id ?? ""
+        checkout.pay()
+        const receipt = await shop.mail.waitFor(payer.email, "receipt")
+        await shop.admin.call("refundOrder", { path: { order }, body: { amount: 2050 } })
+        assert.ok(turn.text.includes(order), turn.text)
+        for (const part of [order, "1 × Halden Runner, Runner, size 42: €120.00", "Delivery: €4.90", "Total: €124.90",
+            "Erika Mustermann\nHeidestraße 17\n51147 Köln\nDE"]) assert.ok(receipt.text.includes(part), receipt.text)
+        assert.match((await shop.mail.waitFor(payer.email, "refunded")).text, RegExp(`€20.50 for order ${order}`))
+        assert.match((await shop.mail.waitFor(slow.email, "expired")).text, RegExp(missed))
+        for (const { email } of losers) assert.match((await shop.mail.waitFor(email, "not-drawn")).text, /may still come/)
+        await shop.idle()
+
+        const drawEvents = () => shop.query("SELECT requests FROM checkout.jobs WHERE queue = 'draw'")
+        const before = await drawEvents()
+        await shop.cluster.ctl("outbox", "replay", shop.name, "--since", "-1h", "--yes")
+        shop.stripe.webhooks.send([...shop.stripe.webhooks.history])
+        await shop.idle()
+        assert.notDeepEqual(await drawEvents(), before)
+        assert.deepEqual([payer, waverer, slow, left, ...losers].map(buyer => kindsTo(buyer.email)),
+            [["receipt", "refunded", "turn"], ["turn"], ["expired"], [], ["not-drawn"], ["not-drawn"], ["not-drawn"]])
+        assert.equal(new Set(shop.mail.inbox.map(mail => mail.messageId)).size, shop.mail.inbox.length)
+    })
+
+    test("the link in \"your turn\" signs the buyer in, once", async () => {
+        const buyer = await shop.signIn(await shop.createSale({ allocation: "line", units: 0 }))
+        await enter(buyer)
+        await shop.admin.call("adjustStock", { path: { sku: `${buyer.sale}-42` }, body: { delta: 1 } })
+        const token = tokenIn(await shop.mail.waitFor(buyer.email, "turn"))
+        const [page, userToken = ""] = (await locationOf(await shop.fetch("/link", { token }))).split("#token=")
+        assert.deepEqual([page, decodeJwt(userToken).sub], [`${shop.cluster.url}/s/${buyer.sale}`, buyer.userId])
+        assert.equal((await shop.fetch("/link", { token })).status, 410)
+    })
+
+    test("mails are in the language of the last sign-in", async () => {
+        await Promise.all(([["de", "Ihr Beleg: ", "124,90\u00a0€"], ["fr", "Votre reçu\u00a0: ", "124,90\u00a0€"],
+            ["es", "Su recibo: ", "124,90\u00a0€"], ["zh", "您的收据：", "€124.90"],
+            ["nl", "Your receipt: ", "€124.90"],
+        ] as const).map(async ([language, subject, total]) => {
+            const { email } = await shop.signIn(sale, undefined, language === "de" ? "fr" : "de")
+            const buyer = await shop.signIn(sale, email, language)
+            await shop.order(buyer)
+            const checkout = await shop.startPayment(buyer)
+            checkout.pay()
+            const receipt = await shop.mail.waitFor(email, "receipt")
+            assert.equal(receipt.subject, `${subject}Halden Runner`)
+            assert.ok(receipt.text.includes(total), receipt.text)
+            for (const mail of shop.mail.to(email).slice(1)) {
+                assert.equal(mail.parsed.headers.get("content-language"), language === "nl" ? "en" : language)
+            }
+        }))
+    })
+
+    test("a title adds no header and no recipient", async () => {
+        const names = async (title: string) => {
+            const { email } = await shop.signIn(await shop.createSale({ title }))
+            const mail = await shop.mail.waitFor(email, "sign-in")
+            assert.deepEqual([mail.to, mail.parsed.html], [[email], false])
+            assert.equal(mail.subject, `Sign in: ${title.replace(/[\r\n]+/g, " ")}`)
+            return mail.parsed.headerLines.map(header => header.key)
+        }
+        const usual = await names("Runner")
+        for (const title of ["Runner\r\nBcc: eve@mail.example", "Runner\n\n.\r\n.\r\nQUIT", "Runner\u2028Bcc: eve@mail.example",
+            "=?utf-8?Q?Runner=0D=0ABcc:_eve@mail.example?=",
+            `${"x".repeat(66)} Bcc: eve@mail.example`, "<b>Runner</b>%0d%0aBcc: eve@mail.example"]) {
+            assert.deepEqual(await names(title), usual)
+        }
+    })
+
+    test("a refused mail is repeated, unless its recipient does not exist", async () => {
+        const other = await shop.sibling(), { mail } = other
+        const accept = mail.refuse(451, "grey@mail.example"), create = mail.refuse(550, "typo@mail.example")
+        mail.onMail = ({ to }) => {
+            if (to[0] !== "full@mail.example" || mail.to(to[0]).length > 1) return
+            throw Object.assign(new Error("<FULL@mail.example>: no space left"), { responseCode: 452 })
+        }
+        for (const name of ["grey", "typo", "full"]) await askForLink(other, `${name}@mail.example`)
+        await until("both refusals", () => new Set(mail.refused).size === 2)
+        await other.signIn(sale)
+        accept()
+        create()
+        await other.idle()
+        assert.deepEqual(["grey", "typo", "full"].map(name => mail.to(`${name}@mail.example`).length), [1, 0, 2])
+        assert.equal(new Set(mail.to("full@mail.example").map(copy => copy.messageId)).size, 1)
+        assert.match(other.service.log.join("\n"), /The mail is dropped/)
+        assert.doesNotMatch(other.service.log.join("\n"), /@mail\.example/i)
+    })
+
+    test("mails wait for a server that is away, unless they are no longer true", async context => {
+        const port = await reservePort()
+        const other = await shop.sibling({ config: { mail: { smtp_url: `smtp://127.0.0.1:${port}` } } })
+        await askForLink(other, "patient@mail.example")
+        await askForLink(other, "stale@mail.example")
+        await until("both to fail", async () => (await other.query("SELECT FROM checkout.jobs WHERE failures > 0")).length >= 2)
+        assert.equal((await other.health()).status, "ok")
+
+        await until("/health to report the mails", async () => {
+            await other.query("UPDATE checkout.jobs SET failing_since = now() - interval '5 minutes' WHERE failures > 0")
+            return (await fetch(`${other.privateUrl}/health`)).status === 503
+        })
+        assert.match((await other.health()).problems.join(), /^mail sign-in .*ECONNREFUSED/)
+        await other.query("UPDATE checkout.links SET expires_at = now() WHERE email = 'stale@mail.example'")
+        const [{ failures } = {}] = await other.query("SELECT max(failures) AS failures FROM checkout.jobs")
+        await until("the attempts under way to end", async () =>
+            (await other.query("SELECT FROM checkout.jobs WHERE failures BETWEEN 1 AND $1", failures)).length === 0)
+        const mail = await MailServer.start(port)
+        context.after(() => mail.stop())
+        await other.query("UPDATE checkout.jobs SET due_at = now() WHERE failures > 0")
+        await mail.waitFor("patient@mail.example", "sign-in")
+        await other.idle()
+        assert.deepEqual([mail.inbox.length, (await other.health()).status], [1, "ok"])
+    })
+
+    test("a kill before DATA, or while the server holds its reply to the final dot, gives one mail", async () => {
+        const other = await shop.sibling(), { mail } = other, addressed = new Signal(), killed = new Signal()
+        mail.onMail = () => killed.fired
+        await askForLink(other, "after-dot@mail.example")
+        await mail.waitFor("after-dot@mail.example", "sign-in")
+        // A kill in the instant before this mark is the exception that the guide names.
+        await until("the mark", async () =>
+            (await other.query("SELECT FROM checkout.jobs WHERE key LIKE 'sign-in %' AND due_at IS NULL")).length === 1)
+        mail.onRecipient = () => {
+            addressed.fire()
+            return killed.fired
+        }
+        await askForLink(other, "before-data@mail.example")
+        await addressed.fired
+        await other.service.kill()
+        killed.fire()
+        await other.service.start()
+        await other.idle()
+        assert.deepEqual(mail.inbox.flatMap(({ to }) => to), ["after-dot@mail.example", "before-data@mail.example"])
+    })
+})
