@@ -112,7 +112,7 @@ describe("mails", { concurrency: 4 }, () => {
         }
     })
 
-    test("a refused mail is repeated, unless its recipient does not exist", async () => {
+    test("a refused mail is repeated, unless its recipient does not exist or three days have passed", async () => {
         const other = await shop.sibling(), { mail } = other
         const accept = mail.refuse(451, "grey@mail.example"), create = mail.refuse(550, "typo@mail.example")
         mail.onMail = ({ to }) => {
@@ -127,7 +127,15 @@ describe("mails", { concurrency: 4 }, () => {
         await other.idle()
         assert.deepEqual(["grey", "typo", "full"].map(name => mail.to(`${name}@mail.example`).length), [1, 0, 2])
         assert.equal(new Set(mail.to("full@mail.example").map(copy => copy.messageId)).size, 1)
-        assert.match(other.service.log.join("\n"), /The mail is dropped/)
+
+        mail.onMail = () => Promise.reject(Object.assign(new Error("Looks like spam"), { responseCode: 554 }))
+        await askForLink(other, "spam@mail.example")
+        await mail.waitFor("spam@mail.example", "sign-in", 1)
+        await until("the mail to be dropped", async () => {
+            await other.query("UPDATE checkout.jobs SET failing_since = now() - interval '73 hours' WHERE failures > 0")
+            return other.service.log.some(line => /The mail is dropped.*spam/.test(line))
+        })
+        assert.match(other.service.log.join("\n"), /The mail is dropped.*No such user/)
         assert.doesNotMatch(other.service.log.join("\n"), /@mail\.example/i)
     })
 
@@ -146,8 +154,8 @@ describe("mails", { concurrency: 4 }, () => {
         assert.match((await other.health()).problems.join(), /^mail sign-in .*ECONNREFUSED/)
         await other.query("UPDATE checkout.links SET expires_at = now() WHERE email = 'stale@mail.example'")
         const [{ failures } = {}] = await other.query("SELECT max(failures) AS failures FROM checkout.jobs")
-        await until("the attempts under way to end", async () =>
-            (await other.query("SELECT FROM checkout.jobs WHERE failures BETWEEN 1 AND $1", failures)).length === 0)
+        await until("the attempts under way to end", async () => (await other.query(
+            "UPDATE checkout.jobs SET due_at = now() WHERE failures BETWEEN 1 AND $1 RETURNING key", failures)).length === 0)
         const mail = await MailServer.start(port)
         context.after(() => mail.stop())
         await other.query("UPDATE checkout.jobs SET due_at = now() WHERE failures > 0")

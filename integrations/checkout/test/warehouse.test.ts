@@ -146,10 +146,11 @@ describe("the warehouse list", { concurrency: true }, () => {
         const sale = await shop.createSale(), other = await buy(sale)
         const buyer = await shop.signIn(sale, "zenobia@erased.example"), order = await shop.order(buyer)
         const checkout = await shop.startPayment(buyer)
-        checkout.pay({ name: "Zenobia Quill", line1: "Quincestreet 9", city: "Quedlinburg" })
+        checkout.pay({ name: "Zenobia Quillfeather", line1: "Quincestreet 9", city: "Quedlinburg" })
         await shop.idle()
-        const traces = async () => [...new Set((await everythingKept()).match(/zenobia|quill|quince|quedlinburg/gi))].sort()
-        assert.deepEqual(await traces(), ["Quedlinburg", "Quill", "Quince", "Zenobia", "zenobia"])
+        const traces = async () =>
+            [...new Set((await everythingKept()).match(/zenobia|quillfeather|quincestreet|quedlinburg/gi))].sort()
+        assert.deepEqual(await traces(), ["Quedlinburg", "Quillfeather", "Quincestreet", "Zenobia", "zenobia"])
 
         const erased = await shop.service.run("erase", "Zenobia@Erased.example")
         assert.deepEqual([erased.status, erased.stdout], [0, `${buyer.userId}\n`])
