@@ -42,7 +42,7 @@ async function checkStripe({ stripe, live }: Service): Promise<string> {
     return live ? "live mode" : "test mode: payments are not real"
 }
 
-export function check(service: Service, mailer: Mailer): Promise<Finding[]> {
+export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
     const { config, holdfast, db, members } = service
     const { tls_file } = config
     const checks: Record<string, (() => unknown) | undefined> = {
@@ -57,12 +57,12 @@ export function check(service: Service, mailer: Mailer): Promise<Finding[]> {
         "mail.smtp_url": () => mailer.verify(),
         "sign_in.members_file": members.required ? async () => `${await members.load()} members` : undefined,
     }
-    return Promise.all(Object.entries(checks).filter(([, run]) => run).map(async ([option, run]): Promise<Finding> => {
+    return Object.entries(checks).filter(([, run]) => run).map(async ([option, run]): Promise<Finding> => {
         try {
             const detail = await run?.()
             return { option, result: "ok", detail: typeof detail === "string" ? detail : "" }
         } catch (error) {
             return { option, result: isRefusal(error) ? "wrong" : "unavailable", detail: messageOf(error) }
         }
-    }))
+    })
 }

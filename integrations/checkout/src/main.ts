@@ -28,7 +28,7 @@ function print(text: string): Promise<void> {
 }
 
 async function printFindings(service: Service): Promise<void> {
-    const findings = await check(service, new Mailer(service))
+    const findings = await Promise.all(check(service, new Mailer(service)))
     for (const { result, option, detail } of findings) await print(`${result.padEnd(12)}${option}${detail && `: ${detail}`}\n`)
     if (findings.some(finding => finding.result === "wrong")) throw new ConfigError("Correct the options that are wrong.")
     if (findings.some(finding => finding.result !== "ok")) throw new Error("Not all options could be checked.")

@@ -1,6 +1,6 @@
 /** The running service: its start, its jobs and its stop. */
 import { once } from "node:events"
-import { setTimeout } from "node:timers/promises"
+import { setImmediate, setTimeout } from "node:timers/promises"
 import { deleteOldLinks } from "./buyers.js"
 import { check } from "./check.js"
 import { ConfigError } from "./config.js"
@@ -21,16 +21,20 @@ const CHECK_MS = 3000
 const HOUSEKEEPING_MS = 300_000
 const LOG_LEVELS = { ok: "info", unavailable: "warn", wrong: "error" } as const
 
-async function checkAtStart(service: Service, mailer: Mailer): Promise<void> {
+/** Throws if a setting is wrong. `refusal` fails if that turns out only after the start has stopped waiting. */
+async function checkAtStart(service: Service, mailer: Mailer): Promise<{ refusal: Promise<never> }> {
     await service.members.load()
-    const checked = check(service, mailer).then(findings => {
-        for (const { option, result, detail } of findings) {
-            if (detail) service.log[LOG_LEVELS[result]](`${option}: ${detail}`)
-        }
-        return findings.filter(finding => finding.result === "wrong").map(finding => finding.option)
+    const checks = check(service, mailer).map(async finding => {
+        const { option, result, detail } = await finding
+        if (detail) service.log[LOG_LEVELS[result]](`${option}: ${detail}`)
+        if (result === "wrong") throw new ConfigError(`Correct the option ${option}: ${detail}`)
     })
-    const wrong = await Promise.race([checked, setTimeout(CHECK_MS, [])])
-    if (wrong.length > 0) throw new ConfigError(`Correct these options: ${wrong.join(", ")}`)
+    const refusal = new Promise<never>((_, reject) => void Promise.all(checks).catch(reject))
+    refusal.catch(() => undefined)
+    // The log names all wrong settings, not only the first.
+    await Promise.race([Promise.allSettled(checks), setTimeout(CHECK_MS)])
+    await Promise.race([refusal, setImmediate()])
+    return { refusal }
 }
 
 /** A small shop has no monitoring, so the staff hear once a day of work that keeps failing. */
@@ -53,7 +57,7 @@ export async function serve(service: Service): Promise<void> {
     const stopSignal = Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")])
     const mailer = new Mailer(service)
     service.installation = await migrate(service.db)
-    await checkAtStart(service, mailer)
+    const { refusal } = await checkAtStart(service, mailer)
     const servers = [await listen(publicApp(service), config.listen, log, config.tls_file),
         await listen(privateApp(service), config.listen_private, log)]
     await jobs.retryNow()
@@ -64,7 +68,7 @@ export async function serve(service: Service): Promise<void> {
     setInterval(() => void keepHouse(service), HOUSEKEEPING_MS)
     log.info({ url: config.url }, "ready")
 
-    await stopSignal
+    await Promise.race([stopSignal, refusal])
     // A connection whose request is under way becomes idle only afterwards.
     setInterval(() => servers.forEach(server => server.closeIdleConnections()), 100)
     const finished = Promise.all([jobs.stop(), ...servers.map(server => once(server.close(), "close"))])

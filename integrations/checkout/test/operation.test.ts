@@ -5,7 +5,9 @@ import { once } from "node:events"
 import { readFileSync, renameSync, writeFileSync } from "node:fs"
 import type { IncomingMessage } from "node:http"
 import https from "node:https"
+import { connect, createServer } from "node:net"
 import path from "node:path"
+import { pipeline } from "node:stream"
 import { after, describe, test } from "node:test"
 import { SMTPServer } from "smtp-server"
 import { seal } from "../src/buyers.js"
@@ -146,7 +148,8 @@ describe("operation", { concurrency: 4 }, () => {
     test("a mistake has the exit status 2, and another failure 1", async () => {
         const cases: [Settings, string[], number, RegExp][] = [
             [{}, ["warehouse"], 2, /^Usage/],
-            [{ url: undefined }, ["serve"], 2, /url: is missing/],
+            [{ listen: "127.0.0.1:0", listen_private: "127.0.0.1:0", holdfast: { user_secret_file: "long" } }, ["serve"], 2,
+                /Correct the option holdfast.user_secret_file/],
             [{ sign_in: { members_file: "absent.csv" } }, ["serve"], 2, /absent.csv: .*no such file/],
             [{ postgres_url: shop.cluster.postgresUrl("misspelt") }, ["serve"], 2, /"misspelt" does not exist/],
             [{ postgres_url: `postgresql://127.0.0.1:${await reservePort()}/checkout` }, ["serve"], 1, /ECONNREFUSED/],
@@ -156,6 +159,24 @@ describe("operation", { concurrency: 4 }, () => {
             assert.equal(status, expected, stderr)
             assert.match(stderr, message)
         }
+    })
+
+    test("serve ends with a wrong secret, even if it learns that late and another system never responds", async context => {
+        const silent = createServer(socket => socket.on("error", () => undefined)), ready = new Signal()
+        context.after(() => void silent.close())
+        const config = { mail: { smtp_url: `smtp://127.0.0.1:${await listen(silent)}` } }
+        const other = await shop.sibling({ files: { "stripe-key": WRONG.sk }, serve: false })
+        const slow = createServer(socket => void ready.fired.then(() => {
+            const target = connect(Number(new URL(other.stripe.url).port), "127.0.0.1")
+            pipeline(socket, target, socket, () => undefined)
+        }))
+        context.after(() => void slow.close())
+        other.configure({ ...config, stripe: { api_url: `http://127.0.0.1:${await listen(slow)}` } })
+        await other.service.start()
+        ready.fire()
+        await until("the service to end", () => !other.service.isRunning)
+        assert.equal(await other.service.stop(), 2)
+        assert.match(other.service.log.at(-1) ?? "", /Correct the option stripe.key_file/)
     })
 
     test("HTTPS follows a renewed certificate, and keeps it if the next is broken", async () => {
