@@ -27,10 +27,11 @@ export function languageOf(request: Request, sale?: Sale): Language {
 }
 
 const STYLE = `
-    :root { color-scheme: light dark; font: 1.0625rem/1.5 system-ui, sans-serif }
+    :root { color-scheme: light dark; background: Canvas; font: 1.0625rem/1.5 system-ui, sans-serif }
     body { max-width: 26rem; margin: 0 auto; padding: 12vh 1.25rem 2rem; overflow-wrap: anywhere }
     h1 { font-size: 1.75rem; line-height: 1.2; margin: .25rem 0 1rem }
-    header, footer { font-size: .9rem } footer { margin-top: 2.5rem } footer a { color: inherit; margin-right: 1rem }
+    header, footer { font-size: .9rem } footer { margin-top: 2.5rem } footer a { margin-right: 1rem }
+    a { color: inherit } li { margin-bottom: .75rem }
     label { display: block; font-weight: 600; margin-bottom: .25rem }
     input, button { box-sizing: border-box; width: 100%; min-height: 3rem; padding: .5rem .75rem; margin-bottom: 1rem;
         font: inherit; border: 1px solid GrayText; border-radius: .5rem }
