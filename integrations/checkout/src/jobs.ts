@@ -36,6 +36,8 @@ export class NotYet extends Error {}
 const POLL_MS = 1000
 const RETRY_FIRST_MS = 500
 const RETRY_MAX_MS = 300_000
+/** Nothing wakes a job when its wait ends, so it must look again soon. */
+const NOT_YET_MAX_MS = 10_000
 /** A job that has failed for this long is reported by /health. */
 const FAILING_AFTER = "5 minutes"
 const LOCK = "hashtextextended('checkout job ' || $1 || ' ' || $2, 0)"
@@ -116,7 +118,8 @@ class Worker {
             next = await this.handler({ key, data: row.data, failingSince: row.failing_since, db })
         } catch (error) {
             failure = messageOf(error)
-            next = new Date(Date.now() + Math.min(RETRY_FIRST_MS * 2 ** row.failures, RETRY_MAX_MS) * (1 - Math.random() / 4))
+            const longest = error instanceof NotYet ? NOT_YET_MAX_MS : RETRY_MAX_MS
+            next = new Date(Date.now() + Math.min(RETRY_FIRST_MS * 2 ** row.failures, longest) * (1 - Math.random() / 4))
             this.log[error instanceof NotYet ? "debug" : "warn"]({ queue: this.queue, key, retry_at: next }, failure)
         }
         // A request that came during the run may concern something that the handler had already read.
