@@ -91,7 +91,7 @@ STAGES = {
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "integrations": Stage(GCC, (), setup="node", prepare=WORKSPACE,
                           node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),
-    "drop": Stage(GCC, (), setup="node", prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1)),
+    "drop": Stage(GCC, (Run(("drop",)),), setup="drop", prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1)),
     "vendure": Stage(GCC, (), setup="node", prepare=(*WORKSPACE, ("integrations/install", "vendure")),
                      node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
     "browser": Stage(GCC, (Run(("browser",)),)),

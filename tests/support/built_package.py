@@ -77,15 +77,16 @@ def logs() -> str:
     return text
 
 
-def run_with_package(test: typing.Callable[[pathlib.Path, pathlib.Path], None]) -> int:
-    """Calls test(folder, package) in namespaces of its own, and returns the exit status."""
+def run_with_package(test: typing.Callable[[pathlib.Path, pathlib.Path], None],
+                     prepare: typing.Callable[[pathlib.Path], None] = lambda folder: None) -> int:
+    """Calls prepare(folder), then test(folder, package) in namespaces of its own, and returns the exit status."""
     hosts.skip_unless_bootable()
     needed = ("dh", "apt-get", "openssl", "curl")
     if not all(map(shutil.which, needed)) or not glob.glob("/usr/lib/postgresql/*/bin/initdb"):
         print(f"skipped: needs PostgreSQL and {', '.join(needed)}")
         return SKIP
     try:
-        folder = hosts.enter(lambda folder: copy_package(pathlib.Path(sys.argv[1]).resolve(), folder))
+        folder = hosts.enter(lambda folder: (copy_package(pathlib.Path(sys.argv[1]).resolve(), folder), prepare(folder)))
         test(folder, next(folder.glob("holdfast_*.deb")))
     except Failure as e:
         print(f"{e}\n{logs()}")

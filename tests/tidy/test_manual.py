@@ -23,6 +23,8 @@ CASES = [
     ("README.md", "1 fuzz targets", None),
     ("README.md", "16 fuzz targets", "there are 1 fuzz targets"),
     ("README.md", "--opens 2031-01-01T00:00:00Z", "a date that will pass"),
+    ("docs/guides/first-drop.md", "word " * 1500, None),
+    ("docs/guides/first-drop.md", "word " * 1501, "1501 words"),
 ]
 
 

@@ -47,6 +47,8 @@ manager support viewer: line list queue
 support: line show queue waiter
 support: line leave queue waiter
 manager: sale close queue --yes
+manager: sale put trial --rehearsal --currency EUR --offer none=1 {OPEN}
+admin: sale clear trial --confirm trial
 manager: sale reopen queue --closes +3h
 manager: sale put lots --currency EUR --offer none=1 --allocation draw --draws +3s --draw-source dice {OPEN}
 admin: order place launch --user alice --line mug=2 --reference secret-reference =paid

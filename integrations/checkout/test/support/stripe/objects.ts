@@ -22,8 +22,10 @@ export function newShippingRate(option: NonNullable<SessionParameters["shipping_
     }
 }
 
-export function newSession(given: SessionParameters, rates: Stripe.ShippingRate[], origin: string): Stripe.Checkout.Session {
-    const id = newId("cs_test"), taxed = given.automatic_tax?.enabled ?? false
+export function newSession(
+    given: SessionParameters, rates: Stripe.ShippingRate[], origin: string, live = false,
+): Stripe.Checkout.Session {
+    const id = newId(live ? "cs_live" : "cs_test"), taxed = given.automatic_tax?.enabled ?? false
     const subtotal = given.line_items.reduce((sum, item) => sum + item.quantity * item.price_data.unit_amount, 0)
     return {
         id, object: "checkout.session", created: now(), livemode: false, mode: given.mode, ui_mode: "hosted_page",

@@ -36,9 +36,10 @@ export class Checkout {
 
     constructor(
         readonly given: SessionParameters, origin: string, private readonly payments: Payments, private readonly emit: Emit,
+        live = false,
     ) {
         this.rates = (given.shipping_options ?? []).map(newShippingRate)
-        this.session = newSession(given, this.rates, origin)
+        this.session = newSession(given, this.rates, origin, live)
     }
 
     get id(): string {
@@ -188,11 +189,13 @@ function check(given: SessionParameters, { session, currency, rates }: Checkout)
 
 export class Sessions {
     readonly all = new Map<string, Checkout>()
+    /** Whether the IDs are those of live mode. */
+    live = false
 
     constructor(private readonly payments: Payments, private readonly emit: Emit) {}
 
     create(given: SessionParameters, origin: string): Checkout {
-        const checkout = new Checkout(given, origin, this.payments, this.emit)
+        const checkout = new Checkout(given, origin, this.payments, this.emit, this.live)
         check(given, checkout)
         this.all.set(checkout.id, checkout)
         return checkout

@@ -69,6 +69,7 @@ export class StripeStandIn {
 
     private constructor(readonly key: string, webhookSecret: string) {
         this.webhooks = new Webhooks(webhookSecret)
+        this.sessions.live = key.includes("_live_")
     }
 
     static async start(options: { port?: number, key?: string, webhookSecret?: string } = {}): Promise<StripeStandIn> {

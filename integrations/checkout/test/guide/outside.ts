@@ -1,0 +1,75 @@
+// Everything outside the host in tests/integration/setup/first_drop.py: Stripe in both modes, the mail provider, and people.
+// The arguments are the events to which the endpoints subscribe. It reads one command per line, and answers in one line.
+import assert from "node:assert/strict"
+import { createInterface } from "node:readline"
+import { Holdfast } from "@holdfast/client"
+import { MailServer } from "../support/mail.js"
+import { StripeStandIn } from "../support/stripe/stand-in.js"
+import { until } from "../support/wait.js"
+
+const SHOP = "https://shop.example"
+const [endpoint = "", ...types] = process.argv.slice(2)
+const mail = await MailServer.start(2525)
+const accounts = await Promise.all(["test", "live"].map(async (mode, index) => {
+    const stripe = await StripeStandIn.start({ port: 12111 + index, key: `sk_${mode}_1`, webhookSecret: `whsec_${mode}` })
+    Object.assign(stripe.webhooks, { url: endpoint, types })
+    return stripe
+}))
+
+async function request(url: string | URL, status: number, form?: Record<string, string>, cookie = ""): Promise<Response> {
+    const response = await fetch(url, {
+        redirect: "manual", headers: { cookie }, ...form && { method: "POST", body: new URLSearchParams(form) },
+    })
+    assert.equal(response.status, status, `${url.toString()}: ${await response.clone().text()}`)
+    return response
+}
+
+function find(pattern: RegExp, text: string): string {
+    return pattern.exec(text)?.[0] ?? assert.fail(`no ${pattern} in ${text}`)
+}
+
+/** Fills in the page's form, and presses the button behind the mailed link. */
+async function signIn(page: string, email: string): Promise<Response> {
+    const html = await (await request(page, 200)).text(), before = mail.to(email, "sign-in").length
+    const fields = [...html.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g)].map(([, name, value]) => [name, value])
+    await request(new URL(find(/(?<=action=")[^"]+/, html), page), 200, { ...Object.fromEntries(fields) as object, email })
+    const link = new URL(find(/https:\S+/, (await mail.waitFor(email, "sign-in", before)).text))
+    return request(link, 303, { token: link.searchParams.get("token") ?? "" })
+}
+
+/** The buyer closes the tab after paying, so only Stripe's event reports the payment. Returns the order's ID. */
+async function buy(sale_id: string, email: string): Promise<string> {
+    const page = await (await request(`${SHOP}/s/${sale_id}`, 200)).text()
+    const signedIn = await signIn(find(/https:[^"]+\/sign-in\?sale=/, page) + sale_id, email)
+    const holdfast = new Holdfast({ url: SHOP, token: find(/(?<=#token=).+/, signedIn.headers.get("location") ?? "") })
+    const { order_id } = await holdfast.placeOrder({ sale_id, lines: [{ sku: "runner-M", quantity: 1 }] })
+    const { checkout_url = "" } = await holdfast.call("getBuyer", { path: { sale: sale_id } })
+    await request((await request(checkout_url, 303)).headers.get("location") ?? "", 303, {
+        name: "Ada Jansen", line1: "Kade 1", postal_code: "1011 AB", city: "Amsterdam", country: "NL", delivery: "Standard",
+    })
+    assert.match((await mail.waitFor(email, "receipt")).text, new RegExp(order_id))
+    return order_id
+}
+
+async function refund(email: string): Promise<string> {
+    for (const checkout of accounts.flatMap(stripe => stripe.sessions.ofBuyer(email))) checkout.paymentMade().refund()
+    return (await mail.waitFor(email, "refunded")).subject
+}
+
+async function download(url: string, email: string, sale: string): Promise<string> {
+    const cookie = (await signIn(url, email)).headers.getSetCookie().map(line => line.split(";")[0]).join("; ")
+    return (await request(`${url}/${sale}.csv`, 200, undefined, cookie)).text()
+}
+
+/** Returns the balances of both modes, once every event has been accepted. */
+async function balances(): Promise<number[]> {
+    await until("Stripe's events are accepted", () => accounts.every(stripe => stripe.webhooks.pending === 0))
+    return accounts.map(stripe => [...stripe.payments.balance().values()].reduce((sum, amount) => sum + amount, 0))
+}
+
+const commands: Record<string, (...operands: string[]) => Promise<unknown>> = { buy, refund, download, balances }
+for await (const line of createInterface(process.stdin)) {
+    const [name = "", ...operands] = line.split(" ")
+    console.log(JSON.stringify(await commands[name]?.(...operands)))
+}
+process.exit(0)
