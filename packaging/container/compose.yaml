@@ -23,7 +23,7 @@ x-holdfast: &holdfast
 
 services:
   # It has no network, and therefore no password. Only containers with the volume `socket` can connect.
-  postgres:
+  postgres: &postgres
     image: docker.io/library/postgres:17
     network_mode: none
     shm_size: 256m
@@ -79,9 +79,54 @@ services:
     stop_grace_period: 200s
     restart: unless-stopped
 
+  # The checkout service has its own server, because whoever can connect to the other one is its superuser.
+  checkout-postgres:
+    <<: *postgres
+    profiles: [checkout]
+    environment:
+      POSTGRES_USER: holdfast-checkout
+      POSTGRES_HOST_AUTH_METHOD: trust
+    volumes:
+      - checkout-postgres:/var/lib/postgresql/data
+      - checkout-socket:/var/run/postgresql
+    healthcheck:
+      test: [CMD, pg_isready, --host, 127.0.0.1, --username, holdfast-checkout]
+      interval: 2s
+      retries: 60
+
+  # Sign-in, Stripe Checkout, mails and the warehouse list. It starts only with --profile checkout, after ./checkout-setup.
+  checkout:
+    profiles: [checkout]
+    image: localhost/holdfast-checkout
+    pull_policy: never
+    build:
+      context: ../..
+      dockerfile: packaging/container/Containerfile.checkout
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    volumes:
+      - ./secrets/checkout:/etc/holdfast-checkout:ro
+      - checkout-socket:/var/run/postgresql
+    depends_on:
+      checkout-postgres: {condition: service_healthy}
+      holdfast: {condition: service_healthy}
+    ports:
+      - "8444:8443"
+    ulimits:
+      nofile: 65536
+    healthcheck:
+      test: [CMD, node, -e, "fetch('http://127.0.0.1:8070/health').then(answer => process.exit(answer.ok ? 0 : 1))"]
+      interval: 10s
+      start_period: 60s
+    stop_grace_period: 60s
+    restart: unless-stopped
+
 volumes:
   config:
   data:
   backup:
   postgres:
   socket:
+  checkout-postgres:
+  checkout-socket:

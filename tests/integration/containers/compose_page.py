@@ -26,12 +26,13 @@ def validate_file() -> None:
     for program in (["docker", "compose"], ["docker-compose"]):
         # Debian 12's version 1 does not know --format, nor the file's `name`.
         if shutil.which(program[0]) and b"--format" in subprocess.run([*program, "config", "--help"], capture_output=True).stdout:
-            model = json.loads(subprocess.run([*program, "config", "--format", "json"], cwd=FOLDER, stdout=subprocess.PIPE,
-                                              check=True).stdout)
+            model = json.loads(subprocess.run([*program, "--profile", "checkout", "config", "--format", "json"], cwd=FOLDER,
+                                              stdout=subprocess.PIPE, check=True).stdout)
             ports = [(port.get("host_ip"), port["target"]) for service in model["services"].values()
                      for port in service.get("ports", [])]
-            assert ports == [(None, 8443), ("127.0.0.1", 8081)], ports
-            assert model["services"]["postgres"]["network_mode"] == "none", "it has no password"
+            assert ports == [(None, 8443), (None, 8443), ("127.0.0.1", 8081)], ports  # checkout, then holdfast
+            for name in ("postgres", "checkout-postgres"):
+                assert model["services"][name]["network_mode"] == "none", "it has no password"
             build = model["services"]["setup"]["build"]
             assert pathlib.Path(build["context"]) == harness.ROOT and (harness.ROOT / build["dockerfile"]).exists()
             return

@@ -3,3 +3,5 @@ foreach name : ['compose', 'kubernetes']
   test(name + '-page', find_program('/usr/bin/python3'), args: [files(name + '_page.py'), meson.project_build_root()],
     suite: 'containers', timeout: 900)
 endforeach
+test('compose-checkout', find_program('/usr/bin/python3'), args: [files('checkout_profile.py'), meson.project_build_root()],
+  suite: 'containers', timeout: 900)

@@ -13,7 +13,7 @@ import yaml
 from container.runtime import Container, Machine, Sandbox, Spec, wait_for
 
 KEYS = {"image", "hostname", "mem_limit", "read_only", "tmpfs", "volumes", "network_mode", "environment", "healthcheck",
-        "stop_grace_period", "command", "depends_on", "ports", "ulimits",
+        "stop_grace_period", "command", "depends_on", "ports", "ulimits", "profiles",
         "cap_drop", "security_opt",  # always in force for a user other than root
         "build", "pull_policy", "restart", "shm_size"}  # not tested
 
@@ -28,6 +28,7 @@ def pipe(source: socket.socket, target: socket.socket) -> None:
 class Compose:
     def __init__(self, machine: Machine, file: pathlib.Path) -> None:
         self.machine, self.services = machine, yaml.safe_load(file.read_text(encoding="utf-8"))["services"]
+        self.folder = file.parent
         self.containers: dict[str, Container] = {}
         for name, service in self.services.items():
             assert service.keys() <= KEYS, service.keys() - KEYS
@@ -57,7 +58,10 @@ class Compose:
                     service.get("environment", {}), [(None, path, False) for path in service.get("tmpfs", [])],
                     read_only=service.get("read_only", False), open_files=service.get("ulimits", {}).get("nofile", 0),
                     memory_bytes=int(service.get("mem_limit", "0g").removesuffix("g")) << 30)
-        for volume, target in (entry.split(":") for entry in service["volumes"]):
+        for volume, target, *mode in (entry.split(":") for entry in service["volumes"]):
+            if volume.startswith("./"):
+                spec.mounts.append((self.folder / volume, target, mode == ["ro"]))
+                continue
             folder, original = self.volume(volume), image.root / target.replace("/var/run/", "/run/").lstrip("/")
             if not folder.exists():  # A new volume gets its owner and mode from the image.
                 subprocess.run(["cp", "-a", original, folder] if original.exists() else ["mkdir", folder], check=True)
@@ -75,6 +79,9 @@ class Compose:
         """Without its dependencies, as the engine does after a reboot. The container gets another address."""
         if name not in self.containers or not self.containers[name].is_running():
             self.containers[name] = self.create(name)
+            addresses = {other: container.sandbox.address for other, container in self.containers.items()}
+            for container in self.containers.values():
+                container.sandbox.resolve(addresses)
 
     def up(self, name: str) -> bool:
         for other, needs in self.services[name].get("depends_on", {}).items():
@@ -94,13 +101,20 @@ class Compose:
 
     def docker(self, arguments: list[str], _: str, streams: list[int]) -> int:
         stdio = dict(zip(("stdin", "stdout", "stderr"), streams))
+        services = [name for name, service in self.services.items() if "profiles" not in service]
+        if arguments[1] == "--profile":
+            services += [name for name, service in self.services.items() if arguments[2] in service.get("profiles", [])]
+            del arguments[1:3]
         match arguments:
             case ["compose", "up", "--detach", "--wait", *names]:
-                last = [*(names or self.services)][-1]  # The last service depends on all others.
+                last = [*(names or services)][-1]  # The last service depends on all others.
                 return 0 if self.up(last) and wait_for(f"{last} is healthy", lambda: self.is_healthy(last)) else 1
             case ["compose", "down"]:
-                for name in reversed(self.services):
+                for name in reversed(services):
                     self.stop(name)
+            case ["compose", "restart", name]:
+                self.stop(name)
+                self.start(name)
             case ["compose", "exec", "-T", name, *command] | ["compose", "exec", name, *command]:
                 return subprocess.run(self.containers[name].inside(command), check=False, **stdio).returncode
             case ["compose", "run", "--rm", "--no-deps", name, *command]:

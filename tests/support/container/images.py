@@ -3,9 +3,9 @@
 
     images.py BUILD
 
-No registry is used. The base is a Debian root from mmdebstrap, reduced as the official slim image is. On it, `holdfast` is
-built from the unmodified packaging/container/Containerfile, and `postgres` from the folder postgres/. Layers and the
-compiler's cache are kept; remove BUILD/containers to start afresh.
+No image registry is used. The base is a Debian root from mmdebstrap, reduced as the official slim image is. On it, `holdfast`
+and `holdfast-checkout` are built from the unmodified files in packaging/container, and `postgres` from the folder postgres/.
+Layers and the compiler's cache are kept; remove BUILD/containers to start afresh.
 """
 import json
 import os
@@ -52,11 +52,11 @@ def make_base(folder: pathlib.Path) -> str:
     return name
 
 
-def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, context: pathlib.Path) -> None:
+def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, context: pathlib.Path, *options: str) -> None:
     """Writes the tree of the image to FOLDER/NAME/root, and its configuration to config.json beside it."""
     shutil.rmtree(folder / name, ignore_errors=True)
     buildah(folder, "bud", "--isolation", "chroot", "--layers", "--pull-never", "--build-arg", f"BASE={base}",
-            "--file", file, "--tag", name, context, quiet=False)
+            *options, "--file", file, "--tag", name, context, quiet=False)
     container = buildah(folder, "from", "--pull-never", name)
     (folder / name).mkdir()
     subprocess.run(["cp", "-a", buildah(folder, "mount", container), folder / name / "root"], check=True)
@@ -76,6 +76,9 @@ def main() -> None:
     (folder / "tmp").mkdir(parents=True, exist_ok=True)
     base = make_base(folder)
     build(folder, "holdfast", base, CONTAINERFILE, TOP)
+    authority = os.environ.get("NODE_EXTRA_CA_CERTS")  # npm in the build must trust what npm trusts here.
+    build(folder, "holdfast-checkout", base, CONTAINERFILE.with_suffix(".checkout"), TOP,
+          *([f"--volume={authority}:/run/ca.pem:ro", "--build-arg=NODE_EXTRA_CA_CERTS=/run/ca.pem"] if authority else []))
     build(folder, "postgres", base, HERE / "postgres/Containerfile", HERE / "postgres")
 
 
