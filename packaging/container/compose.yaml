@@ -102,6 +102,8 @@ services:
     build:
       context: ../..
       dockerfile: packaging/container/Containerfile.checkout
+    # As process 1, Node.js would ignore a SIGTERM that comes while it loads the program.
+    init: true
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
