@@ -67,6 +67,7 @@ export class Mailer {
         this.transport.use("stream", (mail, done) => {
             mail.message.processFunc(stream => stream.once("end", () => {
                 // The final dot passes through one more stream, within this turn of the event loop.
+                // A TLS socket writes it only at the end of the turn, so an earlier mark would let a kill lose the mail.
                 setImmediate(() => this.onWritten.get(mail.data.messageId)?.())
             }))
             done()
