@@ -15,7 +15,7 @@ from container.runtime import Container, Machine, Sandbox, Spec, wait_for
 KEYS = {"image", "hostname", "mem_limit", "read_only", "tmpfs", "volumes", "network_mode", "environment", "healthcheck",
         "stop_grace_period", "command", "depends_on", "ports", "ulimits", "profiles",
         "cap_drop", "security_opt",  # always in force for a user other than root
-        "build", "pull_policy", "restart", "shm_size"}  # not tested
+        "build", "pull_policy", "restart", "shm_size", "init"}  # not tested
 
 
 def pipe(source: socket.socket, target: socket.socket) -> None:

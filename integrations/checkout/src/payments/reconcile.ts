@@ -36,9 +36,11 @@ function fetchSession(service: Service, id: string): Promise<Session> {
 /** The figures are Stripe's own. An extra that was calculated as the difference would let any amount pay any order. */
 function extrasOf(row: SessionRow, session: Session, currency: string): Extra[] {
     const { labels, taxAdded, extras: earlier } = row.terms
-    const { amount_shipping = 0, amount_tax = 0, amount_discount = 0 } = session.total_details ?? {}
+    const { amount_tax = 0, amount_discount = 0 } = session.total_details ?? {}
+    // The delivery's total has its tax in either case, and so has amount_tax.
+    const { amount_total: delivery = 0, amount_tax: deliveryTax = 0 } = session.shipping_cost ?? {}
     const added = [
-        { label: labels.delivery, amount: amount_shipping ?? 0 },
+        { label: labels.delivery, amount: taxAdded ? delivery - deliveryTax : delivery },
         { label: labels.discount, amount: -amount_discount },
         { label: labels.tax, amount: taxAdded ? amount_tax : 0 },
     ].filter(extra => extra.amount !== 0).map(extra => ({ ...extra, amount: fromStripe(extra.amount, currency) }))
