@@ -12,7 +12,9 @@ VERSION_MIN = 20
 MISSING = (f"This stage needs Node.js {VERSION_MIN} or later, with npm. Debian 13 has it: apt install nodejs npm. Debian 12 has "
            "version 18: install a newer one from https://nodejs.org/en/download, and add its folder bin to PATH.")
 SLOW = ".slow.test.ts"
-TIMEOUT_S = 1800  # It only catches a hang.
+# These only catch a hang.
+TIMEOUT_S = 600
+SLOW_TIMEOUT_S = 1800
 SKIPPED = re.compile(r"^ *(?:not )?ok \d+ - (.*# (?:SKIP|TODO).*)$", re.MULTILINE)
 RUNNING: set[int] = set()  # The process groups of the tests.
 
@@ -43,8 +45,10 @@ def run_test(package: pathlib.Path, source: pathlib.Path, environment: dict[str,
         with subprocess.Popen(command, cwd=package, env={**os.environ, **environment}, stdin=subprocess.DEVNULL, stdout=log,
                               stderr=log, process_group=0) as child:
             RUNNING.add(child.pid)
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                child.wait(TIMEOUT_S)
+            try:
+                child.wait(SLOW_TIMEOUT_S if source.name.endswith(SLOW) else TIMEOUT_S)
+            except subprocess.TimeoutExpired as timeout:
+                print(timeout, file=log, flush=True)
             end_group(child.pid, signal.SIGKILL)
             RUNNING.remove(child.pid)
         log.seek(0)

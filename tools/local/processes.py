@@ -34,7 +34,7 @@ def free_port(address="127.0.0.1"):
     for _ in range(100):
         s = socket.socket()
         try:
-            s.bind((address, random.randrange(10000, first) if first > 11000 else 0))
+            s.bind((address, random.randrange(10100, first) if first > 11000 else 0))  # browsers refuse 10080
         except OSError:
             s.close()
             continue

@@ -101,11 +101,18 @@ export async function deleteOldLinks(db: Queryable): Promise<void> {
         DELETE FROM checkout.jobs WHERE queue = 'mail' AND key IN (SELECT 'sign-in ' || id FROM old)`)
 }
 
-/** Deletes the buyer with their delivery addresses and links. Returns nothing if the address is unknown. */
+/**
+ * Deletes the buyer with their delivery addresses and links, and the labels that staff gave to extras, which are free text.
+ * Returns nothing if the address is unknown.
+ */
 export async function erase(db: Queryable, email: string): Promise<{ userId: string | null } | undefined> {
     const { rows: [row] } = await db.query<{ userId: string | null, links: number }>(`
         WITH links AS (DELETE FROM checkout.links WHERE email = $1 RETURNING id),
-             buyer AS (DELETE FROM checkout.buyers WHERE email = $1 RETURNING user_id)
+             buyer AS (DELETE FROM checkout.buyers WHERE email = $1 RETURNING user_id),
+             labels AS (
+                UPDATE checkout.sessions SET terms = jsonb_set(terms, '{extras}',
+                    (SELECT jsonb_agg(extra || '{"label": "erased"}') FROM jsonb_array_elements(terms->'extras') AS extra))
+                WHERE user_id = (SELECT user_id FROM buyer) AND terms->'extras' <> '[]')
         SELECT (SELECT user_id FROM buyer) AS "userId", (SELECT count(*)::int FROM links) AS links`, [email])
     return row?.userId || row?.links ? { userId: row.userId } : undefined
 }

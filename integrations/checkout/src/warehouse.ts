@@ -1,7 +1,7 @@
 /** The warehouse list: one row for each order line that is to be shipped, with the address of its payment. */
 import type { Schemas } from "@holdfast/client"
 import { stringify } from "csv-stringify/sync"
-import { isLeftFromTestMode, type Address } from "./payments/sessions.js"
+import { isFromTestMode, type Address } from "./payments/sessions.js"
 import type { Sale } from "./sales.js"
 import type { Service } from "./service.js"
 
@@ -31,7 +31,7 @@ function rowsOf(service: Service, sale: Sale, order: Schemas["Order"], payment: 
     const handedOver = payment !== undefined && order.paid_with !== undefined && payment.user_id !== order.user_id
     const address = handedOver ? undefined : payment?.address
     const hold = [
-        payment && isLeftFromTestMode(service, payment.id) && "paid in Stripe's test mode",
+        payment && isFromTestMode(payment.id) && "paid in Stripe's test mode",
         payment?.hold,
         handedOver && "handed over to another person: ask for the address",
         !address && service.config.stripe.countries.length > 0 && "no address",

@@ -5,20 +5,21 @@ import pg from "pg"
 import { seal } from "../src/buyers.js"
 import { readConfig } from "../src/config.js"
 import { PLACES } from "../src/service.js"
-import { locationOf, Shop, STAFF, until } from "./support/index.js"
+import { locationOf, type Purchase, Shop, STAFF, until } from "./support/index.js"
 import { alertsOf, assertOutcome, holdOf, recordRefund } from "./support/purchases.js"
 
 const WORKER = "warehouse@shop.example"
 const HOUR_MS = 3600_000
 
-const shop = await Shop.start({ config: { warehouse: { addresses: [WORKER] } }, files: { "live-key": "sk_live_other" } })
+const shop = await Shop.start({ config: { stripe: { promotion_codes: true }, warehouse: { addresses: [WORKER] } } })
 after(() => shop.stop())
 const sale = await shop.createSale()
 
 /** Runs the session's job as if its time had come. Returns the hours until the next run, or null if there is none. */
 async function recheck(session: string, ageHours: number): Promise<unknown> {
-    await shop.query("UPDATE checkout.sessions SET created_at = now() - $2 * interval '1 hour' WHERE id = $1", session, ageHours)
-    const due = await shop.query("UPDATE checkout.jobs SET due_at = now() WHERE key = $1 AND due_at > now() RETURNING 1", session)
+    const due = await shop.query(`
+        WITH aged AS (UPDATE checkout.sessions SET created_at = now() - $2 * interval '1 hour' WHERE id = $1)
+        UPDATE checkout.jobs SET due_at = now() WHERE key = $1 AND due_at > now() RETURNING key`, session, ageHours)
     assert.equal(due.length, 1, "no recheck was planned")
     await shop.idle()
     const [row] = await shop.query(
@@ -26,14 +27,21 @@ async function recheck(session: string, ageHours: number): Promise<unknown> {
     return row?.hours
 }
 
+/** A session that is paid at Stripe, and of which the service has heard nothing. */
+async function paidUnnoticed(code?: string): Promise<Purchase> {
+    const purchase = await shop.reachCheckout(sale)
+    await shop.idle()
+    shop.stripe.webhooks.drop(({ email }) => email === purchase.email)
+    purchase.checkout.pay({ code })
+    return purchase
+}
+
 // The tests share one service, which some of them restart.
 describe("safeguards", () => {
     test("a payment that Stripe's own figures do not explain is refunded, and the staff hear of it", async () => {
         const purchase = await shop.reachCheckout(sale)
         purchase.checkout.pay()
-        purchase.checkout.session.total_details = { amount_discount: 500, amount_shipping: 0, amount_tax: 0 }
-        // The order's own total would explain the payment, so Stripe has to have charged another one.
-        purchase.checkout.session.amount_total = purchase.checkout.paymentMade().intent.amount - 1
+        purchase.checkout.session.amount_total = 11_999
         await assertOutcome(shop, purchase,
             { status: "pending_payment", kept: 1, refunds: [11_999], mails: ["refunded"], alerts: 1 })
         assert.match(alertsOf(shop, purchase).join(), /does not equal the order/)
@@ -62,13 +70,51 @@ describe("safeguards", () => {
             { status: "paid", refunded: 3000, kept: 9000, refunds: [3000], mails: ["receipt", "refunded"] })
     })
 
+    test("a payment that holdfast has lost in a restore is reported again, and cannot be made twice", async () => {
+        const purchase = await paidUnnoticed(), link = await shop.payLink(purchase.buyer)
+        await shop.query("UPDATE checkout.sessions SET state = 'paid' WHERE id = $1", purchase.checkout.id)
+        assert.match(await locationOf(await shop.fetch(link)), /\?paying=/)
+        await assertOutcome(shop, purchase, { status: "paid", kept: 12_000, mails: ["receipt"] })
+    })
+
+    for (const state of ["open", "paid"]) test(`the ${state} session of a lost order is left to the staff`, async () => {
+        const purchase = await paidUnnoticed(), order = "00000G0008041"
+        await shop.query("UPDATE checkout.sessions SET state = $2, order_id = $3 WHERE id = $1",
+            purchase.checkout.id, state, order)
+        await recheck(purchase.checkout.id, 0)
+        const payment = purchase.checkout.paymentMade()
+        assert.deepEqual(payment.refunds, [])
+        assert.match(alertsOf(shop, { order }).find(text => text.includes(payment.id)) ?? "", /does not have the order/)
+    })
+
+    test("a payment that staff have recorded without its extras counts, and can be refunded", async () => {
+        const purchase = await paidUnnoticed("TEN"), { id } = purchase.checkout.paymentMade()
+        await shop.cluster.ctl("order", "pay", purchase.order, "--idempotency-key", id)
+        await shop.idle()
+        await recheck(purchase.checkout.id, 0)
+        await recordRefund(shop, purchase.order, { amount: 3000 })
+        await assertOutcome(shop, purchase,
+            { status: "paid", refunded: 3000, kept: 7800, refunds: [3000], mails: ["receipt", "refunded"], alerts: 1 })
+        assert.match(alertsOf(shop, purchase).join(), /recorded by hand/)
+    })
+
+    test("erasure reaches the labels that staff have given to extras", async () => {
+        const buyer = await shop.signIn(sale), order = await shop.order(buyer)
+        await shop.admin.call("patchOrder", { path: { order }, body: { extras: [{ label: "Engraving: Ada", amount: 500 }] } })
+        await shop.startPayment(buyer)
+        assert.equal((await shop.service.run("erase", buyer.email)).status, 0)
+        assert.deepEqual(await shop.query("SELECT terms->'extras' AS extras FROM checkout.sessions WHERE order_id = $1", order),
+            [{ extras: [{ label: "erased", amount: 500 }] }])
+    })
+
     test("jobs that a frozen instance holds do not keep the others waiting", async () => {
         const frozen = new pg.Client(shop.postgresUrl)
         await frozen.connect()
         await frozen.query(`
             INSERT INTO checkout.jobs (queue, key) SELECT 'payment', 'held ' || n FROM generate_series(1, $1) AS n
             RETURNING pg_advisory_lock(hashtextextended('checkout job payment ' || key, 0))`, [PLACES.payment])
-        const { order } = await shop.buy(sale)
+        const { order, checkout } = await shop.reachCheckout(sale)
+        checkout.pay()
         await until("the payment", async () => (await shop.getOrder(order)).status === "paid")
         assert.equal((await shop.query("SELECT FROM checkout.jobs WHERE key LIKE 'held %' AND due_at <= now()")).length,
             PLACES.payment)
@@ -90,26 +136,27 @@ describe("safeguards", () => {
         // Stripe does not know this session, so its job fails.
         await shop.query(`
             WITH session AS (INSERT INTO checkout.sessions (id, order_id, sale_id, user_id, terms)
-                             VALUES ('cs_test_unknown', '', '', '', '{}') RETURNING id)
+                             VALUES ('cs_live_unknown', '', '', '', '{}') RETURNING id)
             INSERT INTO checkout.jobs (queue, key, failures, failing_since, last_error)
             SELECT 'payment', id, 9, now() - interval '1 hour', 'No such session' FROM session`)
-        const reports = () => shop.mail.to(STAFF, "staff").filter(mail => mail.text.includes("cs_test_unknown"))
+        const reports = () => shop.mail.to(STAFF, "staff").filter(mail => mail.text.includes("cs_live_unknown"))
         const today = () => new Date().toISOString().slice(0, 10), days = new Set([today()])
         await shop.service.start()
         await until("the report", () => reports().length > 0)
         await shop.service.stop()
         await shop.service.start()
         await shop.signIn(sale)
-        await shop.query("DELETE FROM checkout.jobs WHERE key = 'cs_test_unknown'")
+        await shop.query("DELETE FROM checkout.jobs WHERE key = 'cs_live_unknown'")
         await shop.idle()
         assert.ok(reports().length <= days.add(today()).size)
     })
 
-    test("with the live key, an order that was paid in test mode is not to be shipped", async () => {
-        const purchase = await shop.buy(sale)
-        await shop.idle()
+    test("an order that was paid in test mode is not to be shipped, and the live key leaves its session alone", async () => {
+        const purchase = await shop.buy(sale), id = "cs_test_rehearsed"
         assert.equal(await holdOf(shop, purchase), "")
-        shop.configure({ stripe: { key_file: "live-key" } })
+        await shop.query("UPDATE checkout.sessions SET id = $2 WHERE id = $1", purchase.checkout.id, id)
+        await shop.query("UPDATE checkout.jobs SET key = $2 WHERE key = $1", purchase.checkout.id, id)
         assert.equal(await holdOf(shop, purchase), "paid in Stripe's test mode")
+        assert.equal(await recheck(id, 1), null)
     })
 })

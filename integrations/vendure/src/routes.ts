@@ -2,7 +2,7 @@
 import { Holdfast, type Schemas, signUserToken, verifyOrderToken } from "@holdfast/client"
 import { BadRequestException, Controller, Get, Header, HttpException, Inject, Query, Redirect, Res } from "@nestjs/common"
 import {
-    Ctx, type Customer, CustomerService, type ID, OrderService, ProductVariant, RequestContext, SessionService,
+    ConfigService, Ctx, type Customer, CustomerService, type ID, OrderService, ProductVariant, RequestContext, SessionService,
     TransactionalConnection,
 } from "@vendure/core"
 import type { Response } from "express"
@@ -18,6 +18,7 @@ export class HoldfastRoutes {
     constructor(
         @Inject(OPTIONS) private options: HoldfastOptions, private holdfast: Holdfast, private db: TransactionalConnection,
         private customers: CustomerService, private orders: OrderService, private sessions: SessionService,
+        private config: ConfigService,
     ) {}
 
     @Get("token") @Header("Cache-Control", "no-store") @Header("Content-Type", "text/plain")
@@ -42,9 +43,14 @@ export class HoldfastRoutes {
         if (!customer) return this.toSignIn(ctx)
         if (claims.sub !== userId(customer)) throw new HttpException("This reservation belongs to another customer.", 403)
         const reservationId = claims.order_id
-        const reservation = await this.holdfast
-            .call("getOrder", { path: { order: reservationId }, query: { consistency: "strong" } })
-            .catch(cause => { throw new HttpException("The reservation cannot be checked. Try again.", 503, { cause }) })
+        const [reservation, sale] = await Promise.all([
+            this.holdfast.call("getOrder", { path: { order: reservationId }, query: { consistency: "strong" } }),
+            this.holdfast.call("getSale", { path: { sale: claims.sale_id } }),
+        ]).catch(cause => { throw new HttpException("The reservation cannot be checked. Try again.", 503, { cause }) })
+        // Vendure stores all currencies with the same decimal places, and holdfast each with its own.
+        if (sale.currency_decimals !== (this.config.entityOptions.moneyStrategy.precision ?? 2)) {
+            throw new HttpException(`The precision of the shop's MoneyStrategy does not fit ${sale.currency}.`, 409)
+        }
         const salePage = this.salePage(claims.sale_id)
         if (reservation.status !== "pending_payment" || reservation.payment_pending) return { url: salePage }
 

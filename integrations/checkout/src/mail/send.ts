@@ -13,6 +13,7 @@ import { messageOf } from "../errors.js"
 import type { Job } from "../jobs.js"
 import { PLACES, type Service } from "../service.js"
 import { compose } from "./compose.js"
+import { onLastByte } from "./last-byte.js"
 import type { Mail } from "./queue.js"
 
 const REFUSED_MAX_MS = 3 * 24 * 3600_000
@@ -64,14 +65,7 @@ export class Mailer {
 
     constructor(private readonly service: Service) {
         this.transport = connect(service.config.mail)
-        this.transport.use("stream", (mail, done) => {
-            mail.message.processFunc(stream => stream.once("end", () => {
-                // The final dot passes through one more stream, within this turn of the event loop.
-                // A TLS socket writes it only at the end of the turn, so an earlier mark would let a kill lose the mail.
-                setImmediate(() => this.onWritten.get(mail.data.messageId)?.())
-            }))
-            done()
-        })
+        onLastByte(this.transport, messageId => this.onWritten.get(messageId)?.())
     }
 
     async verify(): Promise<void> {

@@ -96,7 +96,11 @@ export function openSession(service: Service, sale: Sale, order: Order, buyer: B
     return serialized(service.openingDb, `order ${order.order_id}`, async db => {
         for (const row of await findSessions(db, "order_id", order.order_id)) {
             if (isLeftFromTestMode(service, row.id)) continue
-            if (row.state === "pending") return undefined
+            // The order of a paid session is payable again only if holdfast has lost the payment in a restore.
+            if (row.state === "pending" || row.state === "paid") {
+                await service.jobs.request(db, "payment", row.id)
+                return undefined
+            }
             if (row.state !== "open") continue
             let session = await service.stripe.checkout.sessions.retrieve(row.id) as Stripe.Checkout.Session
             if (session.status === "open" && row.terms.amount === order.amount) return session.url ?? undefined

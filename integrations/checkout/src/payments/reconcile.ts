@@ -7,6 +7,7 @@
 import type { Schemas } from "@holdfast/client"
 import type Stripe from "stripe"
 import type { Queryable } from "../database.js"
+import { unlessMissing } from "../errors.js"
 import type { Job } from "../jobs.js"
 import type { Service } from "../service.js"
 import { fromStripe } from "./currency.js"
@@ -72,25 +73,39 @@ async function keepAddress(db: Queryable, row: SessionRow, session: Session): Pr
     await storeAddress(db, row, { name: details.name, ...details.address, delivery })
 }
 
+/** After a restore, staff may have recorded the payment by hand, with another amount. */
+async function hasPaid(service: Service, row: SessionRow, id: string): Promise<boolean> {
+    const recorded = await unlessMissing(service.holdfast.call("getOrderPayments", { path: { order: row.order_id } }))
+    return recorded?.payments.some(payment => payment.payment_id === id && payment.outcome === "paid") ?? false
+}
+
 async function settle(service: Service, db: Queryable, row: SessionRow, session: Session): Promise<void> {
     const currency = (session.currency ?? "").toUpperCase()
-    const charge = expanded(expanded(session.payment_intent)?.latest_charge)
+    const intent = expanded(session.payment_intent)
+    const charge = expanded(intent?.latest_charge)
     const payment = { id: row.payment_intent ?? row.id, amount: fromStripe(session.amount_total ?? 0, currency), currency }
-    const refunds = await Refunds.read(service, db, row, payment, charge)
+    const refunds = await Refunds.read(service, db, row, payment, intent, charge)
     // The refunds come first, so that money which has gone back already pays no order.
     await refunds.report()
-    // A payment that has paid its order is never reported again. After the order was pruned, it would match none.
-    if (row.state !== "paid") {
-        const outcome = await report(service, row, {
-            type: "payment.succeeded", amount: payment.amount, currency, extras: extrasOf(row, session, currency),
-            ...charge && { paid_at: charge.created },
-        })
-        const paid = outcome.outcome === "paid"
-        await updateSession(db, row,
-            paid ? { state: "paid", order_id: outcome.order_id ?? row.order_id } : { state: "to_return" })
-        if (!paid) return refunds.returnPayment(outcome)
+    if (row.state === "paid") {
+        const order = await service.order(row.order_id)
+        // Reporting the payment of a pruned order would put it on the list of payments to refund.
+        if (!order) return refunds.orderIsGone()
+        // Any other status means that holdfast was restored from a backup which lacks the payment.
+        if (order.status === "paid" || order.status === "refunded") return refunds.executeRecorded(order)
     }
-    await refunds.executeRecorded()
+    const outcome = await report(service, row, {
+        type: "payment.succeeded", amount: payment.amount, currency, extras: extrasOf(row, session, currency),
+        ...charge && { paid_at: charge.created },
+    })
+    const differs = outcome.reason === "IDEMPOTENCY_KEY_REUSED" && await hasPaid(service, row, payment.id)
+    if (differs) await refunds.alert("differs", "", payment.amount)
+    if (outcome.outcome !== "paid" && !differs) {
+        await updateSession(db, row, { state: "to_return" })
+        return refunds.returnPayment(outcome)
+    }
+    await updateSession(db, row, { state: "paid", order_id: outcome.order_id ?? row.order_id })
+    await refunds.executeRecorded(await service.order(row.order_id))
 }
 
 function report(service: Service, row: SessionRow, event: Schemas["PaymentEvent"]): Promise<Schemas["PaymentOutcome"]> {

@@ -24,6 +24,9 @@ interface Payment {
 /** The reason of a refund that the shop pays without Stripe. */
 const MANUAL = /^\s*manual\b/i
 
+/** An older order may have been pruned. */
+const LOST_AGE_MAX_MS = 30 * 24 * 3600_000
+
 const NO_MORE = "The service makes no further refunds of this payment."
 const IN_ALL = "The amount is the total for this payment. Subtract what you have paid after earlier mails about it."
 const ADVICE = {
@@ -36,6 +39,10 @@ const ADVICE = {
         + "may do that. If you win it and holdfast no longer shows the refund, record it again.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
         + "money. If it belongs to the buyer, refund it in Stripe's dashboard.",
+    lost: "holdfast does not have the order of this payment, as happens after a restore. The service has not refunded it. "
+        + "Either ship the order, or refund the payment in Stripe's dashboard.",
+    differs: "This payment was recorded by hand with another amount than Stripe has taken, which is given below. A full refund "
+        + "in holdfast will not return the difference.",
     mismatch: "The payment does not equal the order with the delivery, tax and discount that Stripe names, so it is being "
         + "refunded. If this happens to other orders too, pause the sale and check the options for tax and delivery.",
 }
@@ -55,15 +62,18 @@ export class Refunds {
 
     private constructor(private readonly service: Service, private readonly db: Queryable, private readonly row: SessionRow,
                         private readonly payment: Payment, private readonly refunds: Stripe.Refund[],
-                        private readonly disputes: Stripe.Dispute[]) {}
+                        private readonly disputes: Stripe.Dispute[], private refused: boolean) {}
 
-    static async read(service: Service, db: Queryable, row: SessionRow, payment: Payment, charge: Stripe.Charge | undefined):
-        Promise<Refunds> {
+    static async read(service: Service, db: Queryable, row: SessionRow, payment: Payment,
+                      intent: Stripe.PaymentIntent | undefined, charge: Stripe.Charge | undefined): Promise<Refunds> {
         const query = { payment_intent: payment.id }
         const refunds = !charge ? [] : charge.refunds?.has_more === false ? charge.refunds.data
             : await all(service.stripe.refunds.list(query))
         const disputes = charge && (charge.disputed || row.as_of) ? await all(service.stripe.disputes.list(query)) : []
-        return new Refunds(service, db, row, payment, refunds, disputes)
+        const found = new Refunds(service, db, row, payment, refunds, disputes, Boolean(intent?.metadata.holdfast_refund_refused))
+        // This comes before any report, because a report can make the order paid again.
+        await found.updateHold()
+        return found
     }
 
     private get refunded(): number {
@@ -85,7 +95,7 @@ export class Refunds {
 
     /** Why the service must not refund. After a failure or a refusal, staff may have paid the buyer by other means. */
     private get obstacle(): "disputed" | "failed" | "refused" | undefined {
-        return this.withdrawn > 0 ? "disputed" : this.failed > 0 ? "failed" : this.row.refund_refused ? "refused" : undefined
+        return this.withdrawn > 0 ? "disputed" : this.failed > 0 ? "failed" : this.refused ? "refused" : undefined
     }
 
     /** Tells holdfast what has gone back, if anything ever has. */
@@ -107,8 +117,11 @@ export class Refunds {
     async returnPayment({ outcome, reason, detail }: Schemas["PaymentOutcome"]): Promise<void> {
         const rest = this.payment.amount - this.total
         if (reason === "AMOUNT_MISMATCH") await this.alert("mismatch", "", this.payment.amount, detail)
-        // If the money had gone back before the first report, holdfast repeats that response even after a won dispute.
-        if (outcome === "ignored" && !this.listed) {
+        if (outcome === "unmatched") {
+            // Staff may have shipped an order that a restore has lost.
+            if (rest > 0) await this.alert("lost", "", rest)
+        } else if (outcome === "ignored" && !this.listed) {
+            // If the money had gone back before the first report, holdfast ignores it even after a won dispute has listed it.
             if (rest > 0 && !this.obstacle) await this.alert("marked", "", rest)
         } else if (this.payment.amount === 0) {
             await this.service.holdfast.call("paymentReturned", { path: { payment: this.payment.id } })
@@ -118,10 +131,15 @@ export class Refunds {
         await this.mailBuyer()
     }
 
+    /** For a payment that has paid an order which holdfast no longer has. */
+    async orderIsGone(): Promise<void> {
+        const rest = this.payment.amount - this.total
+        if (rest > 0 && Date.now() - this.row.created_at.getTime() < LOST_AGE_MAX_MS) await this.alert("lost", "", rest)
+        await this.mailBuyer()
+    }
+
     /** For a payment that has paid its order, after `report`. */
-    async executeRecorded(): Promise<void> {
-        await this.updateHold()
-        const order = await this.service.order(this.row.order_id)
+    async executeRecorded(order: Schemas["Order"] | undefined): Promise<void> {
         if (order) {
             const recorded = order.refunded_amount > 0 || this.obstacle ? await this.readRecorded(order) : 0
             await this.payBack(order.refunded_amount - this.total, recorded)
@@ -173,7 +191,9 @@ export class Refunds {
             // A refund or a dispute that has come since the job read them explains the refusal, and the next run sees it.
             const movements = [...await all(stripe.refunds.list(payment)), ...await all(stripe.disputes.list(payment))]
             if (movements.length !== this.refunds.length + this.disputes.length) throw error
-            await updateSession(this.db, this.row, { refund_refused: true })
+            // It is noted at Stripe, where a restore of the database cannot lose it.
+            await stripe.paymentIntents.update(this.payment.id, { metadata: { holdfast_refund_refused: "true" } })
+            this.refused = true
             return error.message
         }
         await this.report()
@@ -190,7 +210,7 @@ export class Refunds {
     }
 
     /** Mails the staff, once for each `occasion` of a problem. */
-    private async alert(problem: keyof typeof ADVICE, occasion: string, amount: number, detail = ""): Promise<void> {
+    async alert(problem: keyof typeof ADVICE, occasion: string, amount: number, detail = ""): Promise<void> {
         await queueMail(this.service, this.db, {
             kind: "staff", occasion: `${this.payment.id} ${problem} ${occasion}`, advice: `${ADVICE[problem]} ${detail}`.trim(),
             payment: { id: this.payment.id, order: this.row.order_id, sale: this.row.sale_id, amount },

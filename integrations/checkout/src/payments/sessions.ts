@@ -41,7 +41,6 @@ export interface SessionRow {
     manual_refunds: string
     /** When holdfast was last told a total of refunds. */
     as_of: Date | null
-    refund_refused: boolean
     /** Why the warehouse must not ship. */
     hold: string | null
     created_at: Date
@@ -68,9 +67,13 @@ export async function adoptSession(service: Service, id: string, metadata: Strip
     await insertSession(service.db, { id, order_id, sale_id, user_id, terms: { ...JSON.parse(terms) as Terms, extras } })
 }
 
+export function isFromTestMode(id: string): boolean {
+    return id.startsWith("cs_test_")
+}
+
 /** Once the shop has changed to its live key, Stripe no longer shows the sessions of its trials. */
 export function isLeftFromTestMode(service: Service, id: string): boolean {
-    return service.live && id.startsWith("cs_test_")
+    return service.live && isFromTestMode(id)
 }
 
 export async function insertSession(db: Queryable, row: NewSession): Promise<void> {
@@ -86,9 +89,8 @@ export async function findSessions(db: Queryable, column: "id" | "order_id" | "p
 
 export async function updateSession(db: Queryable, row: SessionRow, changes: Partial<SessionRow>): Promise<void> {
     Object.assign(row, changes)
-    await db.query(`UPDATE checkout.sessions SET order_id = $2, state = $3, payment_intent = $4, manual_refunds = $5,
-                    refund_refused = $6, hold = $7 WHERE id = $1`,
-    [row.id, row.order_id, row.state, row.payment_intent, row.manual_refunds, row.refund_refused, row.hold])
+    await db.query(`UPDATE checkout.sessions SET order_id = $2, state = $3, payment_intent = $4, manual_refunds = $5, hold = $6
+                    WHERE id = $1`, [row.id, row.order_id, row.state, row.payment_intent, row.manual_refunds, row.hold])
 }
 
 /** Runs the payment jobs of the sessions that match, and returns those sessions. */

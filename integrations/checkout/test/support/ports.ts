@@ -1,6 +1,5 @@
 import { randomInt } from "node:crypto"
 import { once } from "node:events"
-import { readFileSync } from "node:fs"
 import { createServer, type Server } from "node:net"
 
 /** Listens on loopback and returns the port; 0 takes any. */
@@ -12,13 +11,12 @@ export async function listen(server: Server, port = 0): Promise<number> {
 }
 
 /**
- * A port for a program that is started later, or several times. It is below the range of outgoing connections, and an
- * abstract socket with its name keeps other tests from choosing it until this process ends.
+ * A port for a program that is started later, or several times. It is below the ports of outgoing connections and of
+ * `holdfastctl demo up`, and an abstract socket with its name keeps other tests from choosing it until this process ends.
  */
 export async function reservePort(): Promise<number> {
-    const ephemeral = parseInt(readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "ascii"))
     for (let attempt = 0; attempt < 100; attempt++) {
-        const port = randomInt(10_100, ephemeral > 11_000 ? ephemeral : 65_536) // browsers and fetch refuse 10080
+        const port = randomInt(8100, 10_000)
         const claim = createServer().unref(), probe = createServer()
         try {
             await once(claim.listen(`\0holdfast-test-port-${port}`), "listening")

@@ -146,18 +146,21 @@ export function retries(cluster: Cluster): void {
         assert.equal(seen.length, 1)
         await assert.rejects(new Holdfast({ url, timeoutMs: 50 }).call("pauseSale", options), unknown)
     })
+}
 
+/** It stops the node, so no other test may run meanwhile. */
+export function frozenNode(cluster: Cluster): void {
     test("one order although the node hangs", async t => {
         const wish = await cluster.sale("frozen", 5)
         const pid = cluster.nodePid()
         let status = 0
-        const { holdfast } = await through(t, async (forward, to) => {
+        const { url } = await proxy(t, cluster.url, async (forward, to) => {
             process.kill(pid, "SIGSTOP")
             const answer = await forward({ prefer: "wait=1" }).finally(() => process.kill(pid, "SIGCONT"))
             status = answer.status
             await copy(answer, to)
         })
-        await holdfast.placeOrder(wish("ann"))
+        await new Holdfast({ url, token: cluster.secret("admin.key") }).placeOrder(wish("ann"))
         assert.ok(status === 504 || status === 503, `${status}`) // 503 if the gateway notices before it sends the order
         assert.equal((await cluster.ordersOf("frozen")).length, 1)
     })

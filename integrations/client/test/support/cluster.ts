@@ -1,6 +1,7 @@
 // A demo cluster of one node with PostgreSQL and a relay.
-import { execFile } from "node:child_process"
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { execFile, spawn } from "node:child_process"
+import { once } from "node:events"
+import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { promisify } from "node:util"
@@ -15,12 +16,17 @@ idempotency-max = 1000000
 segment-size = 8MiB
 `
 
+/** Waits for the end of its input, which also comes when the test is killed. */
+const JANITOR = `read -r _; "$1" demo down --dir "$2/demo" --wipe --yes && rm -r "$2"`
+
 export const PRICE = 1000
 
 export class Cluster {
     readonly #folder = mkdtempSync(join(tmpdir(), "holdfast-client-"))
     readonly #demo = join(this.#folder, "demo")
     readonly #env: Record<string, string> = {}
+    readonly #janitor = spawn("sh", ["-c", JANITOR, "sh", join(BUILD_DIR, "tools/ctl/holdfastctl"), this.#folder],
+        { detached: true, stdio: ["pipe", "ignore", "inherit"] })
     /** The administration listener, which has every route. */
     url = ""
     admin!: Holdfast
@@ -41,8 +47,8 @@ export class Cluster {
     }
 
     async stop(): Promise<void> {
-        await this.ctl("demo", "down", "--dir", this.#demo, "--wipe", "--yes")
-        rmSync(this.#folder, { recursive: true })
+        this.#janitor.stdin.end()
+        await once(this.#janitor, "exit")
     }
 
     async ctl(...words: string[]): Promise<string> {

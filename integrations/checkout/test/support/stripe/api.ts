@@ -6,7 +6,7 @@ import type { Payment, Payments } from "./payments.js"
 import type { Checkout, Sessions } from "./sessions.js"
 
 export type Operation =
-    `sessions.${"create" | "retrieve" | "expire" | "list"}` | `refunds.${"create" | "list"}` | "disputes.list"
+    `sessions.${"create" | "retrieve" | "expire" | "list"}` | `refunds.${"create" | "list"}` | "disputes.list" | "intents.update"
 
 /** A request whose parameters are valid, and that has not been executed yet. */
 export interface Call {
@@ -51,7 +51,7 @@ export class Api {
     constructor(private readonly sessions: Sessions, private readonly payments: Payments) {}
 
     prepare(method: string, url: URL, parameters: unknown): Call {
-        const id = /cs_\w+/.exec(url.pathname)?.[0] ?? ""
+        const id = /\b(cs|pi)_\w+/.exec(url.pathname)?.[0] ?? ""
         const route = `${method} ${id ? url.pathname.replace(id, "ID") : url.pathname}`
         switch (route) {
         case "POST /v1/checkout/sessions": {
@@ -66,6 +66,11 @@ export class Api {
         case "GET /v1/checkout/sessions":
             return this.list("sessions.list", url, parameters, intent => [...this.sessions.all.values()]
                 .map(({ session }) => session).filter(session => !intent || session.payment_intent === intent))
+        case "POST /v1/payment_intents/ID": {
+            const { metadata } = schemas.parse(schemas.intentUpdate, parameters), { intent, email } = this.payments.get(id)
+            const execute = () => Object.assign(intent, { metadata: { ...intent.metadata, ...metadata } })
+            return { operation: "intents.update", email, execute }
+        }
         case "POST /v1/refunds": {
             const given = schemas.parse(schemas.refundCreate, parameters), payment = this.payments.get(given.payment_intent)
             return { operation: "refunds.create", email: payment.email, execute: () => payment.refund(given.amount, given) }

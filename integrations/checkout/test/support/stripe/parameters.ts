@@ -74,6 +74,8 @@ export const list = z.strictObject({
     payment_intent: text().optional(),
 }) satisfies z.ZodType<Stripe.Checkout.SessionListParams & Stripe.RefundListParams & Stripe.DisputeListParams>
 
+export const intentUpdate = z.strictObject({ metadata }) satisfies z.ZodType<Stripe.PaymentIntentUpdateParams>
+
 export const refundCreate = z.strictObject({
     payment_intent: text(),
     amount: integer(1).optional(),

@@ -73,7 +73,7 @@ export class StripeStandIn {
     }
 
     static async start(options: { port?: number, key?: string, webhookSecret?: string } = {}): Promise<StripeStandIn> {
-        const stripe = new StripeStandIn(options.key ?? newId("sk_test"), options.webhookSecret ?? newId("whsec"))
+        const stripe = new StripeStandIn(options.key ?? newId("sk_live"), options.webhookSecret ?? newId("whsec"))
         stripe.url = `http://127.0.0.1:${await listen(stripe.server, options.port)}`
         return stripe
     }
