@@ -101,6 +101,21 @@ export async function deleteOldLinks(db: Queryable): Promise<void> {
         DELETE FROM checkout.jobs WHERE queue = 'mail' AND key IN (SELECT 'sign-in ' || id FROM old)`)
 }
 
+/** What is stored about a mail address, for support staff and for the person. Returns nothing if the address is unknown. */
+export async function storedAbout(db: Queryable, email: string): Promise<object | undefined> {
+    return (await db.query<object>(`
+        SELECT * FROM (
+            SELECT email, user_id, language, created_at AS first_sign_in_at,
+                   (SELECT coalesce(json_agg(json_build_object('order_id', order_id, 'sale_id', sale_id,
+                        'payment_id', payment_intent, 'state', state, 'address', address) ORDER BY sessions.created_at), '[]')
+                    FROM checkout.sessions LEFT JOIN checkout.addresses ON session_id = id
+                    WHERE sessions.user_id = buyers.user_id) AS checkouts,
+                   (SELECT coalesce(json_agg(json_build_object('at', links.created_at, 'client', client)), '[]')
+                    FROM checkout.links WHERE links.email = $1) AS sign_in_links
+            FROM (VALUES ($1)) AS asked (email) LEFT JOIN checkout.buyers USING (email)) AS found
+        WHERE user_id IS NOT NULL OR json_array_length(sign_in_links) > 0`, [email])).rows[0]
+}
+
 /**
  * Deletes the buyer with their delivery addresses and links, and the labels that staff gave to extras, which are free text.
  * Returns nothing if the address is unknown.

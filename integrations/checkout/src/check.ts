@@ -62,7 +62,8 @@ export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
             const detail = await run?.()
             return { option, result: "ok", detail: typeof detail === "string" ? detail : "" }
         } catch (error) {
-            return { option, result: isRefusal(error) ? "wrong" : "unavailable", detail: messageOf(error) }
+            const detail = messageOf(error).replace(/^Peer authentication.*/, "$&. Run this command as that user, with runuser.")
+            return { option, result: isRefusal(error) ? "wrong" : "unavailable", detail }
         }
     })
 }

@@ -47,6 +47,12 @@ const address = z.string().transform((text, context) => {
     return normalized ?? z.NEVER
 })
 
+/** UK and other aliases are not the ISO codes that Stripe wants. */
+function isCountry(code: string): boolean {
+    return /^[A-Z]{2}$/.test(code) && new Intl.Locale(`und-${code}`).region === code
+        && new Intl.DisplayNames("en", { type: "region" }).of(code) !== code
+}
+
 const delivery = z.strictObject({
     label: z.string().min(1).max(100),
     amounts: z.record(z.string().regex(/^[A-Z]{3}$/),
@@ -93,7 +99,7 @@ function schemaIn(folder: string) {
             api_url: origin.optional(),
             tax: z.enum(["none", "included", "added"]).default("none"),
             promotion_codes: z.boolean().default(false),
-            countries: z.array(z.string().regex(/^[A-Z]{2}$/, "must be a country code such as DE")).default([]),
+            countries: z.array(z.string().refine(isCountry, "must be a country code such as DE or GB")).default([]),
             delivery: z.array(delivery).max(5).default([]),
         }).refine(stripe => stripe.countries.length > 0 || stripe.delivery.length === 0,
             { path: ["countries"], error: "is needed for delivery" }),
@@ -128,8 +134,10 @@ export function readConfig(file: string): Config {
         document = parse(readText(file))
     } catch (error) {
         // The parser's message quotes the file, which may contain the database's password.
-        throw new ConfigError(error instanceof TomlError ? `${file}:${error.line}: ${error.message.split("\n")[0]}`
-            : messageOf(error))
+        if (!(error instanceof TomlError)) throw new ConfigError(messageOf(error))
+        const [cause = ""] = error.message.split("\n")
+        const advice = cause.includes("redefine") ? ". Change the earlier lines instead of adding new ones." : ""
+        throw new ConfigError(`${file}:${error.line}: ${cause}${advice}`)
     }
     const result = schemaIn(path.dirname(file)).safeParse(document, {
         error: issue => issue.code === "unrecognized_keys" ? `unknown option ${issue.keys.join(", ")}`

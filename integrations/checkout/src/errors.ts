@@ -9,6 +9,11 @@ export function messageOf(error: unknown): string {
     return own.includes(cause) ? own : `${own}: ${cause}`
 }
 
+/** Other servers quote buyers' mail addresses, in any spelling. Those must stay out of the log and of the jobs' rows. */
+export function withoutAddresses(error: unknown): string {
+    return messageOf(error).replace(/[^\s<>]+@[^\s<>]+/g, "…")
+}
+
 /** Turns holdfast's NOT_FOUND into undefined. */
 export async function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
     try {

@@ -2,7 +2,7 @@
 /** The command line. */
 import { parseArgs } from "node:util"
 import { normalizeAddress } from "./address.js"
-import { erase } from "./buyers.js"
+import { erase, storedAbout } from "./buyers.js"
 import { check } from "./check.js"
 import { ConfigError, readConfig } from "./config.js"
 import { migrate } from "./database.js"
@@ -15,10 +15,11 @@ import { warehouseList } from "./warehouse.js"
 const DEFAULT_CONFIG = "/etc/holdfast-checkout/checkout.toml"
 const USAGE = `Usage: holdfast-checkout [--config FILE] COMMAND
 
-  serve           run the service
-  check           try the configuration against PostgreSQL, holdfast, Stripe and the mail server
-  warehouse SALE  print the orders to ship, with their addresses, as CSV
-  erase ADDRESS   delete the personal data of the buyer with this mail address
+  serve                run the service
+  check                try the configuration against PostgreSQL, holdfast, Stripe and the mail server
+  warehouse SALE       print the orders to ship, with their addresses, as CSV
+  show ADDRESS         print what is stored about a mail address, with its user ID and orders, as JSON
+  erase ADDRESS --yes  delete the personal data of the buyer with this mail address
 
 FILE defaults to ${DEFAULT_CONFIG}.
 `
@@ -41,9 +42,24 @@ async function printWarehouseList(service: Service, id: string): Promise<void> {
     await print(await warehouseList(service, sale))
 }
 
-async function eraseBuyer(service: Service, address: string): Promise<void> {
-    const email = normalizeAddress(address)
-    if (!email) throw new ConfigError(`${address} is not a mail address.`)
+function readAddress(text: string): string {
+    const email = normalizeAddress(text)
+    if (!email) throw new ConfigError(`${text} is not a mail address.`)
+    return email
+}
+
+async function showBuyer(service: Service, address: string): Promise<void> {
+    const email = readAddress(address)
+    await migrate(service.db)
+    const stored = await storedAbout(service.db, email)
+    if (!stored) throw new Error(`Nothing is stored about ${email}.`)
+    await print(`${JSON.stringify(stored, null, 2)}\n`)
+}
+
+async function eraseBuyer(service: Service, address: string, confirmed: boolean): Promise<void> {
+    const email = readAddress(address)
+    if (!confirmed) throw new ConfigError("This also deletes the addresses of orders that have not been shipped, and cannot be "
+        + "undone.\nCheck with the command show, and then add --yes.")
     await migrate(service.db)
     const erased = await erase(service.db, email)
     if (!erased) throw new Error(`Nothing is stored about ${email}.`)
@@ -51,16 +67,24 @@ async function eraseBuyer(service: Service, address: string): Promise<void> {
     if (erased.userId) await print(`${erased.userId}\n`)
 }
 
-const COMMANDS = new Map<string, { operands: number, run: (service: Service, operand: string) => Promise<void> }>([
+interface Command {
+    operands: number
+    run: (service: Service, operand: string, confirmed: boolean) => Promise<void>
+}
+
+const COMMANDS = new Map<string, Command>([
     ["serve", { operands: 0, run: serve }],
     ["check", { operands: 0, run: printFindings }],
     ["warehouse", { operands: 1, run: printWarehouseList }],
+    ["show", { operands: 1, run: showBuyer }],
     ["erase", { operands: 1, run: eraseBuyer }],
 ])
 
 function readArguments() {
     try {
-        const options = { config: { type: "string" }, help: { type: "boolean", short: "h" } } as const
+        const options = {
+            config: { type: "string" }, yes: { type: "boolean" }, help: { type: "boolean", short: "h" },
+        } as const
         return parseArgs({ allowPositionals: true, options })
     } catch (error) {
         throw new ConfigError(`${messageOf(error)}\n\n${USAGE}`)
@@ -72,7 +96,7 @@ async function main(): Promise<void> {
     if (values.help) return print(USAGE)
     const command = COMMANDS.get(name)
     if (command?.operands !== operands.length) throw new ConfigError(USAGE)
-    await command.run(new Service(readConfig(values.config ?? DEFAULT_CONFIG)), operands[0] ?? "")
+    await command.run(new Service(readConfig(values.config ?? DEFAULT_CONFIG)), operands[0] ?? "", values.yes ?? false)
 }
 
 // The error of a closed pipe also reaches the callback in `print`.

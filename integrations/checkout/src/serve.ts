@@ -7,7 +7,7 @@ import { ConfigError } from "./config.js"
 import { migrate } from "./database.js"
 import { messageOf } from "./errors.js"
 import { notifyNotDrawn } from "./mail/draw.js"
-import { queueMail } from "./mail/queue.js"
+import { warnStaff } from "./mail/queue.js"
 import { Mailer } from "./mail/send.js"
 import { reconcile } from "./payments/reconcile.js"
 import { PLACES, type Service } from "./service.js"
@@ -37,16 +37,13 @@ async function checkAtStart(service: Service, mailer: Mailer): Promise<{ refusal
     return { refusal }
 }
 
-/** A small shop has no monitoring, so the staff hear once a day of work that keeps failing. */
 async function keepHouse(service: Service): Promise<void> {
     try {
         await deleteOldLinks(service.db)
         const { failing, problems } = await service.jobs.summary()
-        if (failing > 0) await queueMail(service, service.db, {
-            kind: "staff", occasion: `failing ${new Date().toISOString().slice(0, 10)}`,
-            advice: `Payments or mails keep failing (${failing} in all). The service retries them, so do not refund by other `
-                + `means. Run \`holdfast-checkout check\` and read the log.\n\n${problems.join("\n")}`,
-        })
+        if (failing > 0) await warnStaff(service, "failing", `Payments or mails keep failing (${failing} in all). The service `
+            + "retries them, so do not refund by other means. Run `holdfast-checkout check` and read the log.\n\n"
+            + problems.join("\n"))
     } catch (error) {
         service.log.warn(`PostgreSQL: ${messageOf(error)}`)
     }

@@ -14,7 +14,8 @@ const SENDER = `
     const transport = createTransport({ host: "127.0.0.1", pool: true, tls: { rejectUnauthorized: false }, ...options })
     onLastByte(transport, id => id === "<" + count + "@shop.example>" && process.kill(process.pid, "SIGKILL"))
     for (let n = 1; n <= count; n++) await transport.sendMail({
-        from: "shop@shop.example", to: "buyer@mail.example", messageId: "<" + n + "@shop.example>", text: "Grüße\\n".repeat(500),
+        from: "shop@shop.example", to: "buyer@mail.example", messageId: "<" + n + "@shop.example>",
+        text: "Grüße\\n".repeat(500),
     })
     process.exit(0)`
 

@@ -72,6 +72,7 @@ describe("operation", { concurrency: 4 }, () => {
             [{ stripe: { key_file: "whsec", webhook_secret_file: "sk" } },
                 /stripe.key_file: .*sk_[^]*webhook_secret_file: .*whsec_/],
             [{ stripe: { promotion_code: true } }, /: stripe: unknown option promotion_code/],
+            [{ stripe: { countries: ["GB", "UK", "QQ"] } }, /^[^\n]*countries.1: must be[^]*countries.2: must be/],
             [{ stripe: { countries: ["Germany"] } }, /: stripe.countries.0: must be a country code/],
             [{ stripe: { delivery: [{ label: "Post", amounts: { EUR: 490 } }] } }, /: stripe.countries: is needed/],
             [{ stripe: { countries: ["DE"], delivery: [{ label: "Post", amounts: { EUR: 4.9 } }] } },

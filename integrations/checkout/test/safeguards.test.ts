@@ -98,13 +98,35 @@ describe("safeguards", () => {
         assert.match(alertsOf(shop, purchase).join(), /recorded by hand/)
     })
 
-    test("erasure reaches the labels that staff have given to extras", async () => {
+    test("a buyer is found by address; erasure needs --yes, and reaches the labels of extras", async () => {
         const buyer = await shop.signIn(sale), order = await shop.order(buyer)
         await shop.admin.call("patchOrder", { path: { order }, body: { extras: [{ label: "Engraving: Ada", amount: 500 }] } })
         await shop.startPayment(buyer)
-        assert.equal((await shop.service.run("erase", buyer.email)).status, 0)
+        assert.equal((await shop.service.run("erase", buyer.email)).status, 2)
+        const shown = JSON.parse((await shop.service.run("show", buyer.email.toUpperCase())).stdout) as Record<string, unknown>
+        assert.deepEqual([shown.user_id, shown.checkouts],
+            [buyer.userId, [{ order_id: order, sale_id: sale, payment_id: null, state: "open", address: null }]])
+        assert.equal((await shop.service.run("erase", buyer.email, "--yes")).status, 0)
+        assert.equal((await shop.service.run("show", buyer.email)).status, 1)
         assert.deepEqual(await shop.query("SELECT terms->'extras' AS extras FROM checkout.sessions WHERE order_id = $1", order),
             [{ extras: [{ label: "erased", amount: 500 }] }])
+    })
+
+    test("the staff hear of a sale in which nobody can pay", async () => {
+        const cheap = await shop.createSale({ prices: { 42: 1 } }), buyer = await shop.signIn(cheap)
+        await shop.order(buyer)
+        assert.equal((await shop.fetch(await shop.payLink(buyer))).status, 503)
+        await until("the mail", () => shop.mail.to(STAFF).some(mail => mail.text.includes(`could not pay in the sale ${cheap}`)))
+    })
+
+    test("the staff hear of a wrong webhook secret, but a stranger cannot cause that mail", async () => {
+        const { checkout } = await shop.reachCheckout(sale), { webhooks } = shop.stripe
+        for (const [id, mailed] of [["cs_live_guessed", false], [checkout.id, true]] as const) {
+            const body = JSON.stringify({ data: { object: { id } } })
+            assert.equal(await webhooks.post(body, webhooks.sign(body, "whsec_other")), 400)
+            await shop.idle()
+            assert.equal(shop.mail.to(STAFF).some(mail => mail.text.includes("no valid signature")), mailed)
+        }
     })
 
     test("jobs that a frozen instance holds do not keep the others waiting", async () => {

@@ -152,7 +152,7 @@ describe("the warehouse list", { concurrency: true }, () => {
             [...new Set((await everythingKept()).match(/zenobia|quillfeather|quincestreet|quedlinburg/gi))].sort()
         assert.deepEqual(await traces(), ["Quedlinburg", "Quillfeather", "Quincestreet", "Zenobia", "zenobia"])
 
-        const erased = await shop.service.run("erase", "Zenobia@Erased.example")
+        const erased = await shop.service.run("erase", "Zenobia@Erased.example", "--yes")
         assert.deepEqual([erased.status, erased.stdout], [0, `${buyer.userId}\n`])
         assert.deepEqual(await traces(), [])
         assert.equal((await shop.fetch("/continue", { sale }, { cookie: buyer.cookie })).status, 200)
@@ -162,7 +162,7 @@ describe("the warehouse list", { concurrency: true }, () => {
         await shop.idle()
         assert.equal(checkout.paymentMade().charge?.amount_refunded, 12_490)
         assert.deepEqual([await traces(), shop.mail.to(buyer.email, "refunded")], [[], []])
-        const again = await shop.service.run("erase", buyer.email)
+        const again = await shop.service.run("erase", buyer.email, "--yes")
         assert.deepEqual([again.status, again.stdout], [1, ""])
         assert.notEqual((await shop.signIn(sale, buyer.email)).userId, buyer.userId)
     })

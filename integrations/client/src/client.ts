@@ -20,16 +20,16 @@ export interface HoldfastOptions {
     /** A gateway's listener. It can have a path, if a proxy serves holdfast under one. */
     url: string
     /** An API key or a user token. */
-    token?: string
+    token?: string | undefined
     /** For one call with all its retries. Default: 30 seconds. */
-    timeoutMs?: number
+    timeoutMs?: number | undefined
 }
 
 interface AnyOptions extends CommonOptions {
     path?: Record<string, unknown>
     query?: Record<string, unknown>
     body?: unknown
-    idempotencyKey?: string
+    idempotencyKey?: string | undefined
 }
 
 type OrderOptions = Pick<AnyOptions, "idempotencyKey" | "signal">

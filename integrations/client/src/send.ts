@@ -10,6 +10,9 @@ const LONGEST_PAUSE_MS = 3000
 const EARLY_STATUSES = [401, 405, 406, 408, 413, 414, 415, 417, 429, 431]
 const EARLY_CODES = ["FORBIDDEN", "CLAIM_REQUIRED"]
 
+/** Node's codes for a certificate that it refuses. It does so before it sends the request. */
+const UNTRUSTED = /^(CERT_|UNABLE_TO_(GET_ISSUER|VERIFY)_|(DEPTH_ZERO_)?SELF_SIGNED_|ERR_TLS_CERT_ALTNAME_INVALID$)/
+
 export interface Request {
     operationId: string
     method: string
@@ -104,7 +107,8 @@ async function attempt(request: Request): Promise<Answer | Failure> {
         const reason = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause as Error
         const words = reason.message || (reason as NodeJS.ErrnoException).code
         const error = new Error(`no answer from ${new URL(url).origin}: ${words}`, { cause })
-        return { error, outcome: "unknown", transient: true }
+        const untrusted = UNTRUSTED.test((reason as NodeJS.ErrnoException).code ?? "")
+        return { error, outcome: untrusted ? "not executed" : "unknown", transient: !untrusted }
     } finally {
         clearTimeout(timer)
         signal?.removeEventListener("abort", abort)

@@ -21,7 +21,7 @@ type BodyOption<Operation> = Operation extends { requestBody: infer Body } ? { b
 
 export interface CommonOptions {
     /** Ends the call. A write that may have been sent then throws an OutcomeUnknownError. */
-    signal?: AbortSignal
+    signal?: AbortSignal | undefined
     /** Further request headers, such as If-Match or traceparent. */
     headers?: Record<string, string>
     /** Gets the headers of the successful response, such as ETag or Holdfast-Log-Index. */
@@ -32,7 +32,7 @@ export type ListOptions<Id extends OperationId> = Pick<operations[Id]["parameter
 
 export type CallOptions<Id extends OperationId> = ListOptions<Id> & BodyOption<operations[Id]> & {
     /** Default: a random key, which protects only the retries within this call. */
-    idempotencyKey?: (typeof routes)[Id]["takesKey"] extends true ? string : never
+    idempotencyKey?: (typeof routes)[Id]["takesKey"] extends true ? string | undefined : never
 }
 
 /** The options can be left out if none of them is required. */

@@ -1,6 +1,10 @@
 // What needs no cluster.
 import assert from "node:assert/strict"
+import { execFileSync } from "node:child_process"
+import { once } from "node:events"
+import https from "node:https"
 import { createRequire } from "node:module"
+import type { AddressInfo } from "node:net"
 import { test } from "node:test"
 import { SignJWT } from "jose"
 import { Webhook } from "standardwebhooks"
@@ -24,6 +28,17 @@ test("wrong options are refused without showing a secret", () => {
     for (const timeoutMs of [0, NaN, Infinity]) {
         assert.throws(() => new Holdfast({ url: "https://shop.example", timeoutMs }), RangeError)
     }
+})
+
+test("an untrusted certificate fails at the first attempt, and is no unknown outcome", async t => {
+    const pem = execFileSync("sh", ["-c", "openssl req -x509 -newkey ed25519 -nodes -subj /CN=x -keyout - 2>/dev/null"])
+    let connections = 0
+    const server = https.createServer({ key: pem, cert: pem }).on("connection", () => connections++).listen(0, "127.0.0.1")
+    t.after(() => server.close())
+    await once(server, "listening")
+    const holdfast = new Holdfast({ url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, token: undefined })
+    await assert.rejects(holdfast.placeOrder({ sale_id: "a", lines: [] }), { name: "Error", message: /self-signed/ })
+    assert.equal(connections, 1)
 })
 
 test("a call that cannot be right is not sent", async t => {

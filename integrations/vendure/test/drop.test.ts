@@ -115,6 +115,14 @@ test("the gate refuses a cart that has changed, another price, and another custo
         ... on OrderStateTransitionError { transitionError } } }`)).transitionError, "HOLDFAST_OTHER_CUSTOMER")
 })
 
+test("a currency whose decimal places differ from Vendure's is refused", async () => {
+    const buyer = await Buyer.register()
+    await buyer.reserve(await createDrop(1, "--currency", "JPY"))
+    const response = await buyer.get(buyer.checkoutUrl)
+    assert.equal(response.status, 409)
+    assert.match(await response.text(), /does not fit JPY/)
+})
+
 test("the gate refuses an expired reservation, and one that has been used", async () => {
     const late = await lateBuyer()
     await change(late, `transitionOrderToState(state: "AddingItems")`)

@@ -33,8 +33,8 @@ export async function createDrop(units: number, ...options: string[]): Promise<D
     const sku = `shoe-${++serial}`
     await ctl("sku", "put", sku)
     await ctl("sku", "adjust", sku, `+${units}`)
-    await ctl("sale", "put", sku, "--currency", "EUR", "--offer", `${sku}=12000,max=3`, "--opens", "now", "--closes", "+1h",
-        ...options)
+    await ctl("sale", "put", sku, "--offer", `${sku}=12000,max=3`, "--opens", "now", "--closes", "+1h",
+        ...options.includes("--currency") ? options : ["--currency", "EUR", ...options])
     return { sku, variant: await createVariant(sku, true) }
 }
 

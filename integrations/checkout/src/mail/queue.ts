@@ -31,6 +31,12 @@ function occasionOf(mail: Mail): string {
     }
 }
 
+/** A small shop has no monitoring, so the staff get a mail about each kind of trouble, at most once a day. */
+export function warnStaff(service: Service, trouble: string, advice: string): Promise<void> {
+    return queueMail(service, service.db,
+        { kind: "staff", occasion: `${trouble} ${new Date().toISOString().slice(0, 10)}`, advice })
+}
+
 export function queueMail(service: Service, db: Queryable, mail: Mail): Promise<void> {
     return service.jobs.addOnce(db, "mail", `${mail.kind} ${occasionOf(mail)}`, mail, PRIORITIES[mail.kind])
 }

@@ -8,8 +8,8 @@
 import { createHash } from "node:crypto"
 import { createTransport } from "nodemailer"
 import { encodeWord } from "nodemailer/lib/mime-funcs"
-import type { Config } from "../config.js"
-import { messageOf } from "../errors.js"
+import { ConfigError, type Config } from "../config.js"
+import { withoutAddresses } from "../errors.js"
 import type { Job } from "../jobs.js"
 import { PLACES, type Service } from "../service.js"
 import { compose } from "./compose.js"
@@ -69,7 +69,10 @@ export class Mailer {
     }
 
     async verify(): Promise<void> {
-        await this.transport.verify()
+        await this.transport.verify().catch((error: Error) => {
+            if (!/wrong version number/.test(error.message)) throw error
+            throw new ConfigError("The server does not begin with TLS at this port. Try smtp:// instead of smtps://.")
+        })
     }
 
     close(): void {
@@ -98,8 +101,7 @@ export class Mailer {
                 },
             })
         } catch (error) {
-            // Servers quote the address, in any spelling. It must stay out of the log and of the job's row.
-            const reason = `SMTP: ${messageOf(error).replace(/[^\s<>]+@[^\s<>]+/g, "…")}`
+            const reason = `SMTP: ${withoutAddresses(error)}`
             if (mail.kind === "staff" || !isHopeless(error as SmtpError, failingSince)) throw new Error(reason)
             log.warn({ key }, `The mail is dropped. ${reason}`)
         } finally {

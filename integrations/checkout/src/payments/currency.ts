@@ -1,4 +1,5 @@
 /** holdfast counts in the minor units of ISO 4217. Stripe has other decimal places for a few currencies. */
+import { ConfigError } from "../config.js"
 
 /** Stripe's units for one of holdfast's, as a power of ten. */
 const EXPONENTS: Record<string, number> = { ISK: 2, UGX: 2, MGA: -2 }
@@ -9,7 +10,7 @@ function scale(amount: number, exponent: number): number {
 
 export function toStripe(amount: number, currency: string): number {
     const converted = scale(amount, EXPONENTS[currency.toUpperCase()] ?? 0)
-    if (!Number.isInteger(converted)) throw new Error(`Stripe accepts only whole amounts of ${currency.toUpperCase()}.`)
+    if (!Number.isInteger(converted)) throw new ConfigError(`Stripe accepts only whole amounts of ${currency.toUpperCase()}.`)
     return converted
 }
 

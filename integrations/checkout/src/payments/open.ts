@@ -2,6 +2,7 @@
 import type { Schemas } from "@holdfast/client"
 import Stripe from "stripe"
 import type { Buyer } from "../buyers.js"
+import { ConfigError } from "../config.js"
 import { serialized } from "../database.js"
 import { articleName, titleOf, type Sale } from "../sales.js"
 import type { Service } from "../service.js"
@@ -48,7 +49,9 @@ function articles(service: Service, sale: Sale, order: Order): Params {
             ...taxed,
         },
     }])
-    if (delivery.length > 0 && rates.length === 0) throw new Error(`No stripe.delivery has an amount in ${order.currency}.`)
+    if (delivery.length > 0 && rates.length === 0) {
+        throw new ConfigError(`No stripe.delivery has an amount in ${order.currency}.`)
+    }
     return {
         // A line item cannot be negative, so an order to which the shop has given extras is charged as one sum.
         line_items: order.extras?.length ? [item(titleOf(sale), order.amount, 1)]

@@ -70,7 +70,8 @@ export class Refunds {
         const refunds = !charge ? [] : charge.refunds?.has_more === false ? charge.refunds.data
             : await all(service.stripe.refunds.list(query))
         const disputes = charge && (charge.disputed || row.as_of) ? await all(service.stripe.disputes.list(query)) : []
-        const found = new Refunds(service, db, row, payment, refunds, disputes, Boolean(intent?.metadata.holdfast_refund_refused))
+        const refused = Boolean(intent?.metadata.holdfast_refund_refused)
+        const found = new Refunds(service, db, row, payment, refunds, disputes, refused)
         // This comes before any report, because a report can make the order paid again.
         await found.updateHold()
         return found

@@ -1,6 +1,6 @@
 /** The routes of the two listeners: the public one for buyers and Stripe, and the private one for holdfast and monitoring. */
 import express, { type ErrorRequestHandler, type Express } from "express"
-import { messageOf } from "../errors.js"
+import { messageOf, withoutAddresses } from "../errors.js"
 import type { Service } from "../service.js"
 import { WORDS } from "../words/index.js"
 import { receiveHoldfastEvent, receiveStripeEvent } from "./events.js"
@@ -24,7 +24,7 @@ function failed(service: Service): ErrorRequestHandler {
     return (error: Error & { status?: number, expose?: boolean }, request, response, next) => {
         if (response.headersSent) return next(error)
         const status = (error.expose || error instanceof URIError) && error.status || 503
-        if (status === 503) service.log.error({ route: request.path }, messageOf(error))
+        if (status === 503) service.log.error({ route: request.path }, withoutAddresses(error))
         const language = languageOf(request)
         const words = WORDS[language].page
         const retry = status === 503 && request.method === "GET" && html`<a href="">${words.tryAgain}</a>`

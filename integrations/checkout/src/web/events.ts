@@ -2,8 +2,8 @@
 import { verifyWebhook, type HoldfastEvent } from "@holdfast/client"
 import type { Request, Response } from "express"
 import type Stripe from "stripe"
-import { queueMail } from "../mail/queue.js"
-import { adoptSession, reconcileSoon } from "../payments/sessions.js"
+import { queueMail, warnStaff } from "../mail/queue.js"
+import { adoptSession, findSessions, reconcileSoon } from "../payments/sessions.js"
 import type { Service } from "../service.js"
 
 function bodyOf(request: Request): Buffer {
@@ -25,6 +25,11 @@ export async function receiveStripeEvent(service: Service, request: Request, res
     const event = verifyStripeEvent(service, request)
     if (!event) {
         service.log.warn("An event has no valid signature of Stripe. If Stripe sent it, check stripe.webhook_secret_file.")
+        // Strangers know no session's ID, so they cannot cause this mail.
+        const id = /\bcs_\w+/.exec(bodyOf(request).toString())?.[0]
+        if (id && (await findSessions(service.db, "id", id)).length > 0) await warnStaff(service, "signature",
+            "An event about a payment had no valid signature. If Stripe's dashboard shows failed deliveries, correct "
+            + "stripe.webhook_secret_file and restart the service. Until then, payments and refunds are noticed late.")
         return void response.status(400).type("text").send("The signature is not valid.\n")
     }
     const object = event.data.object as Partial<Stripe.Checkout.Session>

@@ -2,7 +2,11 @@
 import { verifyOrderToken } from "@holdfast/client"
 import { Router, type Request, type Response } from "express"
 import { decodeJwt } from "jose"
+import Stripe from "stripe"
 import { findBuyer } from "../buyers.js"
+import { ConfigError } from "../config.js"
+import { withoutAddresses } from "../errors.js"
+import { warnStaff } from "../mail/queue.js"
 import { isPayable, openSession } from "../payments/open.js"
 import { findSessions } from "../payments/sessions.js"
 import type { Service } from "../service.js"
@@ -19,6 +23,12 @@ function claimedSale(token: string): string {
     }
 }
 
+/** Whether the cause is in the settings of the service, the sale or the Stripe account. */
+function isLasting(error: Error): boolean {
+    return error instanceof ConfigError
+        || error instanceof Stripe.errors.StripeError && [400, 401, 403].includes(error.statusCode ?? 0)
+}
+
 async function pay(service: Service, request: Request, response: Response): Promise<void> {
     const token = field(request, "order")
     const sale = await service.sales.get(claimedSale(token))
@@ -33,7 +43,11 @@ async function pay(service: Service, request: Request, response: Response): Prom
     if (!order || !isPayable(order) || order.user_id !== claims.sub) return response.redirect(303, service.salePage(sale.id))
     const buyer = await findBuyer(service.db, order.user_id)
     if (!buyer) return response.redirect(303, `/sign-in?sale=${encodeURIComponent(sale.id)}`)
-    const url = await openSession(service, sale, order, buyer)
+    const url = await openSession(service, sale, order, buyer).catch(async (error: Error) => {
+        if (isLasting(error)) await warnStaff(service, `pay ${sale.id}`,
+            `A buyer could not pay in the sale ${sale.id}, and others may not be able to either: ${withoutAddresses(error)}`)
+        throw error
+    })
     response.redirect(303, url ?? `${service.salePage(sale.id)}?paying=${order.order_id}`)
 }
 

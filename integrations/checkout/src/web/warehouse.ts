@@ -21,8 +21,10 @@ export function warehouseRoutes(service: Service): Router {
         })
         .get("/", async (request, response) => {
             const items = []
-            for await (const { id, title } of service.holdfast.list("listSales", {})) {
-                items.push(html`<li><a href="/warehouse/${encodeURIComponent(id)}.csv">${title || id}</a></li>`)
+            for await (const { id, title, rehearsal, draft } of service.holdfast.list("listSales", {})) {
+                if (rehearsal || draft) continue
+                const name = title ? `${title} (${id})` : id
+                items.push(html`<li><a href="/warehouse/${encodeURIComponent(id)}.csv">${name}</a></li>`)
             }
             const language = languageOf(request)
             sendPage(response, 200, { language, heading: WORDS[language].page.warehouse, body: html`<ul>${items}</ul>` })

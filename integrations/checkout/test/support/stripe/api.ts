@@ -6,7 +6,8 @@ import type { Payment, Payments } from "./payments.js"
 import type { Checkout, Sessions } from "./sessions.js"
 
 export type Operation =
-    `sessions.${"create" | "retrieve" | "expire" | "list"}` | `refunds.${"create" | "list"}` | "disputes.list" | "intents.update"
+    `sessions.${"create" | "retrieve" | "expire" | "list"}` | `refunds.${"create" | "list"}` | "disputes.list"
+    | "intents.update"
 
 /** A request whose parameters are valid, and that has not been executed yet. */
 export interface Call {
