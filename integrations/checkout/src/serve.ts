@@ -40,10 +40,11 @@ async function checkAtStart(service: Service, mailer: Mailer): Promise<{ refusal
 async function keepHouse(service: Service): Promise<void> {
     try {
         await deleteOldLinks(service.db)
-        const { failing, problems } = await service.jobs.summary()
-        if (failing > 0) await warnStaff(service, "failing", `Payments or mails keep failing (${failing} in all). The service `
-            + "retries them, so do not refund by other means. Run `holdfast-checkout check` and read the log.\n\n"
-            + problems.join("\n"))
+        for (const problem of (await service.jobs.summary()).problems) {
+            const [queue] = problem.split(" ")
+            await warnStaff(service, `failing ${queue}`, `Jobs of the kind "${queue}" keep failing. The service retries them, `
+                + `so do not refund by other means. Run \`holdfast-checkout check\` and read the log.\n\n${problem}`)
+        }
     } catch (error) {
         service.log.warn(`PostgreSQL: ${messageOf(error)}`)
     }

@@ -6,7 +6,7 @@ import { seal } from "../src/buyers.js"
 import { readConfig } from "../src/config.js"
 import { PLACES } from "../src/service.js"
 import { locationOf, type Purchase, Shop, STAFF, until } from "./support/index.js"
-import { alertsOf, assertOutcome, holdOf, recordRefund } from "./support/purchases.js"
+import { alertsOf, assertOutcome, cancel, holdOf, recordRefund } from "./support/purchases.js"
 
 const WORKER = "warehouse@shop.example"
 const HOUR_MS = 3600_000
@@ -84,11 +84,19 @@ describe("safeguards", () => {
         await recheck(purchase.checkout.id, 0)
         const payment = purchase.checkout.paymentMade()
         assert.deepEqual(payment.refunds, [])
-        assert.match(alertsOf(shop, { order }).find(text => text.includes(payment.id)) ?? "", /does not have the order/)
+        assert.match(alertsOf(shop, { order }).find(text => text.includes(payment.id)) ?? "", /has lost the order/)
     })
 
-    test("a payment that staff have recorded without its extras counts, and can be refunded", async () => {
+    test("a lost payment whose order has ended since is left to the staff too", async () => {
+        const purchase = await paidUnnoticed()
+        await shop.query("UPDATE checkout.sessions SET state = 'paid' WHERE id = $1", purchase.checkout.id)
+        await cancel(shop, purchase.order)
+        await assertOutcome(shop, purchase, { status: "cancelled", kept: 12_000, mails: [], alerts: 1 })
+    })
+
+    for (const state of ["open", "paid"]) test(`a payment recorded by hand without its extras counts (${state})`, async () => {
         const purchase = await paidUnnoticed("TEN"), { id } = purchase.checkout.paymentMade()
+        await shop.query("UPDATE checkout.sessions SET state = $2 WHERE id = $1", purchase.checkout.id, state)
         await shop.cluster.ctl("order", "pay", purchase.order, "--idempotency-key", id)
         await shop.idle()
         await recheck(purchase.checkout.id, 0)
@@ -116,10 +124,10 @@ describe("safeguards", () => {
         const cheap = await shop.createSale({ prices: { 42: 1 } }), buyer = await shop.signIn(cheap)
         await shop.order(buyer)
         assert.equal((await shop.fetch(await shop.payLink(buyer))).status, 503)
-        await until("the mail", () => shop.mail.to(STAFF).some(mail => mail.text.includes(`could not pay in the sale ${cheap}`)))
+        await until("the mail", () => shop.mail.to(STAFF).some(mail => mail.text.includes(`not pay in the sale ${cheap}`)))
     })
 
-    test("the staff hear of a wrong webhook secret, but a stranger cannot cause that mail", async () => {
+    test("the staff hear of a wrong webhook secret, if the event names one of the sessions", async () => {
         const { checkout } = await shop.reachCheckout(sale), { webhooks } = shop.stripe
         for (const [id, mailed] of [["cs_live_guessed", false], [checkout.id, true]] as const) {
             const body = JSON.stringify({ data: { object: { id } } })
@@ -127,6 +135,19 @@ describe("safeguards", () => {
             await shop.idle()
             assert.equal(shop.mail.to(STAFF).some(mail => mail.text.includes("no valid signature")), mailed)
         }
+    })
+
+    test("a sign-in mail to a mistyped domain is given up before it makes the service look unhealthy", async () => {
+        const email = "typo@mial.example"
+        shop.mail.onRecipient = address => {
+            if (address === email) throw Object.assign(new Error("4.1.2 Domain not found"), { responseCode: 450 })
+        }
+        await shop.fetch("/sign-in", { sale, email })
+        await until("a refusal", async () => (await shop.query(`
+            UPDATE checkout.jobs SET failing_since = now() - interval '2 minutes' WHERE last_error LIKE '%4.1.2%'
+            RETURNING key`)).length > 0)
+        await shop.idle()
+        assert.deepEqual(shop.mail.to(email), [])
     })
 
     test("jobs that a frozen instance holds do not keep the others waiting", async () => {

@@ -17,6 +17,7 @@ import { onLastByte } from "./last-byte.js"
 import type { Mail } from "./queue.js"
 
 const REFUSED_MAX_MS = 3 * 24 * 3600_000
+const TYPO_MAX_MS = 60_000
 
 interface SmtpError {
     command?: string
@@ -48,8 +49,11 @@ function isUnknownRecipient({ command, responseCode = 0, response = "" }: SmtpEr
         && (status ? /^5\.(1\.[0-6]|1\.10|2\.\d+)$/.test(status) : !/relay|auth|sender/i.test(response))
 }
 
-function isHopeless(error: SmtpError, failingSince: Date | null): boolean {
+function isHopeless(mail: Mail, error: SmtpError, failingSince: Date | null): boolean {
+    if (mail.kind === "staff") return false
     const failingMs = failingSince ? Date.now() - failingSince.getTime() : 0
+    // Some servers report an unknown domain as temporary. A visitor's typo must not make the service look unhealthy.
+    if (mail.kind === "sign-in" && /\b4\.1\.[12]\b/.test(error.response ?? "")) return failingMs > TYPO_MAX_MS
     return (error.responseCode ?? 0) >= 500 && failingMs > REFUSED_MAX_MS || isUnknownRecipient(error)
 }
 
@@ -102,7 +106,7 @@ export class Mailer {
             })
         } catch (error) {
             const reason = `SMTP: ${withoutAddresses(error)}`
-            if (mail.kind === "staff" || !isHopeless(error as SmtpError, failingSince)) throw new Error(reason)
+            if (!isHopeless(mail, error as SmtpError, failingSince)) throw new Error(reason)
             log.warn({ key }, `The mail is dropped. ${reason}`)
         } finally {
             this.onWritten.delete(messageId)

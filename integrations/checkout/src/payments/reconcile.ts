@@ -7,8 +7,7 @@
 import type { Schemas } from "@holdfast/client"
 import type Stripe from "stripe"
 import type { Queryable } from "../database.js"
-import { unlessMissing } from "../errors.js"
-import type { Job } from "../jobs.js"
+import { NotYet, type Job } from "../jobs.js"
 import type { Service } from "../service.js"
 import { fromStripe } from "./currency.js"
 import { expireSession, isPayable } from "./open.js"
@@ -73,10 +72,17 @@ async function keepAddress(db: Queryable, row: SessionRow, session: Session): Pr
     await storeAddress(db, row, { name: details.name, ...details.address, delivery })
 }
 
+function isPaid(order: Schemas["Order"]): boolean {
+    return order.status === "paid" || order.status === "refunded"
+}
+
 /** After a restore, staff may have recorded the payment by hand, with another amount. */
 async function hasPaid(service: Service, row: SessionRow, id: string): Promise<boolean> {
-    const recorded = await unlessMissing(service.holdfast.call("getOrderPayments", { path: { order: row.order_id } }))
-    return recorded?.payments.some(payment => payment.payment_id === id && payment.outcome === "paid") ?? false
+    const order = await service.order(row.order_id)
+    if (!order || !isPaid(order)) return false
+    const { payments } = await service.holdfast.call("getOrderPayments", { path: { order: row.order_id } })
+    if (payments.length === 0) throw new NotYet("holdfast has not written the payment to PostgreSQL yet.")
+    return payments.some(payment => payment.payment_id === id && payment.outcome === "paid")
 }
 
 async function settle(service: Service, db: Queryable, row: SessionRow, session: Session): Promise<void> {
@@ -92,15 +98,17 @@ async function settle(service: Service, db: Queryable, row: SessionRow, session:
         // Reporting the payment of a pruned order would put it on the list of payments to refund.
         if (!order) return refunds.orderIsGone()
         // Any other status means that holdfast was restored from a backup which lacks the payment.
-        if (order.status === "paid" || order.status === "refunded") return refunds.executeRecorded(order)
+        if (isPaid(order)) return refunds.executeRecorded(order)
     }
     const outcome = await report(service, row, {
         type: "payment.succeeded", amount: payment.amount, currency, extras: extrasOf(row, session, currency),
         ...charge && { paid_at: charge.created },
     })
-    const differs = outcome.reason === "IDEMPOTENCY_KEY_REUSED" && await hasPaid(service, row, payment.id)
-    if (differs) await refunds.alert("differs", "", payment.amount)
-    if (outcome.outcome !== "paid" && !differs) {
+    const paid = outcome.outcome === "paid"
+        || outcome.reason === "IDEMPOTENCY_KEY_REUSED" && await hasPaid(service, row, payment.id)
+    if (!paid) {
+        // The buyer has a receipt, and may have the goods.
+        if (row.state === "paid") return refunds.orderIsGone()
         await updateSession(db, row, { state: "to_return" })
         return refunds.returnPayment(outcome)
     }

@@ -38,9 +38,9 @@ const ADVICE = {
     disputed: "A refund has not been made, because the payment is disputed. Do not pay the buyer by other means: the dispute "
         + "may do that. If you win it and holdfast no longer shows the refund, record it again.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
-        + "money. If it belongs to the buyer, refund it in Stripe's dashboard.",
-    lost: "holdfast does not have the order of this payment, as happens after a restore. The service has not refunded it. "
-        + "Either ship the order, or refund the payment in Stripe's dashboard.",
+        + "money. Unless you have delivered something for it, refund it in Stripe's dashboard.",
+    lost: "holdfast has lost the order of this payment or its units, as happens after a restore. The service has not refunded "
+        + "it. Either ship the order, or refund the payment in Stripe's dashboard.",
     differs: "This payment was recorded by hand with another amount than Stripe has taken, which is given below. A full refund "
         + "in holdfast will not return the difference.",
     mismatch: "The payment does not equal the order with the delivery, tax and discount that Stripe names, so it is being "
@@ -132,7 +132,7 @@ export class Refunds {
         await this.mailBuyer()
     }
 
-    /** For a payment that has paid an order which holdfast no longer has. */
+    /** For a payment that has paid an order which holdfast no longer has, or no longer as paid. */
     async orderIsGone(): Promise<void> {
         const rest = this.payment.amount - this.total
         if (rest > 0 && Date.now() - this.row.created_at.getTime() < LOST_AGE_MAX_MS) await this.alert("lost", "", rest)
@@ -142,6 +142,9 @@ export class Refunds {
     /** For a payment that has paid its order, after `report`. */
     async executeRecorded(order: Schemas["Order"] | undefined): Promise<void> {
         if (order) {
+            if (order.status === "paid" && order.amount !== this.payment.amount) {
+                await this.alert("differs", "", this.payment.amount)
+            }
             const recorded = order.refunded_amount > 0 || this.obstacle ? await this.readRecorded(order) : 0
             await this.payBack(order.refunded_amount - this.total, recorded)
         }
@@ -211,7 +214,7 @@ export class Refunds {
     }
 
     /** Mails the staff, once for each `occasion` of a problem. */
-    async alert(problem: keyof typeof ADVICE, occasion: string, amount: number, detail = ""): Promise<void> {
+    private async alert(problem: keyof typeof ADVICE, occasion: string, amount: number, detail = ""): Promise<void> {
         await queueMail(this.service, this.db, {
             kind: "staff", occasion: `${this.payment.id} ${problem} ${occasion}`, advice: `${ADVICE[problem]} ${detail}`.trim(),
             payment: { id: this.payment.id, order: this.row.order_id, sale: this.row.sale_id, amount },

@@ -25,7 +25,7 @@ export async function receiveStripeEvent(service: Service, request: Request, res
     const event = verifyStripeEvent(service, request)
     if (!event) {
         service.log.warn("An event has no valid signature of Stripe. If Stripe sent it, check stripe.webhook_secret_file.")
-        // Strangers know no session's ID, so they cannot cause this mail.
+        // Only Stripe and the session's buyer know its ID, so a scanner cannot cause this mail.
         const id = /\bcs_\w+/.exec(bodyOf(request).toString())?.[0]
         if (id && (await findSessions(service.db, "id", id)).length > 0) await warnStaff(service, "signature",
             "An event about a payment had no valid signature. If Stripe's dashboard shows failed deliveries, correct "

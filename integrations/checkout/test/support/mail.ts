@@ -33,7 +33,7 @@ export class MailServer {
     readonly refused: string[] = []
     /** Runs when a mail is in the inbox. The sender gets its confirmation only afterwards, or a refusal if it throws. */
     onMail: (mail: Mail) => void | Promise<void> = () => undefined
-    /** Runs before a recipient is accepted, and so before the sender can begin with the mail itself. */
+    /** Runs before a recipient is accepted, and so before the sender can begin with the mail itself. It refuses by throwing. */
     onRecipient: (address: string) => void | Promise<void> = () => undefined
     /** Mails that have arrived in full and are not in the inbox yet. */
     parsing = 0
@@ -43,7 +43,7 @@ export class MailServer {
     private readonly server = new SMTPServer({
         disabledCommands: ["STARTTLS", "AUTH"], disableReverseLookup: true, closeTimeout: 1,
         onRcptTo: ({ address }, _session, done) =>
-            void Promise.resolve(this.onRecipient(address)).then(() => done(this.refusalOf(address))),
+            void Promise.resolve().then(() => this.onRecipient(address)).then(() => done(this.refusalOf(address)), done),
         onData: (stream, session, done) => this.receive(stream, session, done),
     }).on("error", () => undefined) // a sender that is killed resets its connection
 
