@@ -39,7 +39,8 @@ def default_in_words(kind: Kind) -> Schema:
     schema = dict(schema_of(kind))
     if "default" not in schema:
         return schema
-    words = "default: " + json.dumps(schema.pop("default"))
+    schema["x-default"] = schema.pop("default")
+    words = "default: " + json.dumps(schema["x-default"])
     return field(schema, schema["description"] + "; " + words if "description" in schema else words)
 
 

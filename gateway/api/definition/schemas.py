@@ -169,8 +169,8 @@ PAYMENT_EVENT: Fields = {
     "currency": field(TEXT, "ISO 4217, in any case"),
     "paid_at": field(TEXT_OR_INT, "when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as "
                      "on time even if it is reported late", format="date-time"),
-    "extras": field(list_of("Extra"), "for payment.succeeded: they replace the order's extras if they add up to amount with "
-                    "its order lines. Anything else is ignored", type=["array", "null"], maxItems=8),
+    "extras": field(list_of("ExtraPut"), "for payment.succeeded: they replace the order's extras if they add up to amount "
+                    "with its order lines. Anything else is ignored", type=["array", "null"], maxItems=8),
     "refunded_amount": field(INT, "for payment.refunded: the total refunded from this payment so far, in minor units",
                              minimum=0),
     "as_of": field(TEXT_OR_INT, "for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in "

@@ -223,7 +223,7 @@ static void test_sale_options(void **state)
         if (o->type == SALE_OPTION_NUMBER) {
             assert_int_equal(json_integer_value(json_object_get(field, "minimum")), o->min);
             assert_int_equal(json_integer_value(json_object_get(field, "maximum")), o->max);
-            assert_int_equal(json_integer_value(json_object_get(field, "default")), o->initial);
+            assert_int_equal(json_integer_value(json_object_get(field, "x-default")), o->initial);
         } else if (o->type == SALE_OPTION_WORD) {
             json_t *words = json_object_get(field, "enum");
             assert_int_equal(json_array_size(words), o->max - o->min + 1);
