@@ -2344,7 +2344,7 @@ export interface components {
              */
             paid_at?: string | number | null;
             /** @description for payment.succeeded: they replace the order's extras if they add up to amount with its order lines. Anything else is ignored */
-            extras?: components["schemas"]["Extra"][] | null;
+            extras?: components["schemas"]["ExtraPut"][] | null;
             /**
              * Format: int64
              * @description for payment.refunded: the total refunded from this payment so far, in minor units
@@ -2376,7 +2376,7 @@ export interface components {
                  */
                 paid_at?: string | number | null;
                 /** @description for payment.succeeded: they replace the order's extras if they add up to amount with its order lines. Anything else is ignored */
-                extras?: components["schemas"]["Extra"][] | null;
+                extras?: components["schemas"]["ExtraPut"][] | null;
                 /**
                  * Format: int64
                  * @description for payment.refunded: the total refunded from this payment so far, in minor units
