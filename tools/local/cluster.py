@@ -247,7 +247,7 @@ class Load:
 
     def _attempt(self, key, user):
         try:
-            answer = self.cluster.stage.place(self.sale, user, key, self.sku)
+            answer = self.cluster.stage.place(self.sale, user, key, self.sku, reset=True)
             return answer.status, answer.json or {}
         except (OSError, ValueError, EOFError):
             return 0, {}

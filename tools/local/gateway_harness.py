@@ -12,6 +12,7 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import sys
 import tempfile
 import time
@@ -265,7 +266,8 @@ class Stage:
                 lines.append(f"Content-Length: {len(body)}")
         return "\r\n".join(lines).encode("latin-1") + b"\r\n\r\n" + (body or b"")
 
-    def call(self, method, path, body=None, who=None, key=None, headers=None, listener="public"):
+    def call(self, method, path, body=None, who=None, key=None, headers=None, listener="public", reset=False):
+        """reset: end the connection with a reset, so that its port is free at once instead of after a minute."""
         if body is not None and not isinstance(body, bytes):
             body = json.dumps(body).encode()
         all_headers = dict(self.authorization(who))
@@ -274,6 +276,8 @@ class Stage:
         all_headers.update(headers or {})
         wire = self.connect(listener)
         try:
+            if reset:
+                wire.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             wire.send(self.request_bytes(method, path, body, all_headers))
             return wire.read(head_only=method == "HEAD")
         finally:
@@ -312,10 +316,10 @@ class Stage:
         return self.expect(201, "PUT", f"/v1/sales/{sale}", body, who="admin", listener="admin",
                            headers={"If-None-Match": "*"})
 
-    def place(self, sale, user, key, sku="A", quantity=1):
+    def place(self, sale, user, key, sku="A", quantity=1, reset=False):
         return self.call("POST", "/v1/orders", {"sale_id": sale, "user_id": user,
                                                 "lines": [{"sku": sku, "quantity": quantity}]},
-                         who="backend", key=key)
+                         who="backend", key=key, reset=reset)
 
     def pay(self, order, event, amount, currency="EUR"):
         body = json.dumps({"type": "payment.succeeded", "order_id": order, "amount": amount,
