@@ -82,11 +82,11 @@ class Shop(Stage):
         gateways = self.gateways
         return Wire(self.ports[listener], source="", host=gateways[next(self.turn) % len(gateways)].address)
 
-    def place(self, sale, user, key, sku=SKU, quantity=1):
+    def place(self, sale, user, key, sku=SKU, quantity=1, reset=False):
         if user != "user-0":
-            return super().place(sale, user, key, sku, quantity)
+            return super().place(sale, user, key, sku, quantity, reset)
         order = {"sale_id": sale, "lines": [{"sku": sku, "quantity": quantity}]}
-        return self.call("POST", "/v1/orders", order, who=f"user:{user}", key=key)  # a buyer with a token
+        return self.call("POST", "/v1/orders", order, who=f"user:{user}", key=key, reset=reset)  # a buyer with a token
 
 
 class Receiver(http.server.ThreadingHTTPServer):
