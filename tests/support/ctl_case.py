@@ -9,34 +9,35 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import unittest
 
 from demo_options import demo_options
+from holdfastctl import OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN, Holdfastctl, clean_environment  # noqa: F401
+from private_pg import psql
 
 CTL = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 else "holdfastctl"
 BUILD = os.path.dirname(os.path.dirname(os.path.dirname(CTL)))
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN = range(6)
 # Nobody else may look into the sockets, but PostgreSQL's user must get through.
 BASE = tempfile.mkdtemp(prefix="holdfast-ctl-")
 os.chmod(BASE, 0o711)
-ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+ENVIRONMENT = clean_environment()
 CLEANUP = contextlib.ExitStack()
 
 
 def run(*arguments, environment=None, timeout=180, stdin=None):
     """Returns (exit status, standard output, standard error)."""
-    done = subprocess.run([CTL, *map(str, arguments)], capture_output=True, text=True, timeout=timeout,
-                          env={**ENVIRONMENT, **(environment or {})}, input=stdin or "")
+    done = Holdfastctl(CTL).ctl(*arguments, status=None, environment=environment, timeout=timeout, stdin=stdin)
     return done.returncode, done.stdout, done.stderr
 
 
-class Demo:
+class Demo(Holdfastctl):
     """A cluster of `demo up` in a directory of its own."""
+    ctl_timeout_s = 180
 
     def __init__(self, name, *options):
+        super().__init__(CTL)
         self.dir = os.path.join(BASE, name)
         self.options = options
 
@@ -62,23 +63,16 @@ class Demo:
             values["HOLDFAST_POSTGRES_URL"] = self.info["postgres_url"]
         return values
 
+    def ctl_environment(self):
+        return {**super().ctl_environment(), **self.environment()}
+
     def run(self, *arguments, **more):
         return run(*arguments, environment=self.environment(), **more)
 
-    def json(self, *arguments, status=OK, stdin=None):
-        got, out, err = self.run(*arguments, "-o", "json", stdin=stdin)
-        if got != status:
-            raise AssertionError(f"{' '.join(map(str, arguments))}: {got} instead of {status}\n{out}\n{err}")
-        return json.loads(out)
+    json = Holdfastctl.ctl_json
 
     def sql(self, statement):
-        psql = (glob.glob("/usr/lib/postgresql/*/bin/psql") + ["psql"])[0]
-        done = subprocess.run([psql, "-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-d",
-                               self.info["postgres_url"], "-c", statement],
-                              capture_output=True, text=True, timeout=60, env=ENVIRONMENT)
-        if done.returncode != 0:
-            raise AssertionError(f"{statement}\n{done.stderr}")
-        return done.stdout.strip()
+        return psql(self.info["postgres_url"], statement)
 
     def leader(self):
         return [n["id"] for n in self.json("member", "list") if n["leader"]][0]

@@ -1,35 +1,55 @@
 """A cluster of `holdfastctl demo up` for tests whose first argument is the build directory."""
 import contextlib
-import glob
-import json
 import os
 import shlex
-import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from clients.web import fetch
 from demo_options import demo_options
+from gateway_harness import Answer
+from holdfastctl import OK, Holdfastctl, clean_environment
+from private_pg import psql
 
 BUILD = os.path.abspath(sys.argv[1])
-ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+ENVIRONMENT = clean_environment()
 
 
-def ctl(*arguments: object, status: int = 0) -> Any:
+class Demo(Holdfastctl):
+    """The cluster that demo() runs, with the calls of a Cluster and of a Stage."""
+    ctl_timeout_s = 300
+
+    def ctl_environment(self) -> dict[str, str]:
+        return ENVIRONMENT
+
+    def sql(self, statement: str) -> str:
+        return psql(ENVIRONMENT["HOLDFAST_POSTGRES_URL"], statement, timeout=300)
+
+    def expect(self, status: int | None, method: str, path: str, body: object = None, who: str | None = None,
+               key: str | None = None, headers: dict[str, str] | None = None, listener: str = "public") -> Answer:
+        """who: the role whose API key is sent. key: the idempotency key. The status None accepts any."""
+        all_headers = {}
+        if who is not None:
+            with open(ENVIRONMENT[f"HOLDFAST_{who.upper()}_KEY_FILE"]) as file:
+                all_headers["Authorization"] = "Bearer " + file.read().strip()
+        if key is not None:
+            all_headers["Idempotency-Key"] = f'"{key}"'
+        url = ENVIRONMENT["HOLDFAST_ADMIN_URL" if listener == "admin" else "HOLDFAST_URL"]
+        return fetch(url + path, method, body, {**all_headers, **(headers or {})}, status)
+
+
+DEMO = Demo(BUILD + "/tools/ctl/holdfastctl")
+
+
+def ctl(*arguments: object, status: int = OK) -> Any:
     """What holdfastctl prints as JSON; if it is to fail, what it says."""
-    done = subprocess.run([BUILD + "/tools/ctl/holdfastctl", *map(str, arguments), "-o", "json"], capture_output=True,
-                          text=True, timeout=180, env=ENVIRONMENT)
-    assert done.returncode == status, (arguments, done.returncode, done.stdout, done.stderr)
-    return json.loads(done.stdout) if status == 0 else done.stderr
+    return DEMO.ctl_json(*arguments) if status == OK else DEMO.ctl(*arguments, "-o", "json", status=status).stderr
 
 
 def rows(statement: str) -> list[str]:
-    psql = glob.glob("/usr/lib/postgresql/*/bin/psql")[0]
-    done = subprocess.run([psql, "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", ENVIRONMENT["HOLDFAST_POSTGRES_URL"], "-c",
-                           statement], capture_output=True, text=True, timeout=60, env=ENVIRONMENT)
-    assert done.returncode == 0, done.stderr
-    return done.stdout.splitlines()
+    return DEMO.sql(statement).splitlines()
 
 
 @contextlib.contextmanager

@@ -10,6 +10,10 @@ import shutil
 import subprocess
 import tempfile
 
+import harness  # noqa: F401
+import programs
+from holdfastctl import Holdfastctl, clean_environment
+
 SCRIPT = str(pathlib.Path(__file__).resolve().with_name("private_pg.sh"))
 NOT_INSTALLED = 77
 
@@ -17,6 +21,14 @@ NOT_INSTALLED = 77
 def program(name):
     """psql, pg_dump. What PATH has is a wrapper in Perl."""
     return ([name] + sorted(glob.glob(f"/usr/lib/postgresql/*/bin/{name}")))[-1]
+
+
+def psql(url, statement, timeout=60):
+    """What psql prints: a line a row, columns between |."""
+    done = subprocess.run([program("psql"), "-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-d", url, "-c", statement],
+                          capture_output=True, text=True, check=False, timeout=timeout, env=clean_environment())
+    assert done.returncode == 0, f"{statement}\n{done.stderr}"
+    return done.stdout.strip()
 
 
 class PrivatePostgres:
@@ -53,6 +65,12 @@ class PrivatePostgres:
         self.sql(f'CREATE DATABASE "{name}" TEMPLATE "{template}"')
         return self.url.replace("dbname=postgres", f"dbname={name}")
 
+    def migrated_database(self, build, name="shop"):
+        """A new one with the schema of that build; returns its connection string."""
+        url = self.database(name)
+        Holdfastctl(programs.path(build, "holdfastctl")).ctl("migrate", "up", "--postgres-url", url, timeout=120)
+        return url
+
     def dump(self, url):
         """Schema and rows of a database, as SQL that any later version takes."""
         done = subprocess.run([program("pg_dump"), "--no-owner", "--no-privileges", "-d", url], capture_output=True, check=True,
@@ -67,8 +85,4 @@ class PrivatePostgres:
         assert done.returncode == 0, done.stderr.decode()
 
     def sql(self, statement, url=None):
-        """What psql prints: a line a row, columns between |."""
-        done = subprocess.run([program("psql"), "-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-d", url or self.url,
-                               "-c", statement], capture_output=True, text=True, check=False, timeout=60)
-        assert done.returncode == 0, f"{statement}\n{done.stderr}"
-        return done.stdout.strip()
+        return psql(url or self.url, statement)

@@ -12,17 +12,16 @@ Each node's stderr is kept (node.process.lines, node.process.wait_for(pattern)).
 stopped, and whatever a sanitizer or a failed check wrote is an error.
 """
 import json
-import os
 import pathlib
 import signal
-import subprocess
 import threading
 import time
 import uuid
 
 import gateway_harness
 import programs
-from processes import PATIENCE_S, Process, free_port, wait_until
+from holdfastctl import Holdfastctl
+from processes import PATIENCE_S, Process, free_port, wait
 
 
 class Node:
@@ -68,22 +67,25 @@ class Node:
 
     def status(self):
         """holdfastctl endpoint status of this node, or None when it does not answer."""
-        done = self.cluster.ctl("endpoint", "status", "-o", "json", "--endpoints", self.address, check=False)
+        done = self.cluster.ctl("endpoint", "status", "-o", "json", "--endpoints", self.address, status=None)
         try:
             rows = json.loads(done.stdout)  # of every member that this one knows
         except ValueError:
             return None
         return next((r for r in rows if r["id"] == self.id and r["reachable"]), None)
 
+    def metrics_text(self):
+        return self.cluster.ctl("node", "metrics", self.id).stdout
 
-class Cluster:
+
+class Cluster(Holdfastctl):
     def __init__(self, build, nodes=3, node_options=(), gateway=True, gateway_options=(), folder=None, secrets=None,
                  cluster_key=False, https=False, shop_key=False):
         """folder, secrets, cluster_key: as Stage's. https: the gateway has a certificate of stage.authority.
         shop_key: there is an API key with the role shop, which gateways of earlier releases reject."""
         build = pathlib.Path(build).resolve()
+        super().__init__(programs.path(build, "holdfastctl"))
         self.holdfastd = programs.path(build, "holdfastd")
-        self.holdfastctl = programs.path(build, "holdfastctl")
         # Secrets and HTTP calls are those of the gateway's own tests.
         self.stage = gateway_harness.Stage(str(programs.path(build, "holdfast-gateway")), str(self.holdfastd), gateway_options,
                                            folder, secrets, cluster_key)
@@ -153,18 +155,9 @@ class Cluster:
         self.processes.append(process)
         return process
 
-    def ctl(self, *arguments, check=True, timeout=60):
-        """holdfastctl with this cluster's endpoints and an admin credential; the finished process (text)."""
-        environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
-        environment["HOLDFAST_ENDPOINTS"] = ",".join(self.endpoints())
-        environment["HOLDFAST_CLUSTER_KEY_FILE"] = self.link_keys.admin()
-        done = subprocess.run([str(self.holdfastctl), *map(str, arguments)], capture_output=True, text=True,
-                              timeout=timeout, env=environment, stdin=subprocess.DEVNULL,
-                              start_new_session=True)  # a processor soon, whatever else this session does
-        if check and done.returncode != 0:
-            raise AssertionError(f"holdfastctl {' '.join(map(str, arguments))}: {done.returncode}\n"
-                                 f"{done.stdout}\n{done.stderr}")
-        return done
+    def ctl_environment(self):
+        return {**super().ctl_environment(), "HOLDFAST_ENDPOINTS": ",".join(self.endpoints()),
+                "HOLDFAST_CLUSTER_KEY_FILE": self.link_keys.admin()}
 
     def endpoints(self):
         """Where holdfastctl asks."""
@@ -182,11 +175,8 @@ class Cluster:
         return None, None
 
     def wait(self, what, condition, patience=PATIENCE_S):
-        """Until condition() is true; its value."""
-        value = wait_until(condition, patience, 0.1)
-        if not value:
-            raise AssertionError(f"not within {patience} s: {what}")
-        return value
+        """processes.wait with longer pauses, because a condition here usually starts a program."""
+        return wait(what, condition, patience, every_s=0.1)
 
     def wait_ready(self, nodes=None):
         """Until there is a ready leader and every running node (or these) has applied what it has."""
@@ -202,8 +192,7 @@ class Cluster:
 
     def digests(self):
         """{node id: digest} at one log index; they must be equal."""
-        done = self.ctl("endpoint", "hash", "-o", "json")
-        return {row["id"]: row["digest"] for row in json.loads(done.stdout)}
+        return {row["id"]: row["digest"] for row in self.ctl_json("endpoint", "hash")}
 
     def shop(self, sale, sku, units, **changes):
         """A SKU and a sale of it, open now. changes: fields of the sale."""

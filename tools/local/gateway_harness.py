@@ -3,11 +3,13 @@
 Used by gateway_http.py (the table of cases) and gateway_behaviour.py. Standard library only.
 """
 import base64
+import contextlib
 import gzip
 import hashlib
 import hmac
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -21,6 +23,7 @@ import uuid
 
 import programs
 from certificates import Authority
+from holdfastctl import Holdfastctl
 from link_keys import LinkKeys
 from processes import PATIENCE_S, Process, free_port, wait_until
 
@@ -50,6 +53,12 @@ class Wire:
         if tls is not None:
             self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         self.buffer = b""
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
 
     def send(self, data):
         self.socket.sendall(data)
@@ -109,13 +118,14 @@ def base64url(data):
 NODE_ENVIRONMENT = {"HOLDFAST_LISTEN_HTTP": "127.0.0.1:0"}
 
 
-class Stage:
+class Stage(Holdfastctl):
     """Node, gateway, secrets."""
     https_workers = False  # every stage serves HTTPS with two workers; see main
 
     def __init__(self, gateway, node, options=(), folder=None, secrets=None, cluster_key=False):
         """folder: where secrets and data are, kept at the end; None: a new one, removed at the end. secrets: what
         secrets() said of a stage in that folder, to be it again. cluster_key: the old cluster key instead of credentials."""
+        super().__init__(gateway and programs.path(pathlib.Path(gateway).resolve().parents[1], "holdfastctl"))
         self.keep_folder = folder is not None
         self.folder = folder or tempfile.mkdtemp(prefix="holdfast-gateway-")
         if secrets is not None:
@@ -144,6 +154,15 @@ class Stage:
         if self.https_workers:
             self.options = [*self.options, "--workers", "2"]
             self.use_https()
+
+    def __enter__(self):
+        """Starts nothing. At the end, a process that crashed or complained is an AssertionError."""
+        return self
+
+    def __exit__(self, *_):
+        wrong = self.close()
+        if wrong:
+            raise AssertionError("\n".join(wrong))
 
     def use_https(self):
         """Gateways that start from now on serve HTTPS, and connect() uses it."""
@@ -193,6 +212,11 @@ class Stage:
                       for kind in ("public", "admin")}
         return self.gateway
 
+    def start(self):
+        self.start_node()
+        self.start_gateway()
+        self.wait_ready()
+
     def wait_ready(self):
         if not wait_until(lambda: self.call("GET", "/readyz").status == 200, every_s=0.02):
             raise AssertionError(f"never ready: {self.call('GET', '/readyz?verbose').body}\n" +
@@ -215,6 +239,11 @@ class Stage:
         return wrong
 
     # ---- callers ----
+
+    def ctl_environment(self):
+        """For the node of start_node(). The stage of a Cluster has none: use the cluster's ctl."""
+        return {**super().ctl_environment(), "HOLDFAST_ENDPOINTS": f"127.0.0.1:{self.node_port}",
+                "HOLDFAST_CLUSTER_KEY_FILE": self.link_keys.admin()}
 
     def user_token(self, user, **changes):
         claims = {"sub": user, "exp": int(time.time()) + 3600}
@@ -266,27 +295,28 @@ class Stage:
                 lines.append(f"Content-Length: {len(body)}")
         return "\r\n".join(lines).encode("latin-1") + b"\r\n\r\n" + (body or b"")
 
-    def call(self, method, path, body=None, who=None, key=None, headers=None, listener="public", reset=False):
-        """reset: end the connection with a reset, so that its port is free at once instead of after a minute."""
+    def call(self, method, path, body=None, who=None, key=None, headers=None, listener="public", reset=False, wire=None):
+        """reset: end the connection with a reset, so that its port is free at once instead of after a minute.
+        wire: a connection of connect() to use instead of a new one; it stays open."""
         if body is not None and not isinstance(body, bytes):
             body = json.dumps(body).encode()
         all_headers = dict(self.authorization(who))
         if key is not None:
             all_headers["Idempotency-Key"] = f'"{key}"'
         all_headers.update(headers or {})
-        wire = self.connect(listener)
-        try:
+        with contextlib.nullcontext(wire) if wire else self.connect(listener) as wire:
             if reset:
                 wire.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             wire.send(self.request_bytes(method, path, body, all_headers))
             return wire.read(head_only=method == "HEAD")
-        finally:
-            wire.close()
 
     def expect(self, status, *args, **kwargs):
         answer = self.call(*args, **kwargs)
         assert answer.status == status, f"{args}: {answer.status} {answer.body!r}, expected {status}"
         return answer
+
+    def metrics_text(self):
+        return self.expect(200, "GET", "/metrics", listener="admin").body.decode()
 
     def items(self, path):
         """All of a list, page after page, by strong reads."""
@@ -316,10 +346,10 @@ class Stage:
         return self.expect(201, "PUT", f"/v1/sales/{sale}", body, who="admin", listener="admin",
                            headers={"If-None-Match": "*"})
 
-    def place(self, sale, user, key, sku="A", quantity=1, reset=False):
+    def place(self, sale, user, key, sku="A", quantity=1, reset=False, wire=None):
         return self.call("POST", "/v1/orders", {"sale_id": sale, "user_id": user,
                                                 "lines": [{"sku": sku, "quantity": quantity}]},
-                         who="backend", key=key, reset=reset)
+                         who="backend", key=key, reset=reset, wire=wire)
 
     def pay(self, order, event, amount, currency="EUR"):
         body = json.dumps({"type": "payment.succeeded", "order_id": order, "amount": amount,

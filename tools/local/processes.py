@@ -58,6 +58,14 @@ def wait_until(condition, patience_s=PATIENCE_S, every_s=0.01):
     return value
 
 
+def wait(what, condition, patience_s=PATIENCE_S, every_s=0.02):
+    """Like wait_until, but raises an AssertionError that names `what` if the condition does not become true."""
+    value = wait_until(condition, patience_s, every_s)
+    if not value:
+        raise AssertionError(f"not within {patience_s} s: {what}")
+    return value
+
+
 def _stat(pid):
     """Fields of the kernel's line on a process, from its state on; that of one that is gone is X."""
     try:
