@@ -4,8 +4,8 @@
 #define BASE_ADVICE_H
 
 #define ADVICE_REBUILD                                                                             \
-    "Nothing was changed: 'holdfastctl node verify DIR' tells more, 'holdfastctl node rebuild "    \
-    "DIR' puts this directory aside so that the node refills from its peers "                      \
+    "Nothing was changed. Run 'holdfastctl node verify DIR' for details, or 'holdfastctl node "    \
+    "rebuild DIR' to move this directory aside and refill the node from its peers "                \
     "(docs/operations/corruption.md)"
 
 #endif

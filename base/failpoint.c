@@ -153,7 +153,7 @@ static int parse_action(char *text, struct failpoint_rule *rule, char *error)
                         ? argument == NULL
                         : argument != NULL && actions[i].parse(argument, &rule->argument);
         rule->action = actions[i].action;
-        return whole && good ? 0 : fail(error, "write %s", actions[i].form);
+        return whole && good ? 0 : fail(error, "expected %s", actions[i].form);
     }
     return fail(error,
                 "'%s' is not an action: off, return(ERRNO), sleep(MS), abort, torn(BYTES), drop",
@@ -253,7 +253,7 @@ static int configure(const char *rules, bool only_check, char *error)
         if (action != NULL) {
             rv = set(name, action, only_check, error);
         } else if (name[0] != '\0') {
-            rv = fail(error, "'%.80s': write NAME=ACTION", name);
+            rv = fail(error, "'%.80s': expected NAME=ACTION", name);
         }
     }
     free(copy);
@@ -302,7 +302,7 @@ void failpoint_command(const char *line, struct text *answer)
 {
     char error[FAILPOINT_ERROR_SIZE], copy[256], *rest = copy;
     if (!str_copy(copy, sizeof copy, str_from(line))) {
-        text_appendf(answer, "error: a line of more than %zu bytes\n", sizeof copy - 1);
+        text_appendf(answer, "error: the line is longer than %zu bytes\n", sizeof copy - 1);
         return;
     }
     const char *verb = strsep(&rest, " "), *name = strsep(&rest, " "), *action = strsep(&rest, " ");
@@ -316,7 +316,7 @@ void failpoint_command(const char *line, struct text *answer)
         rv = failpoint_clear(name);
         rv = rv < 0 ? unknown(name, error) : 0;
     } else {
-        fail(error, "write: list, set NAME ACTION, or clear [NAME]");
+        fail(error, "expected list, set NAME ACTION, or clear [NAME]");
     }
     if (rv < 0) {
         text_appendf(answer, "error: %s\n", error);

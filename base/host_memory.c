@@ -153,7 +153,9 @@ void host_memory_explain(const char *root, uint64_t size, char *why, size_t why_
                  size / MIB, (uint64_t)limit.rlim_cur / MIB);
     } else {
         snprintf(why, why_size,
-                 "%" PRIu64 " MiB of address space are needed, and the system refuses", size / MIB);
+                 "%" PRIu64
+                 " MiB of address space are needed, and the system refused to allocate them",
+                 size / MIB);
     }
 }
 
@@ -161,8 +163,8 @@ _Noreturn void host_memory_refused(uint64_t size)
 {
     char why[256];
     host_memory_explain("", size, why, sizeof why);
-    log_error("not enough memory for the tables of the state machine: %s. A new cluster can have "
-              "smaller tables instead: --orders-max, --users-max",
+    log_error("not enough memory for the tables of the state machine: %s. For a new cluster, you "
+              "can lower --orders-max and --users-max instead",
               why);
     _exit(1);
 }

@@ -362,7 +362,7 @@ static enum options_result read_flags(const struct options *o, int argc, char **
             size_t len = equals != NULL ? (size_t)(equals - a) - 2 : strlen(a) - 2;
             if (len == 6 && strncmp(a + 2, "config", 6) == 0) {
                 if (equals == NULL && ++i == argc) {
-                    return usage_error(o, "missing argument of", a);
+                    return usage_error(o, "missing value for", a);
                 }
                 continue; /* file_given has read it */
             }
@@ -383,7 +383,7 @@ static enum options_result read_flags(const struct options *o, int argc, char **
             value = "true";
         } else if (value == NULL) {
             if (i + 1 >= argc) {
-                return usage_error(o, "missing argument of", a);
+                return usage_error(o, "missing value for", a);
             }
             value = argv[++i];
         }

@@ -125,14 +125,14 @@ static bool judge_text(const struct file_pass *pass, char *value, const char *ha
     const char *name = pass->option->name;
     if (hash != NULL && (hash[1] == '\0' || hash[1] == '#' || is_blank(hash[1]))) {
         return report(pass,
-                      "it is not clear whether '%s' is a comment or a part of %s. Write the value "
-                      "in double quotes, and a comment after them",
+                      "it is not clear whether '%s' is a comment or part of %s. Put the value in "
+                      "double quotes, and any comment after the closing quote",
                       hash, name);
     }
     if (hash != NULL) {
         note(pass,
-             "note: '%s' is read as a part of %s. Write the value in double quotes; a "
-             "comment needs a space after its '#'",
+             "note: '%s' is read as part of %s. Put the value in double quotes; a comment needs a "
+             "space after its '#'",
              hash, name);
     }
     if (((value[0] == '"' || value[0] == '\'') && !option_is_quoted(value)) ||
@@ -195,7 +195,7 @@ static bool take_option(struct file_pass *pass, const char *name, char *value)
     }
     size_t at = (size_t)(option - pass->o->table);
     if (option_origins[at].source == SOURCE_FILE && option->type != OPTION_LIST) {
-        return report(pass, "'%s' is given twice; the first time in line %u", option->name,
+        return report(pass, "'%s' is given twice; it was first set on line %u", option->name,
                       option_origins[at].line);
     }
     return take_value(pass, value);
@@ -224,7 +224,7 @@ static bool take_section(struct file_pass *pass, char *line)
 {
     char *end = strchr(line, ']');
     if (end == NULL) {
-        return report(pass, "the section must end with ']'");
+        return report(pass, "the section name must end with ']'");
     }
     *end = '\0';
     const char *section = option_trim(line + 1);

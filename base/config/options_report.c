@@ -95,8 +95,9 @@ int options_choose(const struct options *o, const char *const *a, const char *co
     char where[2][OPTION_ORIGIN_SIZE];
     option_describe_origin(o, a, where[0]);
     option_describe_origin(o, b, where[1]);
-    log_print(LOG_LEVEL_ERROR, "%s: %s (%s) and %s (%s) exclude each other: remove one of them\n",
-              o->program, o->table[first].name, where[0], o->table[second].name, where[1]);
+    log_print(LOG_LEVEL_ERROR,
+              "%s: %s (%s) and %s (%s) cannot be used together: remove one of them\n", o->program,
+              o->table[first].name, where[0], o->table[second].name, where[1]);
     return -1;
 }
 

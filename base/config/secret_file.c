@@ -14,11 +14,13 @@ void secret_file_warn(const char *path, enum secret_file kind)
     }
     unsigned mode = st.st_mode & 0777;
     if ((mode & S_IWOTH) != 0) {
-        log_warn("%s: every user of this host can change this file (mode %03o): chmod o-w it", path,
-                 mode);
+        log_warn(
+            "%s: every user of this host can change this file (mode %03o): run chmod o-w on it",
+            path, mode);
     }
     if (kind == SECRET_FILE && (mode & S_IROTH) != 0) {
-        log_warn("%s: every user of this host can read this secret (mode %03o): chmod 640 it", path,
-                 mode);
+        log_warn(
+            "%s: every user of this host can read this secret (mode %03o): run chmod 640 on it",
+            path, mode);
     }
 }
