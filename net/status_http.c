@@ -100,7 +100,7 @@ static enum MHD_Result request_cb(void *ctx, struct MHD_Connection *c, const cha
             s->config.program, program_commit);
     } else {
         status = MHD_HTTP_NOT_FOUND;
-        text_appendf(&body, "there are /metrics, /livez, /readyz and /version\n");
+        text_appendf(&body, "not found; available paths: /metrics, /livez, /readyz and /version\n");
     }
     enum MHD_Result rv = answer(c, status, type, &body);
     text_close(&body);

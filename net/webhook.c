@@ -55,9 +55,9 @@ int webhook_secrets_read(struct webhook_secrets *s, const char *path)
     int result = n >= 0 ? webhook_secrets_parse(s, (struct str){buffer, (uint32_t)n}) : -1;
     sodium_memzero(buffer, sizeof buffer);
     if (result != 0) {
-        log_error(
-            "%s: webhook secrets are one to four lines of whsec_ and the base64 of 24 to 64 bytes",
-            path);
+        log_error("%s: must have one to four lines, each with a webhook secret: whsec_ followed by "
+                  "24 to 64 bytes in base64",
+                  path);
     }
     return result;
 }

@@ -45,7 +45,7 @@ void client_set_leader(struct client *c, struct client_node *node)
     CHECK(node->open && !node->unverified);
     client_founding_found(c);
     if (c->detour && !c->silent) {
-        log_info("the leader is reached again node=%llu", (unsigned long long)node->id);
+        log_info("the leader is reachable again node=%llu", (unsigned long long)node->id);
     }
     c->detour = false;
     c->leader = node;
@@ -233,7 +233,7 @@ static void choose_detour(struct client *c, uint64_t now_ms)
     }
     if (best != NULL) {
         if (!c->detour && !c->silent) {
-            log_warn("no answer from the leader, node %llu: node %llu passes requests on to it",
+            log_warn("no answer from the leader, node %llu: sending requests through node %llu",
                      (unsigned long long)best->leader_id, (unsigned long long)best->id);
         }
         c->leader = best;
@@ -542,7 +542,7 @@ int client_create(const struct client_config *config, struct client **out)
         n->given = true;
         if (strlen(address) >= sizeof n->address || address_parse(address, n->host, &n->port) < 0 ||
             n->port == 0) {
-            log_error("'%s' is not an address; write HOST:PORT", address);
+            log_error("'%s' is not an address; use HOST:PORT", address);
             free(c);
             return -1;
         }

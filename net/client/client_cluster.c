@@ -57,8 +57,7 @@ static void change_over(struct client *c, const struct client_node *first,
     cluster_id_format(c->cluster_id, from);
     cluster_id_format(id, to);
     if (!c->silent) {
-        log_warn("cluster %s has taken the place of cluster %s: most nodes belong to it now", to,
-                 from);
+        log_warn("cluster %s has replaced cluster %s: most nodes now belong to it", to, from);
     }
     join(c, id);
     client_shared_agree(c, true);
@@ -100,9 +99,9 @@ const char *client_cluster_trouble(struct client_node *n, const char *reason,
     }
     n->is_refused = false;
     cluster_id_format(n->other_cluster, id);
-    snprintf(
-        text, CLIENT_TROUBLE_SIZE,
-        "it belongs to cluster %s. This program changes to that one once most nodes belong to it",
-        id);
+    snprintf(text, CLIENT_TROUBLE_SIZE,
+             "it belongs to cluster %s. This program switches to that cluster once most nodes "
+             "belong to it",
+             id);
     return text;
 }

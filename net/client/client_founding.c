@@ -25,12 +25,12 @@ static void report_replaced(struct client *c)
     c->replaced = true;
     cluster_id_format(c->cluster_id, id);
     if (client_shared_note_replaced(c, true) && !c->silent) {
-        log_error("cluster %s has lost its data: the nodes have founded a new, empty cluster with "
-                  "the same id, and requests are refused. Stop the nodes, then start them on their "
-                  "original data directories or restore a backup "
-                  "(docs/operations/backup-and-restore.md). If you emptied the cluster on purpose, "
-                  "restart this gateway",
-                  id);
+        log_error(
+            "cluster %s has lost its data: the nodes have created a new, empty cluster with the "
+            "same id, and requests are refused. Stop the nodes, then start them on their original "
+            "data directories or restore a backup (docs/operations/backup-and-restore.md). If you "
+            "emptied the cluster on purpose, restart this gateway",
+            id);
     }
 }
 

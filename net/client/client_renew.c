@@ -111,8 +111,8 @@ void client_renew_closed(struct client *c, struct client_node *n, const struct l
     r->next = NULL;
     r->again_ms = uv_now(c->loop) + CLIENT_RENEW_AGAIN_MS;
     if (n->open && !r->complained && !c->silent && !c->closing) {
-        log_warn("no connection to node %s with the new credential %s: %s; the previous credential "
-                 "stays in use there",
+        log_warn("no connection to node %s with the new credential %s: %s; still using the "
+                 "previous credential for this node",
                  n->address, credential_name(c), reason);
         r->complained = true;
     }
@@ -151,10 +151,9 @@ bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status,
     }
     n->revoked = true;
     if (!c->revocation_logged && !c->silent) {
-        log_error(
-            "credential %s was revoked: the nodes refuse every request. Put a credential with "
-            "another name into cluster-key-file, and reload",
-            credential_name(c));
+        log_error("credential %s was revoked: the nodes refuse every request. Put a credential "
+                  "with a different name in cluster-key-file, then reload",
+                  credential_name(c));
         c->revocation_logged = true;
     }
     return false;

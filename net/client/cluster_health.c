@@ -53,7 +53,7 @@ static void judge_node(struct judgement *j, const struct cluster_member *m, bool
 {
     const Holdfast__NodeStatusResult *s = m->status;
     if (s == NULL) {
-        add(j, "node %" PRIu64 " does not answer: start it, or compare its address and root key",
+        add(j, "node %" PRIu64 " does not answer: start it, or check its address and root key",
             m->id);
         return;
     }
@@ -81,11 +81,12 @@ static void judge_time(struct judgement *j, const Holdfast__NodeStatusResult *le
     uint64_t unit_s = s >= 7200 ? 3600 : s >= 120 ? 60 : 1;
     const char *unit = unit_s == 3600 ? "h" : unit_s == 60 ? "min" : "s";
     add(j,
-        "the cluster's time is %" PRIu64 " %s %s the wall clocks, and sales open that much %s: %s",
+        "the cluster's time is %" PRIu64
+        " %s %s the wall clocks, so sales open %s by the same amount: %s",
         (s + unit_s / 2) / unit_s, unit, apart_ms > 0 ? "behind" : "ahead of",
         apart_ms > 0 ? "late" : "early",
-        apart_ms > 0 ? "change their times, or stop all nodes and start them again"
-                     : "change their times");
+        apart_ms > 0 ? "adjust the sales' times, or stop all nodes and start them again"
+                     : "adjust the sales' times");
 }
 
 const char *cluster_postgres_state(const struct cluster_view *v)
@@ -103,7 +104,7 @@ static void judge_postgres(struct judgement *j, const struct cluster_view *v)
         return;
     }
     if (p == NULL) {
-        add(j, "the leader does not tell how PostgreSQL is");
+        add(j, "the leader does not report the status of PostgreSQL");
         return;
     }
     if (!p->connected) {
@@ -148,8 +149,8 @@ static void judge_refusals(struct judgement *j, const Holdfast__NodeStatusResult
 {
     if (leader->on_hold_since_ms != 0) {
         add(j,
-            "the cluster was restored from a backup and is on hold until its losses are "
-            "settled: %sholdfastctl cluster resume",
+            "the cluster was restored from a backup and is on hold until its losses are settled: "
+            "run %sholdfastctl cluster resume",
             leader->persister_configured ? "holdfastctl persist adopt, then " : "");
     }
     judge_disk(j, leader);
@@ -220,10 +221,10 @@ static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l
     if (ready && v->leader->format >= LIMITS_FORMAT) {
         return; /* it is about to be */
     }
-    snprintf(text, sizeof text, "%s goes up from %" PRIu64 " to %" PRIu64 " %s%s", name, l->max,
-             room,
-             ready ? "with data format 3: holdfastctl cluster format"
-                   : "once these were restarted with it, too: ",
+    snprintf(text, sizeof text, "%s will be raised from %" PRIu64 " to %" PRIu64 " %s%s", name,
+             l->max, room,
+             ready ? "once the data format is 3: see holdfastctl cluster format"
+                   : "once these nodes are also restarted with the new value: ",
              smaller);
     tell(ctx, text);
 }
@@ -236,9 +237,9 @@ bool cluster_lacks_database(const Holdfast__NodeStatusResult *leader)
 void cluster_warn(const struct cluster_view *v, cluster_problem_cb tell, void *ctx)
 {
     if (v->leader != NULL && cluster_lacks_database(v->leader)) {
-        tell(ctx, "the leader has no postgres-url, so events gather in memory until new orders are "
-                  "refused: give it one, or tell the cluster that it has no PostgreSQL: "
-                  "holdfastctl cluster database none");
+        tell(ctx, "the leader has no postgres-url, so events accumulate in memory until new orders "
+                  "are refused: set postgres-url or, to run without PostgreSQL, run holdfastctl "
+                  "cluster database none");
     }
     for (size_t i = 0; v->leader != NULL && i < v->leader->n_limits; i++) {
         const Holdfast__LimitUse *l = v->leader->limits[i];

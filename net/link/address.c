@@ -97,7 +97,7 @@ int address_resolve(const char *text, char host[static ADDRESS_HOST_SIZE], uint1
         return 0;
     }
     if (address_parse(text, host, port) != 0) {
-        snprintf(why, why_size, "'%s' is not an address; write HOST:PORT, [IPV6]:PORT or :PORT",
+        snprintf(why, why_size, "'%s' is not an address; use HOST:PORT, [IPV6]:PORT or :PORT",
                  text);
         return -1;
     }

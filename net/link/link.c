@@ -28,7 +28,8 @@
 #define INPUT_READ_MIN      (32u << 10) /* room to offer to one read, at least */
 #define LINK_ENCRYPTED_SIZE (256u << 10)
 /* Who refuses says nothing, so the reason is a guess. */
-#define NOT_ACCEPTED         "the node does not accept this credential: is it of the present root key?"
+#define NOT_ACCEPTED                                                                               \
+    "the node does not accept this credential: was it made from the current root key?"
 #define LINK_DEADLINE_CHECKS 4u /* within the time of a handshake */
 #define LINK_IDLE_CHECKS     4u /* within the idle limit */
 
@@ -143,9 +144,8 @@ static void link_deadline_cb(uv_timer_t *timer)
             link_fail(l, NOT_ACCEPTED);
             return;
         }
-        link_fail(
-            l,
-            "handshake timed out (does the peer have another key, cluster, service or version?)");
+        link_fail(l, "handshake timed out (does the peer have a different key, cluster, service or "
+                     "version?)");
         return;
     case LINK_AWAIT_HELLO:
     case LINK_AWAIT_PROOF:
@@ -215,14 +215,14 @@ static void link_on_hello(struct link *l, const uint8_t *hello)
         }
         if (result == LINK_HANDSHAKE_NOT_LINK && encrypts) {
             snprintf(l->refusal, sizeof l->refusal,
-                     "it has a credential, and this node no root key yet");
+                     "it uses a credential, but this node has no root key yet");
         }
         return;
     }
     if (!link_peer_owns_id(l)) {
         link_refuse(l, LINK_HANDSHAKE_IDENTITY);
         snprintf(l->refusal, sizeof l->refusal,
-                 "it says that it is node %llu, but its credential is %s",
+                 "it claims to be node %llu, but its credential is %s",
                  (unsigned long long)link_peer_id(l), link_peer_name(l));
         return;
     }
@@ -389,7 +389,7 @@ static void link_refuse_tls(struct link *l)
     uv_read_stop((uv_stream_t *)&l->tcp);
     const char *claimed = link_tls_claimed(l->tls);
     snprintf(l->refusal, sizeof l->refusal,
-             "its credential %s is not of this cluster's root key (%s)",
+             "its credential %s was not made from this cluster's root key (%s)",
              claimed[0] != '\0' ? claimed : "(none)", link_tls_trouble(l->tls));
     l->state = LINK_REFUSED;
 }

@@ -234,9 +234,9 @@ void link_handshake_describe(const struct link_handshake *h, enum link_handshake
                              char *out, size_t size)
 {
     if (result == LINK_HANDSHAKE_VERSION && h->peer_version_min == LINK_VERSION_TLS) {
-        snprintf(out, size, "it takes encrypted connections only, which need a credential file");
+        snprintf(out, size, "it accepts only encrypted connections, which need a credential file");
     } else if (result == LINK_HANDSHAKE_VERSION && h->version_min == LINK_VERSION_TLS) {
-        snprintf(out, size, "it has no credential, and only encrypted connections are taken");
+        snprintf(out, size, "it has no credential, and only encrypted connections are accepted");
     } else if (result == LINK_HANDSHAKE_VERSION) {
         snprintf(out, size,
                  "peer speaks link versions %u to %u, this program %u to %u: upgrade the older one",

@@ -44,8 +44,8 @@ static const char *read_private(const char *path, char file[static FILE_SIZE])
     ssize_t n = is_private(&st) ? read(fd, file, FILE_SIZE - 1) : -1;
     close(fd);
     if (!is_private(&st)) {
-        log_error("key %s: others may read it (mode %03o): chmod 600 it, or 640 if root "
-                  "owns it; in Kubernetes: defaultMode: 0440 and fsGroup",
+        log_error("key %s: other users can read it (mode %03o): run chmod 600 on it, or 640 if "
+                  "root owns it; in Kubernetes, set defaultMode: 0440 and fsGroup",
                   path, (unsigned)(st.st_mode & 0777));
         return NULL;
     }
@@ -103,8 +103,8 @@ int link_read_key(const char *path, uint8_t key[static LINK_KEYS_SIZE])
     bool good = parse_keys(text, key);
     sodium_memzero(file, sizeof file);
     if (!good) {
-        log_error("key %s: must be %zu hexadecimal digits, saved as plain text; while the key "
-                  "is being changed, a second one in a second line",
+        log_error("key %s: must be %zu hexadecimal digits, saved as plain text; during a key "
+                  "rotation, a second key may follow on the next line",
                   path, KEY_TEXT_SIZE);
     }
     return good ? 0 : -1;
@@ -125,10 +125,9 @@ int link_read_keys(struct link_keys *keys, const char *path)
     }
     sodium_memzero(file, sizeof file);
     if (!good) {
-        log_error("key %s: must be the cluster's key (%zu hexadecimal digits; while it is "
-                  "being changed, a "
-                  "second one in a second line) or a credential as `holdfastctl credential create` "
-                  "writes it",
+        log_error("key %s: must be the cluster key (%zu hexadecimal digits; during a key rotation, "
+                  "a second key may follow on the next line) or a credential from `holdfastctl "
+                  "credential create`",
                   path, KEY_TEXT_SIZE);
     }
     return good ? 0 : -1;

@@ -142,7 +142,7 @@ static bool make_room(struct link_server *s, const struct link *newcomer)
     if (victim == NULL || victim->successors < own) {
         return false;
     }
-    link_fail(victim, "its place was needed during the handshake");
+    link_fail(victim, "closed during the handshake to make room for another connection");
     return true;
 }
 
