@@ -357,8 +357,9 @@ static void receive_removed(struct driver *d, uint64_t from_id, const struct mes
                        ? d->core.configuration_uncommitted_index
                        : d->core.configuration_committed_index;
     if (own > 0 && m->index > own && own_server(d) != NULL && !d->removal_told) {
-        log_info("raft: node %llu says that this node was removed by the configuration at %llu",
-                 (unsigned long long)from_id, (unsigned long long)m->index);
+        log_info(
+            "raft: node %llu reports that this node was removed from the cluster at log index %llu",
+            (unsigned long long)from_id, (unsigned long long)m->index);
         d->removal_told = true;
     }
 }
@@ -456,7 +457,7 @@ static void receive_core(struct driver *d, uint64_t from_id, const struct messag
     case MESSAGE_PONG:
     case MESSAGE_HELLO:
     case MESSAGE_INVITE:
-        refuse(d, from_id, "it is the transport's");
+        refuse(d, from_id, "its type is reserved for the transport");
         break;
     }
 }
@@ -465,7 +466,7 @@ void driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, const s
 {
     driver_begin_event(d, now_ms);
     if (from_id == 0 || from_id == d->config.id) {
-        refuse(d, from_id, "it bears our own id or none");
+        refuse(d, from_id, "its sender id is missing or is this node's own");
     } else if (!d->refill.on || driver_refill_takes(d, from_id, m)) {
         receive_core(d, from_id, m);
     }

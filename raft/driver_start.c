@@ -252,7 +252,7 @@ int driver_join(struct driver *d, uint64_t term, const struct replica_position *
         }
         if (position->term > term) {
             /* Without its term and vote this node could vote twice in one term. */
-            log_error("raft: the checkpoint is of term %llu, but the log only reaches term %llu: "
+            log_error("raft: the checkpoint is from term %llu, but the log only reaches term %llu: "
                       "the log was lost. " ADVICE_REBUILD,
                       (unsigned long long)position->term, (unsigned long long)term);
             return -1;
@@ -278,10 +278,10 @@ int driver_join(struct driver *d, uint64_t term, const struct replica_position *
     if (d->refill.on && newest_membership(d, &m) && membership_is_only_voter(&m, d->config.id)) {
         /* The beginning of a log may say so long after others have joined: it was sent to this node
          * by one of them. But the core would elect itself at once, whatever is true. */
-        log_error("raft: this node lost its disk, and according to the rest of its log it is the "
-                  "only voter: no other node can refill it. If the cluster has other voters by "
-                  "now, run 'holdfastctl node rebuild DIR' again to start over; if not, restore "
-                  "the data directory from a backup");
+        log_error("raft: this node lost its disk, and what remains of its log lists it as the only "
+                  "voter, so no other node can refill it. If the cluster now has other voters, run "
+                  "'holdfastctl node rebuild DIR' again to start over; if not, restore the data "
+                  "directory from a backup");
         return -1;
     }
     return 0;

@@ -175,7 +175,8 @@ static void peer_set(struct replica *r, uint64_t id, const char *address)
     if (slot == ARRAY_COUNT(r->peers) || transport_set_peer(r->transport, id, address) != 0) {
         static struct log_repeat repeat;
         log_repeated(&repeat, LOG_LEVEL_WARN,
-                     "raft: node %llu at %s cannot be a peer: not HOST:PORT, or too many",
+                     "raft: cannot add node %llu at %s as a peer: the address is not HOST:PORT, or "
+                     "there are too many peers",
                      (unsigned long long)id, address);
         return;
     }
@@ -240,11 +241,11 @@ static void effect_install(void *ctx, const struct replica_ticket *ticket, uint6
 static void effect_contradicted(void *ctx, uint64_t leader_id, uint64_t index)
 {
     (void)ctx;
-    log_error("raft: node %llu leads, and its log differs from this node's at or before entry "
-              "%llu: this member was restored from another backup than node %llu. Run 'holdfastctl "
-              "node rebuild DIR' and start it again: the others fill it. This node stops",
-              (unsigned long long)leader_id, (unsigned long long)index,
-              (unsigned long long)leader_id);
+    log_error(
+        "raft: the log of the leader, node %llu, differs from this node's at or before entry %llu: "
+        "this node was restored from a different backup than node %llu. This node stops. Run "
+        "'holdfastctl node rebuild DIR' and start it again to refill it from its peers",
+        (unsigned long long)leader_id, (unsigned long long)index, (unsigned long long)leader_id);
     _exit(1); /* what it holds, threads and all, ends with the process */
 }
 
@@ -442,10 +443,9 @@ static int start_driver(struct replica *r, const struct replica_config *config,
     r->driver = driver_create(&driver_config, &replica_effects, r);
     driver_restore(r->driver, recovered->base_index, recovered->entries, recovered->count);
     if (recovered->torn_bytes > 0) {
-        log_info(
-            "raft: the last write of the log was incomplete (%llu bytes) and is left out: it was "
-            "never acknowledged",
-            (unsigned long long)recovered->torn_bytes);
+        log_info("raft: the last write of the log was incomplete (%llu bytes) and is discarded: it "
+                 "was never acknowledged",
+                 (unsigned long long)recovered->torn_bytes);
     }
     return driver_start(r->driver, clock_monotonic_ms(), recovered->term, recovered->vote, position,
                         config->start == REPLICA_NEW ? bootstrap : NULL);
@@ -457,8 +457,8 @@ int replica_open(const struct replica_config *config, struct replica **replica)
     struct membership bootstrap = membership_of(config->bootstrap, config->bootstrap_count);
     uint8_t encoded[REPLICA_CONFIGURATION_SIZE_MAX];
     if (bootstrap.count > 0 && membership_encode(&bootstrap, encoded) < 0) {
-        log_error("raft: the list of members is not valid: ids and addresses must be unique, not "
-                  "empty, at most %d",
+        log_error("raft: the list of members is not valid: ids and addresses must be unique and "
+                  "not empty, and there can be at most %d members",
                   REPLICA_MEMBERS_MAX);
         return -1;
     }
@@ -714,7 +714,7 @@ void replica_install_done(struct replica *r, const struct replica_position *posi
     if (r->closing) {
         return;
     }
-    log_info("raft: install %s", ok ? "done" : "failed: the leader will offer again");
+    log_info("raft: install %s", ok ? "done" : "failed: the leader will retry");
     driver_install_done(r->driver, clock_monotonic_ms(), position, ok);
     replica_arm(r);
 }

@@ -109,12 +109,12 @@ static void log_refused(const struct transport *t, uint64_t id, struct format_ra
 {
     static struct log_repeat repeat;
     bool they_are_older = theirs.newest < t->formats.oldest;
-    log_repeated(
-        &repeat, LOG_LEVEL_ERROR,
-        "raft: node %llu reads formats up to %u and needs %u, this node reads up to %u and needs "
-        "%u: refused. Upgrade the program of %s (docs/operations/upgrade.md)",
-        (unsigned long long)id, theirs.newest, theirs.oldest, t->formats.newest, t->formats.oldest,
-        they_are_older ? "that node" : "this node");
+    log_repeated(&repeat, LOG_LEVEL_ERROR,
+                 "raft: connection refused because of incompatible data formats: node %llu reads "
+                 "formats up to %u and needs %u, this node reads up to %u and needs %u. Upgrade "
+                 "holdfastd on %s (docs/operations/upgrade.md)",
+                 (unsigned long long)id, theirs.newest, theirs.oldest, t->formats.newest,
+                 t->formats.oldest, they_are_older ? "that node" : "this node");
 }
 
 static void check_formats(struct peer *p)

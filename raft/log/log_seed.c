@@ -68,7 +68,7 @@ int log_seed(const char *directory, uint64_t node_id,
     int result = wal_core_open(&core, &config, io, &recovered);
     if (result == 0) {
         if (!recovered.fresh) {
-            log_error("%s: there is a log already", directory);
+            log_error("%s: a log already exists", directory);
             result = -1;
         } else {
             result = write_first(&core, index, term);

@@ -239,7 +239,8 @@ static void queue_wait_for_room(struct wal *w)
         return;
     }
     log_repeated(&repeat, LOG_LEVEL_WARN,
-                 "log: %zu bytes wait for the disk: new writes are held back", w->queued_bytes);
+                 "log: %zu bytes are waiting to be written to disk: new writes are delayed",
+                 w->queued_bytes);
     while (w->queued_bytes > WAL_QUEUE_SIZE_MAX) {
         wait_written(w);
     }

@@ -137,7 +137,7 @@ struct wal_flight *wal_flight_create(uv_loop_t *loop, int lock, wal_flight_cb la
     f->ctx = ctx;
     int rv = ring_open(f, lock);
     if (rv < 0) {
-        log_info("log: io_uring is not available: a thread makes all writes reason=\"%s\"",
+        log_info("log: io_uring is not available: using a thread for all writes reason=\"%s\"",
                  strerror(-rv));
         free(f);
         return NULL;

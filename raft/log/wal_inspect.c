@@ -168,12 +168,12 @@ static void look_segment(struct look *l, struct wal_io *io, struct wal_inspect_s
     if (before != NULL && s->number != before->number + 1) {
         char missing[WAL_IO_NAME_SIZE];
         wal_name(missing, WAL_NAME_SEGMENT, before->number + 1);
-        find(l, WAL_FINDING_DAMAGE, missing, 0, "is missing, and %llu more up to %s",
+        find(l, WAL_FINDING_DAMAGE, missing, 0, "is missing, as are %llu more before %s",
              (unsigned long long)(s->number - before->number - 2), s->name);
     }
     uint64_t size = s->size / WAL_BLOCK_SIZE * WAL_BLOCK_SIZE;
     if (size < WAL_SEGMENT_SIZE_MIN || size > WAL_SEGMENT_SIZE_MAX) {
-        find(l, WAL_FINDING_DAMAGE, s->name, s->size, "no segment has this size");
+        find(l, WAL_FINDING_DAMAGE, s->name, s->size, "the file size is not valid for a segment");
         return;
     }
     int file = io->open(io, s->name);
@@ -221,8 +221,8 @@ static void look_segment(struct look *l, struct wal_io *io, struct wal_inspect_s
         if (last && s->continues) {
             char missing[WAL_IO_NAME_SIZE];
             wal_name(missing, WAL_NAME_SEGMENT, s->number + 1);
-            find(l, WAL_FINDING_DAMAGE, missing, 0, "is missing: %s says that the log goes on",
-                 s->name);
+            find(l, WAL_FINDING_DAMAGE, missing, 0,
+                 "is missing: %s indicates that the log continues there", s->name);
         }
     }
     free(data);

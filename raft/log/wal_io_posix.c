@@ -321,8 +321,8 @@ struct wal_io *wal_io_posix_create(const char *directory, bool sync)
         goto err_after_open;
     }
     if (lock_directory(p->lock) != 0) {
-        log_error("log directory %s is in use by another process, or its disk still hangs in a "
-                  "write of one that has ended",
+        log_error("log directory %s is in use by another process, or a process that has exited is "
+                  "still blocked in a disk write",
                   directory);
         goto err_after_open;
     }

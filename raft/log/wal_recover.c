@@ -98,8 +98,8 @@ static int segment_check_header(struct replay *r, const char *name, uint64_t num
     }
     if (h->node_id != core->config.node_id) {
         return wal_core_error(core,
-                              "%s: this log belongs to node %llu, we are node %llu. Nothing was "
-                              "changed. Check the data directory and the node id",
+                              "%s: this log belongs to node %llu, but this is node %llu. Nothing "
+                              "was changed. Check the data directory and the node id",
                               name, (unsigned long long)h->node_id,
                               (unsigned long long)core->config.node_id);
     }
@@ -114,22 +114,21 @@ static int segment_check_header(struct replay *r, const char *name, uint64_t num
             (unsigned long long)size, (unsigned long long)h->segment_size);
     }
     if (wal_segment_header_is_stale(data)) {
-        return wal_core_error(
-            core,
-            "%s offset 0: the segment's header is older than what follows it: a write of it "
-            "was lost. " ADVICE,
-            name);
+        return wal_core_error(core,
+                              "%s offset 0: the segment's header is older than what follows it: a "
+                              "write to the header was lost. " ADVICE,
+                              name);
     }
     if (first) {
         return 0;
     }
     if (h->sequence_first != r->sequence_next) {
-        return wal_core_error(
-            core,
-            "%s offset %llu: the write with sequence %llu is damaged, but %s goes "
-            "on with %llu: data in the middle of the log is lost. " ADVICE,
-            r->name_before, (unsigned long long)r->end_before, (unsigned long long)r->sequence_next,
-            name, (unsigned long long)h->sequence_first);
+        return wal_core_error(core,
+                              "%s offset %llu: the write with sequence %llu is damaged, but %s "
+                              "continues with %llu: data in the middle of the log is lost. " ADVICE,
+                              r->name_before, (unsigned long long)r->end_before,
+                              (unsigned long long)r->sequence_next, name,
+                              (unsigned long long)h->sequence_first);
     }
     if (h->base_index != replay_last_index(r) || h->term != r->out->term ||
         h->vote != r->out->vote) {
@@ -182,7 +181,8 @@ static int segment_check_tail(struct replay *r, const char *name, uint64_t numbe
         char missing[WAL_IO_NAME_SIZE];
         wal_name(missing, WAL_NAME_SEGMENT, number + 1);
         return wal_core_error(
-            r->core, "%s is missing: %s offset %llu says that the log goes on there. " ADVICE,
+            r->core,
+            "%s is missing: %s offset %llu indicates that the log continues there. " ADVICE,
             missing, name, (unsigned long long)end);
     }
     if (end < size && !wal_write_may_be_torn(data + end, size - end, salt, r->sequence_next)) {
@@ -337,7 +337,7 @@ int wal_recover(struct wal_core *core, const struct wal_files *segments,
         if (i > 0 && file->number != file[-1].number + 1) {
             char missing[WAL_IO_NAME_SIZE];
             wal_name(missing, WAL_NAME_SEGMENT, file[-1].number + 1);
-            return wal_core_error(core, "%s is missing, but later segments are there. " ADVICE,
+            return wal_core_error(core, "%s is missing, but later segments exist. " ADVICE,
                                   missing);
         }
         if (replay_segment(&r, file->number, file->size, i == 0, i + 1 == segments->count) != 0) {

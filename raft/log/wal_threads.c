@@ -224,12 +224,13 @@ static void *preparer_main(void *arg)
         int rv = wal_spare_create(w->io, number, size);
         pthread_mutex_lock(&w->mutex);
         if (rv == 0) {
-            log_repeated_over(&repeat, "log: %s: spare segments can be made again", w->directory);
+            log_repeated_over(&repeat, "log: %s: spare segments can be created again",
+                              w->directory);
         } else if (!w->stopping) {
             /* Not yet fatal: trimming may give us a segment before one is needed. Each batch asks
              * again. */
             log_repeated(&repeat, LOG_LEVEL_WARN,
-                         "log: %s: making a spare segment of %llu bytes: %s", w->directory,
+                         "log: %s: cannot create a spare segment of %llu bytes: %s", w->directory,
                          (unsigned long long)size, strerror(-rv));
         }
         w->spare_busy = false;
