@@ -235,7 +235,7 @@ static void refuse(struct courier *c, const struct answer *a)
     c->unnoted++;
     if (s->pause_ms == LADDER_END) {
         log_repeated(&c->given_up, LOG_LEVEL_WARN,
-                     "sink=%s gave up an event after %" PRIu32 " attempts event=%" PRId64
+                     "sink=%s gave up on an event after %" PRIu32 " attempts event=%" PRId64
                      " type=%s error=\"%s\"",
                      name_of(c), s->event->attempts, s->event->sequence, s->event->type.ptr,
                      brief(a, what));
@@ -502,7 +502,7 @@ static void *run(void *arg)
 /* The sink, or NULL after saying why there is none. */
 static struct sink *open_sink(const struct courier_config *given)
 {
-    char error[SINK_ERROR_SIZE] = "a secret must be whsec_ and the base64 of 24 to 64 bytes";
+    char error[SINK_ERROR_SIZE] = "a secret must be whsec_ followed by 24 to 64 bytes in base64";
     struct sink_config config = {.url = given->sink.url,
                                  .source = given->source,
                                  .ca_file = given->ca_file,
@@ -514,7 +514,7 @@ static struct sink *open_sink(const struct courier_config *given)
         sink = sink_open(&config, error);
     }
     if (sink == NULL) {
-        log_error("sink=%s cannot be served: %s", given->sink.name, error);
+        log_error("sink=%s cannot be used: %s", given->sink.name, error);
     }
     return sink;
 }

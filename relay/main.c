@@ -76,7 +76,7 @@ static const char *read_postgres(char buffer[static POSTGRES_URL_SIZE], const ch
     *url = given.postgres_url;
     switch (options_choose(&options, &given.postgres_url, &given.postgres_url_file)) {
     case 0:
-        return "--postgres-url or --postgres-url-file is needed";
+        return "--postgres-url or --postgres-url-file is required";
     case 1:
         return NULL;
     case 2:
@@ -88,7 +88,7 @@ static const char *read_postgres(char buffer[static POSTGRES_URL_SIZE], const ch
                          connect_url_has_password(buffer) ? SECRET_FILE : TRUST_FILE);
         return NULL;
     default:
-        return "two databases are configured";
+        return "--postgres-url and --postgres-url-file cannot be used together";
     }
 }
 
@@ -123,7 +123,7 @@ static void reload(int argc, char **argv, const char *postgres_url)
     const char *url;
     if (options_reload(&options, argc, argv) != OPTIONS_OK || read_postgres(buffer, &url) != NULL ||
         log_parse_level(given.log_level, &level) != 0) {
-        log_error("not reloaded: the options are wrong; the previous ones stay in force");
+        log_error("not reloaded: the new options are invalid; the previous ones stay in effect");
         return;
     }
     if (strcmp(url, postgres_url) != 0) {
@@ -147,7 +147,7 @@ static void run(struct relay *r, const sigset_t *signals, int argc, char **argv,
             reload(argc, argv, postgres_url);
         }
     } while (number < 0 || number == SIGHUP);
-    log_info("ending signal=%d", number);
+    log_info("stopping signal=%d", number);
     signal(SIGTERM, second_signal);
     signal(SIGINT, second_signal);
     signal(SIGHUP, SIG_IGN);
@@ -179,8 +179,8 @@ int main(int argc, char **argv)
                                     .timeout_ms = given.timeout_ms,
                                     .in_flight_max = (uint32_t)given.in_flight_max,
                                     .undelivered_max = given.undelivered_max};
-    const char *wrong =
-        operands != argc ? "takes no operands" : read_postgres(postgres_url, &config.postgres_url);
+    const char *wrong = operands != argc ? "unexpected argument: this program takes only options"
+                                         : read_postgres(postgres_url, &config.postgres_url);
     char why[CONNECT_ERROR_SIZE];
     if (wrong == NULL && !connect_url_is_good(config.postgres_url, why)) {
         wrong = why;

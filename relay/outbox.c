@@ -323,7 +323,7 @@ int outbox_begin(struct outbox *o, const char *sink, struct outbox_shard *shards
     }
     for (int i = 0; i < SHARDS_MAX; i++) {
         if (shards[i].delivered == OUTBOX_NO_CURSOR) {
-            return fail(o, "the sink is gone, or there are new shards");
+            return fail(o, "the sink was removed, or shards were added");
         }
     }
     return 0;
@@ -426,9 +426,8 @@ int outbox_read_due(struct outbox *o, const char *sink, uint32_t limit, outbox_e
 static int check_primary(struct outbox *o)
 {
     int64_t read_only = run_count(o, IS_READ_ONLY, NULL, 0);
-    return read_only <= 0
-               ? (int)read_only
-               : fail(o, "the server takes only read-only transactions now: connecting anew");
+    return read_only <= 0 ? (int)read_only
+                          : fail(o, "the server has become read-only: reconnecting");
 }
 
 int outbox_count_undelivered(struct outbox *o, const char *sink, uint64_t *count)

@@ -157,7 +157,7 @@ void relay_tick(struct relay *r)
     pthread_mutex_unlock(&r->lock);
 
     if (count > RELAY_SINKS_MAX && !r->overfull) {
-        log_error("more than %d sinks: those after %s are not served", RELAY_SINKS_MAX,
+        log_error("more than %d sinks: those after %s receive no events", RELAY_SINKS_MAX,
                   r->rows[RELAY_SINKS_MAX - 1].name);
     }
     r->overfull = count > RELAY_SINKS_MAX;
@@ -217,15 +217,16 @@ enum family {
 static const struct {
     const char *name, *type, *help;
 } families[FAMILIES] = {
-    [PENDING] = {"holdfast_outbox_pending", "gauge",
-                 "Estimated events not sent to the sink yet, without those it refused."},
+    [PENDING] =
+        {"holdfast_outbox_pending", "gauge",
+         "Estimated number of events not yet sent to the sink, excluding those it refused."},
     [OLDEST] = {"holdfast_outbox_oldest_seconds", "gauge",
-                "Age of the oldest event not sent yet; 0: none."},
+                "Age of the oldest event not yet sent; 0 if there is none."},
     [UNDELIVERED] = {"holdfast_outbox_undelivered", "gauge",
                      "Events that were refused (retry, dead) or wait behind one (waiting)."},
     [DELIVERIES] = {"holdfast_outbox_deliveries_total", "counter", "Delivery attempts by outcome."},
     [DURATION] = {"holdfast_outbox_delivery_duration_seconds", "histogram",
-                  "From sending an event to the answer."},
+                  "Time from sending an event to the sink's response."},
     [SERVING] = {"holdfast_outbox_serving", "gauge",
                  "1: this relay serves the sink; 0: another relay does, or none."},
     [AWAY] = {"holdfast_outbox_away", "gauge", "1: the sink is unavailable, and its events wait."},

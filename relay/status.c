@@ -20,7 +20,7 @@ static const char *check_ready_cb(void *ctx, struct text *lines)
 {
     return status_http_check(lines, relay_is_ready(ctx), "postgres")
                ? NULL
-               : "PostgreSQL was not read lately";
+               : "PostgreSQL has not been read recently";
 }
 
 struct status_http *status_open(const char *listen, struct relay *r)
