@@ -39,7 +39,7 @@ static void signal_cb(uv_signal_t *handle, int number)
 {
     struct process *p = handle->data;
     if (p->stopping) {
-        log_warn("second signal: exiting at once");
+        log_warn("second signal: exiting immediately");
         _exit(128 + number);
     }
     p->stopping = true;

@@ -378,9 +378,9 @@ enum options_result node_options_parse(struct node_options *o, int argc, char **
     }
     if (o->id == 0 || o->data_dir == NULL || raw.cluster_id == NULL ||
         (raw.key_file == NULL && raw.root_key_file == NULL)) {
-        return invalid(
-            "--id, --data-dir, --cluster-id, and --cluster-key-file or --root-key-file are needed",
-            NULL);
+        return invalid("--id, --data-dir, --cluster-id, and --cluster-key-file or --root-key-file "
+                       "are required",
+                       NULL);
     }
     if (stat(o->data_dir, &st) == 0 && !S_ISDIR(st.st_mode)) {
         return refuse(&raw.o.data_dir, o->data_dir, "is not a directory");
@@ -449,7 +449,7 @@ int node_options_reload(struct node_options *o, int argc, char **argv)
     enum log_level level;
     if (options_reload(&options, argc, argv) != OPTIONS_OK || !look_at_servers(o) ||
         log_parse_level(raw.log_level, &level) < 0 || read_keys(&keys, o->id) < 0) {
-        log_error("not reloaded: the previous options stay in force");
+        log_error("not reloaded: the previous options stay in effect");
         return -1;
     }
     o->log_level = level;
@@ -479,20 +479,21 @@ static void warn_limit(size_t i, uint64_t now, uint64_t format)
     option_format_number(option->type, *limits[i].given, given);
     option_format_number(option->type, now, has);
     if (!is_raisable(limits[i].limit)) {
-        log_warn("%s: %s = %s has no effect: this cluster began with %s, which cannot be changed "
-                 "(docs/operations/sizing.md)",
+        log_warn("%s: %s = %s has no effect: this cluster was created with %s, which cannot be "
+                 "changed (docs/operations/sizing.md)",
                  origin, option->name, given, has);
     } else if (*limits[i].given > most_of(limits[i].limit)) {
-        log_warn("%s: %s = %s has no effect: it can be %" PRIu64 " at most", origin, option->name,
-                 given, most_of(limits[i].limit));
+        log_warn("%s: %s = %s has no effect: the maximum is %" PRIu64, origin, option->name, given,
+                 most_of(limits[i].limit));
     } else if (*limits[i].given < now) {
         log_warn("%s: %s = %s has no effect: this cluster has %s, and limits are never lowered",
                  origin, option->name, given, has);
     } else {
-        log_info("%s: %s = %s counts as soon as every node was restarted with it%s; until then "
-                 "this cluster has %s",
+        log_info("%s: %s = %s takes effect once every node is restarted with it%s; until then this "
+                 "cluster has %s",
                  origin, option->name, given,
-                 format < 3 ? " and data format 3 is in force (holdfastctl cluster format)" : "",
+                 format < 3 ? " and the data format is at least 3 (holdfastctl cluster format)"
+                            : "",
                  has);
     }
 }

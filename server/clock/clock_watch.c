@@ -139,17 +139,16 @@ static void warn_suspect(struct clock_watch *w, uint64_t now_ms)
         return;
     }
     if (p->wall_doubt.suspect && clock_peers_offset_ms(p, &offset_ms)) {
-        log_warn("clock: this node's wall clock is off by %+lld ms from where %zu of %zu voters "
-                 "agree: it does not lead while another voter can; check the time service of this "
-                 "host",
+        log_warn("clock: this node's wall clock is off by %+lld ms from the time that %zu of %zu "
+                 "voters agree on: it will not lead while another voter can; check the time "
+                 "service of this host",
                  (long long)offset_ms, p->wall.count, p->count + p->votes);
     }
     if (p->pace_doubt.suspect) {
-        log_warn(
-            "clock: this node's monotonic clock runs %+lld ppm against the majority's: it does "
-            "not lead while another voter can; check the time service and the clock source of "
-            "this host",
-            (long long)(-p->pace_ppb / 1000));
+        log_warn("clock: this node's monotonic clock drifts by %+lld ppm from the majority's: it "
+                 "will not lead while another voter can; check the time service and the clock "
+                 "source of this host",
+                 (long long)(-p->pace_ppb / 1000));
     }
 }
 
@@ -167,8 +166,8 @@ static void warn_split(struct clock_watch *w, uint64_t now_ms)
     if (now_ms - w->split_since_ms >= CLOCK_SUSPECT_AFTER_MS &&
         say_now(&w->warned_split_ms, now_ms)) {
         log_warn(
-            "clock: %zu voters report their wall clocks, but no majority of %zu is within %d ms: "
-            "the cluster's time follows the monotonic clocks only; check the time services",
+            "clock: %zu voters report their wall clocks, but no majority of %zu agrees within %d "
+            "ms: the cluster's time follows the monotonic clocks only; check the time services",
             p->wall_sources, p->count + p->votes, 2 * CLOCK_TOLERANCE_MS);
     }
 }
@@ -179,7 +178,7 @@ static void warn_apart(struct clock_watch *w, uint64_t now_ms)
     if (w->clock.leading && (ms > CLOCK_WATCH_APART_MS || ms < -CLOCK_WATCH_APART_MS) &&
         say_now(&w->warned_apart_ms, now_ms)) {
         log_warn("clock: the cluster's time is %lld ms %s the wall clocks of the majority and is "
-                 "moved towards them by %d ppm: sales open and close by the cluster's time",
+                 "being corrected at %d ppm: sales open and close by the cluster's time",
                  (long long)(ms > 0 ? ms : -ms), ms > 0 ? "behind" : "ahead of", CLOCK_SLEW_PPM);
     }
 }
@@ -193,7 +192,7 @@ static void warn_suspended(struct clock_watch *w)
     if (seen_ms > w->suspended_seen_ms + CLOCK_WATCH_SUSPENDED_MS) {
         uint64_t for_ms = seen_ms - w->suspended_seen_ms;
         log_warn("clock: this host was suspended for %llu s: if all hosts were, the cluster's time "
-                 "is behind, and sales open late (holdfastctl status says so)",
+                 "is behind, and sales open late (check holdfastctl status)",
                  (unsigned long long)for_ms / 1000);
         w->suspended_total_ms += for_ms;
         w->suspended_seen_ms = seen_ms;
@@ -230,8 +229,8 @@ static void hand_over(struct clock_watch *w, struct group *g, uint64_t now_ms)
     if (to_id != 0 && group_hand_over(g, to_id) == REPLICA_OK) {
         w->hand_over_ms = now_ms;
         w->hand_overs_total++;
-        log_warn("clock: this node disagrees with the majority's clocks: leadership goes to node "
-                 "%llu",
+        log_warn("clock: this node disagrees with the majority's clocks: transferring leadership "
+                 "to node %llu",
                  (unsigned long long)to_id);
     }
 }
@@ -324,15 +323,15 @@ void clock_watch_write_metrics(const struct clock_watch *w, struct text *t)
                    "1 while a majority of wall clocks agrees, as this node sees it.",
                    p->wall.found);
     metrics_single(t, "holdfast_clock_pace_ppm", "gauge",
-                   "The majority's monotonic clocks against this node's.",
+                   "Drift of the majority's monotonic clocks relative to this node's.",
                    (double)p->pace_ppb / 1e3);
     metrics_single(t, "holdfast_clock_difference_seconds", "gauge",
                    "The agreed wall clock minus the cluster's time.",
                    (double)w->clock.wall_difference_ms / 1e3);
     metrics_single(t, "holdfast_clock_suspended_seconds_total", "counter",
-                   "For how long this host was suspended while the node ran.",
+                   "Time that this host was suspended while the node was running.",
                    (double)w->suspended_total_ms / 1e3);
     metrics_single(t, "holdfast_clock_hand_overs_total", "counter",
-                   "Times that this node handed leadership over because of its clocks.",
+                   "Leadership transfers caused by this node's clocks.",
                    (double)w->hand_overs_total);
 }

@@ -150,9 +150,10 @@ void backup_source_write_metrics(const struct backup_source *b, struct text *t)
     if (!exists) {
         return;
     }
-    metrics_single(t, "holdfast_backup_age_seconds", "gauge",
-                   "Everything that was committed this long ago is in the backup.",
-                   (double)s.age_ms / 1e3);
+    metrics_single(
+        t, "holdfast_backup_age_seconds", "gauge",
+        "Age of the backup: it contains everything that was committed at least this long ago.",
+        (double)s.age_ms / 1e3);
     metrics_single(t, "holdfast_backup_saved_index", "gauge", "Newest log index in the backup.",
                    (double)s.saved_index);
     metrics_single(t, "holdfast_backup_verified_timestamp_seconds", "gauge",

@@ -54,8 +54,8 @@ static void ask_members(const struct group *g, struct choice *c, bool *all_heard
         } else if (p->formats.newest < c->format) {
             c->format = p->formats.newest;
             snprintf(c->why, sizeof c->why,
-                     "node %" PRIu64 " reads formats up to %" PRIu32 ": upgrade its program",
-                     p->member.id, p->formats.newest);
+                     "node %" PRIu64 " reads formats up to %" PRIu32 ": upgrade it", p->member.id,
+                     p->formats.newest);
         }
     }
 }
@@ -81,8 +81,9 @@ static bool ask_databases(struct beginning *b, struct choice *c, uint64_t now_ms
         b->seen = seen.away && knew ? b->seen : seen; /* the last look may lack the time */
         b->looked = b->seen.why[0] == '\0' || now_ms >= end_ms;
         if (!b->looked && b->look_ms == 0) {
-            log_warn("a new cluster begins when its database is ready, or in %u s without: %s",
-                     BEGINNING_DATABASE_MS / 1000, b->seen.why);
+            log_warn(
+                "a new cluster begins when its database is ready, or in %u s at the latest: %s",
+                BEGINNING_DATABASE_MS / 1000, b->seen.why);
         }
         b->look_ms = now_ms + LOOK_AGAIN_MS;
     }

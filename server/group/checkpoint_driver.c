@@ -91,8 +91,8 @@ static void note_failure(struct checkpoint_driver *d, uint64_t now_ms)
     wait_ms = wait_ms < CHECKPOINT_RETRY_MAX_MS ? wait_ms : CHECKPOINT_RETRY_MAX_MS;
     d->failures++;
     d->retry_ms = now_ms + wait_ms;
-    log_warn("no checkpoint could be written, %" PRIu32 " in a row: next attempt in %" PRIu64
-             " s; the log is kept from index %" PRIu64 " on and grows until one succeeds",
+    log_warn("cannot write a checkpoint: failure %" PRIu32 " in a row, next attempt in %" PRIu64
+             " s; the log is kept from index %" PRIu64 " and grows until a checkpoint succeeds",
              d->failures, wait_ms / 1000, d->last_index);
 }
 

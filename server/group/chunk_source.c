@@ -161,7 +161,7 @@ void chunk_source_take(struct chunk_source *c, struct requester *from,
     const Holdfast__SnapshotChunk *m = request->snapshot_chunk;
     if (m->ticket.len > CHECKPOINT_TICKET_SIZE || m->from.len > sizeof(uint64_t)) {
         group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_MALFORMED,
-                             "ticket or key");
+                             "the ticket or key is too long");
         return;
     }
     if (c->count >= NODE_CHUNKS_MAX) {

@@ -38,10 +38,10 @@
 /* A majority committed what this program cannot carry out. To skip it would be another state. */
 _Noreturn static void die_outdated(uint64_t index, const char *what)
 {
-    log_error(
-        "log entry %llu holds %s: a newer version of holdfast wrote it, this is " HOLDFAST_VERSION
-        ". Nothing is damaged. Start this node again with the version that the others run",
-        (unsigned long long)index, what);
+    log_error("log entry %llu holds %s: a newer version of holdfast wrote it, and this "
+              "is " HOLDFAST_VERSION
+              ". Nothing is damaged. Restart this node with the version that the other nodes run",
+              (unsigned long long)index, what);
     _exit(GROUP_EXIT_OUTDATED);
 }
 
@@ -78,7 +78,7 @@ static void start_leading(struct group *g)
     beginning_reset(g->beginning);
     if (engine_is_on_hold(g->engine)) {
         log_warn("this cluster was restored from a backup and accepts no orders until its losses "
-                 "are settled: holdfastctl persist adopt, holdfastctl cluster resume");
+                 "are settled: run holdfastctl persist adopt, then holdfastctl cluster resume");
     }
 }
 
@@ -294,11 +294,10 @@ static int judge_format(const struct engine_block *block)
 {
     uint64_t format = engine_block_format(block);
     if (format > FORMAT_NEWEST || (format != 0 && format < FORMAT_OLDEST)) {
-        log_error(
-            "this state is of format %llu, and this program (" HOLDFAST_VERSION
-            ") reads formats %u to %u. Nothing was changed. Run the version that wrote it, or one "
-            "release before or after",
-            (unsigned long long)format, FORMAT_OLDEST, FORMAT_NEWEST);
+        log_error("this state is of format %llu, and this program (" HOLDFAST_VERSION
+                  ") reads formats %u to %u. Nothing was changed. Run the version that wrote it, "
+                  "or one release before or after",
+                  (unsigned long long)format, FORMAT_OLDEST, FORMAT_NEWEST);
         return -1;
     }
     return 0;
@@ -462,8 +461,8 @@ int group_join(struct group *g, struct group_state *state)
         return -1;
     }
     if (state->config.start == REPLICA_REFILL) {
-        log_info("refilling: no votes until a leader has filled this node, or a new cluster begins "
-                 "(holdfastctl cluster init)");
+        log_info("refilling: this node does not vote until a leader has refilled it, or a new "
+                 "cluster begins (holdfastctl cluster init)");
     }
     state->config.formats = (struct format_range){group_format(g), FORMAT_NEWEST};
     if (replica_start(state->replica, &state->config, &hooks, g, position) < 0) {

@@ -194,7 +194,7 @@ static int verify(struct installer *i)
         return -1;
     }
     if (!is_promised(i, &i->meta)) {
-        log_warn("install: the peer sent another checkpoint than it offered");
+        log_warn("install: the peer sent a different checkpoint than it offered");
         return -1;
     }
     if (i->digest != i->meta.digest) {
@@ -215,7 +215,7 @@ static void load(struct installer *i)
     engine_make_room(i->engine, &i->group->config.room);
     if (checkpoint_load_engine(i->group->store, i->engine, group_load_block, NULL, NULL) < 0) {
         log_error("install: the checkpoint was verified and is in use, but cannot be loaded: "
-                  "stopping; the next start tries again, or says what to do");
+                  "stopping; start this node again to retry, and follow the advice in its log");
         abort();
     }
 }
@@ -329,7 +329,7 @@ static void end(struct installer *i, bool ok)
         i->engine = group_replace_engine(i->group, i->engine, &i->ticket.position);
         i->owner->figures.done_total++;
     } else {
-        log_progress(i, i->result < 0 ? "given up" : "suspended");
+        log_progress(i, i->result < 0 ? "aborted" : "suspended");
         i->owner->figures.failed_total++;
         checkpoint_driver_resume(&i->group->checkpoints, i->group->engine, NULL);
     }
@@ -424,7 +424,7 @@ static void opened(struct installer *i)
     i->begun_ms = i->logged_ms = uv_now(i->group->loop);
     if (i->progress.resumed) {
         i->owner->figures.resumed_total++;
-        log_progress(i, "goes on where it stopped");
+        log_progress(i, "resuming");
     }
     if (connect_peer(i)) {
         run(i, STEP_PULL);

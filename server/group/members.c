@@ -81,11 +81,11 @@ static void explain_laggard(const struct replica_info *info, uint64_t id, char *
     } else if (behind > 0) {
         snprintf(out, size,
                  "node %" PRIu64 " has not caught up: %" PRIu64
-                 " entries behind; try again when it has (member list shows it)",
+                 " entries behind; check holdfastctl member list and try again later",
                  id, behind);
     } else {
         snprintf(out, size,
-                 "node %" PRIu64 " is being filled and does not vote yet; try again soon", id);
+                 "node %" PRIu64 " is being refilled and does not vote yet; try again soon", id);
     }
 }
 
@@ -95,9 +95,8 @@ static void explain_duplicate(const struct replica_info *info, const struct repl
     const struct replica_peer_info *same = find_peer(info, member->id);
     if (same != NULL && !moves) {
         snprintf(out, size,
-                 "node %" PRIu64 " is a member already, at %s. A new machine gets a new id; if "
-                 "those addresses are wrong, "
-                 "remove node %" PRIu64 " first (member remove)",
+                 "node %" PRIu64 " is already a member, at %s. Use a new id for a new machine; if "
+                 "those addresses are wrong, remove node %" PRIu64 " first (member remove)",
                  member->id, same->member.address, member->id);
     } else {
         snprintf(out, size,
@@ -118,8 +117,8 @@ static void explain(const struct members *m, enum replica_refusal why, char *out
         return;
     case REPLICA_REFUSAL_PENDING:
         snprintf(out, size,
-                 "not all connected voters have the previous change yet; try again, or find the "
-                 "voter that lags (member list)");
+                 "the previous change has not reached all connected voters yet; try again, or find "
+                 "the lagging voter (member list)");
         return;
     case REPLICA_REFUSAL_LAGGARD:
         explain_laggard(&info, c->member.id, out, size);
@@ -135,9 +134,9 @@ static void explain(const struct members *m, enum replica_refusal why, char *out
                  REPLICA_MEMBERS_MAX);
         return;
     case REPLICA_REFUSAL_INVALID:
-        snprintf(
-            out, size,
-            "a new member must be a standby or spare at first, and have two addresses HOST:PORT");
+        snprintf(out, size,
+                 "a new member must start as a standby or spare, and needs two addresses of the "
+                 "form HOST:PORT");
         return;
     case REPLICA_REFUSAL_LAST:
         snprintf(out, size, "node %" PRIu64 " is the only voter: promote another one first",
@@ -145,29 +144,29 @@ static void explain(const struct members *m, enum replica_refusal why, char *out
         return;
     case REPLICA_REFUSAL_SELF:
         snprintf(out, size,
-                 "node %" PRIu64 " leads, and no other voter can take over: none is connected, "
-                 "caught up and not drained",
+                 "node %" PRIu64 " is the leader, and no other voter can take over: each is "
+                 "disconnected, behind or drained",
                  c->member.id);
         return;
     case REPLICA_REFUSAL_CONNECTED:
         snprintf(out, size,
                  "node %" PRIu64
-                 " is connected at its present address: check the id. To move this node, "
-                 "stop it first, while the other voters are connected (member list)",
+                 " is connected at its current address: check the id. To move this node, stop it "
+                 "first, while the other voters are connected (member list)",
                  c->member.id);
         return;
     case REPLICA_REFUSAL_QUORUM:
         if (c->kind == CHANGE_MOVE) {
             snprintf(out, size,
                      "without node %" PRIu64
-                     " too few voters would be connected and caught up for a majority: "
-                     "check the id, and bring the others back first (member list)",
+                     ", too few voters would be connected and caught up for a majority: check the "
+                     "id, and bring the others back first (member list)",
                      c->member.id);
             return;
         }
         snprintf(out, size,
-                 "afterwards too few voters would be connected and caught up for a majority: bring "
-                 "the others back first, or remove a dead one (member list)");
+                 "after this change, too few voters would be connected and caught up for a "
+                 "majority: bring the others back first, or remove a dead one (member list)");
         return;
     }
     CHECK_UNREACHABLE();
@@ -238,12 +237,13 @@ static void wait_for_commit(struct members *m, uint64_t now_ms)
     replica_get_info(m->group->replica, &info);
     if (info.term != c->term || m->group->role != REPLICA_LEADER) {
         finish(m, HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN,
-               "leadership was lost in the meantime; try again: repeating this is safe");
+               "leadership was lost during the change; it is safe to try again");
     } else if (!info.change_uncommitted) {
         finish(m, HOLDFAST__STATUS__STATUS_OK, "");
     } else if (now_ms >= c->deadline_ms) {
-        finish(m, HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN,
-               "not committed in time: no majority answers; try again: repeating this is safe");
+        finish(
+            m, HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN,
+            "the change was not committed in time: no majority responded; it is safe to try again");
     }
 }
 
@@ -266,7 +266,7 @@ static void hand_over_first(struct members *m)
         finish(m, HOLDFAST__STATUS__STATUS_REFUSED, message);
         return;
     }
-    log_info("handing over before this node's own place changes");
+    log_info("transferring leadership before this node's own membership changes");
     c->handing_over = true;
     (void)group_hand_over(m->group, 0);
 }
@@ -292,7 +292,7 @@ static void ask(struct members *m, uint64_t now_ms)
     if (status == REPLICA_OK) {
         log_info("membership: node %" PRIu64 " %s", c->member.id,
                  c->kind == CHANGE_REMOVE ? "leaves"
-                 : c->kind == CHANGE_MOVE ? "has another address"
+                 : c->kind == CHANGE_MOVE ? "has a new address"
                                           : role_name(c->member.role));
         note_proposed(m, now_ms);
     } else if (status == REPLICA_NOT_LEADER) {
@@ -324,7 +324,7 @@ void members_tick(struct members *m, uint64_t now_ms)
     } else if (c->handing_over) {
         if (now_ms >= c->begun_ms + NODE_HAND_OVER_MS) {
             finish(m, HOLDFAST__STATUS__STATUS_REFUSED,
-                   "this node leads and could not hand over: no other voter took over; try again");
+                   "this node is the leader, and no other voter took over from it; try again");
         } else if (now_ms - m->group->transfer_ms >= NODE_TRANSFER_RETRY_MS) {
             (void)group_hand_over(m->group, 0);
         }

@@ -334,9 +334,10 @@ void persist_driver_step(struct persist_driver *d, struct engine *e, uint64_t no
     }
     if (!engine_has_database(e)) {
         static struct log_repeat repeat;
-        log_repeated(&repeat, LOG_LEVEL_WARN,
-                     "nothing is written to PostgreSQL: this cluster was told that it has none "
-                     "(holdfastctl cluster database). Take postgres-url out of the configuration");
+        log_repeated(
+            &repeat, LOG_LEVEL_WARN,
+            "nothing is written to PostgreSQL: this cluster is set to run without a database "
+            "(holdfastctl cluster database). Remove postgres-url from the configuration");
         return;
     }
     bool keeps = engine_format(e) >= 3;
@@ -361,9 +362,10 @@ bool persist_driver_get_status(const struct persist_driver *d, size_t server,
     persister_get_status(d->persisters[server], status);
     const struct feed *feed = &d->feeds[server];
     if (status->connected && is_disputed(d, feed)) {
-        snprintf(status->error, sizeof status->error,
-                 "shard %u lies on the PostgreSQL server '%s', too: nothing is written to either",
-                 feed->disputed, d->servers->items[feed->rival - d->feeds].name);
+        snprintf(
+            status->error, sizeof status->error,
+            "shard %u is also on the PostgreSQL server '%s': nothing is written to either server",
+            feed->disputed, d->servers->items[feed->rival - d->feeds].name);
     }
     return true;
 }
@@ -418,11 +420,10 @@ static uint32_t write_leaving(const struct persist_driver *d, const struct persi
             continue;
         }
         count++;
-        text_appendf(
-            lines,
-            "shard %u lies on no PostgreSQL server, and its events wait in memory: its move "
-            "is not finished; run holdfastctl shard move %u --to %s\n",
-            l->shard, l->shard, l->target);
+        text_appendf(lines,
+                     "shard %u is on no PostgreSQL server, and its events wait in memory: its move "
+                     "is not finished; run holdfastctl shard move %u --to %s\n",
+                     l->shard, l->shard, l->target);
     }
     return count;
 }
@@ -448,9 +449,8 @@ uint32_t persist_driver_write_missing(const struct persist_driver *d, struct tex
     if (others > 0) {
         text_appendf(
             lines,
-            "%u of %u shards, the first of them %u, lie on none of the PostgreSQL servers "
-            "that the leader knows, and their events wait in memory: run holdfastctl shard "
-            "list\n",
+            "%u of %u shards, starting with shard %u, are on none of the PostgreSQL servers that "
+            "the leader knows, and their events wait in memory: run holdfastctl shard list\n",
             others, d->shards, first);
     }
     return count + others;
@@ -462,7 +462,7 @@ void persist_driver_write_metrics(const struct persist_driver *d, struct text *t
     if (d->count > 0) {
         persister_write_metrics(d->persisters, d->count, t);
         metrics_single(t, "holdfast_persist_shards_missing", "gauge",
-                       "Shards that lie on no PostgreSQL server, as the leader sees it.",
+                       "Shards that the leader finds on no PostgreSQL server.",
                        persist_driver_write_missing(d, &lines));
         metrics_single(t, "holdfast_persist_sinks_suspect", "gauge",
                        "1 if PostgreSQL has lost data and nobody has checked the webhooks since.",

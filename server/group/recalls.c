@@ -129,8 +129,8 @@ static void report_unfit(const struct recall *x)
     char id[ORDER_ID_TEXT_SIZE];
     order_id_format(x->order, id);
     log_repeated(&repeat, LOG_LEVEL_ERROR,
-                 "order %s cannot be recalled: its row in PostgreSQL does not fit what the cluster "
-                 "knows of its sale and SKUs. Was it changed by hand?",
+                 "order %s cannot be loaded from PostgreSQL: its row does not match the cluster's "
+                 "data for its sale and SKUs. Was it changed by hand?",
                  id);
 }
 
@@ -162,7 +162,7 @@ static void read_cb(void *ctx, struct archive_answer *answer)
     } else if (answer->outcome == ARCHIVE_AWAY) {
         static struct log_repeat repeat;
         log_repeated(&repeat, LOG_LEVEL_WARN,
-                     "an order that left memory is needed, and PostgreSQL cannot be read: %s",
+                     "an archived order is needed, but PostgreSQL cannot be read: %s",
                      answer->reason);
         x->owner->figures.away_total++;
         fail_away(x);

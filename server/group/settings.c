@@ -98,15 +98,15 @@ static bool refuse_database(const struct settings *r, bool none, char *message, 
     const struct group *g = r->group;
     const char *why = NULL;
     if (group_format(g) < 2) {
-        why = "this needs data format 2: holdfastctl cluster format";
+        why = "this needs data format 2: see holdfastctl cluster format";
     } else if (!engine_can_set_database(g->engine, none)) {
-        why = none ? "PostgreSQL has taken events of this cluster, and has its older orders: a "
-                     "cluster that began with a database keeps it"
-                   : "orders of this cluster were never written down, and a database cannot begin "
-                     "in the middle. Start a new cluster with PostgreSQL";
+        why = none ? "PostgreSQL already stores events and archived orders of this cluster, so the "
+                     "cluster can no longer run without it"
+                   : "this cluster has run without storing its orders, so a database cannot be "
+                     "added now. Start a new cluster with PostgreSQL";
     } else if (none && persist_driver_configured(g->persist)) {
-        why = "the node that leads has a postgres-url: take it out of every node's configuration, "
-              "restart them one after the other, then try again";
+        why = "the leader has a postgres-url: remove it from every node's configuration, restart "
+              "the nodes one at a time, then try again";
     }
     snprintf(message, size, "%s", why != NULL ? why : "");
     return why != NULL;
@@ -255,11 +255,11 @@ void settings_tick(struct settings *r, uint64_t now_ms)
         finish(r, HOLDFAST__STATUS__STATUS_OK, "");
     } else if (g->role != REPLICA_LEADER || g->term != r->term) {
         finish(r, HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN,
-               "leadership was lost in the meantime; try again: repeating this is safe");
+               "leadership was lost during the change; it is safe to try again");
     } else if (now_ms >= r->deadline_ms) {
         finish(r, HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN,
-               "not done in time: no majority answers, or PostgreSQL is far behind; try again: "
-               "repeating this is safe");
+               "the change did not finish in time: no majority responded, or PostgreSQL is far "
+               "behind; it is safe to try again");
     }
 }
 

@@ -38,7 +38,7 @@ static void answer(struct group *g, struct requester *to, uint64_t id)
     }
     if (checkpoint_pin(g->store, uv_now(g->loop), NODE_INSTALL_TIMEOUT_MS, ticket, &meta) < 0) {
         group_respond_status(g, to, id, HOLDFAST__STATUS__STATUS_BUSY,
-                             "too many checkpoints are being read already");
+                             "too many checkpoints are already being read");
         return;
     }
     checkpoint_get_stats(g->store, &stats);
@@ -108,7 +108,7 @@ void snapshots_tick(struct snapshots *s, uint64_t now_ms)
             answer(s->group, w->requester, w->id);
         } else if (now_ms >= w->deadline_ms) {
             group_respond_status(s->group, w->requester, w->id, HOLDFAST__STATUS__STATUS_TIMEOUT,
-                                 "no checkpoint was written in time: the node's log says why");
+                                 "no checkpoint was written in time: see the node's log");
         } else {
             at = &w->next;
             continue;

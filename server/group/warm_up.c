@@ -47,7 +47,7 @@ static void done_cb(uv_work_t *work, int status)
     if (w->affordable) {
         log_info("indexes warmed size_mb=%zu", w->parts[0].size >> 20);
     } else {
-        log_info("indexes not warmed: %zu MB is too much of the free memory",
+        log_info("indexes not warmed: %zu MB would take too much of the free memory",
                  w->parts[0].size >> 20);
     }
 }

@@ -119,8 +119,8 @@ static void take_measurement(struct disk_guard *g)
                  g->directory, (unsigned long long)(g->free_bytes >> 20),
                  (unsigned long long)(g->limit >> 20));
     } else if (!low && g->low) {
-        log_info("%s: %llu MiB free: enough again; refused meanwhile: %llu", g->directory,
-                 (unsigned long long)(g->free_bytes >> 20),
+        log_info("%s: %llu MiB free: enough space again; commands refused in the meantime: %llu",
+                 g->directory, (unsigned long long)(g->free_bytes >> 20),
                  (unsigned long long)(g->refused_total - g->refused_told));
         g->refused_told = g->refused_total;
     }

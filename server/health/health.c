@@ -50,7 +50,7 @@ static void put_servers_away(const struct group *g, struct text *lines)
     for (size_t i = 0;
          g->role == REPLICA_LEADER && persist_driver_get_status(g->persist, i, &server); i++) {
         char what[96];
-        snprintf(what, sizeof what, "PostgreSQL%s%s is away: events wait in memory",
+        snprintf(what, sizeof what, "PostgreSQL%s%s is unavailable: events wait in memory",
                  several ? " server " : "", several ? server.name : "");
         put_attention(lines, !server.connected, what);
     }
@@ -67,7 +67,7 @@ static void put_attentions(const struct node *n, struct text *lines)
     put_attention(lines, g->checkpoints.failures > 0, "checkpoints cannot be written");
     int64_t apart_ms = clock_watch_clock(n->clock)->wall_difference_ms;
     put_attention(lines, apart_ms >= CLUSTER_APART_MS || apart_ms <= -CLUSTER_APART_MS,
-                  "the cluster's time is not that of the wall clocks: sales open early or late");
+                  "the cluster's time differs from the wall clocks: sales open early or late");
     put_servers_away(g, lines);
     put_rows_missing(g, lines);
     put_attention(lines, persist_driver_sinks_suspect(g->persist), CLUSTER_SINKS_SUSPECT);
@@ -88,17 +88,17 @@ const char *health_check(struct node *n, struct text *lines)
         bool leads = g->role == REPLICA_LEADER;
         bool follows = g->role == REPLICA_FOLLOWER && g->leader_id != 0;
         if (!status_http_check(out, leads ? g->ready : follows, "leader")) {
-            why = leads ? "it has begun to lead and is not done" : "no leader is known";
+            why = leads ? "it was elected leader and is still taking over" : "no leader is known";
         }
         if (!status_http_check(out, !info.refilling && !installs_active(g->installs), "filled")) {
-            why = "it is being filled by its peers";
+            why = "it is being refilled from its peers";
         }
         if (!status_http_check(out, !n->draining, "serving")) {
             why = "it is stopping";
         }
         if (why == NULL && !engine_initialized(g->engine)) {
             (void)status_http_check(out, false, "begun");
-            why = "the cluster is beginning: it waits for its members or its database";
+            why = "the new cluster is waiting for its members or its database";
         }
         put_attentions(n, out);
     }
@@ -141,7 +141,8 @@ int health_listen(struct node *n)
                   strerror(errno));
         return -1;
     }
-    log_info("no /metrics over HTTP: %s:%u: %s; choose another address with --listen-http",
+    log_info("/metrics is not served: cannot listen on %s:%u: %s; choose another address with "
+             "--listen-http",
              o->http_host, o->http_port, strerror(errno));
     return 0;
 }

@@ -130,15 +130,15 @@ static void round_over(struct limits_raise *r, uint64_t now_ms)
     engine_get_limits(r->group->engine, &in_force);
     if (limits_raise_plan(&in_force, rooms, count, &next)) {
         describe(&in_force, &next, text, sizeof text);
-        log_info("every member has room: raising %s", text);
+        log_info("every member allows higher limits: raising %s", text);
         propose(r, &next, now_ms);
         return;
     }
     engine_get_room(r->group->engine, &own);
     describe(&in_force, &own, text, sizeof text);
     log_repeated(&r->waiting, LOG_LEVEL_INFO,
-                 "this node has room to raise %s: waiting until every member was restarted with as "
-                 "much (holdfastctl status)",
+                 "this node is configured to raise %s: waiting until every member is restarted "
+                 "with at least these limits (holdfastctl status)",
                  text);
 }
 

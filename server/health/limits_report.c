@@ -24,30 +24,30 @@ static const struct words {
 } words[] = {
     [LIMIT_SKUS] = {"skus-max", "SKUs", "new SKUs are refused", NULL, false},
     [LIMIT_SALES] = {"sales-max", "sales", "new sales are refused", NULL, false},
-    [LIMIT_USERS] = {"users-max", "users", "orders of new users are refused", NULL, true},
-    [LIMIT_ELIGIBILITIES] = {"eligibilities-max", "rights and buyers of all sales",
-                             "orders of new buyers are refused", NULL, true},
+    [LIMIT_USERS] = {"users-max", "users", "orders from new users are refused", NULL, true},
+    [LIMIT_ELIGIBILITIES] = {"eligibilities-max", "eligibilities and buyers of all sales",
+                             "orders from new buyers are refused", NULL, true},
     [LIMIT_ORDERS] = {"orders-max", "orders", "new orders are refused", NULL, true},
-    [LIMIT_IDEMPOTENCY] = {"idempotency-max", "remembered keys",
-                           "who would get no order is told to come again", NULL, false},
+    [LIMIT_IDEMPOTENCY] = {"idempotency-max", "idempotency keys",
+                           "requests that would create no order are told to retry later", NULL,
+                           false},
     [LIMIT_LEASES] = {"leases-max", "leases", "new leases are refused", NULL, false},
-    [LIMIT_EVENTS] = {"events-max", "events that PostgreSQL lacks", "new orders are refused",
+    [LIMIT_EVENTS] = {"events-max", "events not yet in PostgreSQL", "new orders are refused",
                       POSTGRES, true},
-    [LIMIT_RETURNS] = {"the list of payments to return", "payments",
-                       "further ones are refused until the platform reports them again",
-                       "return some, then holdfastctl payment returned", false},
-    [LIMIT_SALE_CHANGES] = {"the list of changes of sales", "changes that PostgreSQL lacks",
-                            "changes of sales are refused", POSTGRES, false},
+    [LIMIT_RETURNS] = {"the limit on payments to refund", "payments",
+                       "further ones are refused until the payment platform reports them again",
+                       "refund some, then run holdfastctl payment returned", false},
+    [LIMIT_SALE_CHANGES] = {"the limit on changes to sales", "changes not yet in PostgreSQL",
+                            "changes to sales are refused", POSTGRES, false},
 };
 _Static_assert(ARRAY_COUNT(words) == LIMITS_COUNT + 1, "words for each limit");
 
 static const char *remedy_of(const struct engine *e, const struct words *w)
 {
-    return w->remedy != NULL      ? w->remedy
-           : engine_format(e) < 3 ? "to raise it, put data format 3 in force: holdfastctl cluster "
-                                    "format"
-                                  : "to raise it, configure more and restart the nodes one after "
-                                    "the other";
+    return w->remedy != NULL ? w->remedy
+           : engine_format(e) < 3
+               ? "to raise it, first raise the data format to 3: see holdfastctl cluster format"
+               : "to raise it, configure a higher value and restart the nodes one at a time";
 }
 
 /* What is so, and what to do; empty: there is room. */
@@ -112,8 +112,8 @@ void limits_report_write_metrics(const struct engine *e, struct text *t)
         const char *name, *help;
     } families[] = {
         {"holdfast_limit_used", "How much of each limit of the cluster is used."},
-        {"holdfast_limit_max", "Each limit of the cluster."},
-        {"holdfast_limit_level", "0 there is room, 1 nearly reached, 2 reached."},
+        {"holdfast_limit_max", "Maximum of each limit of the cluster."},
+        {"holdfast_limit_level", "State of each limit: 0 not near, 1 nearly reached, 2 reached."},
     };
     struct limit_use uses[LIMITS_COUNT];
     if (!engine_initialized(e)) {

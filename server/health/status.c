@@ -180,20 +180,20 @@ static void write_raft(const struct group *g, struct text *t)
     char labels[64];
     replica_get_info(g->replica, &info);
     gauge(t, "holdfast_has_leader", "1 when a leader is known.", g->leader_id != 0);
-    gauge(t, "holdfast_is_leader", "1 when this node leads and serves.",
+    gauge(t, "holdfast_is_leader", "1 when this node is the leader and serves requests.",
           g->role == REPLICA_LEADER && g->ready);
     gauge(t, "holdfast_refilling",
           "1 while this node catches up after losing its disk and does not vote.", info.refilling);
     gauge(t, "holdfast_raft_term", "Current term.", info.term);
     gauge(t, "holdfast_raft_commit_index", "Committed log index.", info.commit_index);
     gauge(t, "holdfast_raft_applied_index", "Applied log index.", info.applied_index);
-    gauge(t, "holdfast_raft_log_segments", "Files of the log.", info.log_segments);
+    gauge(t, "holdfast_raft_log_segments", "Number of log files.", info.log_segments);
     counter(t, "holdfast_leader_changes_total", "Changes of leader seen.", g->leader_changes);
     counter(t, "holdfast_elections_total", "Elections started by this node.", info.elections);
     counter(t, "holdfast_append_bytes_total", "Bytes written to the log.", info.append_bytes);
     if (info.append_ns != NULL) {
         metrics_family(t, "holdfast_append_duration_seconds", "histogram",
-                       "One synced write of the log.");
+                       "Duration of one synced write to the log.");
         metrics_histogram_seconds(t, "holdfast_append_duration_seconds", NULL, info.append_ns);
     }
     metrics_family(t, "holdfast_peer_lag_entries", "gauge",
@@ -230,9 +230,9 @@ static void write_submits(const struct group *g, struct text *t)
     metrics_sample_u64(t, "holdfast_batch_commands_sum", NULL, s->batch_commands.sum);
     metrics_sample_u64(t, "holdfast_batch_commands_count", NULL, s->batch_commands.count);
     metrics_family(t, "holdfast_commit_duration_seconds", "histogram",
-                   "From proposing a batch to its replies.");
+                   "Time from proposing a batch to its replies.");
     metrics_histogram_seconds(t, "holdfast_commit_duration_seconds", NULL, &s->wait_ns);
-    metrics_family(t, "holdfast_apply_duration_seconds", "histogram", "Applying one batch.");
+    metrics_family(t, "holdfast_apply_duration_seconds", "histogram", "Time to apply one batch.");
     metrics_histogram_seconds(t, "holdfast_apply_duration_seconds", NULL, &g->apply_ns);
 }
 
@@ -251,26 +251,27 @@ static void write_engine(const struct group *g, struct text *t)
           "1 while a cluster that was restored from a backup has not resumed selling.",
           engine_is_on_hold(g->engine));
     gauge(t, "holdfast_orders", "Orders in memory.", s.orders);
-    gauge(t, "holdfast_reservations_active", "Orders that wait for payment.", s.orders_pending);
+    gauge(t, "holdfast_reservations_active", "Orders awaiting payment.", s.orders_pending);
     counter(t, "holdfast_reservations_expired_total", "Reservations that expired unpaid.",
             s.expired_reservations);
     metrics_single(t, "holdfast_expiry_lag_seconds", "gauge",
                    "How late the last reservation expired.", (double)s.expiry_lag_ms / 1e3);
     counter(t, "holdfast_idempotency_replays_total",
-            "Repeated commands answered with their first result.", s.replays);
-    gauge(t, "holdfast_idempotency_keys", "Keys remembered.", s.idempotency_keys);
-    gauge(t, "holdfast_skus", "SKUs there ever were.", s.skus);
+            "Retried commands answered with their original result.", s.replays);
+    gauge(t, "holdfast_idempotency_keys", "Idempotency keys stored.", s.idempotency_keys);
+    gauge(t, "holdfast_skus", "SKUs ever created.", s.skus);
     struct command_limits limits = {.skus_max = 0};
     if (engine_initialized(g->engine)) {
         engine_get_limits(g->engine, &limits);
     }
-    gauge(t, "holdfast_skus_max", "SKUs there can ever be; 0: not known yet.", limits.skus_max);
+    gauge(t, "holdfast_skus_max", "Maximum number of SKUs ever created; 0 if not yet known.",
+          limits.skus_max);
     gauge(t, "holdfast_users", "Users in memory.", s.users);
     gauge(t, "holdfast_eligibilities", "Eligibilities.", s.eligibilities);
     gauge(t, "holdfast_leases", "Leases held.", s.leases);
     gauge(t, "holdfast_denials", "Users on the denylist.", s.denials);
     gauge(t, "holdfast_persist_lag_events", "Events not yet in PostgreSQL.", s.events);
-    counter(t, "holdfast_invariant_violations_total", "Violations found by checks of invariants.",
+    counter(t, "holdfast_invariant_violations_total", "Violations found by invariant checks.",
             read_requests_figures(g->reads)->violations_total);
 }
 
@@ -307,7 +308,7 @@ static void write_installs(const struct group *g, struct text *t)
     counter(t, "holdfast_installs_resumed_total", "Installs that continued an interrupted one.",
             f->resumed_total);
     counter(t, "holdfast_installs_failed_total",
-            "Installs that were interrupted or invalid; the leader offers again.", f->failed_total);
+            "Installs that were interrupted or invalid; the leader retries them.", f->failed_total);
     counter(t, "holdfast_install_bytes_total", "Bytes of checkpoints pulled from peers.",
             f->bytes_total);
     gauge(t, "holdfast_install_blocks", "Blocks received by the current install.", p.blocks);
@@ -355,16 +356,16 @@ static void write_disk(struct node *n, struct text *t)
     gauge(t, "holdfast_disk_low", "1 while free space is below holdfast_disk_low_bytes.", disk.low);
     counter(t, "holdfast_disk_low_refused_total", "Commands refused because free space was low.",
             disk.refused_total);
-    counter(t, "holdfast_disk_low_hand_overs_total", "Leadership handed to a node with more space.",
-            disk.hand_overs_total);
+    counter(t, "holdfast_disk_low_hand_overs_total",
+            "Leadership transfers to a node with more free space.", disk.hand_overs_total);
     metrics_single(t, "holdfast_log_write_age_seconds", "gauge",
-                   "How long the log's disk has not answered; 0: no write is pending.",
+                   "Age of the pending write to the log; 0 if no write is pending.",
                    (double)replica_log_age_ms(n->group->replica) / 1e3);
     counter(t, "holdfast_log_silences_total",
-            "Times that the log's disk did not answer for so long that a leader hands over.",
+            "Times that a write to the log took long enough for a leader to transfer leadership.",
             disk.slow_total);
     counter(t, "holdfast_log_silence_hand_overs_total",
-            "Leadership handed over because the log's disk did not answer.",
+            "Leadership transfers because the log's disk did not respond.",
             disk.slow_hand_overs_total);
 }
 
@@ -372,7 +373,7 @@ static void write_recalls(const struct group *g, struct text *t)
 {
     const struct recall_figures *f = recalls_figures(g->recalls);
     metrics_family(t, "holdfast_recalls_total", "counter",
-                   "Orders read back from PostgreSQL, because a command is about them.");
+                   "Archived orders loaded from PostgreSQL because a command refers to them.");
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"recalled\"", f->recalled_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"absent\"", f->absent_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"away\"", f->away_total);
@@ -389,14 +390,16 @@ static void write_process(struct node *n, struct text *t)
              cluster);
     metrics_family(t, "holdfast_build_info", "gauge", "Version.");
     metrics_sample_u64(t, "holdfast_build_info", labels, 1);
-    gauge(t, "holdfast_format", "Format in force in the cluster; 0: no state yet.",
+    gauge(t, "holdfast_format", "Data format of the cluster; 0 if this node has no state yet.",
           engine_format(n->group->engine));
-    gauge(t, "holdfast_format_newest", "Newest format that this program reads.", FORMAT_NEWEST);
-    gauge(t, "holdfast_sessions", "Open links of gateways, tools and nodes.",
+    gauge(t, "holdfast_format_newest", "Newest data format that this program reads.",
+          FORMAT_NEWEST);
+    gauge(t, "holdfast_sessions", "Open connections from gateways, tools and nodes.",
           sessions_count(n->sessions));
     counter(t, "holdfast_reads_total", "Reads answered.",
             read_requests_figures(n->group->reads)->reads_total);
-    metrics_family(t, "holdfast_loop_lag_seconds", "histogram", "How late the loop's timer fires.");
+    metrics_family(t, "holdfast_loop_lag_seconds", "histogram",
+                   "How late the event loop's timer fires.");
     metrics_histogram_seconds(t, "holdfast_loop_lag_seconds", NULL, &n->loop_lag_ns);
     clock_watch_write_metrics(n->clock, t);
     metrics_process(t);

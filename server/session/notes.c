@@ -87,7 +87,8 @@ static struct note *add(struct notes *all, const struct command_author *author, 
     if (all->count == NOTES_MAX) {
         static struct log_repeat repeat;
         log_repeated(&repeat, LOG_LEVEL_WARN,
-                     "the audit log lacks what was done here: no leader has taken it for long");
+                     "audit entries of this node are being dropped: too many are waiting for a "
+                     "leader to accept them");
         return NULL;
     }
     struct note *note = check_calloc(1, sizeof *note);

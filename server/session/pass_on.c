@@ -51,7 +51,7 @@ static void start_client(struct pass_on *p)
     p->client = group_connect_members(g, true);
     if (p->client != NULL) {
         p->begun_ms = uv_now(g->loop);
-        log_info("a gateway does not reach the leader: this node passes its requests on");
+        log_info("a gateway cannot reach the leader: this node forwards its requests");
     }
 }
 

@@ -63,21 +63,22 @@ static void explain_transfer(const struct group *g, uint64_t to_id, char out[sta
     }
     if (to_id == 0) {
         snprintf(out, 160,
-                 "no other voter is connected and willing: see holdfastctl endpoint health");
+                 "no other voter is connected and able to lead: see holdfastctl endpoint health");
     } else if (to == NULL) {
         snprintf(out, 160, "node %" PRIu64 " is not a member", to_id);
     } else if (to->member.role != REPLICA_VOTER) {
-        snprintf(out, 160, "node %" PRIu64 " does not vote: holdfastctl member promote %" PRIu64,
-                 to_id, to_id);
+        snprintf(out, 160,
+                 "node %" PRIu64 " is not a voter: run holdfastctl member promote %" PRIu64, to_id,
+                 to_id);
     } else if (!to->connected) {
         snprintf(out, 160, "node %" PRIu64 " is not connected", to_id);
     } else if (to->unwilling) {
         snprintf(out, 160,
                  "node %" PRIu64 " is drained (holdfastctl node undrain %" PRIu64
-                 "), or its disk or clock is not well",
+                 "), or has a disk or clock problem",
                  to_id, to_id);
     } else {
-        snprintf(out, 160, "leadership is moving already");
+        snprintf(out, 160, "a leadership transfer is already in progress");
     }
 }
 
@@ -175,7 +176,7 @@ void request_dispatch(struct session *s, const Holdfast__Request *request, const
     case HOLDFAST__REQUEST__BODY_CHECK_INVARIANTS:
         if (leads_too_much_to_scan(s->node)) {
             session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_BUSY,
-                                   "this node leads, and hands leadership over first");
+                                   "this node is the leader and must transfer leadership first");
         } else {
             read_requests_take(g->reads, &s->requester, request, frame, size, arena);
         }

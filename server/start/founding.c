@@ -105,7 +105,7 @@ static void explain(struct founding *f)
     case FOUNDING_JOIN:
         snprintf(text, size,
                  peers[at].knows_us
-                     ? "the leader of the cluster that node %llu belongs to, to be filled by it"
+                     ? "the leader of node %llu's cluster to refill it"
                      : "'holdfastctl member add': node %llu belongs to a cluster without this node",
                  id);
         break;
@@ -152,8 +152,8 @@ static void join(struct founding *f)
     if (f->told) {
         size_t count;
         const struct founding_peer *peers = founding_peers_read(f->peers, &count);
-        log_warn("no new cluster begins: node %llu has data, and this node will be filled from its "
-                 "cluster. Remove --new-cluster from the command or the unit",
+        log_warn("no new cluster begins: node %llu has data, and this node will be refilled from "
+                 "its cluster. Remove --new-cluster from the command line or the systemd unit",
                  (unsigned long long)peers[f->decision.about].id);
     }
     f->told = false;
@@ -201,7 +201,7 @@ void founding_request(struct founding *f, struct session *s, const Holdfast__Req
 {
     if (f == NULL || !replica_is_blank(f->node->group->replica)) {
         session_respond_status(s, request->id, HOLDFAST__STATUS__STATUS_OK,
-                               "this node has a cluster already");
+                               "this node already belongs to a cluster");
         return;
     }
     bool told = f->told;

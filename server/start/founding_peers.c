@@ -39,7 +39,7 @@ static void link_opened_cb(struct link *l, void *ctx)
     struct asked *a = ctx;
     a->asked_ms = 0;
     if (link_peer_id(l) != a->member->id) {
-        snprintf(a->reason, sizeof a->reason, "node %llu answers there",
+        snprintf(a->reason, sizeof a->reason, "that address belongs to node %llu",
                  (unsigned long long)link_peer_id(l));
         link_close(l);
     }

@@ -203,13 +203,13 @@ int identity_read(const char *directory, struct identity *i)
     }
     ssize_t size = file_read(path, text, sizeof text);
     if (size < 0 && errno == EFBIG) {
-        return damaged(path, text, text + sizeof text - 1, "it is longer than any identity");
+        return damaged(path, text, text + sizeof text - 1, "the file is too long");
     }
     if (size < 0) {
         return errno == ENOENT ? 1 : fail_errno(path);
     }
     if (strlen(text) != (size_t)size) {
-        return damaged(path, text, text + strlen(text), "a byte that is not text");
+        return damaged(path, text, text + strlen(text), "it contains a non-text byte");
     }
     return parse(path, text, i);
 }
@@ -241,10 +241,10 @@ static void refuse_foreign(const char *directory, const struct identity *found, 
     cluster_id_format(found->cluster_id, theirs);
     cluster_id_format(cluster_id, ours);
     log_error(
-        "%s: this data directory is of another node or cluster: it belongs to node %llu of "
-        "cluster %s, and this is node %llu of cluster %s (--id, --cluster-id). %s",
+        "%s: this data directory belongs to another node or cluster: node %llu of cluster %s, but "
+        "this is node %llu of cluster %s (--id, --cluster-id). %s",
         directory, (unsigned long long)found->node_id, theirs, (unsigned long long)node_id, ours,
-        unused ? "Use the right --data-dir, or, if --id or --cluster-id was corrected, remove "
+        unused ? "Use the right --data-dir or, if you have corrected --id or --cluster-id, remove "
                  "the directory: its node has not joined a cluster yet, so it holds no data"
                : "Use the right --data-dir");
 }
@@ -284,9 +284,10 @@ int identity_claim(const char *directory, uint64_t node_id,
     if (waits && new_cluster) {
         i.state = IDENTITY_TOLD;
     } else if (new_cluster && i.state != IDENTITY_TOLD) {
-        log_info("--new-cluster is ignored: this node %s. Remove it from the command or the unit",
-                 i.state == IDENTITY_REFILLING ? "is being filled by its cluster"
-                                               : "has a cluster already");
+        log_info("--new-cluster is ignored: this node %s. Remove the option from the command line "
+                 "or the systemd unit",
+                 i.state == IDENTITY_REFILLING ? "is being refilled from its cluster"
+                                               : "already belongs to a cluster");
     }
     if (rv == 0 && !(waits && new_cluster)) {
         *state = i.state;

@@ -172,8 +172,8 @@ int replay_save(struct replay *r, const char *path, struct snapshot_header *head
         return reuse_file(r, path, header, error);
     }
     if (engine_check(r->engine, violation, sizeof violation) > 0) {
-        return backup_fail(error, "%s: the replayed state breaks an invariant: %s", r->folder->path,
-                           violation);
+        return backup_fail(error, "%s: the replayed state violates an invariant: %s",
+                           r->folder->path, violation);
     }
     *header = (struct snapshot_header){.index = engine_index(r->engine),
                                        .term = r->position.term,

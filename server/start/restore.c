@@ -75,15 +75,14 @@ static enum restore_result check_arguments(struct restore *r)
                     c->cluster_id);
     }
     if (c->members_count == 0 || c->members_count > REPLICA_MEMBERS_MAX) {
-        return fail(r, RESTORE_INVALID, "%zu members: 1 to %d are possible", c->members_count,
-                    REPLICA_MEMBERS_MAX);
+        return fail(r, RESTORE_INVALID, "%zu members were given, but a cluster has 1 to %d",
+                    c->members_count, REPLICA_MEMBERS_MAX);
     }
     for (size_t i = 0; i < c->members_count; i++) {
         struct node_member m;
         if (!node_member_parse(c->members[i], &m)) {
             return fail(r, RESTORE_INVALID,
-                        "'%.120s' is not a member: write "
-                        "ID=RAFT_HOST:PORT/NODE_HOST:PORT",
+                        "'%.120s' is not a member: use ID=RAFT_HOST:PORT/NODE_HOST:PORT",
                         c->members[i]);
         }
         r->members[i].id = m.id;
@@ -92,14 +91,15 @@ static enum restore_result check_arguments(struct restore *r)
         self = self || m.id == c->id;
     }
     if (!self) {
-        return fail(r, RESTORE_INVALID, "no member has the id %llu of this node",
+        return fail(r, RESTORE_INVALID, "the list of members does not include this node's id, %llu",
                     (unsigned long long)c->id);
     }
     if (log_seed_position(r->members, c->members_count, 1, 1, &r->position) < 0) {
         return fail(r, RESTORE_INVALID, "two members have the same id or the same address");
     }
     if (strlen(c->data_dir) == 0 || strlen(c->data_dir) > PATH_SIZE - 64) {
-        return fail(r, RESTORE_INVALID, "'%.80s' is not a path of a data directory", c->data_dir);
+        return fail(r, RESTORE_INVALID, "'%.80s' is not a valid path for a data directory",
+                    c->data_dir);
     }
     return RESTORE_OK;
 }
@@ -137,7 +137,8 @@ static enum restore_result prepare(struct restore *r)
     if (!known || old.index > ORDER_ID_INDEX_MAX - RESTORE_INDEX_GAP) {
         engine_destroy(e);
         return known ? fail(r, RESTORE_REFUSED,
-                            "%s: log index %llu: no indexes are left for another cluster",
+                            "%s: log index %llu is too high: no indexes are left for a restored "
+                            "cluster",
                             r->config->snapshot, (unsigned long long)old.index)
                      : fail(r, RESTORE_DAMAGED,
                             "%s: its position in the log cannot be decoded: use the holdfastctl of "
@@ -149,9 +150,9 @@ static enum restore_result prepare(struct restore *r)
         memcmp(engine_cluster_id(e), r->cluster_id, sizeof r->cluster_id) == 0) {
         engine_destroy(e);
         return fail(r, RESTORE_REFUSED,
-                    "%s is the snapshot's own cluster: a restored cluster needs a new id, or its "
-                    "nodes and the old ones would connect to each other; for one: "
-                    "cat /proc/sys/kernel/random/uuid",
+                    "%s is the id of the snapshot's own cluster: a restored cluster needs a new "
+                    "id, or its nodes and the old ones would connect to each other; to generate "
+                    "one: cat /proc/sys/kernel/random/uuid",
                     r->config->cluster_id);
     }
     uint64_t index = old.index + RESTORE_INDEX_GAP;
@@ -356,7 +357,7 @@ static enum restore_result write_checkpoint(struct restore *r)
     CHECK(uv_loop_init(&r->loop) == 0);
     enum restore_result result;
     if (checkpoint_open(&config, &r->store) < 0) {
-        result = fail(r, RESTORE_FAILED, "%s: the checkpoint cannot be made: see above",
+        result = fail(r, RESTORE_FAILED, "%s: the checkpoint cannot be created: see above",
                       r->config->data_dir);
     } else {
         result = copy(r);
@@ -384,7 +385,7 @@ static enum restore_result make(struct restore *r)
     snprintf(path, sizeof path, "%s/log", c->data_dir);
     FAILPOINT("restore/before-log", "the checkpoint is restored, there is no log");
     if (log_seed(path, c->id, r->cluster_id, r->position.index, r->position.term) < 0) {
-        return fail(r, RESTORE_FAILED, "%s: the log cannot be made: see above", path);
+        return fail(r, RESTORE_FAILED, "%s: the log cannot be created: see above", path);
     }
     struct identity identity = {.node_id = c->id, .state = IDENTITY_MEMBER};
     memcpy(identity.cluster_id, r->cluster_id, sizeof identity.cluster_id);
@@ -394,7 +395,8 @@ static enum restore_result make(struct restore *r)
                     c->data_dir);
     }
     if (geteuid() == 0 && give_contents(AT_FDCWD, c->data_dir, &r->owner) < 0) {
-        return fail(r, RESTORE_FAILED, "%s: its files cannot be given to its owner: %s",
+        return fail(r, RESTORE_FAILED,
+                    "%s: cannot change the owner of its files to the directory's owner: %s",
                     c->data_dir, strerror(errno));
     }
     return RESTORE_OK;

@@ -91,7 +91,7 @@ static int load_checkpoint(struct start *s)
     }
     if (engine_initialized(s->state.engine) &&
         memcmp(engine_cluster_id(s->state.engine), o->cluster_id, LINK_CLUSTER_ID_SIZE) != 0) {
-        log_error("%s/checkpoint/gen-…/data.mdb: is the state of another cluster: it was copied "
+        log_error("%s/checkpoint/gen-…/data.mdb: holds the state of another cluster: it was copied "
                   "here. " ADVICE_REBUILD,
                   o->data_dir);
         return -1;
@@ -155,9 +155,10 @@ static void warn_moved(const struct node *n)
         strchr(known.address, '/') != NULL && /* format 1 of the list has only one of them */
         replica_address_join(m->raft_address, m->node_address, own) &&
         strcmp(known.address, own) != 0) {
-        log_warn("the cluster knows this node at %s, not at %s as its own --member says: others "
-                 "connect to the former (docs/operations/membership.md, Change a node's address)",
-                 known.address, own);
+        log_warn(
+            "the cluster knows this node at %s, but its own --member says %s: other nodes connect "
+            "to the first address (docs/operations/membership.md, Change a node's address)",
+            known.address, own);
     }
 }
 
@@ -293,7 +294,7 @@ static void log_progress(struct start *s, const struct startup_progress *p)
     if (!s->loading &&
         s->node->group->leader_id == 0) { /* this can last: nothing moves meanwhile */
         log_repeated(&s->leaderless, LOG_LEVEL_INFO,
-                     "starting: waiting for a leader, who must say what of the log is committed");
+                     "starting: waiting for a leader to confirm which log entries are committed");
         return;
     }
     log_info("starting: %s percent=%u done=%llu total=%llu", what, percent,

@@ -55,14 +55,14 @@ static const char *read_question(struct archive_history *q, const Holdfast__List
     f->to_ms = list->to_ms;
     f->refused = list->refused;
     f->order = order_id_parse(str_from(list->about), &order) == 0 ? order : 0;
-    return q->limit > VIEWS_LIST_LIMIT_MAX ? "limit is above 500"
-           : f->to_ms < 0                  ? "no entry is that old"
+    return q->limit > VIEWS_LIST_LIMIT_MAX ? "limit must be at most 500"
+           : f->to_ms < 0                  ? "the end of the time range must not be negative"
            : !str_copy(f->by, sizeof f->by, str_from(list->by)) ||
                    !str_copy(f->action, sizeof f->action, str_from(list->action)) ||
                    !str_copy(f->about, sizeof f->about, str_from(list->about))
-               ? "no name is that long"
+               ? "a filter value is too long"
            : list->cursor[0] != '\0' && !str_to_u64(str_from(list->cursor), &q->before)
-               ? "not a cursor of this list"
+               ? "the cursor is not valid for this list"
                : NULL;
 }
 
@@ -150,8 +150,7 @@ static void refuse_format(struct order_read *r)
 {
     Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
     response.status = HOLDFAST__STATUS__STATUS_UNSUPPORTED;
-    response.message =
-        "who did what is recorded since data format 4, and this cluster has an older one";
+    response.message = "the audit log needs data format 4, and this cluster has an older one";
     response.needs_format = 4;
     order_read_respond(r, &response);
 }

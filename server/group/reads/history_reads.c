@@ -285,15 +285,14 @@ static void history_cb(void *ctx, struct archive_answer *answer)
 static const struct kind kinds[] = {
     {HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, HOLDFAST__RESPONSE__BODY_STOCK_CHANGES,
      HISTORY_STOCK, read_stock,
-     "changes of stock are recorded since data format 2, and this cluster has an older one",
-     "changes of stock are kept in PostgreSQL, and this cluster has none"},
+     "the stock history needs data format 2, and this cluster has an older one",
+     "the stock history is stored in PostgreSQL, and this cluster has no database"},
     {HOLDFAST__REQUEST__BODY_LIST_SALE_CHANGES, HOLDFAST__RESPONSE__BODY_SALE_CHANGES, HISTORY_SALE,
-     read_sale,
-     "changes of sales are recorded since data format 2, and this cluster has an older one",
-     "changes of sales are kept in PostgreSQL, and this cluster has none"},
+     read_sale, "the history of a sale needs data format 2, and this cluster has an older one",
+     "the history of a sale is stored in PostgreSQL, and this cluster has no database"},
     {HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY, HOLDFAST__RESPONSE__BODY_ORDER_MONEY, HISTORY_MONEY,
      read_money, NULL,
-     "payments and refunds of orders are kept in PostgreSQL, and this cluster has none"},
+     "payments and refunds of orders are stored in PostgreSQL, and this cluster has no database"},
     {HOLDFAST__REQUEST__BODY_LIST_SINKS, HOLDFAST__RESPONSE__BODY_SINKS, HISTORY_SINKS, NULL, NULL,
      NULL},
 };
@@ -302,10 +301,10 @@ static const struct kind kinds[] = {
 static const char *read_page(struct archive_history *q, const Holdfast__ListStockChanges *list)
 {
     q->limit = list->limit != 0 ? list->limit : LIMIT_DEFAULT;
-    return q->limit > LIMIT_MAX                                  ? "limit is above 500"
-           : !str_copy(q->of, sizeof q->of, str_from(list->sku)) ? "no id is that long"
+    return q->limit > LIMIT_MAX                                  ? "limit must be at most 500"
+           : !str_copy(q->of, sizeof q->of, str_from(list->sku)) ? "the ID is too long"
            : list->cursor[0] != '\0' && !str_to_u64(str_from(list->cursor), &q->before)
-               ? "not a cursor of this list"
+               ? "the cursor is not valid for this list"
                : NULL;
 }
 

@@ -195,11 +195,11 @@ static const char *read_request(struct order_read *r, const Holdfast__ListMissin
     paid.statuses = &status;
     l->limit = request->limit != 0 ? request->limit : VIEWS_LIST_LIMIT_DEFAULT;
     if (l->limit > VIEWS_LIST_LIMIT_MAX) {
-        return "limit is above 500";
+        return "limit must be at most 500";
     } else if (!str_copy(l->sku, sizeof l->sku, str_from(request->sku))) {
-        return "no SKU is that long";
+        return "the SKU is too long";
     } else if (!read_cursor(l, request->cursor)) {
-        return "not a cursor of this list";
+        return "the cursor is not valid for this list";
     }
     l->items = arena_alloc(&l->arena, l->limit * sizeof l->items[0]);
     return order_list_open(&r->list, &paid);

@@ -49,7 +49,7 @@ const char *order_list_open(struct order_list *l, const Holdfast__List *request)
     } else if (f->reference.len > REFERENCE_SIZE_MAX) {
         return "reference: at most 64 bytes";
     } else if (!read_cursor(l, str_from(request->cursor))) {
-        return "the cursor is not valid: begin without one";
+        return "the cursor is not valid: start again without a cursor";
     }
     memcpy(l->texts, f->sale.ptr, f->sale.len);
     memcpy(l->texts + f->sale.len, f->user.ptr, f->user.len);

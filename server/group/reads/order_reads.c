@@ -21,7 +21,7 @@
 #define ORDER_READS_SCANS_MAX  64      /* lists for which memory is looked through */
 #define ORDER_READS_SCAN_MS    4000    /* for each of them */
 #define ORDER_READS_SLICE_NS   1000000 /* of each tick, for all */
-#define TOO_MANY_LISTS         "too many orders are being listed"
+#define TOO_MANY_LISTS         "too many order listings are in progress"
 #define STOPPING               "this node is stopping"
 
 /* ---- requests that wait ---- */
@@ -79,11 +79,10 @@ void order_read_respond_away(struct order_read *r, const char *reason)
 {
     char message[384];
     Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
-    snprintf(
-        message, sizeof message,
-        "PostgreSQL, which has older orders and the changes of stock and sales, cannot be read: "
-        "%s",
-        reason);
+    snprintf(message, sizeof message,
+             "PostgreSQL, which stores archived orders and the history of stock and sales, cannot "
+             "be read: %s",
+             reason);
     response.status = HOLDFAST__STATUS__STATUS_REFUSED;
     response.archive_away = true;
     response.retry_after_ms = ORDER_READS_RETRY_MS;
@@ -158,7 +157,7 @@ static void page_cb(void *ctx, struct archive_answer *answer)
     } else if (r->requester != NULL && ++r->rounds < ORDER_READS_ROUNDS_MAX) {
         order_read_gather(r);
     } else {
-        r->give_up(r, "it lacks orders that have left memory");
+        r->give_up(r, "some archived orders are missing from it");
     }
     archive_answer_free(answer);
 }
@@ -170,7 +169,7 @@ void order_read_gather(struct order_read *r)
     if (source == ORDER_LIST_MEMORY) {
         r->take_page(r, source, NULL);
     } else if (source == ORDER_LIST_BEHIND) {
-        r->give_up(r, "it is too far behind for a list by status");
+        r->give_up(r, "it is too far behind to list orders by status");
     } else if (g->archive == NULL) {
         r->give_up(r, "this node has no postgres-url");
     } else {

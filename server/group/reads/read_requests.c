@@ -166,7 +166,7 @@ void read_requests_take(struct read_requests *rr, struct requester *from,
     }
     if (rr->count >= NODE_READS_WAITING_MAX) {
         group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_BUSY,
-                             "too many reads wait");
+                             "too many reads are waiting");
         return;
     }
     struct read_wait *w = wait_create(rr, from, request, frame, size, strong);

@@ -265,12 +265,12 @@ static void answer_list(struct answer *a, const struct resource *r)
     union view view;
     if ((r->record == &record_payment &&
          refuse_format(a, 2,
-                       "money to return is listed since data format 2, and this cluster has an "
-                       "older one")) ||
+                       "the list of payments to refund needs data format 2, and this cluster has "
+                       "an older one")) ||
         (r->record == &record_revoked &&
-         refuse_format(a, 4,
-                       "credentials can be revoked since data format 4, and this cluster has an "
-                       "older one"))) {
+         refuse_format(
+             a, 4,
+             "revoking credentials needs data format 4, and this cluster has an older one"))) {
         return;
     }
     if (!page_open(a, a->request->list_skus, &page)) {
@@ -307,7 +307,7 @@ static void answer_placed(struct answer *a)
     struct reply reply;
     const Holdfast__GetPlaced *get = a->request->get_placed;
     if (!engine_get_placed(a->engine, str_from(get->scope), str_from(get->key), &reply)) {
-        refuse(a, HOLDFAST__STATUS__STATUS_NOT_FOUND, "no order request under this key");
+        refuse(a, HOLDFAST__STATUS__STATUS_NOT_FOUND, "no order request has this idempotency key");
         return;
     }
     uint8_t *bytes = arena_alloc(a->arena, REPLY_SIZE);

@@ -198,11 +198,13 @@ static void test_identity(void **state)
     assert_int_equal(claim_apart(data, 1, cluster, false), IDENTITY_TOLD); /* not forgotten */
     assert_int_equal(claim_apart(data, 2, cluster, true), REFUSED);
     assert_int_equal(claim_apart(data, 1, other, true), REFUSED);
-    assert_true(refusal_says(data, other, "belongs to node 1 of cluster 01000000-"));
+    assert_true(refusal_says(data, other,
+                             "belongs to another node or cluster: node 1 of cluster 01000000-"));
     assert_true(refusal_says(data, other, "this is node 2 of cluster 02000000-"));
     assert_true(refusal_says(data, other, "remove the directory"));
     assert_int_equal(identity_set(data, 1, cluster, IDENTITY_MEMBER), 0);
-    assert_true(refusal_says(data, other, "belongs to node 1 of cluster 01000000-"));
+    assert_true(refusal_says(data, other,
+                             "belongs to another node or cluster: node 1 of cluster 01000000-"));
     assert_false(refusal_says(data, other, "remove the directory"));
     /* the flag is ignored */
     assert_int_equal(claim_apart(data, 1, cluster, true), IDENTITY_MEMBER);

@@ -247,7 +247,7 @@ static void test_a_shard_on_two_servers(void **unused)
     persist_driver_step(d, e, 10010);
     assert_int_equal(played[0].offered + played[1].offered, 0);
     assert_true(persist_driver_get_status(d, 1, &status));
-    assert_non_null(strstr(status.error, "shard 1 lies on the PostgreSQL server 'main', too"));
+    assert_non_null(strstr(status.error, "shard 1 is also on the PostgreSQL server 'main'"));
 
     played[0].away = true;
     persist_driver_step(d, e, 10020);
@@ -358,7 +358,7 @@ static void test_a_shard_on_no_server(void **unused)
     persist_driver_step(d, e, 10000 + PERSIST_SETTLE_MS);
     expect_missing(d, 0, ""); /* it is being moved */
     played[0].leaving.is_moving = false;
-    expect_missing(d, 1, "shard 1 lies on no PostgreSQL server");
+    expect_missing(d, 1, "shard 1 is on no PostgreSQL server");
     expect_missing(d, 1, "run holdfastctl shard move 1 --to b\n");
     played[1].away = true;
     expect_missing(d, 1, "shard move 1 --to b");
@@ -367,7 +367,7 @@ static void test_a_shard_on_no_server(void **unused)
     played[0].leaving.target[0] = '\0';
     expect_missing(d, 0, "");
     played[1].away = false;
-    expect_missing(d, 1, "1 of 2 shards, the first of them 1, lie on none");
+    expect_missing(d, 1, "1 of 2 shards, starting with shard 1, are on none");
     played[1].callbacks.opened(played[1].ctx, (const uint64_t[]){SHARD_ELSEWHERE, 0});
     persist_driver_step(d, e, 20000);
     expect_missing(d, 0, "");
