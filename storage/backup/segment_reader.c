@@ -103,7 +103,7 @@ static enum segment_status read_header(struct segment_reader *r, char *error)
         return unfinished(r, error);
     }
     if (!header_is_intact(header)) {
-        return damaged(r, "the header is not that of a log segment", error);
+        return damaged(r, "the header is not a log segment header", error);
     }
     if (load_u32(header + SEGMENT_AT_VERSION) != SEGMENT_FORMAT_VERSION) {
         backup_fail(error, "%s: has format version %u; use a newer holdfastctl", r->path,
@@ -140,7 +140,7 @@ static enum segment_status read_record(struct segment_reader *r, struct segment_
     uint32_t size = load_u32(head + RECORD_AT_SIZE);
     uint64_t term = load_u64(head + RECORD_AT_TERM);
     if (load_u64(head + RECORD_AT_INDEX) != r->next_index) {
-        return damaged(r, "the record has another index", error);
+        return damaged(r, "the record has the wrong index", error);
     }
     if (type == SEGMENT_TYPE_END) {
         return getc(r->file) == EOF ? SEGMENT_CLOSED

@@ -183,7 +183,8 @@ static int lock_folder(struct segment_writer *w, char *error)
         return 0;
     }
     return errno == EWOULDBLOCK
-               ? backup_fail(error, "%s: another backup process writes here", w->folder.path)
+               ? backup_fail(error, "%s: another backup process is writing to this folder",
+                             w->folder.path)
                : fail_errno(path, error);
 }
 

@@ -246,14 +246,13 @@ int checkpoint_env_check_owner(struct checkpoint_env *e, MDB_txn *txn,
         return -1;
     }
     if (memcmp(value.mv_data, encoded, size) != 0) {
-        log_error(
-            "%s/data.mdb: this checkpoint belongs to node %llu of %s, we are node %llu. Put the "
-            "right file back. " ADVICE_REBUILD,
-            e->path, (unsigned long long)load_u64((const uint8_t *)value.mv_data + 20),
-            memcmp((const uint8_t *)value.mv_data + 4, owner->cluster_id, 16) == 0
-                ? "this cluster"
-                : "another cluster",
-            (unsigned long long)owner->node_id);
+        log_error("%s/data.mdb: this checkpoint belongs to node %llu of %s, but this is node %llu. "
+                  "Put the right file back. " ADVICE_REBUILD,
+                  e->path, (unsigned long long)load_u64((const uint8_t *)value.mv_data + 20),
+                  memcmp((const uint8_t *)value.mv_data + 4, owner->cluster_id, 16) == 0
+                      ? "this cluster"
+                      : "another cluster",
+                  (unsigned long long)owner->node_id);
         return -1;
     }
     return 0;

@@ -311,8 +311,8 @@ static bool has_room(const struct checkpoint_install *i)
     if (blocks <= free_bytes / ENGINE_BLOCK_SIZE_MAX) {
         return true;
     }
-    log_error("install: %s: the rest takes up to %.1f MB, and %.1f MB are free: free some space on "
-              "this file system",
+    log_error("install: %s: the rest of the checkpoint needs up to %.1f MB, but only %.1f MB are "
+              "free: free some space on this file system",
               i->temporary, (double)blocks * ENGINE_BLOCK_SIZE_MAX / 1e6, (double)free_bytes / 1e6);
     return false;
 }

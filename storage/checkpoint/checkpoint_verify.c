@@ -225,7 +225,7 @@ static int check_overflow(struct verify *v, struct tree *t, const uint8_t *key, 
     int rv = read_at(v, offset, data, PAGE_HEAD + size);
     if (rv == 0 && (load_u64(data) != page || load_u16(data + 10) != PAGE_OVERFLOW ||
                     load_u32(data + 12) != count)) {
-        rv = damaged(v, offset, "this is not the overflow page that it should be");
+        rv = damaged(v, offset, "the expected overflow page is not here");
     }
     if (rv == 0) {
         rv = check_value(v, t, key, key_size, 0, data + PAGE_HEAD, size, offset + PAGE_HEAD);
@@ -271,7 +271,7 @@ static int open_page(struct verify *v, struct tree *t, uint64_t number, unsigned
                        (unsigned long long)number, (unsigned long long)load_u64(data));
     }
     if (flags != (p->branch ? PAGE_BRANCH : PAGE_LEAF)) {
-        return damaged(v, p->offset + 10, "a page of kind %x where another belongs", flags);
+        return damaged(v, p->offset + 10, "a page has the unexpected kind %x", flags);
     }
     if (p->lower < PAGE_HEAD + 2 || p->lower % 2 != 0 || p->upper < p->lower ||
         p->upper > v->page_size) {

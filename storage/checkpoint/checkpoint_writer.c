@@ -254,7 +254,7 @@ static void reopen(struct checkpoint *c)
     }
     c->env = env;
     pthread_mutex_unlock(&c->lock);
-    log_info("%s: opened again after a failed write of its root", path);
+    log_info("%s: reopened after a failed write of its root page", path);
 }
 
 static void begin(struct checkpoint *c, struct transaction *t)

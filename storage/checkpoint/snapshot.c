@@ -128,7 +128,7 @@ static int judge(const char *path, const struct snapshot_header *h, struct engin
     uint64_t violations = engine_check(e, first, sizeof first);
     if (violations > 0) {
         return snapshot_fail(error,
-                             "%s: the state breaks %llu invariants, the first: %s; the node that "
+                             "%s: the state violates %llu invariants, the first: %s; the node that "
                              "sent it was faulty: use another snapshot",
                              path, (unsigned long long)violations, first);
     }

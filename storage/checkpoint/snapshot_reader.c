@@ -152,11 +152,10 @@ static int give_blocks(struct snapshot_reader *r, size_t size, uint32_t count, u
     struct engine_block block;
     while (checkpoint_record_next(&records, &block) || records.failed) {
         if (records.failed || !snapshot_block_follows(&block, r->any, r->last_key)) {
-            return snapshot_fail(error,
-                                 "%s: offset %llu: chunk %llu is malformed, or not in its "
-                                 "place: it is damaged; " ADVICE,
-                                 r->path, (unsigned long long)offset,
-                                 (unsigned long long)r->chunks);
+            return snapshot_fail(
+                error,
+                "%s: offset %llu: chunk %llu is malformed or out of order: it is damaged; " ADVICE,
+                r->path, (unsigned long long)offset, (unsigned long long)r->chunks);
         }
         r->any = true;
         r->last_key = checkpoint_key(block.table, block.number);
@@ -239,10 +238,10 @@ static int read_trailer(struct snapshot_reader *r, uint8_t *trailer, char *error
                              r->path, (unsigned long long)offset);
     }
     if (memcmp(hash.digest, trailer + SNAPSHOT_TRAILER_HASH, SNAPSHOT_HASH_SIZE) != 0) {
-        return snapshot_fail(error,
-                             "%s: offset %llu: the file does not match the checksum over all "
-                             "of it: it is damaged; " ADVICE,
-                             r->path, (unsigned long long)(offset + SNAPSHOT_TRAILER_HASH));
+        return snapshot_fail(
+            error,
+            "%s: offset %llu: the file does not match its overall checksum: it is damaged; " ADVICE,
+            r->path, (unsigned long long)(offset + SNAPSHOT_TRAILER_HASH));
     }
     uint64_t blocks = load_u64(trailer + 8), size = load_u64(trailer + 16);
     if (load_u32(trailer + 4) != r->chunks || blocks != r->blocks || blocks != r->blocks_count ||

@@ -54,8 +54,8 @@ bool connect_url_is_good(const char *url, char error[static CONNECT_ERROR_SIZE])
     PQconninfoOption *given = is_name ? NULL : PQconninfoParse(url, NULL);
     if (given == NULL && !is_name) { /* libpq's message may quote the password */
         snprintf(error, CONNECT_ERROR_SIZE,
-                 "the PostgreSQL URL is malformed: it is written "
-                 "postgresql://USER@HOST:PORT/DATABASE, special characters as %%XX");
+                 "the PostgreSQL URL is malformed: use postgresql://USER@HOST:PORT/DATABASE, and "
+                 "encode special characters as %%XX");
         return false;
     }
     PQconninfoFree(given);
@@ -150,27 +150,26 @@ static struct wish make_wish(const struct attempt *a, const PQconninfoOption *op
 static const char *find_mismatch(const char *attrs, const struct server_state *s)
 {
     if (s->is_shared) {
-        return "a connection pooler gives this session to others between transactions: settings "
-               "and "
-               "locks are lost. Use its session mode (PgBouncer: pool_mode = session), or connect "
-               "to PostgreSQL directly";
+        return "a connection pooler shares this session with other clients between transactions, "
+               "so settings and locks are lost. Use its session mode (PgBouncer: pool_mode = "
+               "session), or connect to PostgreSQL directly";
     } else if (strcmp(attrs, "any") == 0) {
         return NULL;
     } else if (strcmp(attrs, "read-write") == 0) {
         return !s->is_read_only ? NULL
                : s->is_standby
-                   ? "a standby, which takes only read-only transactions: name the "
-                     "primary's host in the URL, too"
-                   : "takes only read-only transactions (default_transaction_read_only)";
+                   ? "a standby, which accepts only read-only transactions: add the primary's host "
+                     "to the URL"
+                   : "accepts only read-only transactions (default_transaction_read_only)";
     } else if (strcmp(attrs, "read-only") == 0) {
         return s->is_read_only ? NULL
-                               : "takes writing transactions, but the URL asks for read-only";
+                               : "accepts read-write transactions, but the URL asks for read-only";
     } else if (strcmp(attrs, "primary") == 0) {
         return s->is_standby ? "a standby, but the URL asks for the primary" : NULL;
     } else if (strcmp(attrs, "standby") == 0) {
         return s->is_standby ? NULL : "the primary, but the URL asks for a standby";
     }
-    return "the URL's target_session_attrs is not known";
+    return "the URL has an unknown value for target_session_attrs";
 }
 
 /* ---- hosts ---- */
@@ -180,7 +179,7 @@ static const char *find_cure(const char *trouble)
     static const char *const cures[][2] = {
         {"Connection refused", " (is PostgreSQL running there?)"},
         {"No such file or directory", " (is PostgreSQL running there?)"},
-        {"no password supplied", " (put it into the file that PGPASSFILE names)"},
+        {"no password supplied", " (add the password to the file that PGPASSFILE names)"},
         {"password authentication failed", " (check the user, and the password in PGPASSFILE)"},
         {"no pg_hba.conf entry", " (allow this address in the server's pg_hba.conf)"},
         {"does not exist", " (create it, or correct the URL)"},

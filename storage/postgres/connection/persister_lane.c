@@ -45,7 +45,7 @@ void lane_open(struct lane *lane, const char *url, uint64_t now_ms)
                           .deadline_ms = UINT64_MAX,
                           .job = connect_start(&config)};
     if (lane->job == NULL) {
-        fail(lane, "no thread or descriptor is left to connect to PostgreSQL");
+        fail(lane, "no thread or file descriptor is available to connect to PostgreSQL");
     }
 }
 
@@ -242,7 +242,7 @@ enum lane_state lane_tick(struct lane *lane, bool ready, uint64_t now_ms)
     case LANE_BUSY:
         busy_step(lane, now_ms);
         if (lane->state == LANE_BUSY && now_ms >= lane->deadline_ms) {
-            fail(lane, "PostgreSQL does not answer any more");
+            fail(lane, "PostgreSQL has stopped responding");
         }
         break;
     case LANE_IDLE: /* nothing is expected: only the end */

@@ -51,19 +51,19 @@ static const char *add_line(struct postgres_servers *s, char *line)
         url[len - 1] = '\0';
     }
     if (!is_name(name) || url[0] == '\0') {
-        return "a line is NAME URL, the name of a-z, 0-9 and -, such as: b "
+        return "each line must be NAME URL, with a name of a-z, 0-9 and -, such as: b "
                "postgresql://holdfast@db2/shop";
     }
     str_copy(server.name, sizeof server.name, name);
     server.url = url;
     char why[CONNECT_ERROR_SIZE];
     if (!connect_url_is_good(url, why)) {
-        return "its PostgreSQL URL is malformed: it is written "
-               "postgresql://USER@HOST:PORT/DATABASE, "
-               "special characters as %XX";
+        return "its PostgreSQL URL is malformed: use postgresql://USER@HOST:PORT/DATABASE, and "
+               "encode special characters as %XX";
     }
     if (servers_find(s, server.name) != NULL) {
-        return "another server has this name (" SERVERS_FIRST_NAME " is that of postgres-url)";
+        return "another server has this name (" SERVERS_FIRST_NAME
+               " is reserved for the server of postgres-url)";
     }
     if (s->count == SERVERS_MAX) {
         return "there are too many servers";
@@ -88,7 +88,8 @@ int servers_read(struct postgres_servers *s, const char *first_url, const char *
         return 0;
     }
     if (first_url == NULL) {
-        snprintf(error, error_size, "%s names further servers, but there is no postgres-url", file);
+        snprintf(error, error_size, "%s lists additional servers, but postgres-url is not set",
+                 file);
         return -1;
     }
     s->text = read_file(file);
