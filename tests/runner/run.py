@@ -151,7 +151,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="hf-initdb-", dir="/tmp") as databases:
         # initdb runs once. Every private PostgreSQL starts from a copy of the result.
         os.chmod(databases, 0o711)
-        if quietly("tests/support/private_pg.sh", "init", databases):
+        if quietly("tests/support/private_pg.py", "init", databases):
             os.environ["HOLDFAST_INITDB"] = f"{databases}/data"
         try:
             for name, stage in chosen.items():

@@ -1,5 +1,5 @@
 """What makes a cluster of `demo up` start soon, and cheap to ask: PostgreSQL is the tests' own, which begins as a copy
-(private_pg.sh), there are few shards, each of which has a partition of every table, and no backup runs.
+(private_pg.py), there are few shards, each of which has a partition of every table, and no backup runs.
 tests/integration/ctl/ctl_demo.py has a cluster as users get it."""
 import contextlib
 import os

@@ -8,6 +8,7 @@ import signal
 import sys
 import time
 import traceback
+import unittest
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -61,3 +62,9 @@ def run_cases(cases: Mapping[str, Callable[..., object]], *shared: object, names
     if failed:
         print("again:", *[word for word in sys.argv if word not in names], *failed, flush=True)
         sys.exit(1)
+
+
+def run_unittest(case: type[unittest.TestCase] | None = None) -> None:
+    """For a script of unittest classes. Its arguments after BUILD are CLASS, CLASS.test_…, or test_… of the class `case`."""
+    names = [f"{case.__name__}.{name}" if case and name.startswith("test_") else name for name in sys.argv[2:]]
+    unittest.main(argv=[sys.argv[0], *names], verbosity=2)

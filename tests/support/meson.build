@@ -4,7 +4,7 @@ needs = find_program('needs')
 # A private PostgreSQL for tests in C.
 pg_fixture = declare_dependency(
   link_with: static_library('pg_fixture', 'pg_fixture.c', dependencies: [libpq],
-    c_args: ['-DPG_FIXTURE_SCRIPT="' + meson.current_source_dir() / 'private_pg.sh' + '"']),
+    c_args: ['-DPG_FIXTURE_SCRIPT="' + meson.current_source_dir() / 'private_pg.py' + '"']),
   include_directories: include_directories('.'), dependencies: [libpq])
 
 # Events such as the engine's, for tests and the benchmark of the persister.

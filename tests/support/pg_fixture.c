@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #ifndef PG_FIXTURE_SCRIPT
-#error "PG_FIXTURE_SCRIPT must name private_pg.sh"
+#error "PG_FIXTURE_SCRIPT must name private_pg.py"
 #endif
 
 static void give_up(const char *what)

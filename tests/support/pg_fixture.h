@@ -1,4 +1,4 @@
-/* A private PostgreSQL for a test program, by private_pg.sh. It goes away with the program, however
+/* A private PostgreSQL for a test program, by private_pg.py. It goes away with the program, however
  * that ends: a guardian process waits for our end of a pipe to close. */
 #ifndef TESTS_INTEGRATION_PG_FIXTURE_H
 #define TESTS_INTEGRATION_PG_FIXTURE_H

@@ -3,23 +3,15 @@
     with Primary("wal_level=replica") as primary, Standby(primary) as standby: …
     with PgBouncer(primary, "transaction") as pooler: … pooler.url("shop")
 """
-import glob
 import os
 import pathlib
 import shutil
 import socket
-import subprocess
 import tempfile
 
+from postgres_server import PostgresServer, give_to_server
 from private_pg import PrivatePostgres
 from processes import Process
-
-
-def as_server(*argv, **more):
-    """Runs a program as the user whom the private PostgreSQL runs as."""
-    prefix = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"] if os.geteuid() == 0 else []
-    return subprocess.run([*prefix, *map(str, argv)], check=True, capture_output=True, text=True, cwd="/", timeout=120,
-                          **more)
 
 
 class Standby(PrivatePostgres):
@@ -30,10 +22,7 @@ class Standby(PrivatePostgres):
         self.primary = primary
 
     def prepare(self):
-        binary = sorted(glob.glob("/usr/lib/postgresql/*/bin/pg_basebackup"))[-1]
-        if os.geteuid() == 0:
-            shutil.chown(self.dir, "postgres")
-        as_server(binary, "-D", pathlib.Path(self.dir, "data"), "-d", self.primary.url, "-R", "-X", "stream", "-c", "fast")
+        PostgresServer(self.dir).create_standby(PostgresServer(self.primary.dir))
 
 
 class PgBouncer:
@@ -48,11 +37,8 @@ class PgBouncer:
         config = pathlib.Path(self.dir, "pgbouncer.ini")
         config.write_text(f"[databases]\n* = host={server.dir} port=5432 user=postgres\n[pgbouncer]\n" +
                           "".join(f"{k} = {v}\n" for k, v in lines.items()), encoding="utf-8")
-        if os.geteuid() == 0:
-            shutil.chown(self.dir, "postgres")
-            user = ["-u", "postgres"]
-        else:
-            user = []
+        give_to_server(self.dir)
+        user = ["-u", "postgres"] if os.geteuid() == 0 else []
         self.process = Process("pgbouncer", [self.program, *user, str(config)])
         self.process.wait_for("process up")
 

@@ -1,21 +1,47 @@
-"""private_pg.sh for tests in Python: a PostgreSQL of one's own, gone with its directory.
+#!/usr/bin/env python3
+"""A PostgreSQL of one's own for a test, gone with its directory. See tools/local/postgres_server.py.
 
     with PrivatePostgres() as server:
         server.sql("SELECT 1", url=server.database("one"))
+
+Tests in other languages run this file. They create and remove DIR, a short path: a socket's name ends at 107 characters.
+
+    private_pg.py init DIR                       only creates DIR/data, as start does when DIR is new
+    private_pg.py start DIR [SETTING=VALUE]...   the URL is then "host=DIR user=postgres dbname=postgres"
+    private_pg.py stop DIR
+    private_pg.py crash DIR                      stops as if killed, so that the next start runs recovery
+
+Exit status 77 means that PostgreSQL is not installed. If HOLDFAST_INITDB names a data directory of `init`, new servers
+begin as copies of it.
 """
 import glob
 import os
-import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 
 import harness  # noqa: F401
 import programs
 from holdfastctl import Holdfastctl, clean_environment
+from postgres_server import PostgresServer
+from skips import has_postgres, require_postgres
 
-SCRIPT = str(pathlib.Path(__file__).resolve().with_name("private_pg.sh"))
-NOT_INSTALLED = 77
+SCRIPT = os.path.abspath(__file__)
+SETTINGS = ("max_connections=50", "shared_buffers=64MB")
+
+
+def control(action, directory, *settings):
+    server = PostgresServer(directory)
+    server.timeout_s = 300
+    if action in ("init", "start") and not server.data.exists():
+        server.create(os.environ.get("HOLDFAST_INITDB"))
+    if action == "start":
+        server.start(*SETTINGS, *settings)
+    elif action == "stop":
+        server.shut_down()
+    elif action == "crash":
+        server.shut_down("immediate")
 
 
 def program(name):
@@ -43,22 +69,25 @@ class PrivatePostgres:
     def __enter__(self):
         self.dir = tempfile.mkdtemp(prefix="hf-pg-", dir="/tmp")  # the path of a socket is short
         os.chmod(self.dir, 0o711)
-        self.prepare()
-        done = subprocess.run([SCRIPT, "start", self.dir, *self.settings], capture_output=True, text=True, check=False, timeout=120)
-        if done.returncode not in (0, NOT_INSTALLED):
-            shutil.rmtree(self.dir, ignore_errors=True)
-            raise AssertionError(done.stderr)
-        self.url = done.stdout.strip() if done.returncode == 0 else None
+        self.url = None
+        try:
+            if has_postgres():
+                self.prepare()
+                self.run("start")
+                self.url = f"host={self.dir} user=postgres dbname=postgres"
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *_):
-        subprocess.run([SCRIPT, "stop", self.dir], capture_output=True, check=False, timeout=120)
+        if has_postgres():
+            PostgresServer(self.dir).shut_down(check=False)  # The test may have stopped it.
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def run(self, action):
         """start, stop or crash, in the middle of a test."""
-        settings = self.settings if action == "start" else ()
-        subprocess.run([SCRIPT, action, self.dir, *settings], check=True, stdout=subprocess.DEVNULL, timeout=120)
+        control(action, self.dir, *self.settings)
 
     def database(self, name, template="template1"):
         """A new one, empty or as the template is; returns its connection string."""
@@ -86,3 +115,10 @@ class PrivatePostgres:
 
     def sql(self, statement, url=None):
         return psql(url or self.url, statement)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 3 or sys.argv[1] not in ("init", "start", "stop", "crash"):
+        sys.exit(__doc__)
+    require_postgres()
+    control(*sys.argv[1:])

@@ -1,6 +1,5 @@
 """How a test reports what it cannot run. The test runner counts both forms, and CI accepts neither."""
 import glob
-import shutil
 import sys
 from typing import NoReturn
 
@@ -17,7 +16,10 @@ def skip_all(why: str) -> NoReturn:
     sys.exit(EXIT_SKIPPED)
 
 
+def has_postgres() -> bool:
+    return bool(glob.glob("/usr/lib/postgresql/*/bin/initdb"))
+
+
 def require_postgres() -> None:
-    """Skips the whole test unless private_pg.sh would find a server."""
-    if not glob.glob("/usr/lib/postgresql/*/bin") and not shutil.which("initdb"):
+    if not has_postgres():
         skip_all("PostgreSQL is not installed")

@@ -9,20 +9,17 @@ the end of the server's log.
 """
 import contextlib
 import os
-import pathlib
 import shutil
 import signal
-import subprocess
 import types
 import uuid
 
 import leftovers
-import programs
+from postgres_server import PostgresServer, give_to_server
 from processes import PATIENCE_S, is_stopped, start_time, wait_until
 
-SETTINGS = {"listen_addresses": "''", "fsync": "off", "max_connections": "60", "shared_buffers": "32MB",
-            "wal_level": "replica", "hot_standby": "on", "max_wal_senders": "4", "wal_keep_size": "256MB",
-            "log_min_messages": "warning", "jit": "off"}
+SETTINGS = ("max_connections=60", "shared_buffers=32MB", "wal_level=replica", "hot_standby=on", "max_wal_senders=4",
+            "wal_keep_size=256MB", "log_min_messages=warning", "jit=off")
 OPEN = "local all all trust\nlocal replication all trust\n"
 TOOL = "holdfast_chaos"  # the role by which this tool asks; it is never refused
 CLOSED = f"local all {TOOL} trust\nlocal replication all trust\nlocal all all reject\n"
@@ -54,57 +51,27 @@ def made_once():
         leftovers.sweep(directory)
 
 
-class Server:
+class Server(PostgresServer):
     """One of the two. Its life is in data/postmaster.pid."""
 
     def __init__(self, stand, name):
+        super().__init__(stand.path(f"pg/{name}"))
         self.stand, self.name = stand, name
-        self.dir = pathlib.Path(stand.path(f"pg/{name}"))
-        self.data = self.dir / "data"
-
-    # ---- programs ----
-
-    def command(self, program, *words):
-        return [*programs.as_postgres(), f"{programs.postgres()}/{program}", *map(str, words)]
-
-    def run(self, program, *words, check=True, text=None, environment=None, timeout=PATIENCE_S):
-        done = subprocess.run(self.command(program, *words), cwd="/", input=text, capture_output=True, text=True,
-                              timeout=timeout, env={**self.environment(), **(environment or {})}, check=False,
-                              start_new_session=True)
-        if check and done.returncode != 0:
-            raise AssertionError(f"{program} of server {self.name}: {done.stderr.strip()}\n{self.tail()}")
-        return done
 
     def environment(self):
-        clean = {k: v for k, v in os.environ.items() if not k.startswith("PG")}
-        return {**clean, leftovers.MARK: self.stand.token}
-
-    def tail(self):
-        log = self.dir / "log"
-        return log.read_text(errors="replace")[-2000:] if log.exists() else ""
-
-    @staticmethod
-    def _folder(path):
-        """A new one, of the server's user."""
-        path.mkdir(parents=True)
-        if os.geteuid() == 0:
-            shutil.chown(path, "postgres", "postgres")
+        return {**super().environment(), leftovers.MARK: self.stand.token}
 
     def make(self):
-        self._folder(self.dir)
-        if _made is not None:
-            subprocess.run(["cp", "-a", _made, self.data], check=True)
-        else:
-            self.run("initdb", "-D", self.data, "-A", "trust", "-U", "postgres", "-E", "UTF8", "--locale=C", "--no-sync")
+        self.dir.mkdir(parents=True)
+        self.create(_made)
         self.set_access(OPEN)
 
     def copy_of(self, primary):
         """A standby of a running primary."""
         if self.dir.exists():
             shutil.rmtree(self.dir)
-        self._folder(self.dir)
-        self.run("pg_basebackup", "-D", self.data, "-h", primary.dir, "-U", "postgres", "-R", "-X", "stream",
-                 "-c", "fast", "--no-sync")
+        self.dir.mkdir(parents=True)
+        self.create_standby(primary)
 
     def socket(self, hidden=False):
         return self.dir / "hidden" if hidden else self.dir
@@ -114,10 +81,9 @@ class Server:
         self.forget_the_dead()
         socket = self.socket(hidden)
         if hidden and not socket.exists():
-            self._folder(socket)
-        options = " ".join(f"-c {k}={v}" for k, v in SETTINGS.items()) + f" -c unix_socket_directories={socket}"
-        self.run("pg_ctl", "-D", self.data, "-s", "-w", "-t", PATIENCE_S,
-                 "-l", self.dir / "log", "-o", options, "start", timeout=PATIENCE_S + 10)
+            socket.mkdir()
+            give_to_server(socket)
+        super().start(*SETTINGS, f"unix_socket_directories={socket}")
 
     def forget_the_dead(self):
         """After a SIGKILL its pid may still be there for a moment, though dead: PostgreSQL would not start beside it."""
@@ -179,7 +145,7 @@ class Server:
     def stop(self):
         if self.running():
             self.signal(signal.SIGCONT)
-            self.run("pg_ctl", "-D", self.data, "-s", "-w", "-t", PATIENCE_S, "-m", "immediate", "stop", check=False)
+            self.shut_down("immediate", check=False)
             self.kill()
 
     # ---- talking to it ----
@@ -197,8 +163,7 @@ class Server:
         path = self.data / "pg_hba.conf"
         new = path.with_name("pg_hba.new")
         new.write_text(text)
-        if os.geteuid() == 0:
-            shutil.chown(new, "postgres", "postgres")
+        give_to_server(new)
         new.rename(path)
         pid = self.pid()
         if pid:

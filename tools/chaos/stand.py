@@ -282,6 +282,8 @@ def _choose(better, asked, plain, need):
 
 
 class Stand(Cluster):
+    ctl_timeout_s = 60
+
     def __init__(self, build, directory=None, *, nodes=3, gateways=1, postgres=False, standby=False, relays=0,
                  network="proxy", own_disks=False, disk_mib=DISK_MIB, preload=True, seed=0, keep=False, logs=None,
                  node_options=(), gateway_options=(), https=False, _chosen=None):

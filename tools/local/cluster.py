@@ -115,13 +115,16 @@ class Cluster(Holdfastctl):
     def node(self, number):
         return self.nodes[number - 1]
 
+    def start_all(self, *node_options):
+        for node in self.nodes:
+            node.start(*node_options)
+        if self.with_gateway:
+            self.start_gateway()
+        self.wait_ready()
+
     def __enter__(self):
         try:
-            for node in self.nodes:
-                node.start("--new-cluster")
-            if self.with_gateway:
-                self.start_gateway()
-            self.wait_ready()
+            self.start_all("--new-cluster")
         except BaseException:
             self.close()
             raise
@@ -193,6 +196,16 @@ class Cluster(Holdfastctl):
     def digests(self):
         """{node id: digest} at one log index; they must be equal."""
         return {row["id"]: row["digest"] for row in self.ctl_json("endpoint", "hash")}
+
+    def check_digests(self):
+        digests = self.digests()
+        assert len(set(digests.values())) == 1, digests
+
+    def restore(self, snapshot):
+        """Fills the data directory of every node from the snapshot, for a cluster with this id. It starts nothing."""
+        members = [word for node in self.nodes for word in ("--member", node.member())]
+        for node in self.nodes:
+            self.ctl("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", node.id, "--cluster-id", self.id, *members)
 
     def shop(self, sale, sku, units, **changes):
         """A SKU and a sale of it, open now. changes: fields of the sale."""

@@ -7,7 +7,6 @@ socket). Authentication is trust: the socket's directory is closed to everybody 
 """
 import os
 import pathlib
-import shutil
 import subprocess
 import tempfile
 import typing
@@ -15,6 +14,7 @@ import urllib.parse
 
 import programs
 from demo_files import SECOND, Failed
+from postgres_server import command, give_to_server, initdb_options
 
 if typing.TYPE_CHECKING:
     from demo import Demo
@@ -31,26 +31,24 @@ def run(*words: object, log: str = os.devnull) -> bool:
 
 def make_home(demo: "Demo", name: str) -> str:
     """The directory of a server's files. name: of its process, its directory, and its group in the state."""
-    def give(path: str) -> str:
-        if os.geteuid() == 0:
-            shutil.chown(path, "postgres", "postgres")
-        return path
     home = demo.path(name)
     if len(os.fsencode(home)) <= HOME_MAX and not set(home) & set(',"'):  # PostgreSQL reads a list of directories
         os.makedirs(home, 0o700, exist_ok=True)
-        if run("/usr/bin/test", "-x", give(home)):
+        give_to_server(home)
+        if run("/usr/bin/test", "-x", home):
             return home
         os.rmdir(home)
     demo.state[name]["outside"] = tempfile.mkdtemp(prefix="holdfast-demo-", dir="/var/tmp")
-    return give(demo.state[name]["outside"])
+    give_to_server(demo.state[name]["outside"])
+    return demo.state[name]["outside"]
 
 
 def make_data(data: pathlib.Path, log: str) -> None:
     fresh = data.with_name("data.new")  # until it is whole
     run("rm", "-rf", fresh)
     bin_dir = programs.postgres()
-    if not run(f"{bin_dir}/initdb", "-D", fresh, "-U", "holdfast", "--auth=trust", "-E", "UTF8", "--locale=C.UTF-8",
-               "--no-instructions", log=log) or \
+    if not run(f"{bin_dir}/initdb", *initdb_options(fresh, superuser="holdfast", locale="C.UTF-8"), "--no-instructions",
+               log=log) or \
        not run("/bin/sh", "-c", 'echo "CREATE DATABASE holdfast" | "$0" --single -D "$1" postgres', f"{bin_dir}/postgres",
                fresh, log=log):
         raise Failed("initdb failed", log=log)
@@ -69,11 +67,12 @@ def start(demo: "Demo", name: str) -> None:
     data = pathlib.Path(state["home"], "data")
     if not data.exists():
         make_data(data, log)
-    bin_dir = programs.postgres((data / "PG_VERSION").read_text().strip())
-    demo.start(name, [*programs.as_postgres(), f"{bin_dir}/postgres", "-D", str(data), "-k", state["home"],
-                      "--listen_addresses=", "--port=5432",  # of the socket's name
-                      "--unix_socket_permissions=0700", "--logging_collector=off", "--log_line_prefix=%m [%p] "])
-    while not run(f"{bin_dir}/pg_isready", "-d", state["url"]):
+    version = (data / "PG_VERSION").read_text().strip()
+    demo.start(name, command("postgres", "-D", data, "-k", state["home"],
+                             "--listen_addresses=", "--port=5432",  # of the socket's name
+                             "--unix_socket_permissions=0700", "--logging_collector=off", "--log_line_prefix=%m [%p] ",
+                             version=version))
+    while not run(f"{programs.postgres(version)}/pg_isready", "-d", state["url"]):
         demo.pause(name, "did not start")
 
 

@@ -23,7 +23,7 @@ def clean_environment() -> dict[str, str]:
 
 
 class Holdfastctl:
-    ctl_timeout_s: float = 60
+    ctl_timeout_s: float = 120
 
     def __init__(self, program: str | pathlib.Path, **variables: str) -> None:
         self.holdfastctl = program
@@ -33,22 +33,23 @@ class Holdfastctl:
         """A subclass adds the address and the credential of its cluster."""
         return {**clean_environment(), **self.variables}
 
-    def ctl(self, *arguments: object, status: int | None = OK, says: str = "", stdin: str | None = None,
-            environment: Mapping[str, str] | None = None, timeout: float | None = None,
+    def ctl(self, *arguments: object, status: int | None = OK, says: str | tuple[str, ...] = (),
+            stdin: str | None = None, environment: Mapping[str, str] | None = None, timeout: float | None = None,
             check: bool = True) -> subprocess.CompletedProcess[str]:
         """Returns the finished process.
 
-        status: the expected exit status; None accepts any. says: a text that standard error must contain.
-        environment: further variables."""
+        status: the expected exit status; None accepts any. says: a text, or several, that standard error must
+        contain. environment: further variables."""
         words = [str(argument) for argument in arguments]
         done = subprocess.run([str(self.holdfastctl), *words], capture_output=True, text=True, check=False,
                               input=stdin, stdin=subprocess.DEVNULL if stdin is None else None,
                               env={**self.ctl_environment(), **(environment or {})}, timeout=timeout or self.ctl_timeout_s,
                               start_new_session=True)  # Linux shares CPU time by session, and this one may be busy.
+        missing = [text for text in ([says] if isinstance(says, str) else says) if text not in done.stderr]
         if check and status is not None and done.returncode != status:
             wrong = f"exit status {done.returncode} instead of {status}"
-        elif says not in done.stderr:
-            wrong = f"standard error does not contain {says!r}"
+        elif missing:
+            wrong = f"standard error does not contain {missing}"
         else:
             return done
         raise AssertionError(f"holdfastctl {' '.join(words)}: {wrong}\n{done.stdout}\n{done.stderr}")

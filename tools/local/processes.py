@@ -185,6 +185,31 @@ class Process:
             time.sleep(0.01)
         raise AssertionError(f"{self.name} never said {pattern!r}:\n" + "\n".join(self.lines[-30:]))
 
+    def count(self, text):
+        """How many of its lines contain the text."""
+        return sum(text in line for line in list(self.lines))
+
+    def reload(self, says="reloaded"):
+        """Sends SIGHUP, and waits for one more line with this text."""
+        before = self.count(says)
+        self.child.send_signal(signal.SIGHUP)
+        wait_until(lambda: self.count(says) > before or not self.running())
+        assert self.count(says) > before, f"{self.name} never said {says!r}:\n" + "\n".join(self.lines[-30:])
+
+    @contextlib.contextmanager
+    def frozen(self):
+        self.child.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.child.send_signal(signal.SIGCONT)
+
+    def wait_exit(self, patience_s=PATIENCE_S):
+        """Waits until it ends by itself and all its lines are read. Returns the exit status."""
+        code = self.child.wait(patience_s)
+        self.reader.join(PATIENCE_S)
+        return code
+
     def running(self):
         return self.child.poll() is None
 

@@ -3,6 +3,7 @@ persister catches up, and never writes over a hole."""
 import time
 
 import postgres
+import postgres_server
 
 from . import Fault, Param, kind
 from .processes import Kill, Pause
@@ -60,7 +61,7 @@ class PgLock(PostgresFault):
     def act(self):
         sql = f"BEGIN; LOCK TABLE holdfast.{self.table} IN ACCESS EXCLUSIVE MODE; SELECT pg_sleep(86400)"
         session = self.stand.helper("pg-lock")
-        session.spawn(self.server.command("psql", *self.server.psql_words(self.NAME), "-c", sql))
+        session.spawn(postgres_server.command("psql", *self.server.psql_words(self.NAME), "-c", sql))
         self.stand.wait("the lock is held", lambda: self.server.query(
             f"SELECT 1 FROM pg_stat_activity WHERE application_name = '{self.NAME}' AND wait_event = 'PgSleep'"))
 
