@@ -79,7 +79,7 @@ static const char *parse_key_line(struct api_keys *k, struct str line)
         return "there are more than 256 keys";
     }
     if (!str_is_identifier(name, ID_SIZE_MAX)) {
-        return "the name is not an identifier";
+        return "the name is not a valid identifier";
     }
     if (!parse_role(role, &key.role)) {
         return "the role must be admin, backend, finance, manager, operator, payments, shop, "
@@ -100,8 +100,8 @@ static const char *parse_key_line(struct api_keys *k, struct str line)
             return "this key is given twice";
         }
         if (strcmp(k->keys[i].name, key.name) == 0 && k->keys[i].role != key.role) {
-            return "this name has another role in a line above; all keys of one caller have one "
-                   "role";
+            return "an earlier line gives this name a different role; all keys of one name must "
+                   "have the same role";
         }
     }
     k->keys[k->count++] = key;

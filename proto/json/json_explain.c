@@ -150,7 +150,7 @@ static bool explain_encoding(struct str body, struct json_fault *fault)
                        "it.");
     } else if (wide) {
         json_fault_set(fault, "", "",
-                       "The body has zero bytes, or is UTF-16. Send the JSON in UTF-8.");
+                       "The body contains NUL bytes or is UTF-16. Send the JSON in UTF-8.");
     }
     return fault->set;
 }
@@ -162,9 +162,9 @@ static const char *field_trouble(enum json_error_code code)
     case json_error_duplicate_key:
         return "This field is given twice.";
     case json_error_null_character:
-        return "This text has the character \\u0000. Send it without.";
+        return "This string must not contain the character \\u0000.";
     case json_error_null_byte_in_key:
-        return "The name of this field has the character \\u0000. Send it without.";
+        return "The name of this field must not contain the character \\u0000.";
     case json_error_numeric_overflow:
         return "This number is out of range.";
     case json_error_invalid_utf8:
@@ -199,7 +199,7 @@ void json_explain(struct str body, const json_error_t *error, struct json_fault 
     } else {
         snprintf(detail, sizeof detail, "The body is not one JSON object: %s (line %d, column %d).",
                  code == json_error_premature_end_of_input  ? "it ends too early"
-                 : code == json_error_end_of_input_expected ? "something follows the value"
+                 : code == json_error_end_of_input_expected ? "there is extra data after the value"
                                                             : "syntax error",
                  error->line, error->column);
     }

@@ -163,7 +163,7 @@ bool json_read_currency(struct json_fields *f, const char *name, char out[static
     struct str s;
     return ask_string(f, name, true, &s) &&
            expect(f, name, currency_normalize(s, out),
-                  "A currency is a code of three letters (ISO 4217), such as EUR.");
+                  "The currency must be a three-letter ISO 4217 code, such as EUR.");
 }
 
 bool json_read_word(struct json_fields *f, const char *name, bool needed, const char *const *words,
@@ -237,7 +237,7 @@ void json_read_own_id(struct json_fields *f, const char *name, struct str expect
 {
     struct str id;
     if (json_read_id(f, name, false, &id) && !str_equal(id, expected)) {
-        field_fault(f, name, "This is not the id in the path.");
+        field_fault(f, name, "This ID differs from the ID in the path.");
     }
 }
 

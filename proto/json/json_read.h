@@ -13,9 +13,10 @@
 
 #define JSON_FIELDS_MAX 48
 
-#define ID_RULE "An id has 1 to 64 bytes of visible text in UTF-8, without a blank at either end."
+#define ID_RULE                                                                                    \
+    "An ID must be 1 to 64 bytes of visible UTF-8 text without leading or trailing spaces."
 #define USER_RULE                                                                                  \
-    "A user id has 1 to 255 bytes of visible text in UTF-8, without a blank at either end."
+    "A user ID must be 1 to 255 bytes of visible UTF-8 text without leading or trailing spaces."
 
 /* One object being read. */
 struct json_fields {

@@ -105,16 +105,17 @@ static void read_claims(struct json_fields *f, struct command_claims *c)
         to->max_age_ms = (uint64_t)max_age_ms;
         c->count = (uint8_t)(i + 1);
         if (!str_is_name(to->name, CLAIM_SIZE_MAX)) {
-            json_fault_set(f->fault, o.path, "name",
-                           "The name of a claim is visible text, without a blank at either end.");
+            json_fault_set(
+                f->fault, o.path, "name",
+                "The name of a claim must be visible text without leading or trailing spaces.");
         } else if (max_age_ms != 0 && max_age_ms < CLAIM_AGE_MS_MIN) {
-            json_fault_set(f->fault, o.path, "max_age_ms",
-                           "This is less than a second: the age is in milliseconds, so ten minutes "
-                           "are 600000.");
+            json_fault_set(
+                f->fault, o.path, "max_age_ms",
+                "This is less than a second. The age is in milliseconds: ten minutes is 600000.");
         }
         for (size_t j = 0; j < i; j++) {
             if (str_equal(c->items[j].name, to->name)) {
-                json_fault_set(f->fault, o.path, "name", "A sale must not ask for a claim twice.");
+                json_fault_set(f->fault, o.path, "name", "A sale must not list a claim twice.");
             }
         }
     }
@@ -177,14 +178,15 @@ static void check_draw(struct json_fields *f, const struct command_sale *s)
     if (s->allocation != ALLOCATION_DRAW) {
         if (s->draws_ms != 0 || s->draw_source.len > 0) {
             json_fault_set(f->fault, "", s->draws_ms != 0 ? "draws_at" : "draw_source",
-                           "Only a sale with the allocation \"draw\" has this field: send null.");
+                           "This field is allowed only with the allocation \"draw\". Send null.");
         }
     } else if (s->draws_ms == 0 || s->draws_ms >= s->closes_ms) {
-        json_fault_set(f->fault, "", "draws_at",
-                       "A draw needs the time when its entries close, before the sale closes.");
+        json_fault_set(
+            f->fault, "", "draws_at",
+            "A draw needs a closing time for its entries, which must be before the sale closes.");
     } else if (s->draw_source.len == 0) {
         json_fault_set(f->fault, "", "draw_source",
-                       "A draw must say which public value will rank the entries.");
+                       "A draw must specify which public value will rank the entries.");
     }
 }
 

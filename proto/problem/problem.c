@@ -143,7 +143,7 @@ const char *problem_of_command(const struct reply *r, const struct command *c,
     }
     return r->result == RESULT_IDEMPOTENCY_KEY_REUSED && c != NULL &&
                    c->kind == COMMAND_PAYMENT_APPLY
-               ? "The payment was reported before, for another order or with another amount, or "
-                 "its money was returned."
+               ? "The payment was already reported with a different order or amount, or it has "
+                 "been refunded."
                : NULL;
 }
