@@ -7,7 +7,7 @@ let key = sessionStorage.getItem(KEY), caller = null
 /* The gateway's answer is no; `code` says why. */
 export class Refusal extends Error {
     constructor(problem, status) {
-        super(problem.detail || problem.title || `The gateway answered ${status}.`)
+        super(problem.detail || problem.title || `The gateway responded with status ${status}.`)
         this.code = problem.code
         this.maybe = status === 504 /* it may have happened */
     }
@@ -44,7 +44,7 @@ export async function ask(path, method = "GET", body, idempotencyKey) {
     const text = await answer.text(), content = text.startsWith("{") ? JSON.parse(text) : {}
     if (answer.status === 401) {
         signOut()
-        throw new SignedOut("This key is not known here.")
+        throw new SignedOut("This gateway does not know this API key.")
     }
     if (!answer.ok) throw new Refusal(content, answer.status)
     return content

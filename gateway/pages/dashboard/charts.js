@@ -10,7 +10,7 @@ const PLACED = { title: "Orders placed, per s", lines: [["all gateways", "area e
 const PLACED_HERE = { title: "Orders placed here, per s", lines: [["this gateway", "area edge own", perSecond("placed")]] } /* with older nodes */
 const ANSWERS = [
     { title: "Refused here, per s", lines: [["turned away", "area stop", perSecond("turned_away")], ["by the rules", "area soft", perSecond("refused")]] },
-    { title: "Time to answer here, ms", logarithmic: true, lines: [["p99", "line ink", milliseconds("p99_us")], ["p50", "line own", milliseconds("p50_us")]] },
+    { title: "Response time here, ms", logarithmic: true, lines: [["p99", "line ink", milliseconds("p99_us")], ["p50", "line own", milliseconds("p50_us")]] },
 ]
 
 let at = null /* the step that is looked at; null: the last one */

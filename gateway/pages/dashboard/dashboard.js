@@ -13,7 +13,7 @@ import { readSales, showSales, titleOf } from "./sales.js"
 import { judge, showVerdict } from "./verdict.js"
 
 const PAUSE_MS = 2000, SLOWLY = 5 /* rounds */
-const UNKNOWN = { what: "This gateway does not answer.", more: "Whether orders are taken is not known here: open the dashboard of another gateway, or ask holdfastctl status." }
+const UNKNOWN = { what: "This gateway does not respond.", more: "The cluster's status is unknown. Open the dashboard of another gateway, or run holdfastctl status." }
 let round = 0, running = false, reading = null
 let sales = [], seldom = { sinks: [], owed: [], changes: [], draws: [] }
 
@@ -22,7 +22,7 @@ async function readDraws() {
     const due = sales.filter(s => s.allocation === "draw" && s.phase !== "closed" && Date.parse(s.draws_at) <= now())
     const draws = await Promise.all(due.map(async s => [s, await ask(`/v1/sales/${encodeURIComponent(s.id)}/draw`)]))
     return draws.filter(([, d]) => d.state === "sealed").map(([s, d]) =>
-        ({ what: `The draw of ${titleOf(s)} waits for its public value.`, more: `It is ${d.source}: holdfastctl sale draw ${s.id} VALUE` }))
+        ({ what: `The draw of ${titleOf(s)} is waiting for its public value.`, more: `Source: ${d.source}. Run holdfastctl sale draw ${s.id} VALUE` }))
 }
 
 /* What cannot be read now stays as it was. */
@@ -45,7 +45,7 @@ const learnTime = () => ask("/v1/time").then(answer => setClock(answer.time), ()
 async function showReadiness() {
     await learnTime()
     const ready = (await fetch("/readyz", { cache: "no-store", signal: AbortSignal.timeout(PAUSE_MS) })).ok
-    showVerdict(ready ? "ok" : "stop", ready ? "Orders are taken." : "No orders are taken here.", [])
+    showVerdict(ready ? "ok" : "stop", ready ? "Accepting orders." : "This gateway is not accepting orders.", [])
 }
 
 /* While the cluster is in trouble, this takes longer than a round: the first line does not wait for it. */

@@ -10,7 +10,7 @@ const SHOWN_MAX = 8, SALES_MAX = 5, APART_MS = 30000 /* letters need so much roo
 function leaderChanges({ leader_id, until, step_ms }) {
     const end = until ? Date.parse(until) : now(), known = leader_id.findIndex(id => id)
     return leader_id.flatMap((id, i) => i <= known || known < 0 || id === leader_id[i - 1] ? []
-        : [{ t: end - (leader_id.length - 1 - i) * step_ms, leader: true, mark: id ? `node ${id} leads` : "no leader", text: id ? `Node ${id} leads` : "The nodes lost their leader" }])
+        : [{ t: end - (leader_id.length - 1 - i) * step_ms, leader: true, mark: id ? `leader: node ${id}` : "no leader", text: id ? `Node ${id} is the leader` : "The nodes lost their leader" }])
 }
 
 const openings = sales => sales.filter(s => !s.draft && Date.parse(s.opens_at) <= now()).map(s => ({ t: Date.parse(s.opens_at), moves: true, text: `${titleOf(s)} opened` }))

@@ -5,7 +5,7 @@ import { change, confirm, tell } from "./question.js"
 
 /* ---- nodes ---- */
 
-const stateOf = n => !n.answers ? "does not answer" : n.role === "leader" ? "leads" : n.ready ? n.role === "spare" || n.role === "standby" ? n.role : "ready" : "not ready"
+const stateOf = n => !n.answers ? "not responding" : n.role === "leader" ? "leader" : n.ready ? n.role === "spare" || n.role === "standby" ? n.role : "ready" : "not ready"
 
 export function showNodes(c) {
     const led = c.leader_id !== undefined /* only a leader tells what is committed */
@@ -21,17 +21,17 @@ export function showNodes(c) {
 async function moveLeader(c) {
     const ready = c.nodes.filter(n => n.ready && n.role === "follower").map(n => [n.id, `node ${n.id}`])
     if (!ready.length) {
-        await tell("No other node can lead", "A node must be ready, and vote.")
+        await tell("No other node can become the leader", "The new leader must be a voting node that is ready.")
         return
     }
-    const to = await confirm("Move the leader?", "Orders wait for some 0.1 s. None is lost.", "Move", { label: "To", options: ready })
+    const to = await confirm("Move the leader?", "Orders are delayed by about 0.1 s. No order is lost.", "Move", { label: "To", options: ready })
     if (to) await change("/v1/cluster/leader", { node_id: Number(to) }, "PUT")
 }
 
 /* ---- events on their way ---- */
 
-const SINK_STATES = { delivering: "", refusing: "refuses some", behind: "late", away: "takes none", disabled: "disabled" }
-const TROUBLES = { refusing: "refuses some events", behind: "gets its events late: it is slow, or no relay runs", away: "takes no events", disabled: "is disabled" }
+const SINK_STATES = { delivering: "", refusing: "refusing events", behind: "behind", away: "unavailable", disabled: "disabled" }
+const TROUBLES = { refusing: "refuses some events", behind: "is behind: it is slow, or no relay is running", away: "is unavailable", disabled: "is disabled" }
 
 /* Whoever disabled one by hand knows about it. */
 const lacksEvents = s => s.state !== "delivering" && !(s.state === "disabled" && !s.reason)
@@ -41,7 +41,7 @@ const nameOf = s => `${s.kind === "nats" ? "NATS" : s.kind} ${s.name}`
 export const needsOfSinks = sinks => sinks.filter(lacksEvents).map(s => ({ what: sentence(`${nameOf(s)} ${TROUBLES[s.state]}`), why: s.reason }))
 
 function sinkRow(s) {
-    const refused = [[s.events_refused, "sent again"], [s.events_dead, "given up"]].filter(([n]) => n).map(([n, what]) => `${number(n)} ${what}`)
+    const refused = [[s.events_refused, "to retry"], [s.events_dead, "given up"]].filter(([n]) => n).map(([n, what]) => `${number(n)} ${what}`)
     const waiting = s.events_pending + s.events_waiting
     return row([nameOf(s), refused.join(", ") || SINK_STATES[s.state], number(waiting), waiting ? duration(s.lag_ms) : ""], { className: lacksEvents(s) ? "bad" : "" })
 }
@@ -49,7 +49,7 @@ function sinkRow(s) {
 /* PostgreSQL's servers that are away, if there are several: the others go on. */
 function databaseState(p) {
     const away = p.servers.filter(s => !s.connected).map(s => s.name)
-    return p.servers.length > 1 && away.length ? `${list(away)} away` : p.state === "not connected" ? "away" : ""
+    return p.servers.length > 1 && away.length ? `${list(away)} unavailable` : p.state === "not connected" ? "unavailable" : ""
 }
 
 export function showEvents(c, sinks) {
@@ -70,7 +70,7 @@ function sumsOf(payments) {
         sums.set(currency, [sum + amount - refunded_amount, currency_decimals])
     }
     const unreadable = payments.length - readable.length
-    return [...sums].map(([currency, [sum, decimals]]) => money(sum, currency, decimals)).concat(unreadable ? `${unreadable} whose amount cannot be read` : [])
+    return [...sums].map(([currency, [sum, decimals]]) => money(sum, currency, decimals)).concat(unreadable ? `${unreadable} with an unreadable amount` : [])
 }
 
 export const readMoney = () => askList("/v1/payments?state=to_return", 500)

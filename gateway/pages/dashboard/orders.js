@@ -48,13 +48,13 @@ const theUnits = n => n === 1 ? "The unit" : `The ${n} units`
 
 async function extend(order) {
     const until = Date.parse(order.pay_by) + MORE_TIME_MS
-    const sure = await confirm(`15 more minutes for ${nameOf(order)}?`, `The buyer can pay until ${moment(until)}. ${theUnits(heldUnits(order))} stay${heldUnits(order) === 1 ? "s" : ""} held until then.`, "Give 15 minutes")
+    const sure = await confirm(`15 more minutes for ${nameOf(order)}?`, `The buyer can pay until ${moment(until)}. ${theUnits(heldUnits(order))} stay${heldUnits(order) === 1 ? "s" : ""} reserved until then.`, "Give 15 minutes")
     return sure && await change(`/v1/orders/${order.order_id}/extend`, { pay_by: new Date(until).toISOString() }) && `${nameOf(order)} can be paid until ${moment(until)}.`
 }
 
 async function cancel(order) {
     const free = heldUnits(order) === 1 ? "is" : "are"
-    const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} free for others at once. The buyer owes nothing; a payment that is on its way must go back.`, "Cancel the order")
+    const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} released immediately. The buyer owes nothing. If a payment still arrives, you must refund it.`, "Cancel the order")
     return sure && await change(`/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
 }
 
@@ -75,12 +75,12 @@ const DEEDS = { extend: ["15 more minutes…", extend], cancel: ["Cancel order�
 
 /* By status: in words, what can be done, and why not the rest. */
 const STATES = {
-    pending_payment: ["waits for payment", ["extend", "cancel", "exchange"], "Nothing is paid, so there is nothing to refund."],
+    pending_payment: ["waiting for payment", ["extend", "cancel", "exchange"], "Nothing is paid, so there is nothing to refund."],
     paid: ["paid", ["refund", "exchange"], "A paid order cannot be cancelled: refund it."],
-    refund_due: ["money must go back", ["refund"], "It was paid when its units were no longer held."],
-    cancelled: ["cancelled", [], "Its units are free again. The buyer can place a new order."],
-    expired: ["not paid in time", [], "Its units are free again. The buyer can place a new order."],
-    refunded: ["refunded", [], "All its money was given back."],
+    refund_due: ["refund due", ["refund"], "The payment arrived after its units had been released."],
+    cancelled: ["cancelled", [], "Its units were released. The buyer can place a new order."],
+    expired: ["not paid in time", [], "Its units were released. The buyer can place a new order."],
+    refunded: ["refunded", [], "It was refunded in full."],
 }
 
 function stateOf(order) {
@@ -127,7 +127,7 @@ async function card(order) {
                 buttons.replaceChildren() // what could be done may not be any more
                 await (done?.order_id ? showOrder(done.order_id, done.text) : search(searched, done ?? ""))
             } }))),
-        make("p", { className: "soft", textContent: deeds.length && !allowed.length ? "Your key may not change this order." : why }))
+        make("p", { className: "soft", textContent: deeds.length && !allowed.length ? "Your API key does not have permission to change this order." : why }))
     return article
 }
 
@@ -146,10 +146,10 @@ async function search(text, done = "") {
         if (searched !== text) return
         show($(".found"), cards)
         const missing = failed ? failed.code === "ARCHIVE_AWAY" ? "Older orders cannot be searched until PostgreSQL is back." : sentence(failed.message) : ""
-        const found = orders.length === FOUND_MAX ? `The newest ${FOUND_MAX} orders.` : orders.length ? `${count(orders.length, "order")}.` : missing ? "" : `No order, reference or buyer is called “${text}”.`
+        const found = orders.length === FOUND_MAX ? `The newest ${FOUND_MAX} orders.` : orders.length ? `${count(orders.length, "order")}.` : missing ? "" : `No order, reference or buyer matches “${text}”.`
         put(status, [done || found, missing].filter(Boolean).join(" "))
     } catch {
-        put(status, "The gateway does not answer. Try again.")
+        put(status, "The gateway does not respond. Try again.")
     }
 }
 

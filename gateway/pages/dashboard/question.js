@@ -9,7 +9,7 @@ export function confirm(question, text, go, choices) {
     put(d.querySelector("h2"), question)
     put(d.querySelector("p"), text)
     d.querySelector("[value='']").hidden = !go
-    put(d.querySelector(".go"), go || "All right")
+    put(d.querySelector(".go"), go || "OK")
     label.hidden = !choices
     put(label.querySelector("span"), choices?.label ?? "")
     select.replaceChildren(...(choices?.options ?? []).map(([value, words]) => make("option", { value, textContent: words })))
@@ -34,7 +34,7 @@ export async function change(path, body = {}, method = "POST") {
                 await tell("Nothing was changed", trouble.message)
                 return null
             }
-            if (!await confirm("No answer came", "Perhaps it has happened, perhaps not. If you ask again, it still happens only once.", "Ask again")) return null
+            if (!await confirm("No response", "The change may or may not have been made. You can safely retry: it is made at most once.", "Retry")) return null
         }
     }
 }

@@ -43,9 +43,9 @@ function findSharedTitles(sales) {
 /* ---- what can be done with one ---- */
 
 const DEEDS = {
-    pause: ["Pause", "Nobody can order until you resume it. Orders that are held can still be paid, and people in line keep their places."],
-    resume: ["Resume", "People can order again at once."],
-    close: ["Close", "Nobody can order any more. Orders that are held can still be paid until their time is up."],
+    pause: ["Pause", "Nobody can order until you resume it. Unpaid orders can still be paid, and people in the waiting line keep their places."],
+    resume: ["Resume", "Buyers can order again immediately."],
+    close: ["Close", "Nobody can order any more. Unpaid orders can still be paid until their deadline."],
 }
 
 function button(sale, deed, renew) {
@@ -65,7 +65,7 @@ function phaseOf(s) {
     const opens = Date.parse(s.opens_at), closes = Date.parse(s.closes_at), when = t => moment(t) + (date(t) === date(now()) ? `, in ${duration(t - now())}` : "")
     return s.phase === "open" ? ["Open", `closes ${when(closes)}`]
         : s.phase === "paused" ? ["❙❙ Paused", s.changed_by ? `changed by ${s.changed_by}, ${moment(Date.parse(s.changed_at))}` : ""]
-        : [s.draft ? "Draft" : s.phase === "eligibility" ? "Giving out rights" : "Not open yet", `opens ${when(opens)}`]
+        : [s.draft ? "Draft" : s.phase === "eligibility" ? "Granting eligibility" : "Not open yet", `opens ${when(opens)}`]
 }
 
 function stockBar(sale) {
@@ -87,7 +87,7 @@ function stockOf(sale) {
 }
 
 function factsOf(s) {
-    const facts = [s.waiting || s.allocation !== "first_come" ? ["in line", s.waiting] : s.eligibility_required ? ["with right", s.eligibilities_granted] : null,
+    const facts = [s.waiting || s.allocation !== "first_come" ? ["in line", s.waiting] : s.eligibility_required ? ["eligible", s.eligibilities_granted] : null,
         ["paid", s.orders_paid], ["expired", s.orders_expired]]
     return make("dl", {}, ...facts.filter(Boolean).flatMap(([name, n]) => [make("dt", { textContent: name }), make("dd", { textContent: number(n ?? 0) })]))
 }
@@ -125,6 +125,6 @@ export function showSales(sales, renew) {
     findSharedTitles(sales)
     const closed = sales.filter(s => s.phase === "closed")
     const others = sales.filter(s => s.phase !== "closed").sort((a, b) => RANK.indexOf(a.phase) - RANK.indexOf(b.phase) || Date.parse(a.opens_at) - Date.parse(b.opens_at))
-    show($(".sales"), [...others.length ? others.map(s => saleRow(s, renew)) : [make("p", { className: "soft", textContent: "No sale is open, and none will be." })],
+    show($(".sales"), [...others.length ? others.map(s => saleRow(s, renew)) : [make("p", { className: "soft", textContent: "No sale is open or scheduled." })],
         ...closed.length ? [closedSales(closed)] : []])
 }

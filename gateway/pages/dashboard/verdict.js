@@ -2,7 +2,7 @@
 import { $, list, make, number, put, sentence, show } from "./parts.js"
 
 const SILENT = /^node \d+ does not answer/, UNWRITTEN = /^(?:nothing is written to PostgreSQL|PostgreSQL is away): events wait in memory(?:: (.*))?$/s
-const NO_DATABASE = "Nothing is lost: the nodes keep it in memory. Until it is back, old orders cannot be found."
+const NO_DATABASE = "No data is lost: the nodes keep new events in memory. Until PostgreSQL is available, old orders cannot be found."
 
 const votes = n => !["spare", "standby"].includes(n.role)
 
@@ -10,13 +10,13 @@ const votes = n => !["spare", "standby"].includes(n.role)
 function silentNodes(c) {
     const ids = c.nodes.filter(n => !n.answers && n.role !== "spare").map(n => n.id), voters = c.nodes.filter(votes)
     const last = c.takes_orders && voters.filter(n => n.ready).length === Math.floor(voters.length / 2) + 1
-    const effect = last ? "Until then, one more lost node stops all sales. " : c.takes_orders ? "" : "What was confirmed is not lost. "
-    return ids.length > 1 ? { what: `Nodes ${list(ids)} do not answer: start them.`, more: effect + "If they run, compare their addresses and root keys." }
-        : { what: `Node ${ids[0]} does not answer: start it.`, more: effect + "If it runs, compare its address and root key." }
+    const effect = last ? "If one more node fails, all sales stop. " : c.takes_orders ? "" : "Confirmed orders are not lost. "
+    return ids.length > 1 ? { what: `Nodes ${list(ids)} do not respond: start them.`, more: effect + "If they are running, check their addresses and root keys." }
+        : { what: `Node ${ids[0]} does not respond: start it.`, more: effect + "If it is running, check its address and root key." }
 }
 
 function database(why) {
-    return !why || why.startsWith("cannot connect") ? { what: "PostgreSQL does not answer: start it.", more: NO_DATABASE, why }
+    return !why || why.startsWith("cannot connect") ? { what: "PostgreSQL does not respond: start it.", more: NO_DATABASE, why }
         : { what: "Nothing is written to PostgreSQL.", more: NO_DATABASE, why }
 }
 
@@ -31,8 +31,8 @@ export function needsOf(c) {
         needs.push(subject === "nodes" ? silentNodes(c) : unwritten ? database(unwritten[1]) : { what: sentence(problem) })
     }
     if (!c.takes_orders && !needs.length) {
-        needs.push(c.nodes.length ? { what: "The nodes have no leader.", more: "They choose one within a second or two. If it takes longer, read their logs." }
-            : { what: "This gateway reaches no node.", more: "Start the nodes. If they run, check their addresses and this gateway's credential." })
+        needs.push(c.nodes.length ? { what: "The nodes have no leader.", more: "An election takes a second or two. If it takes longer, check the nodes' logs." }
+            : { what: "This gateway cannot reach any node.", more: "Start the nodes. If they are running, check their addresses and this gateway's credential." })
     }
     return needs
 }
@@ -40,8 +40,8 @@ export function needsOf(c) {
 /* While all is well. */
 function rateOf(c) {
     const { cluster_placed, placed, p99_us, step_ms } = c.orders, rate = ((cluster_placed ?? placed).at(-1) ?? 0) * 1000 / step_ms
-    const speed = p99_us.at(-1) ? ` This gateway answered 99 of 100 within ${number(Math.ceil(p99_us.at(-1) / 1000))} ms.` : ""
-    return rate ? `${rate < 1 ? "Less than one order" : number(rate) + " orders"} a second${cluster_placed ? "" : " here"}.${speed}`
+    const speed = p99_us.at(-1) ? ` This gateway answered 99% of its orders within ${number(Math.ceil(p99_us.at(-1) / 1000))} ms.` : ""
+    return rate ? `${rate < 1 ? "Less than one order" : number(rate) + " orders"} per second${cluster_placed ? "" : " at this gateway"}.${speed}`
         : c.nodes.length > 1 ? `All ${c.nodes.length} nodes are ready.` : ""
 }
 
@@ -67,6 +67,6 @@ export function showVerdict(kind, orders, needs, well = "", calm = "") {
 export function judge(c, others, owed) {
     const warnings = [...c.warnings ?? [], ...c.backup?.warning ? [c.backup.warning] : []]
     const needs = [...needsOf(c), ...others, ...warnings.map(w => ({ what: sentence(w) }))]
-    showVerdict(!c.takes_orders ? "stop" : needs.length ? "warn" : "ok", c.takes_orders ? "Orders are taken." : "No orders are taken.", needs,
-        owed ? "There is money to return." : "Nothing needs you.", rateOf(c))
+    showVerdict(!c.takes_orders ? "stop" : needs.length ? "warn" : "ok", c.takes_orders ? "Accepting orders." : "Not accepting orders.", needs,
+        owed ? "There are payments to refund." : "Nothing needs attention.", rateOf(c))
 }
