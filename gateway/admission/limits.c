@@ -119,7 +119,7 @@ static const char *parse_amounts(struct limit *l, struct str rest)
         if (str_equal(word, STR_LITERAL("sale"))) {
             struct str sale = next_word(&rest);
             if (!str_is_name(sale, ID_SIZE_MAX) || !str_copy(l->sale, sizeof l->sale, sale)) {
-                return "sale needs the id of a sale";
+                return "sale needs a sale ID";
             }
         } else if (str_equal(word, STR_LITERAL("burst"))) {
             if (!parse_count(&rest, &l->rate.burst)) {
@@ -130,12 +130,12 @@ static const char *parse_amounts(struct limit *l, struct str rest)
                 return "at-once needs a number from 1 to 1000000";
             }
         } else if (!parse_rate(l, word)) {
-            return "a rate is written 100/s, 100/m or 100/h; other words are sale ID, burst N and "
-                   "at-once N";
+            return "write a rate as 100/s, 100/m or 100/h; the other options are sale ID, burst N "
+                   "and at-once N";
         }
     }
     if (l->rate.interval_ns == 0 && l->at_once == 0) {
-        return "it limits nothing: add a rate such as 100/s, or at-once N";
+        return "it sets no limit: add a rate such as 100/s, or at-once N";
     }
     if (l->rate.interval_ns == 0 && l->rate.burst != 0) {
         return "burst needs a rate such as 100/s";
@@ -149,7 +149,7 @@ bool limit_parse(struct limit *l, const char *text, limit_find_route find_route,
     const char *wrong = NULL;
     memset(l, 0, sizeof *l);
     if (!copy_words(l, text)) {
-        wrong = "it may have 256 characters of ASCII, without quotes and backslashes";
+        wrong = "it must have at most 256 ASCII characters, without quotes or backslashes";
     } else {
         struct str rest = str_from(l->text);
         struct str who = next_word(&rest), what = next_word(&rest);

@@ -23,15 +23,15 @@
 
 #define OVERLOAD_BODY                                                                              \
     "{\"type\":\"/problems/queue-full\",\"title\":\"Too many requests are waiting\","              \
-    "\"status\":503,\"code\":\"QUEUE_FULL\",\"detail\":\"Nothing happened.\","                     \
+    "\"status\":503,\"code\":\"QUEUE_FULL\",\"detail\":\"The request was not executed.\","         \
     "\"retry_after_ms\":1000}"
 static const char overload_answer[] =
     "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/problem+json\r\n"
-    "Content-Length: 155\r\nRetry-After: 1\r\nConnection: close\r\n"
+    "Content-Length: 167\r\nRetry-After: 1\r\nConnection: close\r\n"
     /* It tells nothing, so any page may read it. */
     "Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: "
     "Retry-After\r\n\r\n" OVERLOAD_BODY;
-_Static_assert(sizeof OVERLOAD_BODY - 1 == 155, "as Content-Length says");
+_Static_assert(sizeof OVERLOAD_BODY - 1 == 167, "as Content-Length says");
 
 static void begin(struct http_exchange *http)
 {

@@ -220,11 +220,10 @@ void problem_send(struct exchange *x, enum problem p, const char *field, const c
 void problem_send_forgotten(struct exchange *x, bool pruned)
 {
     const struct reply forgotten = {.result = RESULT_NOT_FOUND, .detail = SUBJECT_FORGOTTEN_ORDER};
-    struct json_writer w = problem_begin(
-        x, PROBLEM_NOT_FOUND,
-        pruned
-            ? "There is no such order, and it may have existed: orders of that time were deleted."
-            : problem_says_of(&forgotten).detail);
+    struct json_writer w = problem_begin(x, PROBLEM_NOT_FOUND,
+                                         pruned ? "The order was not found. It may have existed, "
+                                                  "but orders of that age have been deleted."
+                                                : problem_says_of(&forgotten).detail);
     json_put(&w, "subject", text, STR_LITERAL("order"));
     problem_end(x, &w, PROBLEM_NOT_FOUND);
 }
@@ -242,12 +241,12 @@ static bool may_be_too_new(const struct exchange *x)
 
 void problem_send_missing(struct exchange *x, const char *subject)
 {
-    char detail[192] = "What the request names does not exist.";
+    char detail[192] = "The requested resource does not exist.";
     if (subject != NULL) {
         snprintf(detail, sizeof detail, "There is no such %s.%s",
                  strcmp(subject, "sku") == 0 ? "SKU" : subject,
-                 may_be_too_new(x) ? " If another gateway has just made it, ask with `min_index`: "
-                                     "the Holdfast-Log-Index of that answer."
+                 may_be_too_new(x) ? " If it was just created through another gateway, set "
+                                     "`min_index` to the Holdfast-Log-Index of that response."
                                    : "");
     }
     struct json_writer w = problem_begin(x, PROBLEM_NOT_FOUND, detail);
@@ -334,7 +333,8 @@ static const char *request_detail(const struct exchange *x, const struct reply *
                                   char text[static PROBLEM_TEXT_SIZE])
 {
     if (r->result == RESULT_STALE_VERSION && x->expected_version == 0) {
-        return "It exists already. To replace it, send If-Match with the ETag that GET returns.";
+        return "The resource already exists. To replace it, send If-Match with the ETag that GET "
+               "returns.";
     }
     struct command c;
     bool names_sku = r->result == RESULT_NOT_FOUND && r->detail == SUBJECT_SKU &&

@@ -27,7 +27,7 @@ static bool secrets_differ(const struct secrets *s, const struct secret_files *f
     const struct user_secret *own = &s->checkout.secret;
     for (const struct user_secret *u = s->tokens.secrets; own->size != 0 && u->size != 0; u++) {
         if (own->size == u->size && sodium_memcmp(own->bytes, u->bytes, u->size) == 0) {
-            log_error("%s and %s have the same secret: the checkout needs one of its own",
+            log_error("%s and %s have the same secret: the checkout needs its own secret",
                       files->checkout_secret, files->user_secret);
             return false;
         }
@@ -43,8 +43,8 @@ static bool is_of_gateway(const struct secrets *s, const struct secret_files *fi
     if (name[0] == '\0' || (kind & (CREDENTIALS_OF_GATEWAYS | CREDENTIAL_ADMIN)) != 0) {
         return true;
     }
-    log_error("%s is the credential %s: a gateway needs one that is called gateway/NAME, "
-              "shop/NAME for a shop system, or admin/NAME for administration",
+    log_error("%s is the credential %s: a gateway needs one named gateway/NAME, shop/NAME for a "
+              "shop system, or admin/NAME for administration",
               files->cluster_key, name);
     return false;
 }

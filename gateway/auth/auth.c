@@ -75,7 +75,7 @@ int user_secret_read(struct user_secret *s, const char *path)
         return -1;
     }
     if (!is_secret(text)) {
-        log_error("%s: a secret must have 32 to 128 bytes, this one has %u", path, text.len);
+        log_error("%s: a secret must have 32 to 128 bytes, but this one has %u", path, text.len);
         return -1;
     }
     add_secret(s, text);
@@ -121,9 +121,8 @@ int user_tokens_read_secrets(struct user_tokens *t, const char *path)
     }
     sodium_memzero(buffer, sizeof buffer);
     if (count == 0) {
-        log_error("%s: a secret of user tokens must have 32 to 128 bytes. While it is being "
-                  "changed, the file may have "
-                  "up to %d, one in each line",
+        log_error("%s: a user token secret must have 32 to 128 bytes. For rotation, the file may "
+                  "have up to %d secrets, one per line",
                   path, USER_SECRETS_MAX);
         return -1;
     }

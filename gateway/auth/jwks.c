@@ -200,10 +200,10 @@ static const char *read_keys(const json_t *root, struct jwks *k)
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *object = json_array_get(list, i);
         if (json_object_get(object, "d") != NULL) {
-            return "it has a private key: give the public keys only";
+            return "it has a private key: include only public keys";
         }
         if (json_object_get(object, "k") != NULL) {
-            return "it has a secret key (oct): that belongs into user-token-secret-file";
+            return "it has a secret key (oct), which belongs in user-token-secret-file";
         }
         if (k->count == JWKS_KEYS_MAX) {
             return "it has more than 64 keys";

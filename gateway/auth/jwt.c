@@ -62,7 +62,7 @@ static const char *read_header(struct str part, struct header *out)
     } else if (json_object_get(header, "crit") != NULL) {
         wrong = "The user token needs an extension (crit) that is not supported.";
     } else if (!is_access_token(json_object_get(header, "typ"))) {
-        wrong = "The user token is of another type (typ): send an access token.";
+        wrong = "The user token has an unsupported type (typ). Send an access token.";
     } else if (kid != NULL) {
         memcpy(out->kid, json_string_value(kid), json_string_length(kid) + 1);
     }
@@ -118,11 +118,11 @@ static const char *check_signature(const struct user_tokens *t, const struct hea
     case JWKS_FORGED:
         return forged;
     case JWKS_NO_KID:
-        return "The user token does not say which key has signed it (kid), and there are several.";
+        return "The user token has no key ID (kid), and this gateway has several keys.";
     case JWKS_NO_KEY:
         return single ? forged
-                      : "This gateway has no key with the user token's alg and kid: is its file of "
-                        "keys up to date?";
+                      : "This gateway has no key with the user token's alg and kid. Check that its "
+                        "key file is up to date.";
     }
     CHECK_UNREACHABLE();
 }
@@ -160,8 +160,8 @@ static const char *check_audience(const struct user_tokens *t, const json_t *aud
     }
     return found                 ? NULL
            : t->audience != NULL ? "The user token is for another audience."
-                                 : "The user token is for an audience (aud), and this gateway has "
-                                   "none: set --user-token-audience.";
+                                 : "The user token has an audience (aud), but this gateway has "
+                                   "none configured. Set --user-token-audience.";
 }
 
 /* A NumericDate: seconds, perhaps with a fraction, which is rounded up: neither `exp` nor `nbf` is
@@ -203,7 +203,7 @@ static const char *read_payload(const struct user_tokens *t, const json_t *paylo
     const json_t *subject = json_object_get(payload, "sub");
     struct str user = {json_string_value(subject), (uint32_t)json_string_length(subject)};
     if (user.ptr == NULL || !user_id_make_of_token(user, caller->name)) {
-        return "The user token's sub is not a valid user id.";
+        return "The user token's sub is not a valid user ID.";
     }
     caller->role = ROLE_USER;
     return NULL;

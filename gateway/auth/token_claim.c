@@ -76,22 +76,20 @@ const char *claim_fault_detail(enum claim_fault f)
 {
     switch (f) {
     case CLAIM_ABSENT:
-        return "The sale asks for `claim` in the user's token, which does not have it. Let the "
-               "user "
-               "pass the test, get a new token, and send the same request with it.";
+        return "The user token lacks `claim`, which the sale requires. Let the user pass the "
+               "check, get a new token, and resend the request with it.";
     case CLAIM_UNREADABLE:
-        return "The user's token has `claim`, but neither as a time (seconds since 1970, or RFC "
-               "3339) "
-               "nor as true.";
+        return "In the user token, `claim` is neither a time (seconds since 1970, or RFC 3339) nor "
+               "true.";
     case CLAIM_WITHOUT_TIME:
-        return "In the user's token `claim` is true. The sale asks for one that is not older than "
-               "`max_age_ms`: the token must say when the test was passed.";
+        return "In the user token, `claim` is true. The sale limits its age to `max_age_ms`, so it "
+               "must be the time at which the check was passed.";
     case CLAIM_IN_FUTURE:
-        return "In the user's token `claim` is a time in the future: the clock of the identity "
-               "provider, or that of this gateway, is wrong.";
+        return "In the user token, `claim` is a time in the future. The clock of the identity "
+               "provider or of this gateway is wrong.";
     case CLAIM_TOO_OLD:
-        return "In the user's token `claim` is older than `max_age_ms`. Let the user pass the test "
-               "again, get a new token, and send the same request with it.";
+        return "In the user token, `claim` is older than `max_age_ms`. Let the user pass the check "
+               "again, get a new token, and resend the request with it.";
     case CLAIM_GOOD:
         break;
     }

@@ -143,8 +143,8 @@ void budget_enforce(struct http_server *s)
         return;
     }
     log_repeated(&repeat, LOG_LEVEL_WARN,
-                 "buffers-max is reached: the clients that hold the most lose connections "
-                 "bytes=%llu",
+                 "buffers-max is reached: closing connections of the clients that use the most "
+                 "memory bytes=%llu",
                  (unsigned long long)max);
     struct candidate *list = check_calloc(s->connections_count + 1, sizeof *list);
     size_t count = list_candidates(s, list);

@@ -289,7 +289,7 @@ static void refuse_for_memory(struct http_exchange *x)
 {
     http_request_discard_body(&x->request);
     x->server->buffers_shed++;
-    x->server->callbacks->refuse(x, 503, NULL, "Nothing happened. Try again later.");
+    x->server->callbacks->refuse(x, 503, NULL, "The request was not executed. Try again later.");
 }
 
 void connection_evict(struct connection *c)
@@ -484,7 +484,7 @@ void connection_read_ended(struct connection *c)
         return; /* the end of the handshake waits for its turn, and a request may follow it */
     }
     if (c->reading != NULL && !c->last) {
-        refuse_and_end(c, 400, NULL, "The request ended in the middle.");
+        refuse_and_end(c, 400, NULL, "The request is incomplete.");
     } else if (c->first == NULL && !c->writing && c->held == NULL) {
         connection_close(c, HTTP_END_CALLER);
     }
@@ -599,8 +599,8 @@ static void timed_out(struct connection *c)
         connection_close(c, HTTP_END_TLS);
     } else if (kind == WAIT_HEAD || kind == WAIT_BODY) {
         refuse_and_end(c, 408, NULL,
-                       kind == WAIT_HEAD ? "The head of the request did not arrive in time."
-                                         : "The body of the request did not arrive in time.");
+                       kind == WAIT_HEAD ? "The request headers did not arrive in time."
+                                         : "The request body did not arrive in time.");
         connection_choose_wait(c);
     } else {
         connection_close(c, kind == WAIT_IDLE    ? HTTP_END_IDLE

@@ -34,8 +34,8 @@ static bool make_room(struct connection *c)
     }
     log_repeated(&repeat, LOG_LEVEL_WARN,
                  "connections-max is reached: %s connections=%llu listener=%s",
-                 victim != NULL ? "idle connections are closed for new ones"
-                                : "new connections are refused, for no other is idle",
+                 victim != NULL ? "idle connections are closed to make room for new ones"
+                                : "new connections are refused because no connection is idle",
                  (unsigned long long)s->limits.connections_max, c->listener->name);
     if (victim != NULL) {
         connection_close(victim, HTTP_END_DISPLACED);

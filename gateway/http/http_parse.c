@@ -159,7 +159,7 @@ static int refuse_field(struct http_parser *p, int status, enum http_field field
 static int refuse_length(struct http_parser *p)
 {
     return refuse_field(p, 400, FIELD_CONTENT_LENGTH,
-                        "must be one number, given once and not with Transfer-Encoding.");
+                        "must be a single number, sent once and without Transfer-Encoding.");
 }
 
 /* ---- llhttp's callbacks: the head is in one piece, so each comes once with the whole run ---- */
@@ -228,7 +228,7 @@ static int on_headers_complete(llhttp_t *llhttp)
         return refuse(p, 505, "Use HTTP/1.1 or HTTP/1.0.");
     }
     if (llhttp->method == HTTP_CONNECT) { /* its target is no resource */
-        return refuse(p, 501, "This is no proxy: CONNECT is not supported.");
+        return refuse(p, 501, "CONNECT is not supported, because the gateway is not a proxy.");
     }
     r->method = llhttp->method;
     r->minor = llhttp->http_minor;
@@ -237,14 +237,14 @@ static int on_headers_complete(llhttp_t *llhttp)
     r->content_length = r->has_length ? llhttp->content_length : 0;
     if (r->chunked && (r->has_length || r->minor == 0)) {
         return refuse_field(p, 400, FIELD_TRANSFER_ENCODING,
-                            "must not come with Content-Length or on HTTP/1.0.");
+                            "must not be sent with Content-Length or with HTTP/1.0.");
     }
     if (r->chunked && !http_is_word(encoding, "chunked")) {
         return refuse_field(p, 400, FIELD_TRANSFER_ENCODING, "can only be chunked.");
     }
     if (r->fields[FIELD_HOST].ptr == NULL ? r->minor == 1
                                           : !http_is_authority(r->fields[FIELD_HOST])) {
-        return refuse_field(p, 400, FIELD_HOST, "is missing or is no host.");
+        return refuse_field(p, 400, FIELD_HOST, "is missing or is not a valid host.");
     }
     struct str expect = r->fields[FIELD_EXPECT];
     if (expect.ptr != NULL) {
@@ -303,7 +303,7 @@ static enum http_event parse_failed(struct http_parser *p, llhttp_errno_t error)
         p->why = "This is not a well-formed HTTP/1.1 request.";
         if (error == HPE_INVALID_METHOD && names_a_method(p->request)) {
             p->refusal = 501;
-            p->why = "No path supports this method. Methods are written in capitals.";
+            p->why = "No path supports this method. Method names are upper case.";
         }
         /* HPE_OK: the preface of HTTP/2, which goes on after what looks like a head. */
         if (error == HPE_INVALID_VERSION || error == HPE_PAUSED_H2_UPGRADE || error == HPE_OK) {
@@ -346,7 +346,7 @@ static bool head_lines_are_good(struct http_parser *p)
         char *lf = memchr(line, '\n', (size_t)(end - line));
         if (lf == NULL || lf == line || lf[-1] != '\r' ||
             memchr(line, '\r', (size_t)(lf - line - 1)) != NULL) {
-            refuse(p, 400, "A line of the head does not end in CRLF.");
+            refuse(p, 400, "A line of the request headers does not end in CRLF.");
             return false;
         }
         if (line[0] == ':') { /* llhttp takes a field without a name */
@@ -410,7 +410,7 @@ static enum http_event feed_head(struct http_parser *p, const char *data, size_t
         bool in_line = memchr(r->head.data, '\n', r->head.size) == NULL;
         refuse(p, in_line ? 414 : 431,
                in_line ? "The request target may have at most 2048 bytes."
-                       : "The head of a request may have at most 8192 bytes.");
+                       : "The request line and headers may have at most 8192 bytes.");
         return HTTP_REFUSED;
     }
     if (!head_lines_are_good(p) || !request_line_is_good(p)) {
@@ -468,8 +468,8 @@ static enum http_event feed_chunked(struct http_parser *p, const char *data, siz
             return HTTP_MESSAGE_DONE;
         case HTTP_CHUNKED_BAD:
             return refuse_body(p, 400,
-                               "The chunked body is not well-formed: each line of it must end in "
-                               "CRLF, each chunk begin with its size in hexadecimal digits.");
+                               "The chunked body is malformed. Each line must end in CRLF, and "
+                               "each chunk must begin with its size in hexadecimal.");
         case HTTP_CHUNKED_TOO_LONG:
             return refuse_body(p, 431,
                                "The chunk extensions and trailer fields of a body may have at most "

@@ -25,7 +25,7 @@ struct socket_batch *socket_batch_create(void)
                                      IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_COOP_TASKRUN);
     b->has_ring = result == 0;
     if (!b->has_ring) {
-        log_info("io_uring is not available: one system call for each answer reason=%s",
+        log_info("io_uring is not available: using one system call per response reason=%s",
                  strerror(-result));
     }
     return b;

@@ -68,7 +68,7 @@ static void send_command(struct worker *w, enum worker_command command, int tape
 {
     w->commands_sent++;
     if (!channel_send(&w->channels.commands, (uint8_t)command, tape)) {
-        log_error("a worker takes no commands and is killed pid=%d", w->pid);
+        log_error("killing a worker that does not accept commands pid=%d", w->pid);
         kill(w->pid, SIGKILL);
     }
 }
@@ -107,7 +107,7 @@ static int await_start(struct pool *p, unsigned number)
         if (waitpid(w->pid, &status, WNOHANG) == w->pid) {
             w->pid = 0;
             if (WIFSIGNALED(status)) { /* otherwise it has logged the reason */
-                log_error("a worker ended while starting signal=%d", WTERMSIG(status));
+                log_error("a worker exited during startup signal=%d", WTERMSIG(status));
             }
             return -1;
         }
@@ -219,7 +219,7 @@ void pool_tick(struct pool *p)
         if (w->silent_ticks == STALLED_TICKS) {
             p->board->slots[i].responsive = false;
         } else if (w->silent_ticks == HUNG_TICKS) {
-            log_error("a worker has not responded for %d seconds and is killed worker=%u pid=%d",
+            log_error("killing a worker that has not responded for %d seconds worker=%u pid=%d",
                       HUNG_TICKS * POOL_TICK_MS / 1000, i, w->pid);
             kill(w->pid, SIGKILL);
         }

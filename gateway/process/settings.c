@@ -254,9 +254,10 @@ bool settings_reload(void)
     const char *unusable;
     if (options_reload(&gateway_options, given.arguments_count, given.arguments) != OPTIONS_OK ||
         log_parse_level(given.log_level, &level) != 0) {
-        log_error("not reloaded: the options are wrong; the previous ones stay in force");
+        log_error("not reloaded: the options are invalid; the previous options remain in effect");
     } else if ((unusable = replace_held()) != NULL) {
-        log_error("not reloaded: %s cannot be used; the previous settings stay in force", unusable);
+        log_error("not reloaded: %s cannot be used; the previous settings remain in effect",
+                  unusable);
     } else {
         log_set_level(level);
         return true;
@@ -280,12 +281,12 @@ bool settings_load_jwks(void)
     const char *path = given.secret_files.user_jwks;
     struct jwks *next = jwks_read(path);
     if (next == NULL) {
-        log_warn("the keys that were read before stay in force");
+        log_warn("the previous keys remain in effect");
         return false;
     }
     jwks_free(held.secrets.tokens.jwks);
     held.secrets.tokens.jwks = next;
-    log_info("keys of user tokens have changed file=%s keys=%zu", path, jwks_count(next));
+    log_info("user token keys have changed file=%s keys=%zu", path, jwks_count(next));
     return true;
 }
 
@@ -303,7 +304,7 @@ bool settings_poll_jwks(void)
     }
     jwks_version = version;
     if (version.error != 0) {
-        log_warn("%s: %s; the keys that were read stay in force", path,
+        log_warn("%s: %s; the previous keys remain in effect", path,
                  uv_strerror((int)-version.error));
         return false;
     }

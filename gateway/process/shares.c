@@ -61,7 +61,7 @@ static void raise_files_limit(unsigned workers)
     uint64_t files = setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : limit.rlim_cur;
     if (files < needed) {
         connections_per_process_max = files > others ? files - others : 1;
-        log_warn("the limit of open files allows fewer connections than connections-max: "
+        log_warn("the open file limit allows fewer connections than connections-max: "
                  "connections=%llu files=%llu",
                  (unsigned long long)connections_per_process_max * workers,
                  (unsigned long long)files);
@@ -72,8 +72,8 @@ static void warn_if_too_small(const char *name, const uint64_t *total, uint64_t 
                               unsigned workers)
 {
     if (*total < least * workers && option_is_given(&gateway_options, total)) {
-        log_warn("%s is too small to be divided among %u workers: the limit in force is %llu", name,
-                 workers, (unsigned long long)least * workers);
+        log_warn("%s is too small to be divided among %u workers: the effective limit is %llu",
+                 name, workers, (unsigned long long)least * workers);
     }
 }
 

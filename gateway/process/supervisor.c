@@ -114,7 +114,7 @@ static void drain(int number)
 {
     struct figures sum;
     if (pool.draining) {
-        log_warn("second signal: ending at once");
+        log_warn("second signal: exiting immediately");
         pool_close(&pool);
         _exit(128 + number);
     }

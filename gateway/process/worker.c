@@ -64,7 +64,7 @@ static void replay(bool (*load)(void), int tape)
     (void)file_tape_stop();
     log_set_sink(NULL, NULL);
     if (!loaded) {
-        log_error("a worker cannot load the new settings, and ends to be replaced");
+        log_error("a worker cannot load the new settings and exits to be replaced");
         _exit(1);
     }
 }

@@ -177,12 +177,12 @@ static bool read_user(struct exchange *x, struct str *user)
     }
     *user = own ? str_from(x->caller.name) : given;
     if (own && given.ptr != NULL && !str_equal(given, *user)) {
-        problem_send(x, PROBLEM_FORBIDDEN, "query:user_id", "Users can only ask about themselves.");
+        problem_send(x, PROBLEM_FORBIDDEN, "query:user_id", "Users can only see their own status.");
     } else if (!own && given.ptr == NULL) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:user_id",
-                     "An API key belongs to no buyer: name one with user_id.");
+                     "With an API key, user_id is required to identify the buyer.");
     } else if (!str_is_name(*user, ID_SIZE_MAX)) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "query:user_id", "This is not a valid id.");
+        problem_send(x, PROBLEM_INVALID_REQUEST, "query:user_id", "This is not a valid ID.");
     } else {
         return true;
     }

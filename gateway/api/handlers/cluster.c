@@ -103,8 +103,8 @@ static void answer(struct exchange *x)
     json_array_begin(&w);
     bool replaced = client_cluster_is_replaced(x->gateway->client);
     if (replaced) {
-        write_problem(&w, "the cluster has lost its data, and an empty one has begun with the same "
-                          "id: stop the nodes and restore a backup");
+        write_problem(&w, "the cluster has lost its data, and an empty cluster has started with "
+                          "the same ID: stop the nodes and restore a backup");
     }
     const char *verdict = cluster_judge(v, write_problem, &w);
     verdict = replaced ? "degraded: the cluster has lost its data, requests are refused" : verdict;
@@ -161,8 +161,9 @@ static void move(struct exchange *x)
         can = can || (m->id == to && m->role == 2 && m->status != NULL && m->status->ready);
     }
     if (!can) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "node_id",
-                     "This node cannot lead: it is no voter of the cluster, or is not ready.");
+        problem_send(
+            x, PROBLEM_INVALID_REQUEST, "node_id",
+            "This node cannot become the leader: it is not a voting member, or it is not ready.");
         return;
     }
     Holdfast__MoveLeader body = HOLDFAST__MOVE_LEADER__INIT;

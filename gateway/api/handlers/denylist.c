@@ -11,7 +11,7 @@ static void was_put(struct exchange *x, const struct command *c, const struct re
     /* Not under a key: see sale_edit.c. */
     if (r != NULL && r->result == RESULT_INVALID && x->key.len == 0) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "/until",
-                     "This time has passed: the denial would be over at once.");
+                     "This time is in the past, so the denial would end immediately.");
         return;
     }
     if (!upstream_succeeded(x, c, r)) {
@@ -36,7 +36,7 @@ void denylist_put(struct exchange *x)
     json_read_text(&f, "reason", false, REASON_SIZE_MAX, &c.deny.reason);
     json_read_time(&f, "until", false, &c.deny.until_ms);
     if (json_read_user(&f, "user_id", false, &user) && !str_equal(user, c.deny.user)) {
-        json_fault_set(f.fault, "", "user_id", "This is not the id in the path.");
+        json_fault_set(f.fault, "", "user_id", "This ID differs from the ID in the path.");
     }
     json_read_over(&f, "denied");
     json_read_over(&f, "strikes");

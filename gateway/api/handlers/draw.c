@@ -83,9 +83,9 @@ static void read_ids(struct exchange *x, const Holdfast__Response *r)
         return;
     }
     if (s->draw_seal[0] == '\0') {
-        struct json_writer w = problem_begin(x, PROBLEM_NOT_DRAWN,
-                                             "The list is published once it is sealed, soon after "
-                                             "`draws_at`.");
+        struct json_writer w = problem_begin(
+            x, PROBLEM_NOT_DRAWN,
+            "The list of entries is published when it is sealed, shortly after `draws_at`.");
         json_put(&w, "draws_at", time, s->draws_ms);
         problem_end(x, &w, PROBLEM_NOT_DRAWN);
         return;
@@ -123,8 +123,8 @@ void draws_make(struct exchange *x)
     json_read_end(&f);
     if (!str_is_name(c.sale_draw.value, DRAW_TEXT_SIZE_MAX)) {
         json_fault_set(f.fault, "", "value",
-                       "A value has 1 to 128 bytes of visible text in UTF-8, without a blank at "
-                       "either end.");
+                       "The value must be 1 to 128 bytes of visible UTF-8 text without leading or "
+                       "trailing spaces.");
     }
     c.sale_draw.sale = x->params[0];
     if (body_is_good(x, &f)) {

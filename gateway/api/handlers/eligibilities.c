@@ -20,7 +20,7 @@ static void answer_window_over(struct exchange *x, const Holdfast__Response *r)
 {
     struct json_writer w =
         problem_begin(x, PROBLEM_ELIGIBILITY_CLOSED,
-                      "The time in which this sale gives out rights is over; the sale is not.");
+                      "The sale has not ended, but its eligibility window has closed.");
     const Holdfast__Sale *s = r->sales->items[0];
     json_put(&w, "eligibility_opens_at", time, s->eligibility_opens_ms);
     json_put(&w, "eligibility_closes_at", time, s->eligibility_closes_ms);
@@ -33,7 +33,7 @@ static bool refuse_grant(struct exchange *x, const struct reply *r)
 {
     if (r->result == RESULT_INVALID) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "/use_by",
-                     "This time has passed: the right would be over at once.");
+                     "This time is in the past, so the eligibility would expire immediately.");
         return true;
     }
     if (r->result != RESULT_SALE_CLOSED || r->sale_phase == SALE_CLOSED) {
@@ -91,7 +91,7 @@ static void write_grant(struct json_writer *w, const struct command *c, const st
 
 static const char *explain_grant(const struct reply *r)
 {
-    return r->result == RESULT_INVALID ? "The time in use_by has passed." : NULL;
+    return r->result == RESULT_INVALID ? "The time in use_by is in the past." : NULL;
 }
 
 /* Writes the id of element i, or sets a fault. */
@@ -105,7 +105,7 @@ static void read_user(struct json_fields *f, const json_t *users, size_t i,
         char position[24];
         snprintf(position, sizeof position, "%zu", i);
         json_fault_set(f->fault, "/user_ids", position,
-                       is_id ? "Choose another id: " NEW_ID_RULE "." : USER_RULE);
+                       is_id ? "Choose another ID: " NEW_ID_RULE "." : USER_RULE);
     }
 }
 

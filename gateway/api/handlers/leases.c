@@ -66,7 +66,7 @@ void leases_release(struct exchange *x)
     struct command c = {.kind = COMMAND_LEASE_RELEASE};
     if (owner.ptr == NULL || !str_is_name(owner, ID_SIZE_MAX)) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:owner",
-                     "owner is missing or is not a valid id.");
+                     "owner is missing or is not a valid ID.");
         return;
     }
     for (uint32_t i = 0; i < token.len; i++) {

@@ -72,7 +72,7 @@ static bool is_own(struct exchange *x, struct str user)
 {
     if (x->caller.role == ROLE_USER && !str_equal(user, str_from(x->caller.name))) {
         problem_send(x, PROBLEM_FORBIDDEN, "path:user",
-                     "Users can only see and leave their own place in the line.");
+                     "Users can only see and remove their own entry.");
         return false;
     }
     return true;
@@ -139,7 +139,7 @@ void entries_enter(struct exchange *x)
     json_read_int(&f, "quantity", true, 1, QUANTITY_MAX, &quantity);
     c.line.wish.quantity = (uint32_t)quantity;
     if (body_is_good(x, &f) &&
-        body_settle_user(x, &c.line.user, "Users can only enter the line themselves.")) {
+        body_settle_user(x, &c.line.user, "Users can only create an entry for themselves.")) {
         claims_submit(x, &c, 0, entered);
     }
 }

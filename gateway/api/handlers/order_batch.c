@@ -58,7 +58,7 @@ static bool check_new(const struct keyed_order *orders, size_t count, struct jso
             char path[32];
             snprintf(path, sizeof path, "/orders/%zu", i);
             json_fault_set(fault, path, good_user ? "key" : "user_id",
-                           "Choose another id: " NEW_ID_RULE ".");
+                           "Choose another ID: " NEW_ID_RULE ".");
             return false;
         }
     }

@@ -105,7 +105,7 @@ void orders_exchange(struct exchange *x)
     if (c.order_exchange.lines_count == 0 && c.order_exchange.user.len == 0) {
         json_fault_set(
             f.fault, "", "lines",
-            "Give `lines`, the units of the new order, or `user_id`, its owner, or both.");
+            "Send `lines` (the units of the new order), `user_id` (its owner), or both.");
     }
     if (body_is_good(x, &f)) {
         upstream_submit(x, &c, exchanged);
@@ -132,8 +132,8 @@ void orders_extend(struct exchange *x)
     json_read_end(&f);
     if (to == by) {
         json_fault_set(f.fault, "", "pay_by",
-                       "Give either `pay_by`, the new deadline, or `extend_ms`, by how much it is "
-                       "later than the present one.");
+                       "Send either `pay_by` (the new deadline) or `extend_ms` (the time to add to "
+                       "the current deadline).");
     }
     c.order_extend.extend_ms = (uint64_t)extend_ms;
     if (!body_is_good(x, &f)) {
@@ -141,7 +141,8 @@ void orders_extend(struct exchange *x)
     }
     if (by && x->key.len == 0) {
         problem_send(x, PROBLEM_IDEMPOTENCY_KEY_MISSING, "header:Idempotency-Key",
-                     "`extend_ms` needs a key: a repetition without it would extend again.");
+                     "`extend_ms` requires an Idempotency-Key, because a retry without one would "
+                     "extend the deadline again.");
     } else {
         upstream_submit(x, &c, extended);
     }
@@ -189,12 +190,13 @@ void orders_patch(struct exchange *x)
     c.order_describe.sets_extras = sets_extras;
     if (json_object_get(f.object, "pay_by") != NULL) {
         json_fault_set(f.fault, "", "pay_by",
-                       "POST /v1/orders/{order}/extend moves the payment deadline.");
+                       "To change the payment deadline, use POST /v1/orders/{order}/extend.");
     }
     json_read_end(&f);
     if (json_object_size(f.object) == 0) {
-        json_fault_set(f.fault, "", "reference",
-                       "Name a text that shall change, such as this one; null takes it away.");
+        json_fault_set(
+            f.fault, "", "reference",
+            "Send at least one field to change, such as this one. null removes a value.");
     }
     if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE &&
         !sets_extras) { /* every format has that */
@@ -229,10 +231,12 @@ static void read_refund(struct json_fields *f, struct command *c)
     json_read_end(f);
     if (c->order_refund.amount > 0 && c->order_refund.lines_count > 0) {
         json_fault_set(f->fault, "", "amount",
-                       "Give `lines` or `amount`, not both: the price of the lines is refunded.");
+                       "Send `lines` or `amount`, not both. With `lines`, the price of those units "
+                       "is refunded.");
     } else if (c->order_refund.amount > 0 && c->order_refund.restock) {
-        json_fault_set(f->fault, "", "restock",
-                       "An amount names no units: give `lines` to put units back on sale.");
+        json_fault_set(
+            f->fault, "", "restock",
+            "`restock` cannot be combined with `amount`. Send `lines` to put units back on sale.");
     }
 }
 
@@ -246,7 +250,8 @@ void orders_refund(struct exchange *x)
     }
     if (command_format(&c) > 1 && x->key.len == 0) {
         problem_send(x, PROBLEM_IDEMPOTENCY_KEY_MISSING, "header:Idempotency-Key",
-                     "A refund of a part needs a key: a repetition without it would refund again.");
+                     "A partial refund requires an Idempotency-Key, because a retry without one "
+                     "would refund again.");
     } else {
         upstream_submit(x, &c, refunded);
     }

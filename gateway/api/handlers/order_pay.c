@@ -23,34 +23,34 @@ struct payment_state {
 static struct payment_state state_of_refused(const struct command *c, const struct reply *r)
 {
     if (r->result == RESULT_IDEMPOTENCY_KEY_REUSED) {
-        return (struct payment_state){"not_recorded",
-                                      "The first report counts, and this one was not recorded."};
+        return (struct payment_state){
+            "not_recorded", "The first report remains valid, and this one was not recorded."};
     }
     if ((r->flags & REPLY_RETURNED) != 0) {
-        return (struct payment_state){"returned", "This payment was refunded already."};
+        return (struct payment_state){"returned", "This payment has already been refunded."};
     }
     if (c->payment.amount == 0 && r->result != RESULT_OK) {
         return (struct payment_state){"not_recorded", "There is no money to refund."};
     }
     return (struct payment_state){
-        "to_return", "The payment is on the list to refund: refund it at your payment platform, "
-                     "and then POST /v1/payments/{payment}/returned."};
+        "to_return", "The payment is on the list of payments to refund. Refund it at your payment "
+                     "platform, and then call POST /v1/payments/{payment}/returned."};
 }
 
 static const char *cause_of(const struct reply *r)
 {
     switch ((int)r->result) {
     case RESULT_OK:
-        return "The payment came after the deadline, and the units are gone or the sale accepts no "
-               "late payments.";
+        return "The payment arrived after the deadline, and either the units are no longer "
+               "available or the sale accepts no late payments.";
     case RESULT_NOT_FOUND:
-        return "No order has this id.";
+        return "No order has this ID.";
     case RESULT_AMOUNT_MISMATCH:
         return "The order costs `amount` in `currency`, and the payment differs.";
     case RESULT_IDEMPOTENCY_KEY_REUSED:
-        return "This payment_id was reported before with another order, amount or currency.";
+        return "This payment_id was already reported with a different order, amount or currency.";
     default:
-        return "The order does not wait for a payment.";
+        return "The order is not waiting for payment.";
     }
 }
 

@@ -92,7 +92,7 @@ static void got(struct exchange *x, const Holdfast__Response *r)
     } else if (!upstream_found(x, r)) {
         return;
     } else if (reply_decode(&reply, r->placed.data, r->placed.len) != 0) {
-        problem_send(x, PROBLEM_INTERNAL, NULL, "A node gave an unexpected answer.");
+        problem_send(x, PROBLEM_INTERNAL, NULL, "A node sent an unexpected response.");
     } else {
         answer_reply(x, &reply, NULL);
     }
@@ -167,8 +167,8 @@ static void absent(struct exchange *x)
     }
     struct json_writer w =
         problem_begin(x, PROBLEM_NOT_FOUND,
-                      "No order was placed with this key so far. If you have sent one, send it "
-                      "again with the same key: it is placed once at most.");
+                      "No order has been placed with this key yet. If you sent one, retry it with "
+                      "the same key. It is placed at most once.");
     json_put(&w, "subject", text, STR_LITERAL("order_request"));
     problem_end(x, &w, PROBLEM_NOT_FOUND);
 }
@@ -211,7 +211,8 @@ void order_requests_get(struct exchange *x)
     int64_t until_ms;
     if (until.ptr != NULL && clock_parse_rfc3339(until, &until_ms) != 0) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:until",
-                     "This is not a time such as 2026-11-22T15:00:00Z: send what the 202 had.");
+                     "This must be an RFC 3339 time such as 2026-11-22T15:00:00Z. Send the `until` "
+                     "of the 202 response.");
         return;
     }
     bool long_poll = exchange_query(x, "wait").ptr != NULL;

@@ -37,7 +37,7 @@ bool orders_may_write(struct exchange *x, const struct str texts[static ORDER_TE
         if (texts[i].len > 0 && !rule->by_buyers) {
             char field[32], detail[80];
             snprintf(field, sizeof field, "/%s", rule->name);
-            snprintf(detail, sizeof detail, "Only the shop's back end gives an order its %s.",
+            snprintf(detail, sizeof detail, "Only the shop's back end can set the %s of an order.",
                      rule->name);
             problem_send(x, PROBLEM_FORBIDDEN, field, detail);
             return false;
@@ -66,8 +66,9 @@ void orders_put_extras(struct json_writer *w, int64_t amount, const struct extra
 bool orders_may_set_extras(struct exchange *x)
 {
     if (x->caller.role == ROLE_USER || x->caller.role == ROLE_MANAGER) {
-        problem_send(x, PROBLEM_FORBIDDEN, "/extras",
-                     "Only the shop's back end and its support set the extras of an order.");
+        problem_send(
+            x, PROBLEM_FORBIDDEN, "/extras",
+            "Only the shop's back end and its support staff can set the extras of an order.");
         return false;
     }
     return true;
@@ -192,8 +193,8 @@ static void submit_async(struct exchange *x, struct command *c)
         return;
     }
     if (tracking == ORDER_TOO_MANY_PENDING) {
-        problem_send_retry(x, PROBLEM_QUEUE_FULL, "Nothing happened. Try again with the same key.",
-                           1000);
+        problem_send_retry(x, PROBLEM_QUEUE_FULL,
+                           "The request was not executed. Try again with the same key.", 1000);
         return;
     }
     x->deadline_ms = uv_now(x->gateway->http.loop) + x->gateway->wait_max_ms;
@@ -275,18 +276,18 @@ static bool read_filters(struct exchange *x, Holdfast__List *list,
     list->statuses = statuses;
     if (status.ptr != NULL && !read_statuses(status, statuses, &list->n_statuses)) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:status",
-                     "status takes pending_payment, paid, cancelled, expired, refund_due and "
-                     "refunded, several with commas.");
+                     "status must be pending_payment, paid, cancelled, expired, refund_due or "
+                     "refunded. Separate several values with commas.");
         return false;
     }
     bool from_good = from.ptr == NULL || clock_parse_rfc3339(from, &list->from_ms) == 0;
     if (!from_good || (to.ptr != NULL && clock_parse_rfc3339(to, &list->to_ms) != 0)) {
         problem_send(x, PROBLEM_INVALID_REQUEST, from_good ? "query:to" : "query:from",
-                     "This is not a time such as 2026-11-22T15:00:00Z.");
+                     "This must be an RFC 3339 time such as 2026-11-22T15:00:00Z.");
         return false;
     }
     if (to.ptr != NULL && list->to_ms <= list->from_ms) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "query:to", "This must be later than from.");
+        problem_send(x, PROBLEM_INVALID_REQUEST, "query:to", "`to` must be later than `from`.");
         return false;
     }
     return true;
@@ -298,9 +299,9 @@ static void listed(struct exchange *x, const Holdfast__Response *r)
                        exchange_query(x, "reference").ptr != NULL ||
                        exchange_query(x, "from").ptr != NULL || exchange_query(x, "to").ptr != NULL;
     if (has_filters && !r->orders->filtered) {
-        problem_send(
-            x, PROBLEM_UNSUPPORTED, NULL,
-            "The nodes run an older release, which does not know reference, status, from and to.");
+        problem_send(x, PROBLEM_UNSUPPORTED, NULL,
+                     "The nodes run an older release that does not support the filters reference, "
+                     "status, from and to.");
         return;
     }
     reads_answer_page(x, r);
@@ -323,14 +324,14 @@ void orders_list(struct exchange *x)
     bool sale_good = sale.ptr == NULL || str_is_name(sale, ID_SIZE_MAX);
     if (!sale_good || (user.ptr != NULL && !str_is_name(user, ID_SIZE_MAX))) {
         problem_send(x, PROBLEM_INVALID_REQUEST, sale_good ? "query:user_id" : "query:sale_id",
-                     "This is not a valid id.");
+                     "This is not a valid ID.");
         return;
     }
     struct str reference = exchange_query(x, "reference");
     if (reference.ptr != NULL && !str_is_name(reference, REFERENCE_SIZE_MAX)) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:reference",
-                     "A reference has 1 to 64 bytes of visible text in UTF-8, without a blank at "
-                     "either end.");
+                     "A reference must be 1 to 64 bytes of visible UTF-8 text without leading or "
+                     "trailing spaces.");
         return;
     }
     if (query_plus_settle(x)) {

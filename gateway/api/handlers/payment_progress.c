@@ -15,7 +15,7 @@ static void answer_recorded(struct exchange *x, const struct command *c, const s
 {
     bool holds = r->detail != 0, failed = c->payment_progress.failed;
     const char *detail = failed && holds     ? "Another payment for the order is still under way."
-                         : !failed && !holds ? "This payment was reported as failed before."
+                         : !failed && !holds ? "This payment was already reported as failed."
                                              : NULL;
     struct json_writer w =
         payment_outcome_begin(x, failed || !holds ? PAYMENT_FAILED : PAYMENT_PENDING, NULL, detail);
@@ -57,7 +57,7 @@ static void progress_applied(struct exchange *x, const struct command *c, const 
         payment_ignore(x, "NO_PAYMENT", "The order's sale has no pending_payment_timeout_ms.");
         return;
     case RESULT_NOT_FOUND:
-        payment_ignore(x, "NO_PAYMENT", "No unpaid order has this id.");
+        payment_ignore(x, "NO_PAYMENT", "No unpaid order has this ID.");
         return;
     case RESULT_ORDER_NOT_PAYABLE:
         answer_not_payable(x, r);

@@ -30,14 +30,14 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
     char some[MONEY_TEXT_SIZE], all[MONEY_TEXT_SIZE];
     if (r->detail != SUBJECT_PAYMENT && r->amount < 0) {
         snprintf(out, DETAIL_SIZE,
-                 "%s that had gone back are here again. If a refund failed, the buyer still has to "
-                 "get them.",
+                 "A refund of %s was reversed. If the refund failed, you still owe the buyer this "
+                 "amount.",
                  money_format(-r->amount, r->currency, some));
         return true;
     }
     if (left) {
         snprintf(out, DETAIL_SIZE,
-                 "This payment must go back as a whole: %s of %s are still to be returned.",
+                 "This payment must be refunded in full: %s of %s is still outstanding.",
                  money_format(r->amount - r->refunded_amount, r->currency, some),
                  money_format(r->amount, r->currency, all));
         return true;
@@ -47,11 +47,11 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
     }
     int64_t total = c->payment_refunded.amount;
     snprintf(out, DETAIL_SIZE,
-             "%s went back in all, %s more than was paid: look at the payment platform why. The "
-             "difference is not recorded.",
+             "The refunds total %s, which is %s more than was paid. Check them at the payment "
+             "platform. The difference is not recorded.",
              money_format(total, r->currency, all),
              money_format(total - r->refunded_amount, r->currency, some));
-    log_warn("payment %.*s: %s went back, %s more than was paid",
+    log_warn("payment %.*s: the refunds total %s, which is %s more than was paid",
              (int)c->payment_refunded.payment.len, c->payment_refunded.payment.ptr, all, some);
     return true;
 }
@@ -87,14 +87,14 @@ static void refund_unsupported(struct exchange *x, const struct command *refund)
     c.payment_refunded.as_of_ms = 0;
     if (refund->payment_refunded.as_of_ms == 0) {
         payment_ignore(x, "NO_PAYMENT",
-                       "Refunds at the payment platform are recorded since data format 2: refund "
-                       "the order by hand.");
+                       "Recording a refund from the payment platform requires data format 2. "
+                       "Refund the order manually.");
     } else if (c.payment_refunded.amount > 0) {
         payment_submit_refund(x, &c);
     } else {
         payment_ignore(x, "NO_PAYMENT",
-                       "A total of 0 changes nothing in this cluster's data format: what was "
-                       "recorded as refunded before stays so.");
+                       "In this cluster's data format, a total of 0 has no effect: the refunds "
+                       "already recorded remain.");
     }
 }
 
@@ -119,16 +119,16 @@ static void refund_applied(struct exchange *x, const struct command *c, const st
     case RESULT_NOT_FOUND:
         payment_ignore(x, result_code(RESULT_NOT_FOUND),
                        "No payment with this payment_id is known. If it is reported later, this "
-                       "refund counts.");
+                       "refund is applied to it.");
         return;
     case RESULT_AMOUNT_MISMATCH:
-        log_warn("a refund of payment %.*s was reported in %s, the payment is in %s", id_size, id,
-                 c->payment_refunded.currency, r->currency);
+        log_warn("a refund of payment %.*s was reported in %s, but the payment is in %s", id_size,
+                 id, c->payment_refunded.currency, r->currency);
         snprintf(detail, sizeof detail,
                  strcmp(r->currency, CURRENCY_UNREADABLE) != 0
                      ? "The payment is in %s: report the refund in that currency."
-                     : "The amount of this payment could not be read: report the payment again, or "
-                       "say that it was returned.",
+                     : "The amount of this payment could not be parsed. Report the payment again, "
+                       "or mark it as refunded.",
                  r->currency);
         payment_ignore(x, result_code(RESULT_AMOUNT_MISMATCH), detail);
         return;

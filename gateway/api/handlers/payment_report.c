@@ -21,7 +21,7 @@ static void refuse_unknown_order(struct exchange *x)
     char faults[PAYMENT_FAULTS_SIZE];
     json_payment_explain(x->faults, faults);
     struct json_writer w =
-        problem_begin(x, PROBLEM_NOT_FOUND, faults[0] != '\0' ? faults : "No order has this id.");
+        problem_begin(x, PROBLEM_NOT_FOUND, faults[0] != '\0' ? faults : "No order has this ID.");
     json_put(&w, "subject", text, STR_LITERAL("order"));
     problem_end(x, &w, PROBLEM_NOT_FOUND);
 }
@@ -54,7 +54,8 @@ static void explain_extras(const struct exchange *x, const struct command *c, ch
         snprintf(out, size, " Its extras were ignored because of %s: %s", x->fault.field,
                  x->fault.detail);
     } else if (c->payment.has_extras) {
-        snprintf(out, size, " The order lines and its extras (%s) do not add up to it either.",
+        snprintf(out, size,
+                 " The order lines plus the payment's extras (%s) do not match the payment either.",
                  money_format(extras_sum(&c->payment.extras), c->payment.currency, sum));
     }
 }
@@ -65,32 +66,31 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
 {
     if (r->result == RESULT_OK) {
         snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "It came after the time to pay, and the units are gone, or the sale accepts no "
-                 "late payments: return the money.");
+                 "The payment arrived after the deadline, and either the units are no longer "
+                 "available or the sale accepts no late payments. Refund the payment.");
     } else if (r->result == RESULT_NOT_FOUND) {
         bool by_reference =
             (x->faults & (PAYMENT_REFERENCE_UNKNOWN | PAYMENT_REFERENCE_SHARED)) != 0;
         snprintf(out, PAYMENT_DETAIL_SIZE, "%s",
-                 by_reference
-                     ? "Report the payment again with the right order, or return the money."
-                     : "No order has this id: return the money, or report the payment "
-                       "with the right one.");
+                 by_reference ? "Report the payment again with the correct order, or refund it."
+                              : "No order has this ID. Report the payment again with the correct "
+                                "ID, or refund it.");
     } else if (is_replaced(r)) {
         snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "Another order replaced this one: report the payment again with the order_id of "
-                 "replaced_by, or return the money.");
+                 "Another order replaced this one. Report the payment again with the order ID in "
+                 "replaced_by, or refund it.");
     } else if (r->result == RESULT_ORDER_NOT_PAYABLE) {
-        snprintf(out, PAYMENT_DETAIL_SIZE, "%s: return the money.",
+        snprintf(out, PAYMENT_DETAIL_SIZE, "%s. Refund this payment.",
                  r->order_status == ORDER_CANCELLED ? "The order was cancelled"
-                 : r->order_status == ORDER_PAID    ? "The order is paid already"
-                                                    : "The order was refunded, or will be");
+                 : r->order_status == ORDER_PAID    ? "The order is already paid"
+                                                    : "The order has been or will be refunded");
     } else if ((x->faults & (PAYMENT_AMOUNT_UNREADABLE | PAYMENT_CURRENCY_UNREADABLE)) != 0) {
         snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "Report the payment again with the same payment_id, or return the money.");
+                 "Report the payment again with the same payment_id, or refund it.");
     } else {
         char paid[MONEY_TEXT_SIZE], owed[MONEY_TEXT_SIZE];
         snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "The payment is %s, the order costs %s: return the money.",
+                 "The payment is %s, but the order costs %s. Refund the payment.",
                  money_format(c->payment.amount, c->payment.currency, paid),
                  money_format(r->amount, r->currency, owed));
         if (strcmp(c->payment.currency, r->currency) == 0) {
@@ -114,8 +114,9 @@ static void warn_reused(struct exchange *x, const struct command *c)
         order_id_format(c->payment.order, order);
     }
     x->gateway->payment_ids_reused++;
-    log_warn("payment %.*s was reported again with another order, amount or currency (order %s, "
-             "%s): the first report counts. If this is other money, it is recorded nowhere",
+    log_warn("payment %.*s was reported again with a different order, amount or currency (order "
+             "%s, %s): the first report remains valid. If this is a separate payment, it is not "
+             "recorded anywhere",
              (int)c->key.len, c->key.ptr, order,
              money_format(c->payment.amount, c->payment.currency, money));
 }
@@ -130,8 +131,8 @@ static void put_order(struct json_writer *w, const struct command *c, const stru
 /* Programs that confirm a free order in this way look at its status. */
 static void ignore_nothing(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    struct json_writer w =
-        payment_outcome_begin(x, PAYMENT_IGNORED, "NO_PAYMENT", "The amount is 0: no money came.");
+    struct json_writer w = payment_outcome_begin(
+        x, PAYMENT_IGNORED, "NO_PAYMENT", "The amount is 0, so there is no payment to record.");
     if (r->result != RESULT_NOT_FOUND) {
         put_order(&w, c, r);
     }
@@ -181,7 +182,7 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
     upstream_put_fields(x, c, r);
     FAILPOINT("gateway/payment-applied", "the order is paid, the payment platform has no answer");
     if ((r->flags & REPLY_RETURNED) != 0 && r->result != RESULT_IDEMPOTENCY_KEY_REUSED) {
-        payment_ignore(x, "RETURNED", "The money of this payment was returned already.");
+        payment_ignore(x, "RETURNED", "This payment has already been refunded.");
         return;
     }
     switch ((int)r->result) {
@@ -201,10 +202,9 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
         return;
     case RESULT_IDEMPOTENCY_KEY_REUSED:
         warn_reused(x, c);
-        payment_ignore(
-            x, result_code(RESULT_IDEMPOTENCY_KEY_REUSED),
-            "This payment was reported before with another order, amount or currency: the first "
-            "report counts. Each movement of money needs an id of its own.");
+        payment_ignore(x, result_code(RESULT_IDEMPOTENCY_KEY_REUSED),
+                       "This payment was already reported with a different order, amount or "
+                       "currency. The first report remains valid. Each payment needs its own ID.");
         return;
     default:
         problem_send_reply(x, r);

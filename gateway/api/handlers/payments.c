@@ -27,7 +27,7 @@ static void refuse_time(struct exchange *x, int64_t now_s)
     (void)str_to_u64(x->http.request.fields[FIELD_WEBHOOK_TIMESTAMP], &signed_s);
     int64_t ahead_s = (int64_t)signed_s - now_s;
     snprintf(detail, sizeof detail,
-             "The timestamp is %lld s %s this gateway's clock. Five minutes are allowed.",
+             "The timestamp is %lld s %s this gateway's clock. The limit is five minutes.",
              (long long)(ahead_s < 0 ? -ahead_s : ahead_s), ahead_s < 0 ? "behind" : "ahead of");
     problem_send(x, PROBLEM_STALE_TIMESTAMP, "header:webhook-timestamp", detail);
 }
@@ -43,9 +43,8 @@ static bool signature_is_good(struct exchange *x)
         return true;
     case WEBHOOK_MALFORMED:
         problem_send(x, PROBLEM_INVALID_SIGNATURE, "header:webhook-id",
-                     "Send webhook-id (1 to 128 visible characters of ASCII), "
-                     "webhook-timestamp (in seconds) and webhook-signature, as described by "
-                     "Standard Webhooks.");
+                     "Send webhook-id (1 to 128 visible ASCII characters), webhook-timestamp (in "
+                     "seconds) and webhook-signature, as described by Standard Webhooks.");
         return false;
     case WEBHOOK_STALE_TIMESTAMP:
         refuse_time(x, now_s);
@@ -71,7 +70,7 @@ static void make_report(struct command *c, const struct payment_body *body, stru
     c->payment.has_extras = body->has_extras;
     c->payment.extras = body->extras;
     if (body->unreadable[0] != '\0') {
-        log_warn("payment %.*s has fields that cannot be read: %s", (int)c->key.len, c->key.ptr,
+        log_warn("payment %.*s has fields that cannot be parsed: %s", (int)c->key.len, c->key.ptr,
                  body->unreadable);
     }
 }
@@ -87,8 +86,8 @@ static bool make_refund(struct command *c, const struct payment_body *body)
     c->payment_refunded.reason = body->reason;
     memcpy(c->payment_refunded.currency, body->currency, sizeof c->payment_refunded.currency);
     if ((body->faults & REFUND_NEEDS) != 0) {
-        log_warn("a refund was reported that cannot be recorded: payment %.*s, %s",
-                 (int)body->id.len, body->id.len > 0 ? body->id.ptr : "", body->unreadable);
+        log_warn("cannot record a reported refund: payment %.*s, %s", (int)body->id.len,
+                 body->id.len > 0 ? body->id.ptr : "", body->unreadable);
         return false;
     }
     return true;
@@ -150,7 +149,9 @@ void payments_event(struct exchange *x)
     } else if (body.type.ptr != NULL) {
         payment_ignore_type(x);
     } else {
-        payment_ignore(x, "NO_PAYMENT", "type is missing: payment.succeeded or payment.refunded.");
+        payment_ignore(
+            x, "NO_PAYMENT",
+            "type is missing. Send a type such as payment.succeeded or payment.refunded.");
     }
     json_decref(root);
 }
@@ -188,7 +189,7 @@ void payments_list(struct exchange *x)
         exchange_query(x, "consistency").ptr == NULL && exchange_query(x, "min_index").ptr == NULL;
     if (!str_equal(exchange_query(x, "state"), STR_LITERAL("to_return"))) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:state",
-                     "state must be to_return: all other payments are in PostgreSQL.");
+                     "state must be to_return. Query PostgreSQL for all other payments.");
     } else {
         reads_list(x, newest ? UPSTREAM_NEWEST : 0, listed);
     }

@@ -45,7 +45,7 @@ static bool succeeded(struct exchange *x, const struct command *c, const struct 
     if (has_field && r != NULL && r->result == RESULT_SALE_CLOSED &&
         c->sale_put.closes_ms <= r->time_ms) {
         problem_send(x, PROBLEM_SALE_CLOSED, "/closes_at",
-                     "This time has passed: the sale would be over at once.");
+                     "This time is in the past, so the sale would close immediately.");
         return false;
     }
     if (!upstream_succeeded(x, c, r)) {

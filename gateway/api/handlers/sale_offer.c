@@ -63,7 +63,7 @@ static bool put(struct exchange *x, json_t *sale)
     json_t *offers = json_object_get(sale, "offers");
     size_t at = find(offers, x->params[1]);
     if (at == SALE_OFFERS_MAX) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "path:sku", "A sale offers at most 64 SKUs.");
+        problem_send(x, PROBLEM_INVALID_REQUEST, "path:sku", "A sale can offer at most 64 SKUs.");
         return false;
     }
     CHECK((at < json_array_size(offers) ? json_array_set(offers, at, x->document)
@@ -115,8 +115,9 @@ static bool take_away(struct exchange *x, json_t *sale)
     json_t *offers = json_object_get(sale, "offers");
     size_t at = find(offers, x->params[1]);
     if (at < json_array_size(offers) && json_array_size(offers) == 1) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "path:sku",
-                     "A sale offers at least one SKU: offer another one first, or close the sale.");
+        problem_send(
+            x, PROBLEM_INVALID_REQUEST, "path:sku",
+            "A sale must offer at least one SKU. Add another offer first, or close the sale.");
         return false;
     }
     /* An attempt without an answer may have taken it away. */

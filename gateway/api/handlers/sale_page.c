@@ -87,7 +87,7 @@ void sale_page_patch(struct exchange *x)
         return;
     }
     if (c.page_set.page.named == 0) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "", "Name at least one field to change.");
+        problem_send(x, PROBLEM_INVALID_REQUEST, "", "Send at least one field to change.");
     } else {
         upstream_submit(x, &c, upstream_answer_done);
     }

@@ -25,7 +25,7 @@ static void counted(struct exchange *x, const struct command *c, const struct re
     if (r != NULL && r->result == RESULT_INVALID) {
         snprintf(x->refusal_memory, sizeof x->refusal_memory,
                  "Only %" PRId64
-                 " units of this SKU are sold, so no more can be sold and not shipped.",
+                 " units of this SKU are sold, and `unshipped` cannot exceed that number.",
                  r->sold + x->count.deducted);
         problem_send(x, PROBLEM_INVALID_REQUEST, "unshipped", x->refusal_memory);
         return;
@@ -56,8 +56,9 @@ static void submit_count(struct exchange *x)
         held_back_deduct(&x->count.held, &c.stock_count.counted, &c.stock_count.unshipped);
     if (c.stock_count.counted < 0) {
         snprintf(x->refusal_memory, sizeof x->refusal_memory,
-                 "The count is lower than the %" PRId64 " units that are held back for lost "
-                 "orders. Send unshipped, with the sold units that are still on the shelf.",
+                 "The count is lower than the %" PRId64
+                 " units that are held back for lost orders. Set `unshipped` to the number of sold "
+                 "units that are still on the shelf.",
                  x->count.deducted);
         problem_send(x, PROBLEM_INSUFFICIENT_STOCK, NULL, x->refusal_memory);
         return;

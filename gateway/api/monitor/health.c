@@ -31,7 +31,7 @@ static void put_node(struct out *o, const struct client_node_info *n)
     } else if (!n->connected) {
         out_format(o, "    node %llu not connected\n", id);
     } else if (n->startup_phase == 4) {
-        out_format(o, "    node %llu waiting for a cluster to begin\n", id);
+        out_format(o, "    node %llu waiting for a cluster to start\n", id);
     } else if (n->startup_phase != 0) {
         out_format(o, "    node %llu %s: %u %%\n", id, phase_name(n->startup_phase),
                    n->startup_total > 0 ? (unsigned)(n->startup_done * 100 / n->startup_total) : 0);
@@ -92,7 +92,8 @@ void health_time(struct exchange *x)
 {
     int64_t now_ms = client_time_ms(x->gateway->client);
     if (now_ms == 0) {
-        problem_send_retry(x, PROBLEM_NO_LEADER, "No node says what time it is. Try again.", 1000);
+        problem_send_retry(x, PROBLEM_NO_LEADER,
+                           "The cluster time is not available from any node. Try again.", 1000);
         return;
     }
     struct json_writer w = body_begin(x);

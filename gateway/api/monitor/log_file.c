@@ -212,7 +212,8 @@ void log_file_close(struct log_file *f)
     CHECK(!f->busy && !f->changes);
     int error = f->fd >= 0 ? write_lines(f->fd, f->next, f->next_size) : 0;
     if (error != 0) {
-        log_error("the %s %s lacks its last lines: %s", f->what, f->path, strerror(error));
+        log_error("cannot write the last lines of the %s %s: %s", f->what, f->path,
+                  strerror(error));
     }
     close_file(f->fd);
     free(f->path);

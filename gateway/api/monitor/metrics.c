@@ -44,9 +44,9 @@ static void write_routes(const struct board *b, struct text *t)
     char route[96], labels[128];
     struct text durations = TEXT_INIT;
     struct route_stats sum;
-    metrics_family(t, "holdfast_http_requests_total", "counter", "Answers by route and status.");
+    metrics_family(t, "holdfast_http_requests_total", "counter", "Responses by route and status.");
     metrics_family(&durations, "holdfast_http_request_duration_seconds", "histogram",
-                   "From the first byte of a request to its answer being ready.");
+                   "Time from the first byte of a request until its response is ready.");
     for (size_t i = 0; i <= routes_count; i++) {
         board_sum_route(b, i, &sum);
         route_label(i, route, sizeof route);
@@ -81,36 +81,36 @@ static void write_connections(const struct figures *f, struct text *t)
     metrics_single(t, "holdfast_http_connections", "gauge", "Open connections.",
                    (double)f->gauges.connections);
     metrics_single(t, "holdfast_http_requests_in_flight", "gauge",
-                   "Requests being read, run or answered.", (double)f->gauges.requests);
+                   "Requests being received, executed or answered.", (double)f->gauges.requests);
     metrics_single(t, "holdfast_http_buffered_bytes", "gauge",
                    "Memory that counts against buffers-max.", (double)f->gauges.buffered_size);
     metrics_family(t, "holdfast_http_requests_admitted", "gauge",
-                   "Requests that hold a place, by class.");
+                   "Requests that hold a slot, by class.");
     for (int c = 0; c < CLASSES; c++) {
         snprintf(labels, sizeof labels, "class=\"%s\"", request_class_name((enum request_class)c));
         metrics_sample_u64(t, "holdfast_http_requests_admitted", labels, f->gauges.admitted[c]);
     }
-    metrics_single(t, "holdfast_sale_listeners", "gauge", "Streams of events of sales.",
+    metrics_single(t, "holdfast_sale_listeners", "gauge", "Open event streams of sales.",
                    (double)f->gauges.sale_listeners);
     metrics_family(t, "holdfast_http_connections_closed_total", "counter",
-                   "Connections that ended, by the reason.");
+                   "Closed connections, by reason.");
     for (int why = 0; why < HTTP_ENDS; why++) {
         snprintf(labels, sizeof labels, "reason=\"%s\"", http_end_name((enum http_end)why));
         metrics_sample_u64(t, "holdfast_http_connections_closed_total", labels,
                            f->counters.ends[why]);
     }
     metrics_single(t, "holdfast_access_log_lost_total", "counter",
-                   "Lines left out of the access log because the disk was too slow.",
+                   "Access log lines dropped because the disk was too slow.",
                    (double)f->counters.log_lines_lost);
     metrics_single(t, "holdfast_traces_lost_total", "counter",
-                   "Traces left out of the trace file because the disk was too slow.",
+                   "Traces dropped because the disk was too slow.",
                    (double)f->counters.traces_lost);
     metrics_single(t, "holdfast_http_received_bytes_total", "counter", "Bytes read from callers.",
                    (double)f->counters.bytes_in);
     metrics_single(t, "holdfast_http_sent_bytes_total", "counter", "Bytes written to callers.",
                    (double)f->counters.bytes_out);
     metrics_single(t, "holdfast_http_malformed_total", "counter",
-                   "Requests that could not be parsed or did not arrive whole.",
+                   "Requests that were malformed or incomplete.",
                    (double)f->counters.requests_refused);
     metrics_family(t, "holdfast_shed_total", "counter",
                    "Requests refused because a limit was reached.");
@@ -129,9 +129,10 @@ static void write_tls(const struct gateway *g, const struct figures *f, struct t
     metrics_single(t, "holdfast_tls_certificate_expiry_timestamp_seconds", "gauge",
                    "When the certificate in use expires.",
                    (double)tls_server_expires_ms(s->tls) / 1000);
-    metrics_single(t, "holdfast_tls_certificate_expires_soon", "gauge",
-                   "1 when less than a fifth of its lifetime, and less than 14 days, remain.",
-                   tls_server_expires_soon(s->tls) ? 1 : 0);
+    metrics_single(
+        t, "holdfast_tls_certificate_expires_soon", "gauge",
+        "1 when less than a fifth of the certificate's lifetime, and less than 14 days, remain.",
+        tls_server_expires_soon(s->tls) ? 1 : 0);
     metrics_single(t, "holdfast_tls_certificate_reload_failed", "gauge",
                    "1 when the certificate's files have changed and cannot be used.",
                    tls_server_reload_failed(s->tls) || g->board->certificate_failed ? 1 : 0);
@@ -150,23 +151,25 @@ static void write_hot_sales(const struct figures *f, struct text *t)
                    "Reads of sales that were answered from this gateway's own copy.",
                    (double)f->counters.hot_sale_answers);
     metrics_single(t, "holdfast_hot_sale_renewals_total", "counter",
-                   "Reads at nodes to renew these copies.", (double)f->counters.hot_sale_renewals);
-    metrics_single(t, "holdfast_orders_refused_early_total", "counter",
-                   "Orders that were refused by these copies, without asking the cluster.",
-                   (double)f->counters.refused_early);
+                   "Reads sent to nodes to refresh this gateway's copies of sales.",
+                   (double)f->counters.hot_sale_renewals);
+    metrics_single(
+        t, "holdfast_orders_refused_early_total", "counter",
+        "Orders refused from this gateway's copy of the sale, without asking the cluster.",
+        (double)f->counters.refused_early);
 }
 
 static void write_loop(const struct figures *f, struct text *t)
 {
-    metrics_single(t, "holdfast_loop_lag_seconds", "gauge",
-                   "How late the last tick of the loop was.", (double)f->loop_lag_ns / 1e9);
+    metrics_single(t, "holdfast_loop_lag_seconds", "gauge", "Delay of the event loop's last tick.",
+                   (double)f->loop_lag_ns / 1e9);
 }
 
 static void write_orders(const struct figures *f, struct text *t)
 {
     char labels[64];
     metrics_family(t, "holdfast_orders_total", "counter",
-                   "Answers to placed orders by result, replays included.");
+                   "Responses to order requests by result, including replays.");
     for (int r = 0; r <= RESULT_MAX; r++) {
         if (f->counters.orders[r] != 0) {
             snprintf(labels, sizeof labels, "result=\"%s\"", result_code((enum result)r));
@@ -174,28 +177,29 @@ static void write_orders(const struct figures *f, struct text *t)
         }
     }
     metrics_family(t, "holdfast_payment_events_total", "counter",
-                   "Signed payment events by outcome, repeated ones included.");
+                   "Signed payment events by outcome, including duplicates.");
     for (int o = 0; o < PAYMENT_OUTCOMES; o++) {
         snprintf(labels, sizeof labels, "outcome=\"%s\"",
                  payment_outcome_name((enum payment_outcome)o));
         metrics_sample_u64(t, "holdfast_payment_events_total", labels, f->counters.payments[o]);
     }
     metrics_single(t, "holdfast_payment_ids_reused_total", "counter",
-                   "Payments that were reported again with another order, amount or currency, and "
-                   "are recorded nowhere if they are other money: the log names them.",
+                   "Payments reported again with a different order, amount or currency. If they "
+                   "are separate payments, they are not recorded; see the log.",
                    (double)f->counters.payment_ids_reused);
     metrics_single(t, "holdfast_idempotency_replays_total", "counter",
-                   "Repeated answers to a repeated key.", (double)f->counters.idempotency_replays);
+                   "Stored responses returned for a repeated idempotency key.",
+                   (double)f->counters.idempotency_replays);
 }
 
 static void write_client(const struct gateway *g, const struct figures *f, struct text *t)
 {
     metrics_single(t, "holdfast_has_leader", "gauge",
-                   "1 when this gateway reaches a leader that serves.",
+                   "1 when this gateway reaches a leader that is ready.",
                    board_has_leader(g->board) ? 1 : 0);
     metrics_single(t, "holdfast_leader_changes_total", "counter",
                    "Leaders this gateway has followed.", (double)g->board->leader_changes);
-    metrics_single(t, "holdfast_proposals_pending", "gauge", "Commands that are not answered yet.",
+    metrics_single(t, "holdfast_proposals_pending", "gauge", "Commands waiting for a response.",
                    (double)f->gauges.commands_pending);
     metrics_single(t, "holdfast_client_submits_total", "counter", "Commands sent to the cluster.",
                    (double)f->counters.submits);
@@ -209,11 +213,10 @@ static void write_client(const struct gateway *g, const struct figures *f, struc
 
 static void write_workers(const struct board *b, const struct figures *f, struct text *t)
 {
-    metrics_single(t, "holdfast_workers", "gauge", "Worker processes that run and respond.",
-                   f->responsive);
+    metrics_single(t, "holdfast_workers", "gauge",
+                   "Worker processes that are running and responsive.", f->responsive);
     metrics_single(t, "holdfast_worker_replacements_total", "counter",
-                   "Workers that were started in place of one that crashed or hung.",
-                   (double)b->replacements);
+                   "Workers started to replace one that crashed or hung.", (double)b->replacements);
     board_write_processes(b, f, t);
 }
 

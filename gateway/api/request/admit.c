@@ -86,12 +86,14 @@ void admit_answer_refusal(struct exchange *x)
     char detail[LIMIT_TEXT_SIZE_MAX + 128];
     uint64_t wait_ms = AGAIN_AFTER_MS;
     if (t->limit != NULL) {
-        snprintf(detail, sizeof detail, "Nothing happened. The limit here is: %s.", t->limit->text);
+        snprintf(detail, sizeof detail, "The request was not executed. It exceeds this limit: %s.",
+                 t->limit->text);
         wait_ms = t->state.wait_ns > 0 ? (t->state.wait_ns + 999999) / 1000000 : wait_ms;
     } else {
-        snprintf(detail, sizeof detail, "Nothing happened. %s",
+        snprintf(detail, sizeof detail, "The request was not executed. %s",
                  x->refusal == PROBLEM_TOO_MANY_IN_FLIGHT
-                     ? "Wait for the answers to your other requests, or send fewer at once."
+                     ? "Wait for the responses to your other requests, or send fewer concurrent "
+                       "requests."
                      : "Try again later.");
     }
     problem_send_retry(x, x->refusal, detail, wait_ms);

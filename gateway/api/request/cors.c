@@ -37,16 +37,16 @@ static const char *origin_trouble(const char *origin)
     }
     host += 3;
     if (host[0] == '\0' || strpbrk(host, "/?#@ ;") != NULL) {
-        return "it must end with the host, or its port: https://shop.example";
+        return "it must end with the host or port, as in https://shop.example";
     }
     if (strchr(host, '*') != NULL &&
         (strncmp(host, "*.", 2) != 0 || strchr(host + 1, '*') != NULL)) {
-        return "* stands for all names in front of a domain: https://*.shop.example";
+        return "* is allowed only as the first label of the host, as in https://*.shop.example";
     }
     const char *port = strrchr(host, ':');
     if (port != NULL && ((strncasecmp(origin, "https:", 6) == 0 && strcmp(port, ":443") == 0) ||
                          (strncasecmp(origin, "http:", 5) == 0 && strcmp(port, ":80") == 0))) {
-        return "leave the port out: browsers do, where it is the scheme's own";
+        return "omit the default port of the scheme, as browsers do";
     }
     return NULL;
 }

@@ -232,7 +232,7 @@ static void read_key(struct json_fields *f, struct str *out)
     if (json_read_text(f, "key", true, KEY_SIZE_MAX, out) &&
         !str_is_identifier(*out, KEY_SIZE_MAX)) {
         json_fault_set(f->fault, f->path, "key",
-                       "A key has 1 to 128 characters of A-Z a-z 0-9 . _ : @ | + ~ -.");
+                       "A key must have 1 to 128 characters from A-Z a-z 0-9 . _ : @ | + ~ -.");
     }
 }
 
@@ -243,8 +243,9 @@ static void read_if_sold_out(struct json_fields *f, struct command_order *out)
     json_read_word(f, "if_sold_out", false, words, ARRAY_COUNT(words), &word);
     out->or_line = word == 1;
     if (out->or_line && out->lines_count > 1) {
-        json_fault_set(f->fault, f->path, "if_sold_out",
-                       "One waits in line for one SKU: send an order with one line.");
+        json_fault_set(
+            f->fault, f->path, "if_sold_out",
+            "A waiting line entry is for one SKU. Send an order with a single order line.");
     }
 }
 
@@ -260,7 +261,7 @@ static void read_order(struct json_fields *f, struct command_order *out, bool ne
     json_read_extras(f, &out->extras);
     if (out->or_line && out->extras.count > 0) {
         json_fault_set(f->fault, f->path, "extras",
-                       "An entry of the waiting line has no extras. Add them to its order with "
+                       "A waiting line entry cannot have extras. Add them to its order later with "
                        "PATCH /v1/orders/{order}.");
     }
 }

@@ -180,19 +180,20 @@ static int64_t read_time(const json_t *fields, const char *name, uint16_t fault,
 void json_payment_explain(uint16_t faults, char out[static PAYMENT_FAULTS_SIZE])
 {
     static const char *const sentences[] = {
-        "order_id is missing: it is the id that POST /v1/orders gave. A reference of yours, a "
-        "text, does as well.",
-        "order_id is not an order id (13 digits of Crockford's base 32).",
+        "order_id is missing. Send the ID that POST /v1/orders returned, or the order's reference "
+        "as a string.",
+        "order_id is not an order ID (13 digits of Crockford's base 32).",
         "amount must be a whole number of minor units without quotes, such as 1999 for 19.99 EUR.",
         "currency must be three letters (ISO 4217), such as EUR.",
-        "payment_id must be a text or a whole number: the event's id stands for it.",
-        "paid_at is neither an RFC 3339 time such as 2026-11-22T20:00:00Z nor seconds since 1970: "
-        "the time of this report counts until the payment is reported with another one.",
-        "refunded_amount must be a whole number of minor units, without quotes, such as 500 for "
-        "5.00 EUR: what went back of the payment until now, in all; above 0 if there is no as_of.",
-        "payment_id must be the one that the payment was reported with.",
-        "as_of is neither an RFC 3339 time such as 2026-11-22T20:00:00Z nor seconds since 1970: "
-        "without it refunded_amount can only grow.",
+        "payment_id must be a string or an integer. The event's ID is used instead.",
+        "paid_at is neither an RFC 3339 time such as 2026-11-22T20:00:00Z nor seconds since 1970. "
+        "The time of this report is used until the payment is reported with a valid time.",
+        "refunded_amount must be a whole number of minor units without quotes, such as 500 for "
+        "5.00 EUR. It is the total refunded from the payment so far, and must be above 0 without "
+        "as_of.",
+        "payment_id must be the ID with which the payment was reported.",
+        "as_of is neither an RFC 3339 time such as 2026-11-22T20:00:00Z nor seconds since 1970. "
+        "Without it, refunded_amount can only increase.",
         "No order has this reference.",
         "Several orders have this reference.",
     };

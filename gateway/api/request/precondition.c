@@ -35,12 +35,12 @@ static void refuse(struct exchange *x, uint64_t present, bool match)
         problem_send_reply(x, &stale);
         return;
     }
-    problem_send(x, PROBLEM_STALE_VERSION, match ? "header:If-Match" : "header:If-None-Match",
-                 !match ? "If-None-Match: * is for what does not exist, and this does."
-                 : about == ABOUT_SKU || about == ABOUT_SALE
-                     ? "If-Match: * is for what exists, and this does not. Create it with "
-                       "If-None-Match: *."
-                     : "If-Match: * is for what exists, and this does not.");
+    problem_send(
+        x, PROBLEM_STALE_VERSION, match ? "header:If-Match" : "header:If-None-Match",
+        !match ? "The resource already exists, so If-None-Match: * fails."
+        : about == ABOUT_SKU || about == ABOUT_SALE
+            ? "The resource does not exist, so If-Match: * fails. Create it with If-None-Match: *."
+            : "The resource does not exist, so If-Match: * fails.");
 }
 
 /* The state machine refused because what has no ETag is there, or is not. */

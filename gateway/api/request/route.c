@@ -90,19 +90,19 @@ static bool find(struct exchange *x, struct str path, struct str *segments,
     if (x->allow != 0) {
         return route_refuse(x, PROBLEM_METHOD_NOT_ALLOWED, NULL,
                             method_elsewhere
-                                ? "Only the administration listener takes this method here. The "
-                                  "Allow header lists the methods of this listener."
+                                ? "Only the administration listener supports this method for this "
+                                  "path. The Allow header lists the methods of this listener."
                                 : "The Allow header lists the methods of this path.");
     }
     if (x->http.listener->number == LISTENER_MONITORING) {
         return route_refuse(x, PROBLEM_NOT_FOUND, NULL,
-                            "There are /metrics, /livez, /readyz and /version here.");
+                            "This listener serves only /metrics, /livez, /readyz and /version.");
     }
     return route_refuse(x, PROBLEM_NOT_FOUND, NULL,
-                        for_shop ? "Only the administration listener has this path, except for API "
-                                   "keys with the role shop."
-                        : path_elsewhere ? "Only the administration listener has this path."
-                                         : "There is nothing at this path.");
+                        for_shop ? "Only the administration listener serves this path, except for "
+                                   "API keys with the role shop."
+                        : path_elsewhere ? "Only the administration listener serves this path."
+                                         : "This path does not exist.");
 }
 
 #define RUSH_REQUESTS 1024 /* under way */

@@ -86,11 +86,10 @@ struct route_tags route_read_tags(const struct exchange *x, enum http_field fiel
 
 static const char *explain_no_match(const struct route_tags *match, bool has_version)
 {
-    return !has_version  ? "This resource has no ETag, so none matches. `*` asks whether it exists."
-           : match->weak ? "This ETag is weak (W/), as a proxy makes it that compresses answers, "
-                           "and a weak one "
-                           "matches no version. Send it without W/."
-                         : "No version of a resource has this ETag.";
+    return !has_version  ? "This resource has no ETag. Use `*` to require that it exists."
+           : match->weak ? "This ETag is weak (W/) and cannot match a version. A proxy that "
+                           "compresses responses may have changed it. Send it without W/."
+                         : "This ETag does not identify a version of the resource.";
 }
 
 bool route_read_precondition(struct exchange *x)
@@ -121,7 +120,7 @@ bool route_read_precondition(struct exchange *x)
     }
     if (none.any && about == ABOUT_PLACE) {
         return route_refuse(x, PROBLEM_STALE_VERSION, "header:If-None-Match",
-                            "What the path names is always there.");
+                            "This resource always exists, so If-None-Match: * fails.");
     }
     if (match.given && (none.any || (match.versions == 1 && none.found))) {
         return route_refuse(x, PROBLEM_STALE_VERSION, "header:If-None-Match",

@@ -23,14 +23,15 @@ bool route_read_key(struct exchange *x)
         return !(x->route->flags & ROUTE_KEY) ||
                route_refuse(
                    x, PROBLEM_IDEMPOTENCY_KEY_MISSING, "header:Idempotency-Key",
-                   "Choose a key for this request, and send the same key with every repetition.");
+                   "Generate a key for this request, and send the same key with every retry.");
     }
     if (key.len >= 2 && key.ptr[0] == '"' && key.ptr[key.len - 1] == '"') {
         key = (struct str){key.ptr + 1, key.len - 2};
     }
     if (!str_is_identifier(key, KEY_SIZE_MAX)) {
-        return route_refuse(x, PROBLEM_INVALID_REQUEST, "header:Idempotency-Key",
-                            "A key has 1 to 128 characters of A-Z a-z 0-9 . _ : @ | + ~ -.");
+        return route_refuse(
+            x, PROBLEM_INVALID_REQUEST, "header:Idempotency-Key",
+            "A key must have 1 to 128 characters from A-Z a-z 0-9 . _ : @ | + ~ -.");
     }
     if (!new_id_is_good(key)) { /* its outcome has a URL */
         return route_refuse(x, PROBLEM_INVALID_REQUEST, "header:Idempotency-Key",
@@ -98,8 +99,8 @@ static bool refuse_role(struct exchange *x)
                  needed);
     } else if ((x->route->roles & ROLE_ANYONE) != 0) {
         snprintf(x->refusal_memory, sizeof x->refusal_memory,
-                 "The key of %s has the role %s, which sees no sales. Without a key you see what "
-                 "buyers see.",
+                 "The key of %s has the role %s, which cannot read sales. Send the request without "
+                 "a key to get the public view.",
                  x->caller.name, own);
     } else {
         snprintf(x->refusal_memory, sizeof x->refusal_memory,
@@ -145,8 +146,8 @@ static bool check_credential(struct exchange *x)
         return true;
     }
     return route_refuse(x, PROBLEM_FORBIDDEN, NULL,
-                        "Nothing happened. This gateway has a credential gateway/NAME, which does "
-                        "not permit this request. " SECRETS_SHOP_CURE ".");
+                        "The request was not executed. This gateway has a credential gateway/NAME, "
+                        "which does not permit this request. " SECRETS_SHOP_CURE ".");
 }
 
 bool route_read_caller(struct exchange *x, struct route_identity *who)

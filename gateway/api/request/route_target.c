@@ -131,7 +131,7 @@ bool route_read_params(struct exchange *x, const struct str *segments, size_t *u
         if (str_equal(name, STR_LITERAL("{order}"))) {
             if (!order_id_is_text(value)) {
                 return route_refuse(x, PROBLEM_INVALID_REQUEST, field,
-                                    "This is not an order id (13 digits of Crockford's base 32).");
+                                    "This is not an order ID (13 digits of Crockford's base 32).");
             }
             if (order_id_parse(value, &x->order_id) != 0) {
                 return route_refuse(x, PROBLEM_NOT_FOUND, NULL, NULL); /* route_run says of what */
@@ -141,7 +141,7 @@ bool route_read_params(struct exchange *x, const struct str *segments, size_t *u
             if (!str_is_identifier(value, KEY_SIZE_MAX)) {
                 return route_refuse(
                     x, PROBLEM_INVALID_REQUEST, field,
-                    "A key has 1 to 128 characters of A-Z a-z 0-9 . _ : @ | + ~ -.");
+                    "A key must have 1 to 128 characters from A-Z a-z 0-9 . _ : @ | + ~ -.");
             }
         } else if (str_equal(name, STR_LITERAL("{user}"))) {
             if (!shorten_user(x, &value)) {
@@ -186,7 +186,7 @@ static bool refuse_unknown(struct exchange *x, struct str name)
 {
     char detail[256];
     const char *p = x->route->query;
-    size_t at = (size_t)snprintf(detail, sizeof detail, "There is no such query parameter here. %s",
+    size_t at = (size_t)snprintf(detail, sizeof detail, "This query parameter is not supported. %s",
                                  *p != '\0' ? "This path takes " : "This path takes none");
     while (*p != '\0') {
         int len = (int)strcspn(p, " ");

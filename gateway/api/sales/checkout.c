@@ -46,13 +46,13 @@ static const char *url_trouble(const char *url, bool has_secret)
         enum place place = place_at(p, &size);
         if (place == PLACE_NONE && (*p <= ' ' || *p > '~' || strchr("{}\"<>\\^`", *p) != NULL)) {
             return strchr("{}", *p) != NULL
-                       ? "the only names in braces are {order}, {sale} and {token}"
+                       ? "the only supported placeholders are {order}, {sale} and {token}"
                        : "it has characters that must be percent-encoded";
         }
         named = named || place == PLACE_ORDER || place == PLACE_TOKEN;
         signs = signs || place == PLACE_TOKEN;
     }
-    return !named                 ? "it must name the order: with {token}, or {order}"
+    return !named                 ? "it must contain {token} or {order} to identify the order"
            : signs && !has_secret ? "{token} needs --checkout-secret-file"
                                   : NULL;
 }

@@ -255,7 +255,7 @@ static void answer(struct exchange *x)
     if (!is_new(x, ch)) {
         x->http.stream = NULL;
         sale_events_abandon(l);
-        problem_send_retry(x, PROBLEM_NO_LEADER, "No node could answer. Try again.", 1000);
+        problem_send_retry(x, PROBLEM_NO_LEADER, "No node is available. Try again.", 1000);
         return;
     }
     if (!ch->there) {
@@ -311,7 +311,7 @@ void sales_events(struct exchange *x)
     struct channel *ch = is_full ? NULL : find(e, x->params[0]);
     if (ch == NULL) {
         problem_send_retry(x, PROBLEM_QUEUE_FULL,
-                           "Too many listen already. Ask for the sale instead.", 10000);
+                           "Too many event streams are open. Poll the sale instead.", 10000);
         return;
     }
     struct sale_listener *l = check_calloc(1, sizeof *l);

@@ -223,8 +223,8 @@ static void cannot_read(struct exchange *x)
         order_requests_finish(x, CLIENT_NO_LEADER, NULL);
     }
     if (!x->http.answered) {
-        problem_send_retry(x, PROBLEM_NO_LEADER, "Nothing happened. Try again with the same key.",
-                           1000);
+        problem_send_retry(x, PROBLEM_NO_LEADER,
+                           "The request was not executed. Try again with the same key.", 1000);
     }
 }
 

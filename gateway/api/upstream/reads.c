@@ -19,7 +19,7 @@ bool reads_page(struct exchange *x, Holdfast__List *list)
     }
     if (cursor.len > 256) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:cursor",
-                     "Send the cursor of the last page unchanged, with the same filters.");
+                     "Send the cursor of the previous page unchanged, with the same filters.");
         return false;
     }
     list->limit = (uint32_t)n;

@@ -39,11 +39,11 @@ static const char *unsupported_detail(const uint8_t *command, size_t size, enum 
     *p = PROBLEM_UNSUPPORTED;
     if (size > 0 && command_decode(&c, command, size) == 0 && !command_has_plain_ids(&c)) {
         *p = PROBLEM_INVALID_REQUEST;
-        return "An id has 1 to 64 characters of A-Z a-z 0-9 . _ : @ | + ~ - here. Others need "
-               "data format 2: `holdfastctl cluster format` raises it.";
+        return "In this data format, an ID must have 1 to 64 characters from A-Z a-z 0-9 . _ : @ | "
+               "+ ~ -. Other IDs require data format 2: see `holdfastctl cluster format`.";
     }
-    return "Nothing happened. The nodes run an older release, or the data format that this "
-           "needs is not in force: `holdfastctl cluster format` shows which, and raises it.";
+    return "The request was not executed. The nodes run an older release, or the request requires "
+           "a newer data format. Use `holdfastctl cluster format` to check and raise the format.";
 }
 
 /* A node of an earlier release cannot tell a field that came later from damage. */
@@ -66,42 +66,44 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
                                          size_t command_size)
 {
     static const struct upstream_refusal refusals[] = {
-        [CLIENT_QUEUE_FULL] = {PROBLEM_QUEUE_FULL, "Nothing happened. Try again with the same key.",
-                               1000},
+        [CLIENT_QUEUE_FULL] = {PROBLEM_QUEUE_FULL,
+                               "The request was not executed. Try again with the same key.", 1000},
         [CLIENT_LOW_SPACE] = {PROBLEM_LOW_SPACE,
-                              "Nothing happened. Only payments and cancellations are accepted now. "
-                              "Try again with the same key.",
+                              "The request was not executed. Only payments and cancellations are "
+                              "accepted now. Try again with the same key.",
                               1000},
         [CLIENT_ON_HOLD] = {PROBLEM_ON_HOLD,
-                            "Nothing happened. The shop is recovering from an outage. Try again "
-                            "later with the same key.",
+                            "The request was not executed. The shop is recovering from an outage. "
+                            "Try again later with the same key.",
                             5000},
-        [CLIENT_NO_LEADER] = {PROBLEM_NO_LEADER, "Nothing happened. Try again with the same key.",
+        [CLIENT_NO_LEADER] = {PROBLEM_NO_LEADER,
+                              "The request was not executed. Try again with the same key.",
                               ELECTION_MS},
-        [CLIENT_CLOSED] = {PROBLEM_SHUTTING_DOWN, "Nothing happened. Try another gateway.", 1000},
-        [CLIENT_UNKNOWN] = {PROBLEM_OUTCOME_UNKNOWN,
-                            "The request may or may not have been executed. Send it again with the "
-                            "same key: it is executed at most once, and the answer gives the "
-                            "outcome.",
-                            0},
+        [CLIENT_CLOSED] = {PROBLEM_SHUTTING_DOWN,
+                           "The request was not executed. Try another gateway.", 1000},
+        [CLIENT_UNKNOWN] =
+            {PROBLEM_OUTCOME_UNKNOWN,
+             "The request may or may not have been executed. Send it again with the same key: it "
+             "is executed at most once, and the response gives the outcome.",
+             0},
         [CLIENT_MALFORMED] = {PROBLEM_INTERNAL,
                               "The cluster rejected the gateway's request as malformed.", 0},
         [CLIENT_UNSUPPORTED] = {PROBLEM_UNSUPPORTED, NULL, 0},
         [CLIENT_FORBIDDEN] =
             {PROBLEM_FORBIDDEN,
-             "Nothing happened. This gateway's credential is not for administration: use a gateway "
-             "that has one called admin/NAME, or holdfastctl.",
+             "The request was not executed. This gateway's credential does not permit "
+             "administration. Use a gateway with a credential admin/NAME, or holdfastctl.",
              0},
     };
     CHECK(outcome != CLIENT_OK);
     struct upstream_refusal r = refusals[outcome];
     if (outcome == CLIENT_FORBIDDEN && client_revoked(g->client) != NULL) {
         r = (struct upstream_refusal){PROBLEM_GATEWAY_REVOKED,
-                                      "Nothing happened. Try another gateway.", 1000};
+                                      "The request was not executed. Try another gateway.", 1000};
     } else if (outcome == CLIENT_NO_LEADER && client_cluster_is_replaced(g->client)) {
         r = (struct upstream_refusal){PROBLEM_CLUSTER_REPLACED,
-                                      "Nothing happened. An administrator must restore the "
-                                      "cluster's data. Try again later with the same key.",
+                                      "The request was not executed. An administrator must restore "
+                                      "the cluster's data. Try again later with the same key.",
                                       5000};
     } else if (outcome == CLIENT_UNSUPPORTED ||
                (outcome == CLIENT_MALFORMED && needs_newer_format(g, command, command_size))) {
@@ -291,7 +293,7 @@ void upstream_submit_how(struct exchange *x, struct command *c, unsigned how,
     const char *bad = new_id_find_bad(c, false);
     if (bad != NULL) {
         problem_send(x, PROBLEM_INVALID_REQUEST, field_of_new(x, c, bad),
-                     "Choose another id: " NEW_ID_RULE ".");
+                     "Choose another ID: " NEW_ID_RULE ".");
         return;
     }
     if (c->key.len == 0) {

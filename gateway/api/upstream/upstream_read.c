@@ -70,14 +70,14 @@ static bool is_answer(const Holdfast__Response *r, Holdfast__Request__BodyCase w
 static void answer_late(struct exchange *x)
 {
     if (x->read.how & UPSTREAM_NEWEST) {
-        problem_send_retry(x, PROBLEM_NO_LEADER, "No leader could answer. Try again.", ELECTION_MS);
+        problem_send_retry(x, PROBLEM_NO_LEADER, "No leader is available. Try again.", ELECTION_MS);
     } else if (exchange_query(x, "min_index").ptr != NULL) {
         problem_send_retry(x, PROBLEM_INDEX_NOT_REACHED,
                            "No node applied the requested log index in time. Try again.", 1000);
     } else {
         problem_send_retry(x, PROBLEM_NO_LEADER,
-                           "No node that can be reached has the newest changes. Try again, or read "
-                           "an older state with ?consistency=local.",
+                           "No reachable node has the latest changes. Try again, or read possibly "
+                           "stale data with ?consistency=local.",
                            1000);
     }
 }
@@ -88,13 +88,11 @@ static void answer_archive_away(struct exchange *x, const Holdfast__Response *r)
     char why[512];
     bool buyer = x->caller.role == ROLE_ANYONE || x->caller.role == ROLE_USER;
     snprintf(why, sizeof why, "%s.", r->message);
-    problem_send_retry(
-        x, PROBLEM_ARCHIVE_AWAY,
-        buyer || r->message[0] == '\0'
-            ? "What was asked for is read from PostgreSQL, which cannot be read now. "
-              "Try again."
-            : why,
-        r->retry_after_ms);
+    problem_send_retry(x, PROBLEM_ARCHIVE_AWAY,
+                       buyer || r->message[0] == '\0'
+                           ? "The requested data is in PostgreSQL, which is unavailable. Try again."
+                           : why,
+                       r->retry_after_ms);
 }
 
 static void answer_status(struct exchange *x, const Holdfast__Response *r)
@@ -113,10 +111,9 @@ static void answer_status(struct exchange *x, const Holdfast__Response *r)
         }
         return;
     case HOLDFAST__STATUS__STATUS_MALFORMED:
-        problem_send(
-            x, PROBLEM_INVALID_REQUEST, "query:cursor",
-            "Send the cursor of the last page unchanged, with the same filters. Cursors of "
-            "an earlier release are not valid: begin again without one.");
+        problem_send(x, PROBLEM_INVALID_REQUEST, "query:cursor",
+                     "Send the cursor of the previous page unchanged, with the same filters. "
+                     "Cursors of an earlier release are not valid: start again without a cursor.");
         return;
     case HOLDFAST__STATUS__STATUS_NOT_LEADER:
     case HOLDFAST__STATUS__STATUS_BUSY:
@@ -124,7 +121,7 @@ static void answer_status(struct exchange *x, const Holdfast__Response *r)
     case HOLDFAST__STATUS__STATUS_REFUSED:
     case HOLDFAST__STATUS__STATUS_LOW_SPACE:
     case HOLDFAST__STATUS__STATUS_ON_HOLD:
-        problem_send_retry(x, PROBLEM_NO_LEADER, "No node could answer. Try again.", ELECTION_MS);
+        problem_send_retry(x, PROBLEM_NO_LEADER, "No node is available. Try again.", ELECTION_MS);
         return;
     case HOLDFAST__STATUS__STATUS_FORBIDDEN:
         upstream_answer_outcome(x, CLIENT_FORBIDDEN, 0);
@@ -227,7 +224,7 @@ bool upstream_found(struct exchange *x, const Holdfast__Response *r)
     if (is_late(x, r)) {
         answer_late(x);
     } else if (r == NULL && x->read.outcome == CLIENT_OK) {
-        problem_send(x, PROBLEM_INTERNAL, NULL, "A node gave an unexpected answer.");
+        problem_send(x, PROBLEM_INTERNAL, NULL, "A node sent an unexpected response.");
     } else if (r == NULL) {
         upstream_answer_outcome(x, x->read.outcome, 0);
     } else if (r->status != HOLDFAST__STATUS__STATUS_OK) {
@@ -323,7 +320,7 @@ static bool read_consistency(struct exchange *x, Holdfast__Request *request, uin
     if (min_index.ptr != NULL && !str_to_u64(min_index, &asked)) {
         problem_send(
             x, PROBLEM_INVALID_REQUEST, "query:min_index",
-            "min_index must be a whole number: the Holdfast-Log-Index of an earlier answer.");
+            "min_index must be a whole number: the Holdfast-Log-Index of an earlier response.");
         return false;
     }
     request->min_index = later(least, asked);

@@ -58,7 +58,7 @@ static bool validate_sign_in_url(const char *url)
         if (strncmp(c, "{sale}", 6) == 0) {
             c += 5;
         } else if (*c == '{' || *c == '}') {
-            problem = "the only name in braces is {sale}";
+            problem = "the only supported placeholder is {sale}";
         } else if (*c <= ' ' || *c > '~') {
             problem = "it has characters that must be percent-encoded";
         }
@@ -104,7 +104,8 @@ int pages_set_time_zone(const char *name)
     if (name != NULL) {
         snprintf(path, sizeof path, ZONES "/%s", name);
         if (stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
-            log_error("time-zone: '%s' is not in " ZONES "; write it as Europe/Berlin", name);
+            log_error("time-zone: '%s' is not in " ZONES "; use a name such as Europe/Berlin",
+                      name);
             return -1;
         }
         CHECK(setenv("TZ", name, 1) == 0);
@@ -298,7 +299,7 @@ void pages_problem(struct exchange *x)
     snprintf(name, sizeof name, "problem.%s.html", x->params[0].ptr);
     const struct page_file *f = find(str_from(name));
     if (f == NULL) {
-        problem_send(x, PROBLEM_NOT_FOUND, NULL, "There is no such type of problem.");
+        problem_send(x, PROBLEM_NOT_FOUND, NULL, "There is no such problem type.");
         return;
     }
     response_field(x, "Content-Security-Policy", STR_LITERAL(POLICY));

@@ -168,14 +168,15 @@ static int add_file(struct words *w, const char *folder, const char *name)
     char path[PATH_MAX], tag[LANGUAGE_SIZE_MAX + 1];
     snprintf(path, sizeof path, "%s/%s", folder, name);
     if (!tag_of(name, tag)) {
-        log_warn("%s is ignored: a file of words has a name such as de.json or pt-BR.json", path);
+        log_warn("%s is ignored: a language file must have a name such as de.json or pt-BR.json",
+                 path);
         return 0;
     }
     char *text = check_malloc(FILE_SIZE_MAX + 1);
     ssize_t size = file_read(path, text, FILE_SIZE_MAX + 1);
     if (size < 0) {
         log_error("cannot read %s: %s", path,
-                  errno == EFBIG ? "a file of words has at most 256 KiB" : strerror(errno));
+                  errno == EFBIG ? "a language file can have at most 256 KiB" : strerror(errno));
     }
     int rv = size >= 0 ? add(w, tag, path, (struct str){text, (uint32_t)size}) : -1;
     free(text);

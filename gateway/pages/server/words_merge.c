@@ -86,11 +86,12 @@ static void merge_text(struct merge *m, json_t *text, json_t *given, const char 
     }
     if (name.ptr != NULL) {
         refuse(m, place,
-               names[0] != '\0' ? "has a name in braces that is not filled in here; these are: "
-                                : "has a name in braces, and none is filled in here",
+               names[0] != '\0' ? "has an unsupported placeholder; this text supports: "
+                                : "has a placeholder, but this text supports none",
                names);
     } else if (str_trim(str_from(value)).len == 0 && !was_empty && !can_go) {
-        refuse(m, place, "must not be empty: buyers need it; null leaves it as it is", "");
+        refuse(m, place, "must not be empty, because buyers need this text; null keeps the default",
+               "");
     } else if (value[0] != '\0' && was_empty && index == STATE_BUTTON) {
         refuse(m, place, "must be empty or null: this state has no button", "");
     } else {
@@ -113,7 +114,7 @@ static void warn_unknown(struct merge *m, json_t *words, const char *key, const 
         least = distance < least ? distance : least;
     }
     if (m->warnings++ < MESSAGES_MAX) {
-        log_warn("%s: %s is ignored: the page has no such sentence%s%s", m->path, place,
+        log_warn("%s: %s is ignored: the page has no such text%s%s", m->path, place,
                  near != NULL ? "; did you mean " : "", near != NULL ? near : "");
     }
 }
@@ -157,7 +158,7 @@ static void merge_list(struct merge *m, json_t *words, json_t *given, const char
     char inner[PLACE_SIZE + 24];
     if (json_array_size(given) > json_array_size(words)) {
         snprintf(inner, sizeof inner, "%zu", json_array_size(words));
-        refuse(m, place, "has too many texts; the most it can have is ", inner);
+        refuse(m, place, "has too many texts; the maximum is ", inner);
         return;
     }
     for (size_t i = 0; i < json_array_size(given); i++) {
@@ -175,7 +176,7 @@ static void merge(struct merge *m, json_t *words, json_t *given, const char *pla
         refuse(m, place, "must be ",
                json_is_object(words)  ? "an object in {braces}"
                : json_is_array(words) ? "a list in [brackets]"
-                                      : "a text in \"quotes\"");
+                                      : "a string in \"quotes\"");
     } else if (json_is_object(words)) {
         merge_object(m, words, given, place);
     } else if (json_is_array(words)) {

@@ -47,7 +47,7 @@ def check_refusals(stage: Stage) -> None:
     stage.node.wait_for(r"manager at 127.0.0.1: http PUT /v1/denylist/\{user\} key manager, manager")
     stage.expect(403, "GET", "/v1/skus/A%0Ab?limit=1", who="payments")
     stage.node.wait_for("payments at 127.0.0.1: http GET /v1/skus/A%0Ab key payments, payments")
-    assert "Without a key" in stage.expect(403, "GET", "/v1/sales/S", who="warehouse").json["detail"]
+    assert "without a key" in stage.expect(403, "GET", "/v1/sales/S", who="warehouse").json["detail"]
     stage.node.wait_for("warehouse at 127.0.0.1: http GET /v1/sales/S key warehouse, warehouse")
 
     begun, before = time.monotonic(), len(told(stage, ": http "))

@@ -200,8 +200,8 @@ static void test_explained(void **state)
     assert_string_equal(all, "");
     json_payment_explain(PAYMENT_ORDER_MISSING | PAYMENT_CURRENCY_UNREADABLE, all);
     assert_string_equal(
-        all, "order_id is missing: it is the id that POST /v1/orders gave. A reference of "
-             "yours, a text, does as well. currency must be three letters (ISO 4217), "
+        all, "order_id is missing. Send the ID that POST /v1/orders returned, or the order's "
+             "reference as a string. currency must be three letters (ISO 4217), "
              "such as EUR.");
     json_payment_explain(UINT16_MAX, all);
     assert_non_null(strstr(all, "paid_at is neither"));
