@@ -1,5 +1,5 @@
 /* serve: backup.conf is read as systemd reads it, the rules are those of the units in packaging/systemd, and any output
- * of a child becomes lines of JSON. */
+ * of a child becomes lines of JSON. Also core/child.h, as far as the tests of its callers do not cover it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 #include <jansson.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +16,11 @@
 #include "base/check.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "tools/ctl/core/child.h"
 #include "tools/ctl/serve/stream.h"
 #include "tools/ctl/serve/unit.h"
+
+#define ARGUMENTS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 static const char *source_root;
 
@@ -206,6 +210,47 @@ static void test_any_output_becomes_json(void **state)
     close(standard_error);
 }
 
+static void expect_child(const char *const *arguments, int status, const char *expected)
+{
+    struct text output = TEXT_INIT;
+    struct child_options options = {.arguments = arguments};
+    assert_int_equal(child_run(&options, &output, &output), status);
+    assert_string_equal(text_cstring(&output), expected);
+    text_close(&output);
+}
+
+static void test_child_failures(void **state)
+{
+    (void)state;
+    expect_child(ARGUMENTS("sh", "-c", "echo a; echo b >&2; echo c; exit 3"), 3, "a\nb\nc\n");
+    expect_child(ARGUMENTS("sh", "-c", "kill -KILL $$"), -SIGKILL, "");
+    expect_child(ARGUMENTS("/dev/null/program"), CHILD_CANNOT_EXECUTE,
+                 "cannot run /dev/null/program: Not a directory\n");
+    assert_int_equal(child_wait(-1), CHILD_ERROR);
+}
+
+static void test_child_output_is_limited(void **state)
+{
+    (void)state;
+    struct text output = TEXT_INIT;
+    struct child_options options = {.arguments = ARGUMENTS("head", "-c", "2M", "/dev/zero")};
+    assert_int_equal(child_run(&options, &output, NULL), 0);
+    assert_int_equal(output.len, 1 << 20);
+    text_close(&output);
+}
+
+static void test_child_without_standard_input(void **state)
+{
+    (void)state;
+    int standard_input = dup(STDIN_FILENO);
+    close(STDIN_FILENO);
+    expect_child(ARGUMENTS("echo", "a"), 0, "a\n");
+    if (standard_input >= 0) {
+        assert_int_equal(dup2(standard_input, STDIN_FILENO), STDIN_FILENO);
+        close(standard_input);
+    }
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +258,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_invalid_lines),
         cmocka_unit_test(test_words),
         cmocka_unit_test(test_rules_follow_the_units),
+        cmocka_unit_test(test_child_failures),
+        cmocka_unit_test(test_child_output_is_limited),
+        cmocka_unit_test(test_child_without_standard_input),
         cmocka_unit_test(test_any_output_becomes_json),
     };
     source_root = argc > 1 ? argv[1] : ".";

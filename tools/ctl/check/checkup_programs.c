@@ -1,16 +1,15 @@
 /* The programs' configuration files, by their own --check-config. */
 #include <ctype.h>
-#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/file.h"
 #include "tools/ctl/check/checkup.h"
+#include "tools/ctl/core/child.h"
 #include "tools/ctl/core/host_config.h"
 #include "tools/ctl/core/services.h"
 #include "tools/ctl/core/shell.h"
@@ -21,16 +20,9 @@
 #define SERVICE_FILES SERVICES_CONFIG_DIR "/"
 
 struct answer {
-    int status; /* exit status; -1: it did not run */
+    int status; /* from child_run */
     char out[ANSWER_SIZE], error[ANSWER_SIZE];
 };
-
-static void read_back(int fd, char to[static ANSWER_SIZE])
-{
-    ssize_t size = pread(fd, to, ANSWER_SIZE - 1, 0);
-    to[size > 0 ? size : 0] = '\0';
-    close(fd);
-}
 
 /* Rewrites the lines of a log in JSON as lines of text: "TIME LEVEL PROGRAM: MESSAGE". */
 static void rewrite_as_text(char log[static ANSWER_SIZE])
@@ -64,28 +56,29 @@ static void forget_environment(void)
     }
 }
 
+static void prepare_cb(const void *context)
+{
+    const struct passwd *user = context;
+    if (user != NULL && !checkup_become(user)) {
+        child_fail("become the user", user->pw_name);
+    }
+    forget_environment();
+}
+
 static void ask(const char *path, const char *file, const struct passwd *user, bool is_gateway,
                 struct answer *a)
 {
-    int out = memfd_create("out", MFD_CLOEXEC), error = memfd_create("error", MFD_CLOEXEC);
-    int status = -1;
-    pid_t child = out >= 0 && error >= 0 ? fork() : -1;
-    if (child == 0) {
-        if (checkup_become(user) && dup2(out, STDOUT_FILENO) >= 0 &&
-            dup2(error, STDERR_FILENO) >= 0) {
-            forget_environment();
-            /* A gateway reports on its certificate in the log, which its file may silence. */
-            execl(path, path, "--config", file, "--check-config",
-                  is_gateway ? "--log-level=info" : (char *)NULL, (char *)NULL);
-        }
-        _exit(127);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    a->status = child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-    read_back(out, a->out);
-    read_back(error, a->error);
+    /* A gateway reports on its certificate in the log, which its file may silence. */
+    const char *log_level = is_gateway ? "--log-level=info" : NULL;
+    const char *arguments[] = {path, "--config", file, "--check-config", log_level, NULL};
+    struct child_options options = {.prepare = prepare_cb, .context = user, .arguments = arguments};
+    struct text output = TEXT_INIT, errors = TEXT_INIT;
+    a->status = child_run(&options, &output, &errors);
+    snprintf(a->out, sizeof a->out, "%s", text_cstring(&output));
+    snprintf(a->error, sizeof a->error, "%s", text_cstring(&errors));
     rewrite_as_text(a->error);
+    text_close(&output);
+    text_close(&errors);
 }
 
 /* "name = value ; where it came from", as options_print_values has it. */

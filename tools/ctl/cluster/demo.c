@@ -1,19 +1,17 @@
 /* demo up|down|status: a whole cluster on one machine. tools/local/demo.py does it, with what starts clusters for the fault
  * tool and the tests; here the data's owner is asked before they go, and answers are printed. */
+#include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/file.h"
+#include "tools/ctl/core/child.h"
 #include "tools/ctl/core/ctl.h"
-
-/* The program and what it shall do go by the environment: arguments could be read by everybody, and nothing needs quoting.
- * It ends when we do. */
-#define COMMAND "exec setpriv --pdeathsig TERM /usr/bin/python3 -B \"$HOLDFAST_DEMO_PROGRAM\""
 
 /* Has it done; *answer is what is to be printed, NULL for nothing. */
 static enum ctl_exit ask(json_t *request, json_t **answer)
@@ -22,19 +20,24 @@ static enum ctl_exit ask(json_t *request, json_t **answer)
     char path[PATH_MAX];
     bool found = file_find(FILE_TOOL("local/demo.py"), path, sizeof path);
     char *text = json_dumps(request, JSON_COMPACT);
-    CHECK(text != NULL && setenv("HOLDFAST_DEMO", text, 1) == 0 &&
-          setenv("HOLDFAST_DEMO_PROGRAM", path, 1) == 0);
+    /* The request goes in the environment, because every user could read an argument. */
+    CHECK(text != NULL && setenv("HOLDFAST_DEMO", text, 1) == 0);
     free(text);
     json_decref(request);
-    /* NOLINTNEXTLINE(cert-env33-c): nothing of the command comes from outside */
-    FILE *out = found ? popen(COMMAND, "re") : NULL;
-    if (out == NULL) {
+    if (!found) {
         ctl_say("%s is not there: install all of holdfast", path);
         return CTL_FAILURE;
     }
-    *answer = json_loadf(out, 0, NULL);
-    int status = pclose(out);
-    return WIFEXITED(status) ? (enum ctl_exit)WEXITSTATUS(status) : CTL_FAILURE;
+    const char *arguments[] = {"/usr/bin/python3", "-B", path, NULL};
+    struct child_options options = {.parent_death_signal = SIGTERM, .arguments = arguments};
+    struct text output = TEXT_INIT;
+    int status = child_run(&options, &output, NULL);
+    if (status == CHILD_ERROR) {
+        ctl_say("cannot run %s: %s", path, strerror(errno));
+    }
+    *answer = json_loads(text_cstring(&output), 0, NULL);
+    text_close(&output);
+    return status >= 0 ? (enum ctl_exit)status : CTL_FAILURE;
 }
 
 /* The command line: its values, and the names of those that were typed. */

@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "tools/ctl/core/child.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/serve/spawn.h"
 #include "tools/ctl/serve/stream.h"
@@ -195,7 +196,8 @@ static void handle_exit(struct supervisor *s, struct child *c, const siginfo_t *
         c->due_ms = 0;
     } else if (state == CHILD_CHECKING) {
         log_error("the check of %s failed: %s", c->unit.service->file, how);
-        record_failure(s, has_exited && end->si_status != SPAWN_FAILED ? CTL_USAGE : CTL_FAILURE);
+        bool has_run = has_exited && end->si_status != CHILD_CANNOT_EXECUTE;
+        record_failure(s, has_run ? CTL_USAGE : CTL_FAILURE);
     } else if (s->is_stopping && is_clean) {
         log_info("stopped %s", name);
     } else if (s->is_stopping) {

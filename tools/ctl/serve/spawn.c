@@ -7,22 +7,17 @@
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "tools/ctl/core/child.h"
+
 #define STREAMS 3
 
 /* ---- in the child ---- */
-
-_Noreturn static void fail(const char *action, const char *object)
-{
-    dprintf(STDERR_FILENO, "cannot %s %s: %s\n", action, object, strerror(errno));
-    _exit(SPAWN_FAILED);
-}
 
 /* A container may forbid both. The programs then run with what it allows. */
 static void try_limits(const struct unit *u)
@@ -51,13 +46,13 @@ static void become_user(const struct unit *u)
     if (prctl(PR_SET_KEEPCAPS, 1L, 0L, 0L, 0L) < 0 ||
         setgroups((size_t)u->groups_count, u->groups) < 0 || setgid(u->gid) < 0 ||
         setuid(u->uid) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) < 0) {
-        fail("become the user", u->service->user);
+        child_fail("become the user", u->service->user);
     }
     /* If root lacks the capability, the gateway can still use high ports. */
     if (u->rules->binds_low_ports && set_capabilities(1u << CAP_NET_BIND_SERVICE) == 0) {
         (void)prctl(PR_CAP_AMBIENT, (long)PR_CAP_AMBIENT_RAISE, (long)CAP_NET_BIND_SERVICE, 0L, 0L);
     } else if (set_capabilities(0) < 0) {
-        fail("drop the capabilities of", u->service->user);
+        child_fail("drop the capabilities of", u->service->user);
     }
 }
 
@@ -73,43 +68,42 @@ static void reset_signals(const struct unit *u)
     sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-_Noreturn static void run_child(const struct unit *u, const struct words *arguments,
-                                int pipes[STREAMS][2], pid_t parent)
+static void prepare_cb(const void *context)
 {
-    (void)setsid();
-    for (int fd = 0; fd < STREAMS; fd++) {
-        if (dup2(pipes[fd][fd != STDIN_FILENO], fd) < 0) {
-            fail("connect the output of", u->service->unit);
-        }
-    }
+    const struct unit *u = context;
     closefrom(STREAMS);
     umask(S_IRWXG | S_IRWXO);
     try_limits(u);
     if (u->has_user) {
         become_user(u);
     }
-    /* A change of user clears this setting, so it comes afterwards. */
-    if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL) < 0 || getppid() != parent || chdir("/") < 0) {
-        fail("start", u->service->unit);
+    if (chdir("/") < 0) {
+        child_fail("start", u->service->unit);
     }
     reset_signals(u);
-    execve(u->path, arguments->items, u->environment.items);
-    fail("run", u->path);
 }
 
 /* ---- in the parent ---- */
 
 pid_t spawn_unit(const struct unit *u, const struct words *arguments, int outputs[static 2])
 {
-    int pipes[STREAMS][2]; /* standard input is an empty pipe, which needs no /dev/null */
+    int pipes[STREAMS][2] = {{0}}; /* standard input is an empty pipe, which needs no /dev/null */
     int opened = 0;
     while (opened < STREAMS && pipe2(pipes[opened], O_CLOEXEC) == 0) {
         opened++;
     }
-    pid_t parent = getpid(), child = opened == STREAMS ? fork() : -1;
-    if (child == 0) {
-        run_child(u, arguments, pipes, parent);
-    }
+    struct child_options options = {
+        .has_own_session = true,
+        .input_fd = pipes[STDIN_FILENO][0],
+        .output_fd = pipes[STDOUT_FILENO][1],
+        .error_fd = pipes[STDERR_FILENO][1],
+        .prepare = prepare_cb,
+        .context = u,
+        .parent_death_signal = SIGKILL,
+        .environment = u->environment.items,
+        .arguments = (const char *const *)arguments->items,
+    };
+    pid_t child = opened == STREAMS ? child_start(&options) : -1;
     int error = errno;
     for (int fd = 0; fd < opened; fd++) {
         close(pipes[fd][1]);

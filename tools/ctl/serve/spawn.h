@@ -7,9 +7,6 @@
 
 #include "tools/ctl/serve/unit.h"
 
-#define SPAWN_FAILED                                                                               \
-    127 /* the exit status if the program could not be run; the reason is on its standard error */
-
 /* The caller must have blocked SIGINT. Returns the process id and the non-blocking read ends of its standard output and
  * standard error; or -1 with errno set. */
 pid_t spawn_unit(const struct unit *u, const struct words *arguments, int outputs[static 2]);

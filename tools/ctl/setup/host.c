@@ -6,60 +6,41 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "tools/ctl/backup/config_host.h"
+#include "tools/ctl/core/child.h"
 #include "tools/ctl/setup/setup.h"
 
-#define OUTPUT_SIZE_MAX  (1 << 20)
 #define WORDS_MAX        32
 #define ANSWER_TIMEOUT_S 2
 
 /* ---- programs ---- */
 
-static _Noreturn void execute(const char *const *words, int output)
+static void prepare_cb(const void *context)
 {
-    int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    char *arguments[WORDS_MAX + 1] = {NULL};
-    for (size_t i = 0; i < WORDS_MAX && words[i] != NULL; i++) {
-        arguments[i] = ctl_lend(words[i]);
-    }
+    (void)context;
     (void)signal(SIGPIPE, SIG_DFL);
-    /* Ctrl-C or a lost SSH connection must not leave a package or a PostgreSQL server half made. */
-    (void)setsid();
     /* The packages' scripts create files that their services must read. */
     (void)umask(022);
-    if (dup2(nothing, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 &&
-        dup2(output, STDERR_FILENO) >= 0) {
-        execvp(words[0], arguments);
-    }
-    fprintf(stderr, "cannot run %s: %s\n", words[0], strerror(errno));
-    _exit(127);
 }
 
 int host_run(const char *const *words, struct text *output)
 {
-    int fd = output != NULL ? memfd_create("output", MFD_CLOEXEC) : STDERR_FILENO, status = -1;
-    pid_t child = fd >= 0 ? fork() : -1;
-    if (child == 0) {
-        execute(words, fd);
-    }
-    if (child < 0) {
+    struct child_options options = {
+        /* Ctrl-C or a lost SSH connection must not leave a package or a PostgreSQL server half made. */
+        .has_own_session = true,    .input_fd = open("/dev/null", O_RDONLY | O_CLOEXEC),
+        .output_fd = STDERR_FILENO, .prepare = prepare_cb,
+        .arguments = words,
+    };
+    int status = child_run(&options, output, output);
+    if (status == CHILD_ERROR) {
         ctl_say("cannot run %s: %s", words[0], strerror(errno));
     }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    if (output != NULL && fd >= 0) {
-        (void)lseek(fd, 0, SEEK_SET);
-        (void)config_read_all(fd, OUTPUT_SIZE_MAX, output);
-        close(fd);
-    }
-    return child > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    close(options.input_fd);
+    return status;
 }
 
 static bool report(int status, const char *program, const char *const *words, struct text *output)

@@ -221,7 +221,7 @@ bool steps_data_is_lost(const struct setup *s);
 
 #define HOST_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* Runs a program and returns its exit status, -1 if it did not end normally. Its standard output and error go to `output`;
+/* Runs a program and returns its exit status, negative if it did not end normally. Its standard output and error go to `output`;
  * if that is NULL, to standard error. */
 int host_run(const char *const *words, struct text *output);
 /* The same without output, unless the program fails. */
