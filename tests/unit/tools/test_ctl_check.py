@@ -68,7 +68,7 @@ class Check(unittest.TestCase):
         self.assertIn("synced write", " ".join(found["disk"].values()))
         self.assertEqual(found["ports"]["ok"].count("is free"), 2)
         self.assertIn("is private", found["key"]["ok"])
-        self.assertIn(f"no node runs at 127.0.0.1:{self.free[2]}", found["cluster"]["warning"])
+        self.assertIn(f"no node is running at 127.0.0.1:{self.free[2]}", found["cluster"]["warning"])
         self.assertEqual(sorted(os.listdir(self.folder)), ["cluster.key", "node.ini"])
 
     def test_configurations(self):
@@ -105,10 +105,10 @@ class Check(unittest.TestCase):
         lock = self.write("data/lock", "")
         other, port = self.listen_as("holdfastd", file=self.write("lock", ""))
         found = self.check(self.node(raft=port), status=1)["ports"]
-        self.assertIn(f"is held by another holdfastd (process {other})", found["wrong"])
-        self.assertNotIn("holdfastd runs", found["ok"])
+        self.assertIn(f"is in use by another holdfastd (process {other})", found["wrong"])
+        self.assertNotIn("holdfastd is running", found["ok"])
         _, port = self.listen_as("holdfastd", file=lock)
-        self.assertIn(f"holdfastd runs, and listens at 127.0.0.1:{port}", self.check(self.node(raft=port))["ports"]["ok"])
+        self.assertIn(f"holdfastd is running and listens on 127.0.0.1:{port}", self.check(self.node(raft=port))["ports"]["ok"])
 
     def test_port_of_another_gateway(self):
         path = os.path.join(self.folder, "gateway.ini")
@@ -117,7 +117,7 @@ class Check(unittest.TestCase):
             self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.0.0.1:{port}\nlisten-admin = 127.0.0.1:{self.free[0]}\n"
                                       f"nodes = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n")
             found = self.check(path, status=0 if own else 1)["ports"]
-            self.assertIn("holdfast-gateway runs" if own else f"another holdfast-gateway (process {pid})",
+            self.assertIn("holdfast-gateway is running" if own else f"another holdfast-gateway (process {pid})",
                           found["ok" if own else "wrong"])
 
     def test_one_port_at_two_addresses(self):
@@ -130,19 +130,19 @@ class Check(unittest.TestCase):
             self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.0.0.2:{port}\nlisten-admin = 127.0.0.1:{self.free[0]}\n"
                                       f"nodes = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n")
             found = self.check(gateway if words else self.node(f"listen-raft = 127.0.0.2:{port}"))
-            self.assertIn(f"{name} runs, and listens at 127.0.0.2:{port}", found["ports"]["ok"])
+            self.assertIn(f"{name} is running and listens on 127.0.0.2:{port}", found["ports"]["ok"])
         found = self.check(self.node(f"listen-raft = 127.0.0.2:{port}"), status=1)
         self.assertIn(f"(process {own})", found["ports"]["wrong"])
-        self.assertIn("is held by", self.check(self.node(f"listen-raft = 0.0.0.0:{port}"), status=1)["ports"]["wrong"])
+        self.assertIn("is in use by", self.check(self.node(f"listen-raft = 0.0.0.0:{port}"), status=1)["ports"]["wrong"])
 
     def test_own_file(self):
         text = f"[holdfastctl]\nendpoints = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n"
         found = self.check(self.write("ctl.ini", text))
         self.assertIn("holdfastctl accepts", found["configuration"]["ok"])
         self.assertIn("is private", found["key"]["ok"])
-        self.assertIn(f"no node runs at 127.0.0.1:{self.free[1]}", found["cluster"]["warning"])
+        self.assertIn(f"no node is running at 127.0.0.1:{self.free[1]}", found["cluster"]["warning"])
         wrong = self.check(self.write("ctl.ini", text + "colour = red\n"), status=1)["configuration"]["wrong"]
-        self.assertRegex(wrong, "holdfastctl refuses .*ctl.ini:4")
+        self.assertRegex(wrong, "holdfastctl rejects .*ctl.ini:4")
 
     def test_counts(self):
         """The host may have warnings of its own, such as for its clock: one file has one more than the other."""
@@ -168,7 +168,7 @@ class Check(unittest.TestCase):
     def test_keys(self):
         other = self.write("other.key", "cd" * 32 + "\n")
         found = self.check(self.node(), status=1, HOLDFAST_CLUSTER_KEY_FILE=other, HOLDFAST_ENDPOINTS=f"127.0.0.1:{self.free[1]}")
-        self.assertIn("another cluster", found["key"]["wrong"])
+        self.assertIn("a different cluster", found["key"]["wrong"])
         os.chmod(self.key, 0o644)
         self.assertIn("cluster.key", self.check(self.node(), status=1)["configuration"]["wrong"])
 

@@ -154,7 +154,7 @@ data-dir = {other}/none
             terminal = Terminal([CTL, "config", "export", str(file), "--config-dir", str(self.root)], ENVIRONMENT)
             terminal.wait_for("Passphrase: ")
             terminal.type(PASSPHRASE + "\n")
-            self.assertNotIn(PASSPHRASE, terminal.wait_for("Passphrase again: "))
+            self.assertNotIn(PASSPHRASE, terminal.wait_for("Repeat the passphrase: "))
             terminal.type(again + "\n")
             self.assertEqual(terminal.finish()[0], status)
         self.assertEqual(self.ctl(OK, "import", file, "--dry-run"),

@@ -54,7 +54,7 @@ with tempfile.TemporaryDirectory() as directory:
     assert keys("list").returncode == 0
 
     # Whatever hides a caller's role from this program, a file that gateways take stays such.
-    for text, says in ((f"\ufeffshop backend {digest}\n", "shop has the role backend"),
+    for text, says in ((f"\ufeffshop backend {digest}\n", "shop already has the role backend"),
                        (f"shop backend {digest}  # {'x' * 500}\n", "this name has another role")):
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
@@ -94,7 +94,7 @@ with tempfile.TemporaryDirectory() as directory:
     with open("/dev/full", "w", encoding="utf-8") as full_disk:
         unseen = subprocess.run([sys.argv[1], "key", "add", "anna", "viewer", "--api-keys-file", path], stdout=full_disk,
                                 stderr=subprocess.PIPE, text=True)
-    assert unseen.returncode == 1 and "nobody has it" in unseen.stderr, unseen
+    assert unseen.returncode == 1 and "nobody can use it" in unseen.stderr, unseen
     assert "anna" in keys("list").stdout
     command = unseen.stderr.split("holdfastctl key ")[1].split(",")[0].split()
     assert keys(*command).returncode == 0 and "anna" not in keys("list").stdout

@@ -113,8 +113,8 @@ static void test_a_refusal_names_what_is_enough(void **state)
     (void)state;
     struct sizes s;
     assert_false(sizes_choose(&(struct machine){512 * MIB, 100 * MIB, 1}, &s));
-    assert_non_null(strstr(s.summary, "there are 512 MiB"));
-    assert_non_null(strstr(s.summary, "there are 100 MiB"));
+    assert_non_null(strstr(s.summary, "but has 512 MiB"));
+    assert_non_null(strstr(s.summary, "but has 100 MiB"));
     assert_string_equal(s.node, "");
     uint64_t memory = number_before(s.summary, " MiB of memory") * MIB;
     uint64_t disk = number_before(s.summary, " MiB of free disk") * MIB;
@@ -176,7 +176,7 @@ static void test_random_machines(void **state)
         struct sizes s, other;
         if (!sizes_choose(&m, &s)) {
             assert_true(m.memory_bytes < GIB || m.disk_bytes < 3 * GIB);
-            assert_non_null(strstr(s.summary, "are needed"));
+            assert_non_null(strstr(s.summary, "it needs"));
             continue;
         }
         accepted++;

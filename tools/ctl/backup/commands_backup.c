@@ -18,30 +18,31 @@ static const struct ctl_command commands[] = {
      OPTIONS(
        {"snapshot-every", CTL_DURATION, "TIME", "time between snapshots, and between dumps",
         .initial = "1h", .min = 1000, .max = PARSE_YEAR_MS},
-       {"keep", CTL_DURATION, "TIME", "how far back a restore must be able to go",
+       {"keep", CTL_DURATION, "TIME", "how long to keep restore points",
         .initial = "7d", .min = 1000, .max = 100 * PARSE_YEAR_MS},
        POSTGRES_SERVERS,
-       {"no-postgres", CTL_FLAG, NULL, "do not dump PostgreSQL, because you back it up yourself"},
+       {"no-postgres", CTL_FLAG, NULL, "do not dump PostgreSQL; use this if you back it up yourself"},
        {"log-format", CTL_CHOICE, "FORMAT", "format of log messages", .choices = "text|json",
         .initial = "text", .environment = "HOLDFAST_LOG_FORMAT"}),
      .role = CTL_OPERATOR, .run = backup_run},
     {"backup verify", "check a backup directory and list what can be restored",
      "Verifies the checksums of all snapshots, log segments and PostgreSQL dumps. It replays the\n"
      "log from each snapshot to the next and compares the digests, which needs as much memory as\n"
-     "a node. Each line of the output is a range in which every moment can be restored.\n"
+     "a node. Each line of the output is a range within which any point in time can be restored.\n"
      "\n"
-     "The exit status is 1 if the log has a gap, a file is damaged, or a server has lost its last\n"
-     "dump. An unfinished last write, or a backup that has no dumps, is only a warning.",
+     "The exit status is 1 if the log has a gap, a file is damaged, or a server's last dump is\n"
+     "missing. An incomplete final write, or a backup without dumps, is only a warning.",
      "holdfastctl backup verify /var/lib/holdfast-backup\n",
      OPERANDS({"DIR", CTL_DIRECTORY, NULL, "backup directory, or the folder of one cluster in it",
                .flags = CTL_REQUIRED}),
      .role = CTL_LOCAL, .run = backup_verify},
-    {"backup restore", "get a snapshot and the database from a backup directory",
-     "Replays the saved log and writes the newest state, or that of --time or --index, to the\n"
-     "snapshot FILE. Continue with 'snapshot restore FILE' on each host and 'persist adopt FILE'.\n"
-     "A gap or a damaged log segment is refused, and the message names the newest index before\n"
-     "it. If DIR holds several clusters, the command uses the newest one that had begun at the\n"
-     "requested moment. If that one may be an abandoned restore, you must name a folder.\n"
+    {"backup restore", "restore a snapshot and the database from a backup directory",
+     "Replays the saved log and writes the newest state, or the state at --time or --index, to\n"
+     "FILE. Continue with 'snapshot restore FILE' on each host and 'persist adopt FILE'.\n"
+     "If the log has a gap or a damaged segment, the command fails and prints the last index that\n"
+     "can be restored before it. If DIR holds several clusters, the command uses the newest one\n"
+     "that existed at the requested time. If that one may be an abandoned restore, you must pass\n"
+     "one cluster's folder as DIR.\n"
      "\n"
      "An empty database is loaded from the saved dump with pg_restore, and the role that connects\n"
      "becomes the owner. A database that is older than FILE, such as one from your own backup, is\n"

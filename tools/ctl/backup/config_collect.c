@@ -116,7 +116,7 @@ static const char *add_opened(struct config_collection *c, const char *path, int
     struct text content = TEXT_INIT;
     bool is_file = S_ISREG(status->st_mode);
     if (is_file && config_read_all(fd, CONFIG_CONTENT_SIZE_MAX - c->content_size, &content) != 0) {
-        const char *why = errno == EFBIG ? "an export holds at most 16 MiB" : strerror(errno);
+        const char *why = errno == EFBIG ? "an export is limited to 16 MiB" : strerror(errno);
         text_close(&content);
         return why;
     }
@@ -125,7 +125,7 @@ static const char *add_opened(struct config_collection *c, const char *path, int
                              : NULL;
     if (e == NULL) {
         text_close(&content);
-        return "an export holds at most 4096 files and directories";
+        return "an export is limited to 4096 files and directories";
     }
     e->content = content;
     c->content_size += content.len;
@@ -292,7 +292,7 @@ void config_collect(struct config_collection *c, const char *const *paths, size_
     char *here = getcwd(NULL, 0);
     for (size_t i = 0; i < count; i++) {
         if (here == NULL && paths[i][0] != '/') {
-            report_failure(c, paths[i], NULL, "the working directory is not known");
+            report_failure(c, paths[i], NULL, "the working directory cannot be determined");
         } else {
             add_tree(c, here != NULL ? here : "", paths[i], NULL);
         }

@@ -83,11 +83,11 @@ static enum ctl_exit report(struct ctl *ctl, const struct config_collection *c, 
     ctl_print(ctl, CONFIG_COLUMNS, records);
     size_t files = count_files(&c->archive);
     if (c->failures > 0) {
-        ctl_say("%s is incomplete: it has %zu %s, and %zu %s could not be read", path,
+        ctl_say("%s is incomplete: it contains %zu %s, and %zu %s could not be read", path,
                 COUNTED(files, "file"), COUNTED(c->failures, "path"));
         return CTL_FAILURE;
     }
-    ctl_say("saved %zu %s in %s; keep it and its passphrase away from this host",
+    ctl_say("saved %zu %s in %s; store this file and its passphrase outside this host",
             COUNTED(files, "file"), path);
     return CTL_OK;
 }

@@ -53,7 +53,7 @@ static bool ask(const char *prompt, char line[static CONFIG_PASSPHRASE_SIZE])
 static bool ask_again(const char *passphrase)
 {
     char again[CONFIG_PASSPHRASE_SIZE];
-    bool same = ask("Passphrase again: ", again) && strcmp(again, passphrase) == 0;
+    bool same = ask("Repeat the passphrase: ", again) && strcmp(again, passphrase) == 0;
     sodium_memzero(again, sizeof again);
     return same;
 }

@@ -79,8 +79,8 @@ static unsigned fallback_id(const char *what, const char *name, const char *path
         strtoull(name, NULL, 10) < UINT_MAX) {
         return (unsigned)strtoull(name, NULL, 10);
     }
-    ctl_say("warning: this host has no %s '%s', so %s gets root instead; create the %s and import "
-            "again",
+    ctl_say("warning: this host has no %s '%s', so %s is assigned to root instead; create the %s "
+            "and import again",
             what, name, path, what);
     return 0;
 }
@@ -214,7 +214,8 @@ static enum ctl_exit write_steps(int root, const struct step *steps, size_t coun
     }
     ctl_say("wrote %zu %s", COUNTED(written, "file"));
     if (written > 0 && geteuid() != 0) {
-        ctl_say("warning: they belong to you, because only root can restore their owners");
+        ctl_say("warning: the files are owned by you, because only root can restore their original "
+                "owners");
     }
     return CTL_OK;
 }
@@ -242,7 +243,7 @@ static enum ctl_exit import_archive(struct ctl *ctl, int root, const struct conf
     enum ctl_exit rv = CTL_OK;
     if (counts[ACTION_BLOCKED] > 0) {
         ctl_say("nothing was changed");
-        ctl_hint("import below an empty directory with --root, and copy the files from there");
+        ctl_hint("import into an empty directory with --root, and copy the files from there");
         rv = CTL_FAILURE;
     } else if (ctl_given(ctl, "dry-run")) {
         ctl_say("nothing was changed (--dry-run)");

@@ -83,7 +83,7 @@ static int check_status(const char *name, int status, char error[static BACKUP_E
         return backup_fail(error, "cannot run %s: %s", name, strerror(errno));
     }
     if (status < 0) {
-        return backup_fail(error, "%s was ended by signal %d", name, -status);
+        return backup_fail(error, "%s was killed by signal %d", name, -status);
     }
     if (status == CHILD_CANNOT_EXECUTE) {
         return backup_fail(error, "cannot run %s: install PostgreSQL's client programs", name);

@@ -27,7 +27,7 @@ enum ctl_exit restore_list_folders(struct ctl *ctl, struct backup_folder **folde
         return CTL_FAILURE;
     }
     if (*count == 0) {
-        ctl_say("%s: holds no backup", ctl_text(ctl, "DIR"));
+        ctl_say("%s: contains no backup", ctl_text(ctl, "DIR"));
         ctl_hint("the directory that 'holdfastctl backup run' writes, or a copy of it");
         return CTL_FAILURE;
     }
@@ -42,7 +42,7 @@ static enum ctl_exit read_target(struct ctl *ctl, struct replay_target *target)
     const struct ctl_value *index = ctl_value(ctl, "index");
     *target = REPLAY_NEWEST;
     if (time->given && index->given) {
-        return ctl_usage(ctl, "--time and --index exclude each other");
+        return ctl_usage(ctl, "--time and --index cannot be used together");
     }
     if (index->given) {
         target->index = index->u64;
@@ -96,7 +96,7 @@ static int64_t last_saved_ms(const struct backup_folder *folder, struct replay_t
 
 static void ask_for_folder(void)
 {
-    ctl_hint("the folder of one cluster as DIR; holdfastctl backup verify DIR lists the clusters");
+    ctl_hint("pass one cluster's folder as DIR; holdfastctl backup verify DIR lists the clusters");
 }
 
 /* The newest cluster that had begun at the target, or else the oldest one. A restore raises the log
@@ -127,7 +127,8 @@ static const struct backup_folder *choose_folder(const struct backup_folder *fol
     }
     chosen = chosen != NULL ? chosen : oldest;
     if (count > 1) {
-        ctl_say("the directory holds %zu clusters; restoring %s. For another one, name its folder",
+        ctl_say("the directory holds %zu clusters; restoring %s. To restore another one, pass its "
+                "folder as DIR",
                 count, chosen->path);
     }
     return chosen;
@@ -144,7 +145,8 @@ static void explain_failure(const struct replay *reached, const char *error)
         return;
     }
     clock_format_rfc3339(replay_time_ms(reached), time);
-    ctl_say("nothing was restored. The newest state before that is at index %" PRIu64 ", time %s",
+    ctl_say("nothing was restored. The newest state that can be restored before this point is at "
+            "index %" PRIu64 ", time %s",
             replay_index(reached), time);
     ctl_hint("another copy of the backup, or the same command with --index %" PRIu64,
              replay_index(reached));
@@ -174,8 +176,8 @@ static enum ctl_exit write_snapshot(const char *path, struct replay_target targe
     if (result < 0) {
         explain_failure(replay, error);
     } else if (is_guess && replay_is_on_hold(replay)) {
-        ctl_say("that cluster was still on hold after a restore, which may have been abandoned: "
-                "nothing was restored");
+        ctl_say("the selected cluster was still on hold after an earlier restore, which may have "
+                "been abandoned: nothing was restored");
         ask_for_folder();
         rv = CTL_REFUSED;
     } else {
@@ -227,7 +229,8 @@ static enum ctl_exit restore_folder(struct ctl *ctl, const struct backup_folder 
                 "command with --postgres-url");
     }
     if (rv != CTL_OK) {
-        ctl_say("%s is complete, but PostgreSQL is not. The same command continues from here",
+        ctl_say("%s is complete, but PostgreSQL is not fully restored. Run the same command again "
+                "to continue",
                 path);
         return rv;
     }
@@ -243,7 +246,7 @@ enum ctl_exit backup_restore(struct ctl *ctl)
     size_t count = 0;
     bool no_postgres = ctl_given(ctl, "no-postgres");
     if (no_postgres && ctl_value(ctl, "postgres-url")->explicit) {
-        return ctl_usage(ctl, "--postgres-url and --no-postgres exclude each other");
+        return ctl_usage(ctl, "--postgres-url and --no-postgres cannot be used together");
     }
     if (strcmp(ctl_text(ctl, "FILE"), "-") == 0) {
         return ctl_usage(ctl, "FILE must be a file, not standard output");

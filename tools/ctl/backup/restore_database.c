@@ -46,10 +46,10 @@ static enum ctl_exit inspect_server(struct ctl *ctl, struct ctl_servers *s, size
     cluster_id_format(point->folder->cluster_id, cluster);
     *is_empty = owner == NULL;
     if (owner != NULL && strcmp(owner, cluster) != 0) {
-        ctl_say("the database on the server '%s' belongs to cluster %s, and the backup to cluster "
-                "%s; nothing was written to it",
+        ctl_say("the database on the server '%s' belongs to cluster %s, but the backup belongs to "
+                "cluster %s; nothing was written to the database",
                 s->known.items[server].name, owner, cluster);
-        ctl_hint("an empty database as --postgres-url, or --no-postgres");
+        ctl_hint("--postgres-url with an empty database, or --no-postgres");
         rv = CTL_REFUSED;
     }
     json_decref(records);
@@ -68,9 +68,11 @@ static enum ctl_exit read_watermarks(struct ctl *ctl, struct ctl_servers *s, siz
         uint64_t shard = member(record, "shard");
         uint64_t term = member(record, "term");
         if (shard >= database->shards || database->server_of[shard] != NO_SERVER) {
-            ctl_say("shard %" PRIu64 " of the server '%s' is unknown or also on another server",
+            ctl_say("shard %" PRIu64
+                    " on the server '%s' is unknown or also exists on another server",
                     shard, s->known.items[server].name);
-            ctl_hint("empty databases, and an --index from before the shard was moved");
+            ctl_hint(
+                "restore into empty databases, with an --index from before the shard was moved");
             rv = CTL_REFUSED;
         } else {
             database->server_of[shard] = (uint8_t)server;
@@ -110,7 +112,7 @@ static enum ctl_exit read_state(struct ctl *ctl, struct ctl_servers *s,
                     s->known.items[i].name);
         } else {
             ctl_say("the database is empty, and the backup has no dump of it");
-            ctl_hint("your own backup of PostgreSQL first, and then this command again");
+            ctl_hint("restore your own backup of PostgreSQL first, then run this command again");
             rv = CTL_REFUSED;
         }
     }
@@ -122,9 +124,9 @@ static enum ctl_exit read_state(struct ctl *ctl, struct ctl_servers *s,
     }
     const uint8_t *missing = memchr(database->server_of, NO_SERVER, database->shards);
     if (missing != NULL) {
-        ctl_say("shard %td is on none of the PostgreSQL servers", missing - database->server_of);
-        ctl_hint("--postgres-servers-file with all servers; if a shard was moving during the "
-                 "dump, empty databases and an earlier --index");
+        ctl_say("shard %td was not found on any PostgreSQL server", missing - database->server_of);
+        ctl_hint("list all servers in --postgres-servers-file; if a shard was being moved during "
+                 "the dump, restore into empty databases with an earlier --index");
         return CTL_REFUSED;
     }
     return read_audit_log(ctl, s->connections[0], database);
@@ -150,7 +152,8 @@ static enum ctl_exit refuse_if_in_use(const struct ctl_servers *s)
             ctl_say("a node is connected to the database on the server '%s'; nothing was written "
                     "to it",
                     s->known.items[i].name);
-            ctl_hint("stopping the nodes first, or --no-postgres if you only need the file");
+            ctl_hint(
+                "stop the nodes first, or pass --no-postgres if you only need the snapshot file");
             return CTL_REFUSED;
         }
     }

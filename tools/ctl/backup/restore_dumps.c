@@ -128,7 +128,8 @@ static enum ctl_exit run_pg_restore(const char *const *arguments, PGconn *connec
     char error[BACKUP_ERROR_SIZE];
     if (pg_program_run(arguments, connection, error) < 0) {
         ctl_say("%s", error);
-        ctl_hint("read its messages above; it needs a server that is at least as new as itself");
+        ctl_hint("read the messages of pg_restore above; the server's version must be at least "
+                 "that of pg_restore");
         return CTL_FAILURE;
     }
     return CTL_OK;
@@ -156,8 +157,9 @@ static enum ctl_exit check_roles(PGconn *c, const char *server, const char *dump
     free(line);
     (void)fclose(sql);
     if (missing.len > 0) {
-        ctl_say("%s grants permissions to roles that the server '%s' does not have", dump, server);
-        ctl_hint("creating them first, with LOGIN and a password if they are in use:%s",
+        ctl_say("%s grants permissions to roles that do not exist on the server '%s'", dump,
+                server);
+        ctl_hint("create the roles first, with LOGIN and a password if they are in use:%s",
                  missing.data);
         rv = CTL_REFUSED;
     }
@@ -169,10 +171,11 @@ static enum ctl_exit check_server(PGconn *c, const char *server, const char *dum
 {
     if (postgres_value(c, "SELECT FROM pg_namespace WHERE nspname = 'holdfast'", NULL, NULL, 0) !=
         0) {
-        ctl_say("the database on the server '%s' has the schema holdfast without a cluster's data, "
-                "but the dump must create it",
+        ctl_say("the database on the server '%s' already has the schema holdfast, without cluster "
+                "data; the dump can only be loaded if that schema does not exist",
                 server);
-        ctl_hint("a new database, or in this one: DROP SCHEMA holdfast CASCADE");
+        ctl_hint(
+            "use a new database, or run this in the existing one: DROP SCHEMA holdfast CASCADE");
         return CTL_REFUSED;
     }
     return check_roles(c, server, dump);
@@ -188,9 +191,10 @@ enum ctl_exit restore_dumps(struct ctl_servers *servers, const bool is_empty[sta
         return CTL_OK;
     }
     if (!choose_set(point, known, is_empty, &set)) {
-        ctl_say("%s: has no intact dump that the log can bring up to this state",
+        ctl_say("%s: has no intact dump that can be rolled forward to the requested state",
                 point->folder->path);
-        ctl_hint("holdfastctl backup verify DIR, and an --index in a range that has dumps");
+        ctl_hint(
+            "run holdfastctl backup verify DIR, and choose an --index in a range that has dumps");
         return CTL_FAILURE;
     }
     enum ctl_exit rv = CTL_OK;

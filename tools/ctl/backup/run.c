@@ -81,7 +81,7 @@ static void warn_without_database(struct service *s)
         return;
     }
     if (response->node_status->persister_configured) {
-        log_warn("the cluster has PostgreSQL, which is NOT backed up: give --postgres-url, or "
+        log_warn("the cluster's PostgreSQL database is NOT backed up: pass --postgres-url, or "
                  "--no-postgres if you back it up yourself");
     }
     ctl_free(response);
@@ -96,7 +96,8 @@ static void open_folder(struct service *s, const uint8_t cluster_id[static CLUST
         return;
     }
     if (s->has_folder) {
-        log_warn("another cluster has replaced that of %s; this folder stays until you remove it",
+        log_warn("another cluster has replaced the one backed up in %s; that folder is kept until "
+                 "you remove it",
                  s->folder.path);
     }
     close_folder(s);
@@ -136,7 +137,7 @@ static void close_folder_if_files_were_removed(struct service *s)
     bool is_pruning = s->jobs.child > 0 && s->jobs.running == JOB_PRUNE;
     const char *removed = s->has_folder && !is_pruning ? find_removed_file(&s->folder) : NULL;
     if (removed != NULL) {
-        log_warn("%s was removed; the remaining files are checked", removed);
+        log_warn("%s was removed; verifying the remaining files", removed);
         close_folder(s);
     }
 }
@@ -250,7 +251,8 @@ static void save_rest_of_log(struct service *s, uv_timer_t *timer)
             pause_until(timer, clock_monotonic_ms() + RUN_SYNC_MS);
         }
     }
-    log_warn("stopping without the end of the log; it is saved after the next start");
+    log_warn("stopping before the end of the log was saved; the rest will be saved after the next "
+             "start");
 }
 
 static enum ctl_exit serve(struct service *s)
@@ -295,7 +297,7 @@ static enum ctl_exit lock_directory(const char *directory, int *fd)
         return CTL_FAILURE;
     }
     if (flock(*fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
-        ctl_say("%s: another backup process writes here", directory);
+        ctl_say("%s: another backup process is using this directory", directory);
         return CTL_FAILURE;
     }
     return CTL_OK;
@@ -311,7 +313,7 @@ static enum ctl_exit read_options(struct ctl *ctl, struct run_options *options)
         return servers_given(ctl, false, &options->servers);
     }
     return ctl_value(ctl, "postgres-url")->explicit
-               ? ctl_usage(ctl, "--no-postgres and --postgres-url exclude each other")
+               ? ctl_usage(ctl, "--no-postgres and --postgres-url cannot be used together")
                : CTL_OK;
 }
 

@@ -26,7 +26,7 @@ static const struct {
     [JOB_VERIFY] = {"the verification", run_verify},
     [JOB_PRUNE] = {"pruning", run_prune},
     [JOB_SNAPSHOT] = {"the snapshot", run_snapshot},
-    [JOB_DUMP] = {"the dump of PostgreSQL", run_dump},
+    [JOB_DUMP] = {"the PostgreSQL dump", run_dump},
 };
 
 /* ---- what the folder has ---- */
@@ -218,7 +218,7 @@ static void collect_job(struct run_jobs *jobs)
         return;
     }
     if (WIFSIGNALED(status)) {
-        log_error("%s was ended by signal %d", kinds[jobs->running].name, WTERMSIG(status));
+        log_error("%s was killed by signal %d", kinds[jobs->running].name, WTERMSIG(status));
     }
     bool is_known = WIFEXITED(status) && WEXITSTATUS(status) <= JOB_FOUND_GAP;
     finish_job(jobs, is_known ? (enum run_result)WEXITSTATUS(status) : JOB_FAILED);

@@ -214,8 +214,8 @@ static void start_after_checkpoint(struct run_log *log, uint64_t node)
         return;
     }
     if (saved_index != 0 && first_index > saved_index + 1) {
-        log_warn("gap: no node has the log entries %" PRIu64 " to %" PRIu64 " any more; the backup "
-                 "continues with a new snapshot",
+        log_warn("gap: the log entries %" PRIu64 " to %" PRIu64
+                 " are no longer on any node; the backup continues with a new snapshot",
                  saved_index + 1, first_index - 1);
     }
     log->first_index = first_index;
@@ -252,7 +252,7 @@ static void explain_no_source(struct run_log *log, const struct client_info *clu
     }
     if (has_node) {
         log_repeated(&log->outdated, LOG_LEVEL_WARN,
-                     "the nodes run an earlier release that does not serve its log: only snapshots "
+                     "the nodes run an earlier release that cannot send its log: only snapshots "
                      "are saved until they are upgraded");
         log->snapshots_only = true;
         log->same_history = true;
@@ -271,9 +271,9 @@ static bool continues_backup(struct run_log *log, const Holdfast__LogReadResult 
                    result->after_crc32c != log->last_crc32c;
     if (differs || (is_behind && is_leader)) {
         log_repeated(&log->other_history, LOG_LEVEL_ERROR,
-                     "nothing is saved: %s ends with log entry %" PRIu64 ", which the cluster does "
-                     "not have. If the cluster was created again with the same id, move that "
-                     "folder away and restart the backup",
+                     "nothing is being saved: %s ends with log entry %" PRIu64
+                     ", which the cluster does not have. If the cluster was recreated with the "
+                     "same id, move that folder away and restart the backup",
                      log->folder->path, log->saved_index);
         log->same_history = false;
     }

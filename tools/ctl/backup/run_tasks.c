@@ -24,7 +24,7 @@ enum run_result run_snapshot(const struct run_jobs *jobs)
     uint64_t index = ok ? replay_snapshot_index(&download.header) : 0;
     if (ok && (index == 0 ||
                memcmp(download.header.cluster_id, folder->cluster_id, CLUSTER_ID_SIZE) != 0)) {
-        log_error("node %" PRIu64 " offers a snapshot of another cluster or a newer release",
+        log_error("the snapshot of node %" PRIu64 " is from another cluster or a newer release",
                   download.node);
         ok = false;
     }
@@ -60,17 +60,19 @@ enum run_result run_verify(const struct run_jobs *jobs)
     const struct backup_file *newest = &jobs->subject;
     char error[BACKUP_ERROR_SIZE];
     if (replay_newest(jobs, error) < 0) {
-        log_error("verification failed: %s; a new snapshot follows", error);
+        log_error("verification failed: %s; a new snapshot will be saved", error);
         return JOB_FAILED;
     }
     bool compares = snapshots->count > 1 && !jobs->log->snapshots_only;
     if (compares &&
         replay_compare(folder, &snapshots->items[snapshots->count - 2], newest, error) < 0) {
-        log_warn("%s is intact, but the log does not lead to it from the previous snapshot: %s",
+        log_warn("%s is intact, but replaying the log from the previous snapshot does not "
+                 "reproduce it: %s",
                  newest->path, error);
         return JOB_FOUND_GAP;
     }
-    log_info("verified %s%s", newest->path, compares ? " and the log that leads to it" : "");
+    log_info("verified %s%s", newest->path,
+             compares ? " and the log since the previous snapshot" : "");
     return JOB_DONE;
 }
 

@@ -46,7 +46,7 @@ static void check_segment(struct verify *v, const struct backup_file *file, bool
         return;
     }
     if (status == SEGMENT_OPEN) {
-        backup_fail(v->error, "%s: is truncated", file->path);
+        backup_fail(v->error, "%s: the file is truncated", file->path);
     }
     add_problem(v);
 }
@@ -95,7 +95,7 @@ static void end_newest_range(struct verify *v)
     if (end_range(v) == 0 && has_database) {
         text_appendf(&v->warnings,
                      "%s: has no dump of PostgreSQL for its newest state. If the database is lost, "
-                     "you need your own backup of it\n",
+                     "you will need your own backup of it\n",
                      v->folder->path);
     }
 }
@@ -185,7 +185,8 @@ enum ctl_exit backup_verify(struct ctl *ctl)
     restore_say_lines("warning: ", &v.warnings);
     restore_say_lines("", &v.problems);
     if (rv != CTL_OK) {
-        ctl_hint("another copy of these files; the listed ranges can be restored without them");
+        ctl_hint("get these files from another copy of the backup; the listed ranges can be "
+                 "restored without them");
     }
     return rv;
 }

@@ -17,16 +17,18 @@
 static void judge_kernel(struct checkup *c)
 {
     struct timex t = {.modes = 0}; /* only asks */
-    const char *cure = "one time service on this host, such as chrony: docs/operations/clocks.md";
+    const char *cure =
+        "run one time service on this host, such as chrony: docs/operations/clocks.md";
     int state = adjtimex(&t);
     if (state < 0 || state == TIME_ERROR || (t.status & STA_UNSYNC) != 0) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, cure,
-                     "no time service keeps this host's clock right, as far as the kernel knows");
+                     "the kernel reports that no time service synchronises this host's clock");
     } else if (t.maxerror > ERROR_US_MAX) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "chronyc tracking, chronyc sources",
-                     "the clock is synchronised, but may be wrong by %ld ms", t.maxerror / 1000);
+                     "the clock is synchronised, but may be off by up to %ld ms",
+                     t.maxerror / 1000);
     } else {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "synchronised, and wrong by at most %ld ms",
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "synchronised to within %ld ms",
                      t.maxerror / 1000);
     }
 }
@@ -67,9 +69,9 @@ static void judge_chrony(struct checkup *c)
     if (slew == 0 || slew > SLEW_PPM_MAX) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT,
                      CHRONY_SLEW " 500 in /etc/chrony/chrony.conf, then systemctl restart chrony",
-                     "chrony may change the pace of the clock so fast that nodes distrust it");
+                     "chrony may slew the clock so fast that the nodes treat it as faulty");
     } else {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "chrony changes its pace by at most %.0f ppm",
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "chrony slews the clock by at most %.0f ppm",
                      slew);
     }
 }

@@ -49,8 +49,8 @@ bool checkup_find_member(const struct checkup_program *node, const char *id,
 static void tell_silent(struct checkup *c, const char *address)
 {
     checkup_tell(c, VERDICT_WARNING, SUBJECT,
-                 "start the node there; it must be up before this one stops",
-                 "no node runs at %s: the connection was refused", address);
+                 "start that node; it must be running before you stop this one",
+                 "no node is running at %s: the connection was refused", address);
 }
 
 /* ---- the port for other nodes ---- */
@@ -98,14 +98,14 @@ static bool is_new(struct checkup *c, const char *address)
 static const char *cure_of(const char *trouble, const struct link_keys *keys)
 {
     if (strstr(trouble, "another service") != NULL) {
-        return "the node's port for gateways and tools (7101), not its Raft port (7001)";
+        return "use the node's port for gateways and tools (7101), not its Raft port (7001)";
     }
     if (keys->credential.name[0] == '\0') {
-        return "let this host through the firewall, and give all hosts the same cluster key";
+        return "allow this host through the firewall, and give all hosts the same cluster key";
     }
-    return "the node's port for gateways (7101, not the Raft port), open in the firewall; the same "
-           "root key "
-           "on all nodes, and credentials that were made from it";
+    return "use the node's port for gateways (7101, not the Raft port) and open it in the "
+           "firewall; check that all nodes have the same root key, and that the credentials were "
+           "created from it";
 }
 
 /* cluster_id: what the configuration says; NULL: nothing. */
@@ -144,24 +144,24 @@ static void judge_node(struct checkup *c, const char *address, const struct link
     bool revoked = client_revoked(client_sync_client(session)) != NULL;
     if (revoked && new_credential) {
         checkup_tell(c, VERDICT_WRONG, "key",
-                     "holdfastctl credential create with another name; a gateway takes the new "
-                     "file at a reload",
+                     "holdfastctl credential create with a new name; reload a gateway to make it "
+                     "use the new file",
                      "credential %s was revoked", name);
     } else if (revoked || !new_address) {
         /* that was told */
     } else if (outcome == CLIENT_OK && cluster_id != NULL && strcasecmp(id, cluster_id) != 0) {
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, "the same cluster-id on all hosts",
-                     "the node at %s belongs to cluster %s, and this one to %s", address, id,
-                     cluster_id);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, "set the same cluster-id on all hosts",
+                     "the node at %s belongs to cluster %s, but this node belongs to cluster %s",
+                     address, id, cluster_id);
     } else if (outcome == CLIENT_OK) {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "the node at %s answers, and has the same key",
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "the node at %s responds and has the same key",
                      address);
     } else if (strstr(trouble, "refused") != NULL) {
         tell_silent(c, address);
     } else {
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure_of(trouble, keys),
                      "the node at %s cannot be used: %s", address,
-                     trouble[0] != '\0' ? trouble : "no answer");
+                     trouble[0] != '\0' ? trouble : "no response");
     }
     ctl_free(response);
     client_sync_close(session);
@@ -184,9 +184,10 @@ static void judge_members(struct checkup *c, const struct checkup_program *node)
             continue;
         }
         if (error != 0) {
-            checkup_tell(c, VERDICT_WRONG, SUBJECT,
-                         "the address in member, the network, and the firewall of that host",
-                         "node %s cannot be reached at %s: %s", m.id, m.raft, strerror(error));
+            checkup_tell(
+                c, VERDICT_WRONG, SUBJECT,
+                "check the address in the member option, the network, and that host's firewall",
+                "node %s cannot be reached at %s: %s", m.id, m.raft, strerror(error));
             continue;
         }
         if (keyed) {

@@ -27,13 +27,13 @@ static void judge_rights(struct checkup *c, PGconn *connection)
     char tables[256];
     if (postgres_value(connection, lacking, NULL, tables, sizeof tables) < 0) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "docs/reference/sql-schema.md, Privileges",
-                     "the rights of role %s could not be examined", PQuser(connection));
+                     "the privileges of role %s could not be checked", PQuser(connection));
     } else if (tables[0] != '\0') {
         checkup_tell(c, VERDICT_WRONG, SUBJECT,
                      "the GRANTs in docs/reference/sql-schema.md, Privileges",
-                     "role %s may not write: %s", PQuser(connection), tables);
+                     "role %s cannot write to these tables: %s", PQuser(connection), tables);
     } else {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "role %s may do what a node does",
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "role %s has the privileges that a node needs",
                      PQuser(connection));
     }
 }
@@ -56,11 +56,13 @@ static void judge_schema(struct checkup *c, PGconn *connection, const char *url)
     }
     (void)postgres_value(connection, "SELECT has_database_privilege(current_database(), 'CREATE')",
                          NULL, may, sizeof may);
-    checkup_tell(c, VERDICT_WARNING, SUBJECT,
-                 may[0] == 't' ? "holdfastctl migrate up; for a new cluster, cluster init does it"
-                               : "holdfastctl migrate up with a role that may create a schema",
-                 "%zu of %zu migrations are missing%s", missing, migrations_count,
-                 may[0] == 't' ? "" : ", and this role may not apply them");
+    checkup_tell(
+        c, VERDICT_WARNING, SUBJECT,
+        may[0] == 't'
+            ? "holdfastctl migrate up; for a new cluster, cluster init applies the migrations"
+            : "holdfastctl migrate up with a role that is allowed to create a schema",
+        "%zu of %zu migrations are missing%s", missing, migrations_count,
+        may[0] == 't' ? "" : ", and this role is not allowed to apply them");
 }
 
 static void judge(struct checkup *c, const char *url)
@@ -76,7 +78,7 @@ static void judge(struct checkup *c, const char *url)
         return;
     }
     (void)migrate_describe_url(url, about, sizeof about);
-    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "it answers at %s", about);
+    checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "connected to %s", about);
     if (connect_has_other_encoding(connection, encoding, sizeof encoding)) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "docs/operations/postgresql.md, Encodings", "%s",
                      encoding);
@@ -95,9 +97,9 @@ static bool read_url(struct checkup *c, const struct checkup_program *p, char ur
     }
     if (given != NULL && strstr(given, "...") != NULL) { /* --check-config leaves passwords out */
         checkup_tell(c, VERDICT_WARNING, SUBJECT,
-                     "postgres-url-file, or passfile= in the URL: then the file can be read by all",
-                     "%s has a password in postgres-url, so its database was not examined",
-                     p->file);
+                     "use postgres-url-file, or passfile= in the URL, so that the configuration "
+                     "file contains no secret",
+                     "%s has a password in postgres-url, so its database was not checked", p->file);
         return false;
     }
     return given != NULL && str_copy(url, URL_SIZE, str_from(given));

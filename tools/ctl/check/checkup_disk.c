@@ -120,20 +120,24 @@ static void judge_type(struct checkup *c, const char *directory, long type)
         enum verdict verdict;
         const char *what;
     } kinds[] = {
-        {TMPFS_MAGIC, VERDICT_WRONG, "is in memory (tmpfs): a restart of the host loses the data"},
-        {RAMFS_MAGIC, VERDICT_WRONG, "is in memory (ramfs): a restart of the host loses the data"},
+        {TMPFS_MAGIC, VERDICT_WRONG,
+         "is in memory (tmpfs): the data is lost when the host restarts"},
+        {RAMFS_MAGIC, VERDICT_WRONG,
+         "is in memory (ramfs): the data is lost when the host restarts"},
         {NFS_SUPER_MAGIC, VERDICT_WRONG,
-         "is on another host (NFS): a node needs a disk of its own"},
+         "is on a network file system (NFS): a node needs a local disk"},
         {SMB_SUPER_MAGIC, VERDICT_WRONG,
-         "is on another host (SMB): a node needs a disk of its own"},
-        {0xFF534D42, VERDICT_WRONG, "is on another host (CIFS): a node needs a disk of its own"},
+         "is on a network file system (SMB): a node needs a local disk"},
+        {0xFF534D42, VERDICT_WRONG,
+         "is on a network file system (CIFS): a node needs a local disk"},
         {OVERLAYFS_SUPER_MAGIC, VERDICT_WARNING,
-         "is in the layer of a container (overlayfs): it goes away with the container"},
+         "is in a container's writable layer (overlayfs): the data is lost when the container is "
+         "removed"},
     };
     for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
         if (kinds[i].type == type) {
             checkup_tell(c, kinds[i].verdict, SUBJECT,
-                         "a local disk, mounted there or named by data-dir: "
+                         "mount a local disk there, or point data-dir to one: "
                          "docs/operations/sizing.md, Disk",
                          "%s %s", directory, kinds[i].what);
         }
@@ -147,7 +151,7 @@ static void judge_space(struct checkup *c, const struct checkup_program *node,
                *set = checkup_value(node, "low-space");
     uint64_t low = 0, free_mib = seen->free_bytes >> 20;
     (void)option_parse_size(set != NULL ? set : "0", &low);
-    const char *cure = "more room: docs/operations/disk-full.md, How much space";
+    const char *cure = "free or add disk space: docs/operations/disk-full.md, How much space";
     if (seen->free_bytes < low) {
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure,
                      "%s has %" PRIu64 " MiB free, less than low-space (%s): orders are refused",
@@ -158,7 +162,7 @@ static void judge_space(struct checkup *c, const struct checkup_program *node,
                      directory, free_mib, set);
     } else if (seen->empty && seen->free_bytes < ROOM_FOR_A_NEW) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, cure,
-                     "%s has %" PRIu64 " MiB free; a new node should have 8 GiB and more",
+                     "%s has %" PRIu64 " MiB free; a new node should have at least 8 GiB",
                      directory, free_mib);
     } else {
         checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s has %" PRIu64 " GiB free", directory,
@@ -171,9 +175,9 @@ static void judge_writes(struct checkup *c, const char *directory, const struct 
     bool slow = seen->median_us > SLOW_US;
     checkup_tell(c, slow ? VERDICT_WARNING : VERDICT_OK, SUBJECT,
                  slow ? "a disk with power-loss protection: docs/operations/sizing.md, Disk" : NULL,
-                 "a synced write in %s takes %.2f ms, at most %.2f ms%s", directory,
+                 "a synced write in %s takes %.2f ms (slowest: %.2f ms)%s", directory,
                  (double)seen->median_us / 1e3, (double)seen->longest_us / 1e3,
-                 slow ? "; each order waits for one" : "");
+                 slow ? "; every order waits for such a write" : "");
 }
 
 /* Whether the node can write there, and how fast. */
@@ -193,12 +197,14 @@ static void judge_place(struct checkup *c, const struct checkup_program *node,
                      directory);
     } else if (seen->missing > 1) {
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure,
-                     "%s is not there, and a node creates no directories above its own", directory);
+                     "%s does not exist, and a node does not create missing parent directories",
+                     directory);
     } else if (of_another && seen->error == EACCES) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
-                     "%s belongs to another user, so writes were not measured", seen->place);
+                     "%s belongs to another user, so the write latency was not measured",
+                     seen->place);
     } else if (seen->error != 0) {
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot write in %s: %s", user,
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot write to %s: %s", user,
                      seen->place, strerror(seen->error));
     } else {
         judge_writes(c, seen->place, seen);
@@ -211,7 +217,7 @@ uint64_t checkup_disk(struct checkup *c, const struct checkup_program *node)
     const char *directory = checkup_value(node, "data-dir");
     if (directory == NULL || !checkup_run_as(node->user, look, directory, &seen, sizeof seen)) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
-                     "the data directory could not be examined");
+                     "the data directory could not be checked");
         return 0;
     }
     judge_type(c, directory, seen.type);
@@ -223,7 +229,7 @@ uint64_t checkup_disk(struct checkup *c, const struct checkup_program *node)
             c, VERDICT_WRONG, SUBJECT,
             "systemctl edit holdfastd, with ReadWritePaths: docs/operations/manual-setup.md, The "
             "units",
-            "the service can write only in " STATE_DIR ", and data-dir is %s", directory);
+            "the service can write only to " STATE_DIR ", but data-dir is %s", directory);
     }
     return seen.size_bytes;
 }

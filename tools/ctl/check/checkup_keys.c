@@ -32,18 +32,18 @@ static void judge(struct checkup *c, const char *file, bool good, const struct l
                   struct link_keys *first, const char **of)
 {
     if (!good) {
-        checkup_tell(
-            c, VERDICT_WRONG, "key",
-            access(file, R_OK) != 0 && errno == EACCES
-                ? "sudo holdfastctl check"
-                : "a key or a credential of this cluster, with mode 0600 or, of root, 0640",
-            "%s cannot be used", file);
+        checkup_tell(c, VERDICT_WRONG, "key",
+                     access(file, R_OK) != 0 && errno == EACCES
+                         ? "sudo holdfastctl check"
+                         : "use a key or credential of this cluster, with mode 0600, or 0640 if "
+                           "root owns the file",
+                     "%s cannot be used", file);
         return;
     }
     bool same = *of == NULL || fits(first, keys);
     checkup_tell(c, same ? VERDICT_OK : VERDICT_WRONG, "key",
-                 same ? NULL : "keys of one cluster for every program",
-                 same ? "%s is private" : "%s is of another cluster than %s", file, *of);
+                 same ? NULL : "give every program a key of the same cluster",
+                 same ? "%s is private" : "%s belongs to a different cluster than %s", file, *of);
     if (*of == NULL) {
         *first = *keys;
         *of = file;

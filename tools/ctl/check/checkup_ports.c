@@ -60,17 +60,18 @@ static void judge_holder(struct checkup *c, const struct checkup_program *p, con
     /* The kernel keeps the first 15 letters. */
     bool same_program = pid != 0 && strncmp(name, p->name, 15) == 0;
     if (same_program && checkup_is_process_of(p, pid)) {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s runs, and listens at %s", p->service,
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s is running and listens on %s", p->service,
                      address);
     } else if (pid != 0) {
         snprintf(cure, sizeof cure, "stop process %d, or choose another port for %s", pid, option);
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure,
-                     "%s, for %s of %s, is held by %s%s (process %d)", address, option, p->service,
-                     same_program ? "another " : "", same_program ? p->name : name, pid);
+                     "%s, for %s of %s, is in use by %s%s (process %d)", address, option,
+                     p->service, same_program ? "another " : "", same_program ? p->name : name,
+                     pid);
     } else {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check, or ss -ltnp",
-                     "%s, for %s of %s, is in use; this user cannot see by whom", address, option,
-                     p->service);
+                     "%s, for %s of %s, is in use by a process that this user cannot see", address,
+                     option, p->service);
     }
 }
 
@@ -92,7 +93,7 @@ static bool claim(struct checkup *c, const struct checkup_program *p, const char
             other != p && other->name == p->name && strcmp(other->file, p->file) == 0;
         if (port == l->port && checkup_hosts_overlap(host, l->host) &&
             !(shares && it_shares != 0) && !is_named_twice) {
-            checkup_tell(c, VERDICT_WRONG, SUBJECT, "another port for one of them",
+            checkup_tell(c, VERDICT_WRONG, SUBJECT, "choose another port for one of them",
                          "%s, for %s in %s, is also needed for %s in %s", address, option, p->file,
                          its_option, other->file);
             return false;
@@ -126,13 +127,14 @@ static void judge_address(struct checkup *c, const struct checkup_program *p, co
     if (error == EACCES) {
         snprintf(cure, sizeof cure, "a port above 1023 for %s%s", option,
                  geteuid() != 0 ? ", or sudo holdfastctl check if it runs as a service" : "");
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s may not listen at %s", p->service,
-                     address);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s is not permitted to listen on %s",
+                     p->service, address);
     } else if (error == EADDRINUSE) {
         judge_holder(c, p, option, address, &l);
     } else if (error != 0) {
-        snprintf(cure, sizeof cure, "an address of this host (ip address) for %s", option);
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot listen at %s: %s", p->service,
+        snprintf(cure, sizeof cure, "set %s to an address of this host; 'ip address' lists them",
+                 option);
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s cannot listen on %s: %s", p->service,
                      address, strerror(error));
     } else {
         checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "%s is free for %s", address, p->service);

@@ -137,7 +137,7 @@ static const char *find_reason(char *errors, const char *program)
             return first_line(line, program);
         }
     }
-    return "it cannot be run";
+    return "the program failed without an error message";
 }
 
 /* Reports each note and warning of a program that accepted its file. */
@@ -145,7 +145,7 @@ static void report_warnings(struct checkup *c, char *errors, const char *program
 {
     for (char *line; (line = strsep(&errors, "\n")) != NULL;) {
         if (line[0] != '\0' && !is_logged_as(line, "info")) {
-            const char *cure = is_note(line) ? "write what is meant in quotes"
+            const char *cure = is_note(line) ? "put the intended value in quotes"
                                              : "correct it, unless it is intended";
             checkup_tell(c, VERDICT_WARNING, SUBJECT, cure, "%s: %s", program,
                          first_line(line, program));
@@ -185,7 +185,7 @@ static bool look_at(struct checkup *c, const struct service *p, const char *file
     bool service = strncmp(file, SERVICE_FILES, strlen(SERVICE_FILES)) == 0 && geteuid() == 0;
     if (!file_find(p->places, path, sizeof path)) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "install it, or remove the file",
-                     "%s is not installed here, so %s was not examined", p->program, file);
+                     "%s is not installed on this host, so %s was not checked", p->program, file);
         return true;
     }
     const struct passwd *user = service ? getpwnam(p->user) : NULL;
@@ -207,15 +207,15 @@ static bool look_at(struct checkup *c, const struct service *p, const char *file
         geteuid() != 0 && strncmp(file, SERVICE_FILES, strlen(SERVICE_FILES)) == 0;
     if (a.status != 0 && too_few_rights) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "sudo holdfastctl check",
-                     "%s could not be examined by this user: %s", file,
+                     "%s could not be checked as this user: %s", file,
                      find_reason(a.error, p->program));
         free(kept);
         return true;
     }
     if (a.status != 0) {
-        snprintf(cure, sizeof cure, "correct it, then %s --config %s --check-config", p->program,
-                 shell_word(file));
-        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s refuses %s: %s", p->program, file,
+        snprintf(cure, sizeof cure, "correct the file, then run %s --config %s --check-config",
+                 p->program, shell_word(file));
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s rejects %s: %s", p->program, file,
                      find_reason(a.error, p->program));
         free(kept);
         return true;
@@ -264,8 +264,8 @@ static void look_at_ctl(struct checkup *c, const char *file)
     struct ctl_file f = {.good = false};
     if (!checkup_run_as(NULL, read_ctl_file, file, &f, sizeof f) || !f.good) {
         checkup_tell(c, VERDICT_WRONG, SUBJECT,
-                     "correct it; docs/operations/manual-setup.md has an example",
-                     "holdfastctl refuses %s: %s", file, first_line(f.error, "holdfastctl"));
+                     "correct the file; docs/operations/manual-setup.md has an example",
+                     "holdfastctl rejects %s: %s", file, first_line(f.error, "holdfastctl"));
         return;
     }
     checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "holdfastctl accepts %s", file);
@@ -346,6 +346,7 @@ void checkup_programs(struct checkup *c)
             c, VERDICT_WARNING, SUBJECT,
             "--config FILE for each configuration file; docs/operations/manual-setup.md has "
             "examples",
-            "there is none in %s, so disk and ports were not examined", host_config_directory());
+            "there is no configuration file in %s, so the disk and the ports were not checked",
+            host_config_directory());
     }
 }

@@ -79,8 +79,8 @@ static enum ctl_exit refuse_action(const char *name)
             text_appendf(&all, "%s%s", all.len > 0 ? ", " : "", names[i]);
         }
     }
-    ctl_say("there is no action '%s'. There are: %s", name, text_cstring(&all));
-    ctl_hint("one of them, or what stands before its dot: --action stock");
+    ctl_say("unknown action '%s'. The actions are: %s", name, text_cstring(&all));
+    ctl_hint("one of these actions, or the part before the dot, such as --action stock");
     text_close(&all);
     return CTL_USAGE;
 }
@@ -88,13 +88,13 @@ static enum ctl_exit refuse_action(const char *name)
 static void say_nothing_found(const Holdfast__ListAuditLog *q)
 {
     if (q->by[0] != '\0') {
-        ctl_say("nothing by '%s'. --by takes a person or a credential as WHO has them: ann, "
-                "warehouse/ann",
+        ctl_say("no entries by '%s'. --by takes a person or a credential as shown in the WHO "
+                "column, such as ann or warehouse/ann",
                 q->by);
     }
     if (q->about[0] != '\0') {
-        ctl_say("nothing about '%s'. --about takes the whole id of a SKU, sale, order, user or "
-                "credential, or 'node 2'",
+        ctl_say("no entries about '%s'. --about takes the full id of a SKU, sale, order, user or "
+                "credential, or a node such as 'node 2'",
                 q->about);
     }
 }
@@ -116,8 +116,8 @@ enum ctl_exit audit_log_run(struct ctl *ctl)
     }
     rv = rv == CTL_OK ? ctl_print_list(ctl, body, look_at) : rv;
     if (seen.lost > 0) {
-        ctl_say("%" PRIu64 " entries between %s and %s are lost: PostgreSQL was away for longer "
-                "than the nodes' memory reaches",
+        ctl_say("%" PRIu64 " entries between %s and %s are lost: PostgreSQL was unavailable for "
+                "longer than the nodes could keep them in memory",
                 seen.lost, seen.from, seen.to);
     }
     if (rv == CTL_OK && !seen.any) {

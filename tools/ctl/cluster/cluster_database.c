@@ -15,14 +15,14 @@ enum ctl_exit cluster_change_setting(struct ctl *ctl, const struct ctl_question 
         return rv;
     }
     if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED) {
-        ctl_say("%s: the node that leads runs an older release", what);
-        ctl_hint("holdfastctl endpoint status shows each node's version: upgrade them all first");
+        ctl_say("%s: the leader runs an older release", what);
+        ctl_hint("upgrade all nodes first; holdfastctl endpoint status shows their versions");
         rv = CTL_REFUSED;
     } else if (rv != CTL_OK) {
         const char *message = response != NULL ? response->message : "";
         /* What is in the leader's log can still be committed, and there is no way back. */
         ctl_say("%s: %s",
-                rv == CTL_UNKNOWN ? "it is not known whether this was done, and it may still happen"
+                rv == CTL_UNKNOWN ? "the outcome is unknown, and the change may still take effect"
                                   : what,
                 message[0] != '\0' ? message : wrong);
         ctl_hint("holdfastctl %s",
@@ -58,10 +58,10 @@ enum ctl_exit cluster_database(struct ctl *ctl)
     body.none = none;
     enum ctl_exit rv =
         ctl_confirm(ctl, which,
-                    none ? "orders will be in memory only, and the oldest finished ones are "
-                           "forgotten for good when "
-                           "newer ones need their room; once there are orders, there is no way back"
-                         : "all events will be kept until PostgreSQL has taken them");
+                    none ? "orders will be kept only in memory, and the oldest finished orders "
+                           "will be discarded permanently to make room for new ones; this cannot "
+                           "be undone once there are orders"
+                         : "all events will be kept until they are stored in PostgreSQL");
     rv = rv == CTL_OK ? cluster_change_setting(ctl, ASK(DATABASE_SET, &body), "nothing was changed")
                       : rv;
     return rv == CTL_OK ? show(ctl) : rv;

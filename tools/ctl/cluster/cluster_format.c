@@ -54,7 +54,7 @@ static enum ctl_exit show(struct ctl *ctl)
         "format=IN FORCE, raised_at, readers=MEMBERS READ, raise_to=CAN BE RAISED TO, not_released",
         record);
     if (possible) {
-        ctl_hint("holdfastctl cluster format raise --to %u (there is no way back)", released);
+        ctl_hint("holdfastctl cluster format raise --to %u (this cannot be undone)", released);
     }
     ctl_free(response);
     return CTL_OK;
@@ -72,26 +72,26 @@ enum ctl_exit cluster_format(struct ctl *ctl)
     const struct ctl_value *to = ctl_value(ctl, "to");
     if (!ctl_given(ctl, "ACTION")) {
         if (to->given) { /* nobody shall believe that it was raised */
-            ctl_say("--to goes with raise: nothing was changed");
-            ctl_hint("holdfastctl cluster format shows whether, and to which, it can be raised");
+            ctl_say("--to requires the action raise: nothing was changed");
+            ctl_hint("holdfastctl cluster format, which shows whether a newer format is available");
             return CTL_USAGE;
         }
         return show(ctl);
     }
     if (!to->given) {
-        ctl_say("raise needs --to and a format: nothing was changed");
-        ctl_hint("holdfastctl cluster format shows whether, and to which, it can be raised");
+        ctl_say("raise requires --to FORMAT: nothing was changed");
+        ctl_hint("holdfastctl cluster format, which shows whether a newer format is available");
         return CTL_USAGE;
     }
-    enum ctl_exit rv = ctl_confirm(
-        ctl, ctl_text(ctl, "to"),
-        "programs that do not read format %" PRIu64
-        " will not start on this data any more; there is no way back%s",
-        to->u64,
-        to->u64 > FORMAT_RELEASED
-            ? ". This format is not released: its layout may still change, and the release "
-              "may be unable to open this data. Use it for tests only"
-            : "");
+    enum ctl_exit rv =
+        ctl_confirm(ctl, ctl_text(ctl, "to"),
+                    "releases that do not support format %" PRIu64
+                    " will no longer start on this data; this cannot be undone%s",
+                    to->u64,
+                    to->u64 > FORMAT_RELEASED
+                        ? ". This format is not released yet: its layout may still change, and the "
+                          "final release may be unable to open this data. Use it only for tests"
+                        : "");
     rv = rv == CTL_OK ? raise_format(ctl, (uint32_t)to->u64) : rv;
     return rv == CTL_OK ? show(ctl) : rv;
 }

@@ -75,7 +75,7 @@ static void judge(const struct survey *s, struct looked *l, const Holdfast__Node
     char cluster[CLUSTER_ID_TEXT_SIZE];
     l->answers = true;
     if (n->id != l->member.id) {
-        snprintf(l->obstacle, sizeof l->obstacle, "node %" PRIu64 " answers there", n->id);
+        snprintf(l->obstacle, sizeof l->obstacle, "identifies itself as node %" PRIu64, n->id);
         return;
     }
     if (n->cluster_id.len != LINK_CLUSTER_ID_SIZE ||
@@ -91,10 +91,10 @@ static void judge(const struct survey *s, struct looked *l, const Holdfast__Node
     l->format = n->format;
     l->lacks_database = cluster_lacks_database(n);
     if (n->last_index > 1) {
-        snprintf(l->obstacle, sizeof l->obstacle, "has data, up to log index %" PRIu64,
+        snprintf(l->obstacle, sizeof l->obstacle, "already has data, up to log index %" PRIu64,
                  n->last_index);
     } else if (n->founding == 1) {
-        snprintf(l->obstacle, sizeof l->obstacle, "waits for %s", n->waiting_for);
+        snprintf(l->obstacle, sizeof l->obstacle, "is waiting for %s", n->waiting_for);
     } else if (n->founding == 0 && !n->ready) { /* it has not looked for the others yet */
         l->starting = true;
         snprintf(l->obstacle, sizeof l->obstacle, "is still starting");
@@ -123,7 +123,7 @@ static enum ctl_exit look(struct ctl *ctl, struct survey *s)
             judge(s, l, response->node_status);
         } else {
             snprintf(l->obstacle, sizeof l->obstacle,
-                     "does not answer: start it, or look at its address and root key");
+                     "does not respond: start it, or check its address and root key");
         }
         ctl_free(response);
         s->answer += l->answers ? 1 : 0;
@@ -169,13 +169,13 @@ static enum ctl_exit refuse(const struct survey *s)
         }
     }
     if (s->last_index > 1) {
-        ctl_say("there is a cluster, and nobody leads it: no new one is begun");
-        ctl_hint("start the other members; then: holdfastctl endpoint health");
+        ctl_say("a cluster already exists but has no leader: no new cluster was created");
+        ctl_hint("start the other members, then run holdfastctl endpoint health");
     } else {
-        ctl_say("no cluster is begun before all %zu members are ready for it", s->count);
-        ctl_hint(
-            "the same command again, once that is mended. A member that comes later: leave it "
-            "out of the list of members on every node, and add it with: holdfastctl member add");
+        ctl_say("the cluster cannot be created until all %zu members are ready", s->count);
+        ctl_hint("fix these problems and run the same command again. If a member will be available "
+                 "only later, remove it from the member list on every node and add it afterwards "
+                 "with holdfastctl member add");
     }
     return s->last_index <= 1 && s->answer < s->count ? CTL_UNREACHABLE : CTL_REFUSED;
 }
@@ -184,7 +184,7 @@ static enum ctl_exit confirm(struct ctl *ctl, const struct survey *s, const char
                              bool has_database)
 {
     struct text what = TEXT_INIT;
-    text_appendf(&what, "cluster %s will begin, empty, with", cluster);
+    text_appendf(&what, "the empty cluster %s will be created with", cluster);
     for (size_t i = 0; i < s->count; i++) {
         text_appendf(&what, "%s node %" PRIu64 " at %s", i > 0 ? "," : "", s->nodes[i].member.id,
                      s->nodes[i].member.node_address);
@@ -216,16 +216,16 @@ static void print(struct ctl *ctl, const struct survey *s, bool created)
                         (json_int_t)s->count, "nodes_ready", (json_int_t)s->ready, "format",
                         (json_int_t)s->format));
     if (created && s->format < FORMAT_RELEASED) {
-        ctl_say("it began in data format %u: PostgreSQL's schema or a member's program is not "
-                "ready for format %u. The leader's log has the details",
+        ctl_say("the cluster was created with data format %u, because the PostgreSQL schema or a "
+                "member's software is too old for format %u. The leader's log has the details",
                 s->format, FORMAT_RELEASED);
         ctl_hint("holdfastctl migrate up && holdfastctl cluster format raise --to %u --confirm %u",
                  FORMAT_RELEASED, FORMAT_RELEASED);
     }
     if (s->lacks_database) {
-        ctl_say("the leader has no postgres-url, and the cluster was not told that it has no "
-                "PostgreSQL: events gather in memory until new orders are refused");
-        ctl_hint("holdfastctl cluster database none, or a postgres-url in each node.ini");
+        ctl_say("the leader has no postgres-url, but the cluster is set to use PostgreSQL: events "
+                "will accumulate in memory until new orders are refused");
+        ctl_hint("holdfastctl cluster database none, or set postgres-url in each node.ini");
     }
 }
 
@@ -254,10 +254,11 @@ static enum ctl_exit refuse_unless_begun(struct ctl *ctl, const char *cluster)
         return rv;
     }
     ctl_say("PostgreSQL holds the history of cluster %s, but the nodes have no data: they have "
-            "lost it, or their volumes are missing. No new cluster is begun",
+            "lost it, or their volumes are missing. No new cluster was created",
             cluster);
-    ctl_hint("start the nodes on their data, or restore a backup: holdfastctl snapshot restore "
-             "(docs/operations/backup-and-restore.md). To start afresh, use an empty database");
+    ctl_hint(
+        "start the nodes with their existing data, or restore a backup with holdfastctl snapshot "
+        "restore (docs/operations/backup-and-restore.md). To start over, use an empty database");
     return CTL_REFUSED;
 }
 
@@ -288,7 +289,8 @@ enum ctl_exit cluster_init(struct ctl *ctl)
         return rv;
     }
     if (s.leader_id != 0) {
-        ctl_say("there is a cluster already, and node %" PRIu64 " leads it: nothing was changed",
+        ctl_say("the cluster already exists, and node %" PRIu64
+                " is its leader: nothing was changed",
                 s.leader_id);
         print(ctl, &s, false);
         return CTL_OK;
@@ -300,7 +302,8 @@ enum ctl_exit cluster_init(struct ctl *ctl)
     uint64_t deadline_ms = clock_monotonic_ms() + ctl_value(ctl, "wait")->u64;
     while (rv == CTL_OK && (rv = look(ctl, &s)) == CTL_OK && s.ready < s.count) {
         if (clock_monotonic_ms() >= deadline_ms) {
-            ctl_say("the cluster has begun, and %zu of %zu nodes are ready", s.ready, s.count);
+            ctl_say("the cluster was created, but only %zu of %zu nodes are ready", s.ready,
+                    s.count);
             ctl_hint("holdfastctl endpoint health");
             rv = CTL_FAILURE;
             break;

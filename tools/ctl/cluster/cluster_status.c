@@ -180,7 +180,7 @@ enum ctl_exit cluster_status(struct ctl *ctl)
         json_object_set(record, "postgres", json_object_get(record, "postgres_state"));
     }
     if (for_people && s.view.persist_hidden) {
-        json_object_set_new(record, "postgres", json_string("configured; more is " CTL_HIDDEN));
+        json_object_set_new(record, "postgres", json_string("configured; details are " CTL_HIDDEN));
         json_object_set_new(record, "persist_lag_ms", json_string(CTL_HIDDEN));
     }
     if (for_people) {

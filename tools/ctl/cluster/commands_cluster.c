@@ -228,7 +228,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl node verify /var/lib/holdfast/node-1\n"
      "holdfastctl node verify /var/lib/holdfast/node-1 -o json\n",
      OPERANDS(DATA_DIR), .role = CTL_LOCAL, .run = node_verify},
-    {"node rebuild", "set a node's data aside so that it is replicated again",
+    {"node rebuild", "move a node's data aside so that it is replicated again",
      "Moves the contents of the data directory to DIR.damaged-TIME, or to DIR/damaged-TIME if\n"
      "DIR is a mount point. Nothing is deleted. At its next start, the node copies the data\n"
      "from the other nodes. It does not vote until it has every log entry that it may have\n"

@@ -156,12 +156,12 @@ static const struct ctl_command rows[] = {
     {"serve", "run this host's services in the foreground",
      "Runs the services whose files are in DIR, as their systemd units would: node.ini,\n"
      "gateway.ini, admin.ini, relay.ini and backup.conf. It validates all files first, restarts\n"
-     "services that fail, and writes their logs to standard error. It can be a container's first\n"
-     "process. SIGHUP reloads. SIGTERM or SIGINT stops the services in order, and a second signal\n"
-     "kills them.\n"
+     "services that fail, and writes their logs to standard error. It can run as PID 1 of a\n"
+     "container. SIGHUP reloads the services. SIGTERM or SIGINT stops them in order, and a second\n"
+     "signal kills them.\n"
      "\n"
-     "If the node or the public gateway exits with a status that a restart cannot cure, the command\n"
-     "stops the other services and exits with that status. See docs/operations/serve.md.",
+     "If the node or the public gateway exits with an error that a restart cannot fix, the command\n"
+     "stops the other services and exits with the same status. See docs/operations/serve.md.",
      "holdfastctl serve\n"
      "holdfastctl serve /srv/shop --log-format json\n",
      OPERANDS({"DIR", CTL_DIRECTORY, NULL, "directory of the configuration files",

@@ -18,9 +18,9 @@ static enum ctl_exit write_credential(const char *path, const struct credential 
     char hex[2 * CREDENTIAL_KEY_SIZE + 1], line[CREDENTIAL_IDENTITY_SIZE + sizeof hex + 2];
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
-        ctl_say("cannot make %s: %s", path, strerror(errno));
+        ctl_say("cannot create %s: %s", path, strerror(errno));
         if (errno == EEXIST) {
-            ctl_hint("another file name, or move that one away");
+            ctl_hint("choose another file name, or move the existing file away");
         }
         return CTL_FAILURE;
     }
@@ -46,9 +46,9 @@ static void say_unknown_kind(struct str name)
     for (size_t i = 1; (kind = credential_kind_at(i)) != NULL; i++) {
         text_appendf(&known, "%s%s", i > 1 ? ", " : "", kind);
     }
-    ctl_say("'%.*s' is no kind of credential. There are: %s", (int)strcspn(name.ptr, "/"), name.ptr,
-            text_cstring(&known));
-    ctl_hint("holdfastctl credential create --help tells what each may do");
+    ctl_say("unknown kind of credential '%.*s'. The kinds are: %s", (int)strcspn(name.ptr, "/"),
+            name.ptr, text_cstring(&known));
+    ctl_hint("holdfastctl credential create --help, which lists the permissions of each kind");
     text_close(&known);
 }
 
@@ -57,8 +57,8 @@ static bool is_good(struct str name)
 {
     uint32_t kind = credential_kind_of(name.ptr);
     if (kind == CREDENTIAL_NODE) {
-        ctl_say("nodes make their own credentials from the root key");
-        ctl_hint("holdfastctl member remove, if a node is not to be one any more");
+        ctl_say("nodes derive their own credentials from the root key");
+        ctl_hint("holdfastctl member remove, to take a node out of the cluster");
         return false;
     }
     if (kind == 0 && strchr(name.ptr, '/') != NULL) {
@@ -66,8 +66,8 @@ static bool is_good(struct str name)
         return false;
     }
     if (!credential_name_is_valid(name)) {
-        ctl_say("'%s' is no name of a credential: a kind, a slash, and a name of letters, digits "
-                "and . _ -",
+        ctl_say("'%s' is not a valid credential name: expected KIND/NAME, where NAME consists of "
+                "letters, digits and . _ -",
                 name.ptr);
         ctl_hint("holdfastctl credential create --help lists the kinds");
         return false;
@@ -89,7 +89,7 @@ enum ctl_exit credential_create(struct ctl *ctl)
     }
     credential_derive(&credential, &root.roots, name);
     if (sodium_is_zero(root.roots.keys + CREDENTIAL_KEY_SIZE, CREDENTIAL_KEY_SIZE) != 1) {
-        ctl_say("the file has two root keys: this credential is of the first one");
+        ctl_say("the file contains two root keys: this credential is derived from the first one");
     }
     enum ctl_exit rv = write_credential(ctl_text(ctl, "FILE"), &credential);
     char root_id[CREDENTIAL_ROOT_SIZE];
@@ -122,19 +122,19 @@ static void say_if_unseen(struct ctl *ctl, struct str name)
         return;
     }
     if (rv != CTL_OK) {
-        ctl_say("the audit log cannot be read now, so it is not known whether there is a "
-                "credential '%s'. If the name is mistyped, the right one still works",
+        ctl_say("cannot read the audit log to check whether the credential '%s' has been used. If "
+                "you mistyped the name, the intended credential is still valid",
                 name.ptr);
     } else if ((credential_kind_of(name.ptr) & CREDENTIALS_OF_GATEWAYS) != 0) {
-        ctl_say("nodes do not know which gateways have a credential. If '%s' is mistyped, the "
-                "right one still works",
+        ctl_say("the nodes have no list of gateway credentials. If you mistyped '%s', the intended "
+                "credential is still valid",
                 name.ptr);
     } else {
-        ctl_say("nobody has changed anything with a credential '%s', says the audit log. If the "
-                "name is mistyped, the right one still works",
+        ctl_say("the audit log shows no changes made with the credential '%s'. If you mistyped the "
+                "name, the intended credential is still valid",
                 name.ptr);
     }
-    ctl_hint("compare it with the first word of the credential's file, which is its name");
+    ctl_hint("check the name against the first word in the credential file");
 }
 
 enum ctl_exit credential_revoke_run(struct ctl *ctl)
@@ -144,8 +144,8 @@ enum ctl_exit credential_revoke_run(struct ctl *ctl)
     struct reply reply;
     enum ctl_exit rv = !is_good(name) ? CTL_USAGE
                                       : ctl_confirm(ctl, name.ptr,
-                                                    "%s will be refused by all nodes from now on, "
-                                                    "for good: make one with another name",
+                                                    "all nodes will refuse %s permanently; a "
+                                                    "replacement credential needs a different name",
                                                     name.ptr);
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv == CTL_OK) {

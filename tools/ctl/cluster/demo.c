@@ -25,7 +25,7 @@ static enum ctl_exit ask(json_t *request, json_t **answer)
     free(text);
     json_decref(request);
     if (!found) {
-        ctl_say("%s is not there: install all of holdfast", path);
+        ctl_say("%s is missing: the holdfast installation is incomplete", path);
         return CTL_FAILURE;
     }
     const char *arguments[] = {"/usr/bin/python3", "-B", path, NULL};
@@ -74,11 +74,11 @@ enum ctl_exit demo_up(struct ctl *ctl)
 {
     const char *wrong = NULL;
     if (ctl_given(ctl, "no-postgres") && ctl_given(ctl, "postgres-url")) {
-        wrong = "--no-postgres and --postgres-url exclude each other";
+        wrong = "--no-postgres and --postgres-url cannot be used together";
     } else if (ctl_value(ctl, "postgres-servers")->u64 == 2 &&
                (ctl_given(ctl, "no-postgres") || ctl_given(ctl, "postgres-url"))) {
-        wrong = "--postgres-servers 2 is for private servers: leave out --no-postgres and "
-                "--postgres-url";
+        wrong = "--postgres-servers 2 starts the demo's own servers, so it cannot be used with "
+                "--no-postgres or --postgres-url";
     }
     if (wrong != NULL) {
         return ctl_usage(ctl, "%s", wrong);

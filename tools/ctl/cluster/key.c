@@ -105,7 +105,7 @@ static enum ctl_exit write_keys(const char *path, const struct text *text, size_
     if (error == 0) {
         error = ftruncate(fd, (off_t)text->len) != 0 || fsync(fd) != 0 ? errno : 0;
     } else if (fd >= 0 && ftruncate(fd, (off_t)size_before) != 0) {
-        ctl_say("%s may end with half a key: delete that line", path);
+        ctl_say("%s may end with an incomplete key: delete that line", path);
     }
     if (error != 0) {
         ctl_say("cannot write %s: %s", path, strerror(error));
@@ -170,7 +170,7 @@ static void hint_reload(const char *path)
                  "and do the same",
                  path);
     } else {
-        ctl_hint("copy %s to each gateway's host, then there: systemctl reload holdfast-gateway",
+        ctl_hint("copy %s to each gateway's host and run there: systemctl reload holdfast-gateway",
                  path);
     }
 }
@@ -190,11 +190,10 @@ static enum ctl_exit judge(const char *path, const char *text)
     if (why == NULL) {
         return CTL_OK;
     }
-    ctl_say("%s: %s. Gateways refuse the whole file: one that is reloaded goes on with the keys "
-            "that it "
-            "had, one that is restarted does not start",
+    ctl_say("%s: %s. Gateways reject the whole file: after a reload they keep their previous keys, "
+            "and after a restart they fail to start",
             path, why);
-    ctl_hint("correct or delete that line, then: holdfastctl key list");
+    ctl_hint("correct or delete that line, then run holdfastctl key list");
     return CTL_FAILURE;
 }
 
@@ -202,8 +201,9 @@ static bool say_if_absent(const char *path)
 {
     bool absent = access(path, F_OK) != 0 && errno == ENOENT;
     if (absent) {
-        ctl_say("there is no file %s", path);
-        ctl_hint("--api-keys-file FILE with the gateway's file; holdfastctl key add makes one");
+        ctl_say("%s does not exist", path);
+        ctl_hint("--api-keys-file with the path of the gateway's file, or holdfastctl key add to "
+                 "create one");
     }
     return absent;
 }
@@ -236,7 +236,8 @@ static enum ctl_exit check_caller(const char *path, const struct text *file, con
     for (const char *at = text_cstring(file); next_line(&at, &raw, &line);) {
         keys += line.name[0] != '\0' ? 1 : 0;
         if (strcmp(line.name, name) == 0 && strcmp(line.role, role) != 0) {
-            ctl_say("%s has the role %s: all keys of one caller have one role", name, line.role);
+            ctl_say("%s already has the role %s, and all keys of a caller must have the same role",
+                    name, line.role);
             ctl_hint("holdfastctl key add %s %s, or another name", shell_word(name), line.role);
             return CTL_REFUSED;
         }
@@ -244,7 +245,7 @@ static enum ctl_exit check_caller(const char *path, const struct text *file, con
     if (keys >= API_KEYS_MAX || file->len + sizeof line + 2 > API_KEYS_FILE_SIZE_MAX) {
         ctl_say("%s is full: a gateway reads at most %d keys and %d bytes", path, API_KEYS_MAX,
                 API_KEYS_FILE_SIZE_MAX);
-        ctl_hint("holdfastctl key list, and holdfastctl key remove ID for those that nobody uses");
+        ctl_hint("holdfastctl key list, then holdfastctl key remove ID for each unused key");
         return CTL_REFUSED;
     }
     return CTL_OK;
@@ -259,7 +260,7 @@ static enum ctl_exit append_key(const char *path, struct text *file, const struc
                  line->role, line->digest);
     const char *fault = good ? find_fault(text_cstring(file)) : NULL;
     if (fault != NULL) {
-        ctl_say("gateways would refuse %s with this key: %s; nothing was written", path, fault);
+        ctl_say("gateways would reject %s with this key: %s; nothing was written", path, fault);
     }
     return fault == NULL ? CTL_OK : CTL_REFUSED;
 }
@@ -271,13 +272,13 @@ static enum ctl_exit show_key(struct ctl *ctl, const char *path, const struct ke
     json_object_set_new(record, "key", json_string(key));
     ctl_print(ctl, "name, role, id, key", record);
     if (fflush(ctl->output.file) != 0 || ferror(ctl->output.file) != 0) {
-        ctl_say("the key is in the file, but could not be shown: nobody has it");
+        ctl_say("the key was added to the file, but could not be printed, so nobody can use it");
         ctl_hint("holdfastctl key remove %.*s --yes, then add another one", KEY_ID_SIZE - 1,
                  line->digest);
         return CTL_FAILURE;
     }
-    ctl_say("copy the key now: it is not shown again. A gateway accepts it after it has got this "
-            "file and was reloaded");
+    ctl_say("copy the key now: it will not be shown again. A gateway accepts it once it has the "
+            "updated file and has been reloaded");
     hint_reload(path);
     return CTL_OK;
 }
@@ -334,9 +335,10 @@ enum ctl_exit keys_remove(struct ctl *ctl)
     const char *path = ctl_text(ctl, "api-keys-file");
     const char *id = ctl_text(ctl, "ID");
     struct text before = TEXT_INIT;
-    enum ctl_exit rv = ctl_confirm(
-        ctl, id, "each gateway refuses the API key %s after it has got this file and was reloaded",
-        id);
+    enum ctl_exit rv = ctl_confirm(ctl, id,
+                                   "each gateway will refuse the API key %s once it has the "
+                                   "updated file and has been reloaded",
+                                   id);
     rv = rv == CTL_OK ? read_keys(path, &before) : rv;
     if (rv != CTL_OK) {
         return rv;

@@ -94,10 +94,10 @@ static void say_not_done(enum ctl_exit rv, const char *why)
 {
     ctl_say("%s: %s",
             rv == CTL_REFUSED   ? "refused"
-            : rv == CTL_UNKNOWN ? "it is not known whether this was done"
-                                : "not done",
+            : rv == CTL_UNKNOWN ? "the outcome is unknown"
+                                : "failed",
             why);
-    ctl_hint(rv == CTL_UNKNOWN ? "the same command again: it goes on from here"
+    ctl_hint(rv == CTL_UNKNOWN ? "run the same command again to continue"
                                : "holdfastctl member list");
 }
 
@@ -130,7 +130,7 @@ static enum ctl_exit change(struct ctl *ctl, const struct ctl_question *q, bool 
         if (rv != CTL_OK && !again) {
             const char *message = response != NULL ? response->message : "";
             wrong = maybe && rv == CTL_UNREACHABLE
-                        ? "the leader proposed it, and since then no leader answers"
+                        ? "the leader proposed the change, but no leader has responded since"
                         : wrong;
             rv = maybe ? CTL_UNKNOWN : rv;
             say_not_done(rv, message[0] != '\0' ? message : wrong);
@@ -170,8 +170,8 @@ static enum ctl_exit remove_member(struct ctl *ctl, uint64_t id)
     enum ctl_exit rv = look(ctl, id, &seen);
     if (rv == CTL_OK && !seen.is_member) {
         /* No list says who left: it may be a repeated command, which succeeds. */
-        ctl_say("node %" PRIu64 " is not a member, so nothing was changed. If it was not removed "
-                "before, the id is wrong",
+        ctl_say("node %" PRIu64 " is not a member, so nothing was changed. Either it was already "
+                "removed, or the id is wrong",
                 id);
         ctl_hint("holdfastctl member list");
         return CTL_OK;
@@ -187,8 +187,8 @@ static enum ctl_exit check_address(const char *text)
     uint16_t port;
     if (address_parse(text, host, &port) != 0 || port == 0 || strcmp(host, "0.0.0.0") == 0 ||
         strcmp(host, "::") == 0) {
-        ctl_say("'%s' is not an address under which others can reach a node", text);
-        ctl_hint("a host and a port: 10.0.0.4:7001, [fd00::4]:7001, node-4:7001");
+        ctl_say("'%s' is not an address at which other hosts can reach a node", text);
+        ctl_hint("a host and a port, such as 10.0.0.4:7001, [fd00::4]:7001 or node-4:7001");
         return CTL_USAGE;
     }
     return CTL_OK;
@@ -201,7 +201,7 @@ static enum ctl_exit check_addresses(struct ctl *ctl)
     rv = rv == CTL_OK ? check_address(node) : rv;
     if (rv == CTL_OK && strcmp(raft, node) == 0) {
         ctl_say("both addresses are %s", raft);
-        ctl_hint("the raft listener and the node listener have a port each: 7001 and 7101");
+        ctl_hint("different ports for RAFT and NODE, such as 7001 and 7101");
         rv = CTL_USAGE;
     }
     return rv;
@@ -213,10 +213,10 @@ static void say_progress(const struct ctl_member *seen)
 {
     if (!seen->connected) {
         ctl_say("node %" PRIu64
-                " is not connected yet: start it, or compare its root key and addresses",
+                " is not connected yet: start it, or check its root key and addresses",
                 seen->id);
     } else {
-        ctl_say("node %" PRIu64 " has %" PRIu64 " of %" PRIu64 " entries", seen->id,
+        ctl_say("node %" PRIu64 " has %" PRIu64 " of %" PRIu64 " log entries", seen->id,
                 seen->match_index, seen->last_index);
     }
 }
@@ -237,7 +237,7 @@ static enum ctl_exit wait_caught_up(struct ctl *ctl, uint64_t id, uint64_t deadl
         enum ctl_exit rv = look(ctl, id, &seen);
         uint64_t now_ms = clock_monotonic_ms();
         if (rv == CTL_OK && !seen.is_member) {
-            ctl_say("node %" PRIu64 " is not a member (any more)", id);
+            ctl_say("node %" PRIu64 " is not a member, or has been removed", id);
             ctl_hint("holdfastctl member list");
             return CTL_REFUSED;
         }
@@ -247,8 +247,10 @@ static enum ctl_exit wait_caught_up(struct ctl *ctl, uint64_t id, uint64_t deadl
         if (now_ms >= deadline_ms) {
             if (rv == CTL_OK) {
                 say_progress(&seen);
-                ctl_say("node %" PRIu64 " has not caught up in time; what was done stays", id);
-                ctl_hint("the same command again: it goes on from here");
+                ctl_say("node %" PRIu64
+                        " has not caught up in time; the completed steps remain in effect",
+                        id);
+                ctl_hint("run the same command again to continue");
                 rv = CTL_FAILURE;
             }
             return rv;
@@ -300,9 +302,9 @@ enum ctl_exit members_add(struct ctl *ctl)
     if (rv == CTL_OK) {
         print_member(ctl, &seen);
         if (seen.role != ROLE_VOTER) {
-            ctl_hint("start the node if it is not running; then: holdfastctl "
-                     "member promote %" PRIu64,
-                     id);
+            ctl_hint(
+                "start the node if it is not running, then run holdfastctl member promote %" PRIu64,
+                id);
         }
     }
     return rv;
@@ -320,9 +322,10 @@ enum ctl_exit members_demote(struct ctl *ctl)
     uint64_t id = ctl_value(ctl, "ID")->u64;
     uint32_t role = strcmp(ctl_text(ctl, "to"), "spare") == 0 ? ROLE_SPARE : ROLE_STANDBY;
     struct ctl_member seen;
-    enum ctl_exit rv = ctl_confirm(ctl, ctl_text(ctl, "ID"),
-                                   "node %" PRIu64 " will be a %s and count for no majority", id,
-                                   ctl_role_name(role));
+    enum ctl_exit rv =
+        ctl_confirm(ctl, ctl_text(ctl, "ID"),
+                    "node %" PRIu64 " will become a %s and will not count towards the majority", id,
+                    ctl_role_name(role));
     rv = rv == CTL_OK ? look(ctl, id, &seen) : rv;
     if (rv == CTL_OK && (!seen.is_member || seen.role < role)) {
         ctl_say("refused: node %" PRIu64 " is %s", id, seen.is_member ? "a spare" : "not a member");
@@ -345,7 +348,8 @@ enum ctl_exit members_remove(struct ctl *ctl)
     uint64_t id = ctl_value(ctl, "ID")->u64;
     enum ctl_exit rv = ctl_confirm(
         ctl, ctl_text(ctl, "ID"),
-        "node %" PRIu64 " will leave the cluster and stop; its data cannot come back", id);
+        "node %" PRIu64 " will leave the cluster and stop; it cannot rejoin with its current data",
+        id);
     rv = rv == CTL_OK ? remove_member(ctl, id) : rv;
     return rv == CTL_OK ? show(ctl, id) : rv;
 }
@@ -359,7 +363,7 @@ enum ctl_exit members_move(struct ctl *ctl)
     body.raft_address = ctl_lend(ctl_text(ctl, "RAFT"));
     body.node_address = ctl_lend(ctl_text(ctl, "NODE"));
     rv = rv == CTL_OK ? ctl_confirm(ctl, ctl_text(ctl, "ID"),
-                                    "the other nodes will look for node %" PRIu64 " only at %s",
+                                    "the other nodes will connect to node %" PRIu64 " only at %s",
                                     body.id, body.raft_address)
                       : rv;
     rv = rv == CTL_OK ? change(ctl, ASK(MEMBER_MOVE, &body), false) : rv;
@@ -367,12 +371,11 @@ enum ctl_exit members_move(struct ctl *ctl)
     if (rv == CTL_OK) {
         print_member(ctl, &seen);
         if (!seen.connected) {
-            ctl_say(
-                "node %" PRIu64
-                " is not connected yet: that takes a few seconds, if it runs at the new addresses",
-                body.id);
-            ctl_hint("holdfastctl member list; if it stays so, start the node, or compare member "
-                     "in its configuration");
+            ctl_say("node %" PRIu64 " is not connected yet; if it is running at the new addresses, "
+                    "it connects within a few seconds",
+                    body.id);
+            ctl_hint("holdfastctl member list; if the node stays disconnected, start it, or check "
+                     "the member option in its configuration");
         }
     }
     return rv;
@@ -384,15 +387,16 @@ enum ctl_exit members_replace(struct ctl *ctl)
     uint64_t new_id = ctl_value(ctl, "NEW")->u64;
     struct ctl_member old, new;
     if (old_id == new_id) {
-        ctl_say("a new machine gets an id of its own, not %" PRIu64 " again", new_id);
-        ctl_hint("holdfastctl member list, and an id that was never used");
+        ctl_say("the new node needs a new id and cannot reuse %" PRIu64, new_id);
+        ctl_hint("choose an id that has never been used; holdfastctl member list shows the current "
+                 "ones");
         return CTL_USAGE;
     }
     enum ctl_exit rv = check_addresses(ctl);
     rv = rv == CTL_OK
              ? ctl_confirm(ctl, ctl_text(ctl, "OLD"),
-                           "node %" PRIu64 " will leave the cluster and stop, when node %" PRIu64
-                           " has taken its place",
+                           "node %" PRIu64 " will leave the cluster and stop once node %" PRIu64
+                           " has replaced it",
                            old_id, new_id)
              : rv;
     rv = rv == CTL_OK ? look(ctl, old_id, &old) : rv;
@@ -460,7 +464,7 @@ enum ctl_exit member_move_leader(struct ctl *ctl)
     }
     uint64_t before = find_leader(ctl);
     if (to->given && to->u64 == before) {
-        ctl_say("node %" PRIu64 " leads already", before);
+        ctl_say("node %" PRIu64 " is already the leader", before);
         return CTL_OK;
     }
     Holdfast__MoveLeader body = HOLDFAST__MOVE_LEADER__INIT;
@@ -477,13 +481,13 @@ enum ctl_exit member_move_leader(struct ctl *ctl)
     if (after == 0 || (to->given ? after != to->u64 : after == before)) {
         if (to->given) {
             ctl_say("node %" PRIu64
-                    " does not lead: it did not take over in time, or it handed leadership "
-                    "on, because its disk is nearly full or its clock is wrong",
+                    " is not the leader: either it did not take over in time, or it gave up "
+                    "leadership because its disk is nearly full or its clock is wrong",
                     to->u64);
         } else {
             ctl_say("no other node took over in time");
         }
-        ctl_hint("holdfastctl endpoint health, and the log of that node");
+        ctl_hint("holdfastctl endpoint health, and check the log of that node");
         return CTL_FAILURE;
     }
     return CTL_OK;
@@ -505,7 +509,7 @@ static enum ctl_exit drain(struct ctl *ctl, bool on)
               json_pack("{s:I, s:b, s:b}", "id", (json_int_t)node->u64, "draining", (int)on,
                         "leads", (int)leads));
     if (leads) {
-        ctl_say("it still leads: no other voter can");
+        ctl_say("the node is still the leader, because no other voter can take over");
         ctl_hint("holdfastctl endpoint status");
     }
     return leads ? CTL_FAILURE : CTL_OK;
@@ -514,7 +518,8 @@ static enum ctl_exit drain(struct ctl *ctl, bool on)
 enum ctl_exit node_drain_run(struct ctl *ctl)
 {
     const char *id = ctl_text(ctl, "ID");
-    enum ctl_exit rv = ctl_confirm(ctl, id, "node %s will hand leadership over and take none", id);
+    enum ctl_exit rv = ctl_confirm(
+        ctl, id, "node %s will give up leadership and will not lead while another node can", id);
     return rv == CTL_OK ? drain(ctl, true) : rv;
 }
 

@@ -14,16 +14,16 @@
 
 static enum ctl_exit in_use(const char *directory)
 {
-    ctl_say("%s: a node, or another tool, uses this directory", directory);
-    ctl_hint("stop the node first (systemctl stop holdfastd, or end holdfastctl serve), then the "
+    ctl_say("%s: the directory is in use by a node or another tool", directory);
+    ctl_hint("stop the node (systemctl stop holdfastd, or stop holdfastctl serve), then run the "
              "same command again");
     return CTL_REFUSED;
 }
 
 static enum ctl_exit no_directory(const char *directory)
 {
-    ctl_say("%s: no data directory of a node", directory);
-    ctl_hint("the path that the node is given as --data-dir");
+    ctl_say("%s: not the data directory of a node", directory);
+    ctl_hint("the path in the node's --data-dir option");
     return CTL_FAILURE;
 }
 
@@ -54,13 +54,13 @@ enum ctl_exit node_verify(struct ctl *ctl)
         return CTL_OK;
     }
     if (result == DATA_DIR_REMOVED) {
-        ctl_say("%s: a start would refuse this directory: its node was removed from the cluster",
+        ctl_say("%s: the node was removed from the cluster and cannot start with this directory",
                 directory);
-        ctl_hint("move the directory away, then add the node again: holdfastctl member add");
+        ctl_hint("move the directory away, then add the node again with holdfastctl member add");
         return CTL_FAILURE;
     }
-    ctl_say("%s: a start would refuse this directory", directory);
-    ctl_hint("holdfastctl node rebuild %s, when a majority of the other voters is well",
+    ctl_say("%s: the node cannot start with this directory", directory);
+    ctl_hint("holdfastctl node rebuild %s, but only if a majority of the other voters is healthy",
              shell_word(directory));
     return CTL_FAILURE;
 }
@@ -77,8 +77,8 @@ enum ctl_exit node_rebuild(struct ctl *ctl)
     }
     enum ctl_exit rv = ctl_confirm(
         ctl, directory,
-        "Puts this data directory aside; the node refills from its peers when it starts. Right "
-        "only while a majority of the other voters is well.");
+        "the data directory will be moved aside, and the node will copy the data from the other "
+        "nodes at its next start. This is safe only if a majority of the other voters is healthy");
     if (rv != CTL_OK) {
         return rv;
     }
@@ -90,7 +90,8 @@ enum ctl_exit node_rebuild(struct ctl *ctl)
         return no_directory(directory);
     case DATA_DIR_REMOVED: /* only verify says so */
     case DATA_DIR_BAD:
-        ctl_say("%s: not finished; what was moved is in %s", directory, moved_to);
+        ctl_say("%s: the rebuild did not finish; the files moved so far are in %s", directory,
+                moved_to);
         return CTL_FAILURE;
     case DATA_DIR_OK:
         break;
@@ -98,9 +99,10 @@ enum ctl_exit node_rebuild(struct ctl *ctl)
     ctl_print(ctl, "directory, moved_to, identity_kept",
               json_pack("{s:o, s:o, s:b}", "directory", ctl_json_text(directory), "moved_to",
                         ctl_json_text(moved_to), "identity_kept", (int)has_identity));
-    ctl_hint(has_identity
-                 ? "start the node; holdfast_refilling is 1 until it counts again"
-                 : "start the node with its own --id and --cluster-id, without --new-cluster");
+    ctl_hint(
+        has_identity
+            ? "start the node; the metric holdfast_refilling is 1 until the node can vote again"
+            : "start the node with its own --id and --cluster-id, without --new-cluster");
     return ctl_note(ctl, CTL_OK, AUDIT_NODE_REBUILD, directory, "moved to %s", moved_to);
 }
 
@@ -225,7 +227,7 @@ enum ctl_exit log_inspect(struct ctl *ctl)
     print(ctl, log, segments, findings, entries.records);
     enum ctl_exit rv = i.ok ? CTL_OK : CTL_FAILURE;
     if (i.findings_left_out > 0) {
-        ctl_say("%zu further findings are not listed", i.findings_left_out);
+        ctl_say("%zu more findings are not listed", i.findings_left_out);
     }
     if (!i.ok) {
         ctl_say("%s/%s", path, i.error);

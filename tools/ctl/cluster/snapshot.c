@@ -54,9 +54,11 @@ enum ctl_exit snapshot_save(struct ctl *ctl)
     struct stat st;
     bool exists = lstat(path, &st) == 0;
     if (strcmp(path, "-") == 0 || (exists && !S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode))) {
-        ctl_say("%s: a backup needs a file of its own, which appears when all of it is on disk",
+        ctl_say("%s: a snapshot can only be saved to a regular file, which appears once it is "
+                "completely written",
                 path);
-        ctl_hint("holdfastctl snapshot save ./shop.snapshot, then copy it to where it belongs");
+        ctl_hint(
+            "holdfastctl snapshot save ./shop.snapshot, then copy the file to its destination");
         return CTL_USAGE;
     }
     if (!force && exists) {
@@ -94,7 +96,7 @@ enum ctl_exit snapshot_inspect(struct ctl *ctl)
     }
     snapshot_reader_close(reader);
     if (stat(path, &st) < 0) {
-        ctl_say("%s: cannot be looked at", path);
+        ctl_say("%s: cannot determine the size of the file", path);
         return CTL_FAILURE;
     }
     ctl_print(ctl, HEADER_COLUMNS, describe(path, &header, (uint64_t)st.st_size));
@@ -168,11 +170,11 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
                         "index", (json_int_t)report.header.index, "from_digest",
                         digest_text(report.header.digest), "first_index",
                         (json_int_t)report.first_index, "digest", digest_text(report.digest)));
-    ctl_say("the new cluster is on hold: it accepts no orders before 'persist adopt' or 'cluster "
+    ctl_say("the new cluster is on hold: it accepts no orders until 'persist adopt' or 'cluster "
             "resume' has settled its losses");
     ctl_say("credentials that were revoked after this backup was saved are valid again in the new "
             "cluster");
-    ctl_hint("holdfastctl credential revoke for each, as soon as the nodes run: "
-             "docs/operations/backup-and-restore.md");
+    ctl_hint("revoke them again with holdfastctl credential revoke as soon as the nodes are "
+             "running: docs/operations/backup-and-restore.md");
     return CTL_OK;
 }

@@ -28,13 +28,13 @@ static enum ctl_exit read_goal(struct snapshot_download *s)
         s->index = response->node_status->last_index;
         ctl_free(response);
     } else if (s->ctl->session != NULL && s->node != 0) {
-        ctl_say("no leader answers: the backup has what node %" PRIu64
-                " has, and may lack newer orders",
+        ctl_say("no leader responds: the snapshot contains the state of node %" PRIu64
+                ", and may lack newer orders",
                 s->node);
         rv = CTL_OK;
     } else if (s->ctl->session != NULL) {
-        ctl_say("no leader answers, so nobody knows which node has all orders");
-        ctl_hint("holdfastctl endpoint health; --node ID saves what that node has");
+        ctl_say("no leader responds, so it is unknown which node has all orders");
+        ctl_hint("holdfastctl endpoint health, then --node ID to save the state of that node");
     }
     return rv;
 }
@@ -68,7 +68,7 @@ static enum ctl_exit choose_node(struct snapshot_download *s)
         leader = leads ? members[i].id : leader;
     }
     if (rv == CTL_OK && leader == 0) {
-        ctl_say("no node is ready to give a snapshot");
+        ctl_say("no node is ready to provide a snapshot");
         ctl_hint("holdfastctl endpoint health, or --node ID");
         rv = CTL_UNREACHABLE;
     }
@@ -106,7 +106,7 @@ static enum ctl_exit wait_applied(struct snapshot_download *s, uint64_t deadline
             return CTL_OK;
         }
         if (clock_monotonic_ms() >= deadline_ms) {
-            *wrong = "it lacks orders that the leader has, and does not catch up";
+            *wrong = "it is behind the leader and did not catch up in time";
             return CTL_UNREACHABLE;
         }
         clock_sleep_ms(PROGRESS_MS);
@@ -137,8 +137,8 @@ static enum ctl_exit wait_ticket(struct snapshot_download *s, const char **wrong
         clock_sleep_ms(PROGRESS_MS);
     }
     if (is_old) {
-        *wrong =
-            "no checkpoint was written in time: its log says why; --newest takes what there is";
+        *wrong = "it did not write a checkpoint in time: check its log, or use --newest to save "
+                 "its newest existing checkpoint";
         rv = CTL_UNREACHABLE;
     }
     return rv;
@@ -150,18 +150,19 @@ static enum ctl_exit open_ticket(struct snapshot_download *s)
     enum ctl_exit rv = wait_ticket(s, &wrong);
     if (rv != CTL_OK) {
         bool message = s->opened != NULL && s->opened->message[0] != '\0';
-        ctl_say("node %" PRIu64 " gives no snapshot: %s", s->node,
+        ctl_say("cannot get a snapshot from node %" PRIu64 ": %s", s->node,
                 message ? s->opened->message : wrong);
         ctl_hint("%s", s->opened != NULL && s->opened->status == HOLDFAST__STATUS__STATUS_FORBIDDEN
                            ? "a credential of the kind operator or admin: "
                              "docs/operations/credentials.md"
-                           : "holdfastctl endpoint health, then --node with one that is healthy");
+                           : "holdfastctl endpoint health, then --node with a healthy node");
         return rv;
     }
     const Holdfast__SnapshotOpenResult *r = s->opened->snapshot_open;
     struct snapshot_header *h = &s->header;
     if (r->cluster_id.len != sizeof h->cluster_id || r->position.len > sizeof h->position) {
-        ctl_say("node %" PRIu64 " gives a snapshot that this version does not understand", s->node);
+        ctl_say("node %" PRIu64 " offers a snapshot in a format that this release does not support",
+                s->node);
         return CTL_FAILURE;
     }
     *h = (struct snapshot_header){.index = r->index,
@@ -206,12 +207,12 @@ static enum ctl_exit pull(struct snapshot_download *s, uint8_t next[8], size_t *
         ctl_ask_quietly(s->ctl, ASK(SNAPSHOT_CHUNK, &body, s->node), &response, &wrong);
     if (rv == CTL_OK && (response->body_case != HOLDFAST__RESPONSE__BODY_SNAPSHOT_CHUNK ||
                          response->snapshot_chunk->next.len > 8)) {
-        wrong = "answered something else";
+        wrong = "unexpected response";
         rv = CTL_FAILURE;
     }
     if (rv != CTL_OK) {
         bool message = response != NULL && response->message[0] != '\0';
-        ctl_say("node %" PRIu64 " stopped giving its snapshot after %" PRIu64 " of %" PRIu64
+        ctl_say("the snapshot transfer from node %" PRIu64 " failed after %" PRIu64 " of %" PRIu64
                 " blocks: %s; %s was not written",
                 s->node, snapshot_writer_blocks(s->writer), s->header.blocks_count,
                 message ? response->message : wrong, s->path);

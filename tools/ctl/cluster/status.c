@@ -37,7 +37,7 @@ enum ctl_exit ctl_read_cluster(struct ctl *ctl, char id[static CTL_CLUSTER_SIZE]
     if (response->node_status->cluster_id.len == LINK_CLUSTER_ID_SIZE) {
         cluster_id_format(response->node_status->cluster_id.data, id);
     } else {
-        ctl_say("the leader does not tell the cluster's id");
+        ctl_say("the leader did not report the cluster id");
         rv = CTL_FAILURE;
     }
     ctl_free(response);

@@ -102,7 +102,7 @@ void survey_say_waiting(const struct survey *s)
     for (size_t i = 0; i < s->view.count; i++) {
         const Holdfast__NodeStatusResult *n = s->view.members[i].status;
         if (n != NULL && n->waiting_for[0] != '\0') {
-            ctl_say("node %" PRIu64 " has no data and waits for %s", n->id, n->waiting_for);
+            ctl_say("node %" PRIu64 " has no data and is waiting for %s", n->id, n->waiting_for);
         }
     }
 }
@@ -113,9 +113,11 @@ void survey_say_drained(const struct survey *s)
     for (size_t i = 0; i < s->view.count; i++) {
         const Holdfast__NodeStatusResult *n = s->view.members[i].status;
         if (n != NULL && n->draining) {
-            ctl_say("node %" PRIu64 " is drained: it does not lead until 'holdfastctl node undrain "
-                    "%" PRIu64 "', or a restart",
-                    n->id, n->id);
+            ctl_say(
+                "node %" PRIu64
+                " is drained: it avoids leadership until you run 'holdfastctl node undrain %" PRIu64
+                "' or restart it",
+                n->id, n->id);
         }
     }
 }

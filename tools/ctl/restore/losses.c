@@ -233,9 +233,10 @@ void losses_print(const struct losses *l)
         struct output whole = l->ctl->output;
         whole.width = 0; /* no description is cut off */
         output_print(&whole, COLUMNS, json_incref(l->rows));
-        print_commands(l, "command", "These commands repeat the manual changes, in this order:");
+        print_commands(l, "command",
+                       "To repeat the changes marked manual, run these commands in this order:");
         print_commands(l, "release_command",
-                       "Each of these puts the units of a lost order back on sale. Run it only "
-                       "if that order will not be shipped:");
+                       "Each of these commands puts the units of a lost order back on sale. Run it "
+                       "only if that order will not be shipped:");
     }
 }

@@ -196,10 +196,10 @@ static void list_entry(struct losses *l, const json_t *entry)
     if (kit == entry || json_is_true(kit)) {
         return; /* it has a row; if that has no command, this one would create it without parts */
     }
-    const char *advice = denies ? "; add --until if the denial had an end"
+    const char *advice = denies ? "; add --until if the denial was temporary"
                          : strcmp(action, "person.erase") == 0
-                             ? "; the backup has the person's data again: repeat user erase with "
-                               "the name from your own records, when selling has resumed"
+                             ? "; the restore brought the person's data back: after selling has "
+                               "resumed, repeat user erase with the name from your own records"
                              : "";
     json_t *row = losses_add(l, "staff_change", user[0] != '\0' ? user : about, LOSS_MANUAL,
                              "%s by %s%s", action, losses_text(entry, "by"), advice);

@@ -91,7 +91,8 @@ static void write_if_changed(struct text *t, const struct losses *l, const struc
     if (then == NULL || json_equal(then, last)) {
         return;
     }
-    text_appendf(t, "%s", t->len > 0 ? ", " : "the sale's prices have changed since (");
+    text_appendf(t, "%s",
+                 t->len > 0 ? ", " : "the sale's prices changed after the exchange (at the time, ");
     if (json_is_string(then)) {
         text_appendf(t, "its %s was %s", name, json_string_value(then));
     } else if (json_is_null(then)) {
@@ -118,7 +119,7 @@ static void write_changed_prices(struct text *t, const struct losses *l, const s
         }
     }
     if (t->len > 0) {
-        text_appendf(t, "). With the prices of then");
+        text_appendf(t, "). To repeat it, restore those prices");
     }
 }
 
@@ -127,7 +128,7 @@ static void withhold_command(json_t *row, const char *why)
 {
     if (losses_text(row, "command")[0] != '\0') {
         json_object_set_new(row, "description",
-                            json_sprintf("%s; it has no command, because %s, this repeats it: %s",
+                            json_sprintf("%s; no command is listed, because %s and run: %s",
                                          losses_text(row, "description"), why,
                                          losses_text(row, "command")));
         json_object_set_new(row, "command", json_null());
@@ -250,14 +251,15 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
     struct text t = TEXT_INIT;
     x.given = losses_find_event(l, x.old_id, "order.exchanged");
     count_units(l, &x);
-    text_appendf(&t, "order %s was exchanged for an order of %s: ", x.old_id,
+    text_appendf(&t, "order %s was exchanged for an order of user %s: ", x.old_id,
                  losses_text(placed, "user"));
     losses_write_lines(&t, placed);
     json_t *row = losses_add(
         l, "exchange", x.new_id, LOSS_MANUAL, "%s%s%s%s", text_cstring(&t),
         json_object_size(x.taken) > 0 ? "; its new units are held back" : "",
         difference != NULL ? "; the difference was refunded" : "",
-        x.given == NULL ? "; PostgreSQL does not know what the old order gave back" : "");
+        x.given == NULL ? "; PostgreSQL has no record of the units that the old order returned"
+                        : "");
     losses_set_money(row, json_object_get(difference, "refunded_now"),
                      json_object_get(difference, "currency"));
     losses_set_order(row, placed, NULL);
@@ -285,8 +287,9 @@ static bool list_half_exchange(struct losses *l, const json_t *given)
     const char *new_id = losses_text(given, "replaced_by");
     if (losses_find_event(l, new_id, "order.exchange_placed") == NULL) {
         losses_add(l, "exchange", new_id, LOSS_MANUAL,
-                   "order %s of %s was exchanged, but PostgreSQL does not know for what: find out, "
-                   "and repeat it with order exchange before selling resumes",
+                   "order %s of %s was exchanged, but PostgreSQL has no record of the new order: "
+                   "find out what it contained, and repeat the exchange with 'order exchange' "
+                   "before selling resumes",
                    losses_text(given, "order"), losses_text(given, "user"));
         return false;
     }
@@ -352,7 +355,8 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
         }
         for (; !is_whole && row < json_array_size(l->rows); row++) {
             withhold_command(json_array_get(l->rows, row),
-                             "an earlier exchange has none. After that, in the same shell");
+                             "an earlier exchange has no command either. Repeat that exchange "
+                             "first, then stay in the same shell");
         }
     }
     free((void *)events);

@@ -127,7 +127,7 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
         text_appendf(&t, "; payment %s", losses_text(h->paid, "payment"));
     }
     if (json_object_get(h->last, "payment_pending") != NULL) {
-        text_appendf(&t, "; a payment is under way");
+        text_appendf(&t, "; a payment is pending");
     }
     if (json_object_get(h->last, "paid_with") != NULL) {
         text_appendf(&t, "; paid with order %s", losses_text(h->last, "paid_with"));
@@ -163,7 +163,7 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
     enum ctl_exit rv = l->dry ? CTL_OK : losses_submit(l, &c, &reply);
     losses_add(l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s",
                losses_text(h->last, "user"),
-               losses_is_type(h->ended, "order.expired") ? "had expired, and is cancelled"
+               losses_is_type(h->ended, "order.expired") ? "had expired and is now cancelled"
                                                          : "was cancelled");
     return rv;
 }
@@ -274,9 +274,9 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
     json_t *row =
         losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s%s",
                    restores_units(units) ? "a refund was reversed, and its units count as sold "
-                                           "again: resend the platform's event"
-                   : reversed            ? "a refund was reversed: resend the platform's event"
-                                         : "the order was refunded",
+                                           "again: resend the payment platform's event"
+                   : reversed ? "a refund was reversed: resend the payment platform's event"
+                              : "the order was refunded",
                    by[0] != '\0' && !reversed ? " by " : "", reversed ? "" : by,
                    restocked ? "; its restocked units are included in the stock rows" : "");
     if (restocked) {
@@ -302,10 +302,11 @@ static void list_returnable(struct losses *l, const char *id, const json_t *even
     bool returned = losses_is_type(event, "payment.returned");
     json_t *row = losses_add(
         l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL, "%s",
-        returned ? "the payment paid no order, and was returned"
+        returned ? "the payment did not pay for any order and was refunded"
         : losses_is_type(event, "payment.partially_returned")
-            ? "the payment paid no order, and was returned in part: resend the platform's events"
-            : "the payment paid no order: return it at the payment platform");
+            ? "the payment did not pay for any order and was partially refunded: resend the "
+              "payment platform's events"
+            : "the payment did not pay for any order: refund it on the payment platform");
     losses_set_money(row, json_object_get(event, "paid_amount"),
                      json_object_get(event, "paid_currency"));
     if (returned && !lost) {

@@ -80,14 +80,14 @@ struct kit_text {
  * read only if no more places look like the end of a part than the SKU has parts. */
 static const char *read_kit(const json_t *entry, struct kit_text *k)
 {
-    static const char ambiguous[] = "the audit log's text is ambiguous";
+    static const char ambiguous[] = "the audit entry is ambiguous";
     const char *reason = losses_text(entry, "reason");
     *k = (struct kit_text){.title = ""};
     if (!str_copy(k->text, sizeof k->text - UTF8_TAIL_SIZE - 1, str_from(reason))) {
-        return "the audit log's text may be cut off";
+        return "the audit entry may be cut off";
     }
     if (strncmp(reason, PARTS_PREFIX, strlen(PARTS_PREFIX)) != 0) {
-        return "the audit log does not name the parts";
+        return "the audit entry does not list the parts";
     }
     char *next = k->text + strlen(PARTS_PREFIX);
     for (char *at = strchr(next, '='); at != NULL; at = strchr(at + 1, '=')) {
@@ -117,7 +117,7 @@ bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *e
     const char *why = read_kit(entry, &k);
     if (why != NULL) {
         json_object_set_new(row, "description",
-                            json_sprintf("%s; there is no command, because %s: %s",
+                            json_sprintf("%s; no command is listed, because %s: %s",
                                          losses_text(row, "description"), why,
                                          losses_text(entry, "reason")));
         return false;
@@ -184,7 +184,7 @@ static void list_lost_parts(struct losses *l)
         if (parts > 0) {
             json_t *row = losses_add(l, "sku", sku, LOSS_MANUAL,
                                      "the SKU was created with %" PRId64
-                                     " %s: create it again with sku put --part",
+                                     " %s: create it again with 'sku put --part'",
                                      parts, parts == 1 ? "part" : "parts");
             json_object_set(l->lost_parts, sku,
                             losses_add_kit_command(l, row, value) ? value : json_true());
@@ -195,9 +195,10 @@ static void list_lost_parts(struct losses *l)
         if (known_skus_find(&l->skus, str_from(sku)) == NULL &&
             json_object_get(created, sku) == NULL) {
             json_object_set_new(l->lost_parts, sku, json_true());
-            losses_add(l, "sku", sku, LOSS_MANUAL,
-                       "the SKU is new, and PostgreSQL does not know whether it had parts: create "
-                       "it again with sku put, and with --part if it had any");
+            losses_add(
+                l, "sku", sku, LOSS_MANUAL,
+                "the SKU was created after the backup, and PostgreSQL has no record of whether it "
+                "had parts: create it again with 'sku put', adding --part if it had any");
         }
         l->needs_parts = l->needs_parts || json_object_get(l->lost_parts, sku) != NULL;
     }

@@ -88,7 +88,7 @@ static void take_entry(struct losses *l, json_t *row)
 
 static enum ctl_exit fail(PGconn *c, const char *why)
 {
-    ctl_say("the losses cannot be read from PostgreSQL: %s", why != NULL ? why : postgres_error(c));
+    ctl_say("cannot read the losses from PostgreSQL: %s", why != NULL ? why : postgres_error(c));
     ctl_hint("holdfastctl cluster resume --dry-run, with the URL of the schema's owner");
     return CTL_FAILURE;
 }

@@ -27,10 +27,10 @@ static void append_rows(struct losses *l, json_t *rows)
 
 static void say_needs_parts(void)
 {
-    ctl_say("the losses cannot be settled yet, because lost orders name SKUs that the cluster "
-            "lacks: the cluster stays on hold");
-    ctl_hint("each listed SKU's command, or else holdfastctl sku put SKU --part PART=UNITS, and "
-             "then holdfastctl cluster resume");
+    ctl_say("the losses cannot be settled yet, because lost orders contain SKUs that are missing "
+            "from the cluster: the cluster stays on hold");
+    ctl_hint("create each listed SKU with its command, or with holdfastctl sku put SKU --part "
+             "PART=UNITS; then run holdfastctl cluster resume");
 }
 
 static enum ctl_exit settle(struct losses *l)
@@ -94,7 +94,7 @@ enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
         PGconn *c = s->connections[i];
         PGresult *result = PQexec(c, sql);
         if (PQresultStatus(result) != PGRES_COMMAND_OK) {
-            ctl_say("the database cannot be marked as rebuilt: %s", postgres_error(c));
+            ctl_say("cannot mark the database as rebuilt: %s", postgres_error(c));
             ctl_hint("the same command with the URL of the schema's owner");
             rv = CTL_FAILURE;
         }
@@ -177,14 +177,16 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
     switch (outcome) {
     case RESUME_SELLING:
         if (l->format < AUDIT_LOG_FORMAT) {
-            ctl_say("warning: in data format %u PostgreSQL cannot know of later %s", l->format,
-                    unrecorded_changes(l->format));
+            ctl_say("warning: in data format %u, PostgreSQL does not record %s, so any that came "
+                    "after the backup are lost",
+                    l->format, unrecorded_changes(l->format));
         }
         return;
     case RESUME_UNSETTLED:
-        ctl_say("the database is adopted, but the losses are not settled, and a restored cluster "
+        ctl_say("the database is adopted, but the losses are not settled; the restored cluster "
                 "accepts no orders until they are");
-        ctl_hint("holdfastctl cluster resume, with an admin credential, while the cluster runs");
+        ctl_hint("start the cluster if it is not running, and run holdfastctl cluster resume with "
+                 "an admin credential");
         return;
     case RESUME_LOSSES:
         if (l->needs_parts) {
@@ -196,20 +198,21 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
                 count_rows(l, "manual"));
         break;
     case RESUME_REBUILT:
-        ctl_say("the cluster stays on hold, because the database was rebuilt from a backup and "
-                "cannot tell what happened afterwards");
+        ctl_say("the cluster stays on hold, because the database was rebuilt from a backup and has "
+                "no record of later changes");
         break;
     case RESUME_BEHIND:
-        ctl_say("the cluster stays on hold, because the database ends before the backup and "
-                "cannot tell what happened afterwards");
+        ctl_say("the cluster stays on hold, because the database is older than the backup and has "
+                "no record of later changes");
         break;
     case RESUME_OLD_FORMAT:
-        ctl_say("the cluster stays on hold, because in data format %u PostgreSQL cannot know of %s",
-                l->format, unrecorded_changes(l->format));
+        ctl_say(
+            "the cluster stays on hold, because in data format %u PostgreSQL does not record %s",
+            l->format, unrecorded_changes(l->format));
         break;
     }
-    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, and then the steps of "
-             "'Settle the losses' in docs/operations/backup-and-restore.md");
+    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then follow 'Settle the "
+             "losses' in docs/operations/backup-and-restore.md");
 }
 
 /* ---- cluster resume ---- */
@@ -221,8 +224,8 @@ static enum ctl_exit check_adopted(struct ctl *ctl, const struct ctl_servers *s)
     for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
         servers_read_cluster(s->connections[i], theirs);
         if (theirs[0] != '\0' && strcmp(ours, theirs) != 0) {
-            ctl_say("the database belongs to cluster %s, so its losses are not known yet: nothing "
-                    "was changed",
+            ctl_say("the database belongs to cluster %s, so the losses cannot be determined yet: "
+                    "nothing was changed",
                     theirs);
             ctl_hint("holdfastctl persist adopt FILE --cluster-id %s", ours);
             rv = CTL_REFUSED;
@@ -239,7 +242,7 @@ static enum ctl_exit read_losses(struct losses *l, bool has_database, bool *aske
     *asked = false;
     if (ctl_given(ctl, "no-postgres")) {
         return ctl_value(ctl, "postgres-url")->explicit
-                   ? ctl_usage(ctl, "--no-postgres and --postgres-url exclude each other")
+                   ? ctl_usage(ctl, "--no-postgres and --postgres-url cannot be used together")
                    : CTL_OK;
     }
     enum ctl_exit rv = servers_given(ctl, false, &s);
@@ -248,8 +251,8 @@ static enum ctl_exit read_losses(struct losses *l, bool has_database, bool *aske
     }
     if (s.known.count == 0) {
         servers_release(&s);
-        return has_database ? ctl_usage(ctl, "the nodes have a database: give --postgres-url, or "
-                                             "--no-postgres if it is lost")
+        return has_database ? ctl_usage(ctl, "the cluster uses PostgreSQL: pass --postgres-url, or "
+                                             "--no-postgres if the database is lost")
                             : CTL_OK;
     }
     rv = servers_connect(ctl, CONNECT_READ, SERVERS_HOLD_ROWS, &s);
@@ -269,18 +272,19 @@ static void say_unknown(const struct losses *l, bool asked)
     clock_format_rfc3339(l->backup.time_ms, time);
     if (!asked) {
         ctl_say("the backup ends at %s. Without PostgreSQL, holdfast cannot know which orders, "
-                "payments, refunds and staff changes came later, and their units would be sold "
-                "again",
+                "payments, refunds and staff changes came after that time, so the units of those "
+                "orders would be sold again",
                 time);
     } else {
-        ctl_say("the backup ends at %s, and PostgreSQL knows of %s. holdfast cannot know what "
-                "reached neither of them, nor who joined a waiting line later%s%s",
+        ctl_say("the backup ends at %s, and PostgreSQL has recorded %s. holdfast cannot know about "
+                "changes that reached neither the backup nor PostgreSQL, or later entries in "
+                "waiting lines%s%s",
                 time, l->any ? "the later changes in the list" : "no later change",
-                l->format < AUDIT_LOG_FORMAT ? ", nor later " : "", unrecorded_changes(l->format));
+                l->format < AUDIT_LOG_FORMAT ? ", or later " : "", unrecorded_changes(l->format));
     }
-    ctl_say("compare with the payment platform's payments since then. Record those of restored "
-            "orders with 'order pay', and take the units of unknown orders off sale with "
-            "'sku write-off'");
+    ctl_say("check the payment platform for payments since that time. If the order was restored, "
+            "record its payment with 'order pay'. If the order is unknown, take its units off sale "
+            "with 'sku write-off'");
 }
 
 static enum ctl_exit resume(struct losses *l, bool has_database, const char *cluster)
@@ -301,8 +305,9 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     if (l->dry) {
         return CTL_OK;
     }
-    rv = ctl_confirm(ctl, cluster,
-                     "selling resumes, and manual changes that you have not repeated stay lost");
+    rv = ctl_confirm(
+        ctl, cluster,
+        "selling will resume, and any manual changes that you have not repeated remain lost");
     rv = rv == CTL_OK ? end_hold(ctl) : rv;
     if (rv == CTL_OK) {
         ctl_say("the cluster accepts orders again");

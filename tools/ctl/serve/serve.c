@@ -361,8 +361,8 @@ static void load_children(struct supervisor *s, const char *given, const char *l
         }
     }
     if (absent == SERVICES) {
-        log_error("%s has no file of a service, such as node.ini; 'holdfastctl setup --dir %s' "
-                  "writes them",
+        log_error("%s contains no service configuration file, such as node.ini; 'holdfastctl setup "
+                  "--dir %s' writes these files",
                   given, given);
         record_failure(s, CTL_USAGE);
     }

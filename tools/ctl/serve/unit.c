@@ -86,8 +86,8 @@ static bool load_user(struct unit *u)
     const char *name = u->service->user;
     const struct passwd *user = getpwnam(name);
     if (user == NULL) {
-        log_error("%s runs as the user %s, who does not exist; run systemd-sysusers, or run serve "
-                  "as another user than root",
+        log_error("%s runs as the user %s, which does not exist; run systemd-sysusers, or run "
+                  "serve as a user other than root",
                   u->service->unit, name);
         return false;
     }
@@ -125,8 +125,9 @@ static bool check_backup_command(const struct unit *u, const char *file, bool ha
     backup_environment = NULL;
     bool is_valid = rv == PARSE_OK;
     if (!is_valid) {
-        const char *why =
-            rv == PARSE_HELP ? "--help runs no backup" : text_cstring(&outcome.message);
+        const char *why = rv == PARSE_HELP
+                              ? "--help is not allowed here, because no backup would run"
+                              : text_cstring(&outcome.message);
         log_error("%s: %.*s", file, (int)strcspn(why, "\n"), why);
     } else if (!has_host_config && !parse_find(arguments, "endpoints")->explicit &&
                words_get(&u->environment, "HOLDFAST_ENDPOINTS") == NULL) {
@@ -193,7 +194,7 @@ enum unit_result unit_load(struct unit *u, enum service_kind kind, const struct 
         return UNIT_ABSENT;
     }
     if (!file_find(u->service->places, u->path, sizeof u->path)) {
-        log_error("%s needs %s, which is not installed beside holdfastctl", file,
+        log_error("%s needs %s, which is not installed alongside holdfastctl", file,
                   u->service->program);
         return UNIT_INVALID;
     }

@@ -80,7 +80,7 @@ static bool add_host(struct setup *s, const char *name)
         return false;
     }
     if (s->hosts_count == SETUP_HOSTS_MAX) {
-        ctl_say("setup takes at most %d hosts", SETUP_HOSTS_MAX);
+        ctl_say("setup supports at most %d hosts", SETUP_HOSTS_MAX);
         return false;
     }
     char *added = s->hosts[s->hosts_count];
@@ -112,8 +112,8 @@ static bool parse_hosts(struct setup *s, const char *text, struct text *normal)
     }
     free(copy);
     if (good && s->hosts_count % 2 == 0) {
-        ctl_say("a cluster needs 1, 3, 5 or 7 hosts: one more host than that tolerates no more "
-                "failures");
+        ctl_say("a cluster needs 1, 3, 5 or 7 hosts: an even number tolerates no more failures "
+                "than one host fewer");
         return false;
     }
     for (size_t i = 0; good && i < s->hosts_count; i++) {
@@ -158,7 +158,7 @@ static bool check_certbot(const struct setup *s)
         return false;
     }
     if (address_is_numeric(s->domain) || strchr(s->domain, '.') == NULL) {
-        ctl_say("certbot needs a public domain name, which %s is not", s->domain);
+        ctl_say("certbot needs a public domain name, and %s is not one", s->domain);
         ctl_hint("--domain shop.example, or --certificate self-signed");
         return false;
     }
@@ -290,7 +290,7 @@ static const struct answer {
     {"hosts",
      "Which hosts run holdfast? Give this host's name, or three names separated by commas.",
      "node.ini", default_hosts, parse_hosts},
-    {"domain", "Which domain name do buyers use? Add :PORT if the usual port is taken.",
+    {"domain", "Which domain name do buyers use? Add :PORT if the default port is in use.",
      "gateway.ini", default_domain, parse_domain},
     {"certificate",
      "Which certificate? 'certbot' gets one from Let's Encrypt, and accepts its terms of service.\n"
@@ -298,7 +298,7 @@ static const struct answer {
      SETUP_CERTIFICATE, default_certificate, parse_certificate},
     {"postgres",
      "Which PostgreSQL? 'local' installs it on a single host. Otherwise give a URL such as\n"
-     "postgresql://ROLE:PASSWORD@HOST/DATABASE, or 'none' to do without webhooks and history.",
+     "postgresql://ROLE:PASSWORD@HOST/DATABASE, or 'none' to run without webhooks and history.",
      "node.ini", default_postgres, parse_postgres},
     {"backup-dir", "Which directory holds the backup? Choose one on another disk if you can.",
      "backup.conf", default_backup_dir, parse_backup_dir},
@@ -360,8 +360,8 @@ static bool set_from_flag(struct setup *s, const char *name)
 {
     const char *text = ctl_text(s->ctl, name);
     if (strcmp(name, "postgres") == 0 && postgres_has_password(text)) {
-        ctl_say("a password in --postgres can be read by everybody on this machine");
-        ctl_hint("the URL without it, and the password in PGPASSWORD or ~/.pgpass");
+        ctl_say("a password in --postgres is visible to every user of this machine");
+        ctl_hint("remove the password from the URL, and put it in PGPASSWORD or ~/.pgpass");
         return false;
     }
     return answers_set(s, name, text);
@@ -410,7 +410,8 @@ enum ctl_exit answers_collect(struct setup *s)
             good = answers_set(s, a->name, text_cstring(&initial));
         } else {
             good = false;
-            (void)ctl_usage(s->ctl, "--%s is needed here, because it has no default", a->name);
+            (void)ctl_usage(s->ctl, "--%s is required, because it has no default in this case",
+                            a->name);
         }
         text_close(&initial);
     }
@@ -438,17 +439,18 @@ static bool may_change(struct setup *s, const char *name, const char *before)
 
 static void refuse_change(const struct setup *s, const struct answer *a, const char *before)
 {
-    ctl_say("--%s was answered with %s, and setup does not change that", a->name, before);
+    ctl_say("--%s was already set to %s, and setup cannot change it", a->name, before);
     if (ctl_given(s->ctl, "BUNDLE")) {
         ctl_hint("the same command without --%s", a->name);
     } else if (s->progress == PROGRESS_ANSWERED) {
-        ctl_hint("the same command without --%s; or, because nothing has started yet, empty %s and "
-                 "%s and begin again",
+        ctl_hint("the same command without --%s; or, since no service has started yet, empty %s "
+                 "and %s and start over",
                  a->name, s->dir, s->data_dir);
     } else if (strcmp(a->name, "hosts") == 0) {
         ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME", before);
     } else if (strcmp(a->name, "shop-system") == 0) {
-        ctl_hint("give the gateway a credential gateway/NAME: see docs/operations/credentials.md");
+        ctl_hint(
+            "give the gateway a credential named gateway/NAME: see docs/operations/credentials.md");
     } else if (strcmp(a->name, "backup-dir") == 0) {
         ctl_hint("change DIRECTORY in %s, run setup without --backup-dir, and restart the backup",
                  files_path(s, a->file).text);

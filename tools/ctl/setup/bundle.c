@@ -36,7 +36,7 @@ static json_t *load(const char *path)
         /* A parser's message would quote secrets. */
         bool is_unreadable = bundle == NULL && strncmp(text_cstring(&wrong), "line ", 5) != 0;
         ctl_say("cannot use %s as a bundle: %s", strcmp(path, "-") == 0 ? "the input" : path,
-                is_unreadable ? text_cstring(&wrong) : "it is incomplete, or another kind of file");
+                is_unreadable ? text_cstring(&wrong) : "it is incomplete or not a bundle");
         ctl_hint("a file that 'holdfastctl setup --hosts A,B,C' wrote, such as host-1.bundle");
         json_decref(bundle);
         bundle = NULL;
@@ -94,9 +94,10 @@ static void warn_of_edits(const struct setup *s)
         struct text names = TEXT_INIT;
         files_append_edits(s, services[kind].file, &names);
         if (names.len > 0) {
-            ctl_say("warning: the new hosts do not get your changes to %s:%s",
+            ctl_say("warning: the new hosts will not get your changes to %s:%s",
                     files_path(s, services[kind].file).text, text_cstring(&names));
-            ctl_hint("make the same changes there, before the nodes vote and buyers arrive");
+            ctl_hint("make the same changes on the new hosts before you promote their nodes or "
+                     "send buyers to them");
         }
         text_close(&names);
     }
@@ -113,8 +114,9 @@ static bool check_own_address(const struct setup *s)
                              &members) != 0 ||
                 strstr(text_cstring(&members), address) != NULL;
     if (!good) {
-        ctl_say("the cluster does not know this node as %s:%d, so the new hosts could not reach it",
-                host, SETUP_PORT_NODE);
+        ctl_say(
+            "this node's address in the cluster is not %s:%d, so the new hosts could not reach it",
+            host, SETUP_PORT_NODE);
         ctl_hint("holdfastctl member move %zu %s:%d %s:%d", s->node_id, host, SETUP_PORT_RAFT, host,
                  SETUP_PORT_NODE);
     }
@@ -169,8 +171,8 @@ static bool adopt_earlier(struct setup *s, const char *path, bool is_first)
     bool fits = cluster_id != NULL && json_equal(json_object_get(bundle, "answers"), s->answers) &&
                 ((is_first && s->hosts_known == 0) || strcmp(cluster_id, s->cluster_id) == 0);
     if (bundle != NULL && !fits) {
-        ctl_say("%s exists, and was written with other answers", path);
-        ctl_hint("another working directory; or remove the bundles, if no host has used them");
+        ctl_say("%s already exists and was written with different answers", path);
+        ctl_hint("use another working directory, or remove the bundles if no host has used them");
     }
     bool good = fits && state_unpack(s, bundle, path);
     if (good) {
@@ -220,7 +222,8 @@ static void print_bundles(const struct setup *s)
 static void explain_next(const struct setup *s)
 {
     const char *dir = s->uses_systemd ? "" : " --dir DIR";
-    fprintf(stderr, "\nInstall the package on each host, and give the host its bundle:\n");
+    fprintf(stderr,
+            "\nInstall the package on each host, and run setup there with the host's bundle:\n");
     for (size_t id = s->hosts_known + 1; id <= s->hosts_count; id++) {
         fprintf(stderr, "  ssh root@%s holdfastctl setup -%s --yes < %s\n",
                 shell_word(s->hosts[id - 1]), dir, bundle_name(id).text);

@@ -126,7 +126,7 @@ static bool check_files(const struct setup *s, const char *chain, const char *ke
     } else if (X509_check_host(own, s->domain, 0, 0, NULL) != 1 &&
                X509_check_ip_asc(own, s->domain, 0) != 1) {
         ctl_say("the certificate is for %s, not for %s", info.name, s->domain);
-        ctl_hint("--domain with a name that the certificate has, or another certificate");
+        ctl_hint("--domain with a name that the certificate covers, or another certificate");
         good = false;
     }
     SSL_CTX_free(context);
@@ -139,8 +139,8 @@ bool certificate_check(const struct setup *s, const char *pem)
     int fd = memfd_create("certificate", MFD_CLOEXEC);
     CHECK(fd >= 0 && dprintf(fd, "%s", pem) >= 0);
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    bool good = check_files(s, path, path,
-                            "a valid certificate where the bundles were written, and new bundles");
+    bool good = check_files(
+        s, path, path, "write new bundles with a valid certificate, on the host that wrote these");
     close(fd);
     return good;
 }
@@ -167,8 +167,8 @@ bool certificate_provide(const struct setup *s, struct text *pem)
         return true;
     }
     return check_files(s, s->chain_file, s->key_file,
-                       "--certificate CHAIN,KEY with two PEM files, one file that has both, "
-                       "certbot or self-signed") &&
+                       "--certificate with one of: CHAIN,KEY (two PEM files), one PEM file with "
+                       "both, certbot, self-signed") &&
            (strcmp(s->key_file, s->chain_file) == 0 || append_file(s->key_file, pem)) &&
            append_file(s->chain_file, pem);
 }
@@ -221,8 +221,8 @@ static bool run_certbot(struct setup *s)
                             "ecdsa", "--webroot", "--webroot-path", SETUP_ACME_DIR, "--deploy-hook",
                             hook_path.text),
                  NULL) != 0) {
-        ctl_say(
-            "certbot got no certificate. The shop is running, with the certificate that it had");
+        ctl_say("certbot could not obtain a certificate. The shop is running with its previous "
+                "certificate");
         ctl_hint("make %s resolve to this host, and open port 80 to the internet", s->domain);
         return false;
     }

@@ -112,8 +112,8 @@ void config_gateway(const struct setup *s, struct text *t)
 
 void config_admin(const struct setup *s, struct text *t)
 {
-    append_heading("The gateway for staff and the dashboard. Its credential permits everything, so "
-                   "buyers must not reach it.",
+    append_heading("The gateway for staff and the dashboard. Its credential has all permissions, "
+                   "so buyers must not be able to reach it.",
                    "holdfast-gateway", t);
     text_appendf(t, "listen-admin = %s\nlisten = " SETUP_ADMIN_API "\n", s->listen_admin);
     append_gateway(s, "admin-gateway.credential", t);

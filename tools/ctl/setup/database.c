@@ -117,11 +117,11 @@ bool database_parse_url(struct setup *s, const char *text, const char *host)
 {
     /* libpq's message would repeat the password. */
     PQconninfoOption *options = PQconninfoParse(text, NULL);
-    const char *wrong =
-        options != NULL ? take_options(s, options, host) : "it is not local, none or a valid URL";
+    const char *wrong = options != NULL ? take_options(s, options, host)
+                                        : "it is not 'local', 'none' or a valid URL";
     PQconninfoFree(options);
     if (wrong != NULL) {
-        ctl_say("the answer for PostgreSQL cannot be used: %s", wrong);
+        ctl_say("invalid PostgreSQL setting: %s", wrong);
         ctl_hint("postgresql://ROLE@HOST/DATABASE; in a password, write @ as %%40 and / as %%2F");
     }
     return wrong == NULL;
@@ -193,7 +193,7 @@ static bool check_as_node(const struct setup *s)
     }
     ctl_say("root can connect to PostgreSQL, but the user %s cannot: %s",
             services[SERVICE_NODE].user, error);
-    ctl_hint("a role with a password, and certificates outside /root and /home");
+    ctl_hint("use a role with a password, and keep certificates outside /root and /home");
     return false;
 }
 
@@ -207,8 +207,9 @@ static bool check_owner(struct setup *s, PGconn *c)
                                     : "SELECT has_database_privilege(current_database(), 'CREATE')",
                          NULL, is_allowed, sizeof is_allowed);
     if (is_allowed[0] != 't') {
-        ctl_say("the role %s may not create tables in the schema holdfast of the database %s",
-                PQuser(c), PQdb(c));
+        ctl_say(
+            "the role %s is not allowed to create tables in the schema holdfast of the database %s",
+            PQuser(c), PQdb(c));
         ctl_hint("in psql: CREATE DATABASE NAME OWNER %s ENCODING 'UTF8' TEMPLATE template0",
                  PQuser(c));
         return false;
@@ -218,7 +219,7 @@ static bool check_owner(struct setup *s, PGconn *c)
     s->has_history = s->has_history || is_ours;
     if (owner[0] != '\0' && !is_ours) {
         ctl_say("the database %s holds the orders of another holdfast cluster, %s", PQdb(c), owner);
-        ctl_hint("an empty database; to restore that cluster, see "
+        ctl_hint("use an empty database; to restore that cluster, see "
                  "docs/operations/backup-and-restore.md");
         return false;
     }
@@ -251,10 +252,9 @@ static void warn_of_other_pg_dump(PGconn *c)
     long server = PQserverVersion(c) / 10000;
     long client = version != NULL ? strtol(version + strlen(before), NULL, 10) : 0;
     if (client < server) {
-        ctl_say("warning: the backup cannot save PostgreSQL %ld without pg_dump %ld", server,
-                server);
-        ctl_hint("install postgresql-client-%ld; or back up PostgreSQL yourself, and put "
-                 "--no-postgres into backup.conf",
+        ctl_say("warning: backing up PostgreSQL %ld requires pg_dump %ld", server, server);
+        ctl_hint("install postgresql-client-%ld; or back up PostgreSQL yourself and add "
+                 "--no-postgres to backup.conf",
                  server);
     } else if (client > server) {
         ctl_say("warning: the server has PostgreSQL %ld, but this host has pg_dump %ld. To restore "
@@ -269,7 +269,7 @@ static bool keep_password(struct setup *s, const PGconn *c)
     const char *password = PQpass(c);
     if (!str_copy(s->password, sizeof s->password, str_from(password)) ||
         strpbrk(password, "\r\n") != NULL || !str_is_utf8(str_from(password))) {
-        ctl_say("PostgreSQL's password must be one line of UTF-8, of at most %d bytes",
+        ctl_say("the PostgreSQL password must be a single line of UTF-8 with at most %d bytes",
                 SETUP_PASSWORD_SIZE - 1);
         return false;
     }
@@ -283,7 +283,7 @@ bool database_check(struct setup *s, bool warns)
     if (c == NULL) {
         ctl_say("cannot connect to PostgreSQL at %s: %s", s->url, error);
         ctl_hint("%s", s->hosts_known > 0
-                           ? "let the new hosts in: see docs/operations/growing.md"
+                           ? "allow the new hosts to connect: see docs/operations/growing.md"
                            : "check the URL, the password in PGPASSWORD, and listen_addresses and "
                              "pg_hba.conf on the server");
         return false;

@@ -75,13 +75,13 @@ bool local_postgres_start(struct setup *s)
         return false;
     }
     if (!find_server(s, &server) && !(create_server() && find_server(s, &server))) {
-        ctl_say("PostgreSQL's server 'main' could not be created");
+        ctl_say("the PostgreSQL server 'main' could not be created");
         return false;
     }
     snprintf(unit, sizeof unit, "postgresql@%s-main", server.version);
     if (!host_must(HOST_WORDS("systemctl", "enable", "postgresql")) ||
         !host_must(HOST_WORDS("systemctl", "start", unit)) || !local_postgres_is_running(s)) {
-        ctl_say("PostgreSQL does not start");
+        ctl_say("PostgreSQL failed to start");
         ctl_hint("read /var/log/postgresql/postgresql-%s-main.log", server.version);
         return false;
     }
@@ -183,7 +183,7 @@ static bool ask_server(const struct setup *s, bool creates, struct state *state)
     *state = (struct state){.has_role = false};
     const struct passwd *user = find_server(s, &r.server) ? host_user(s, "postgres") : NULL;
     if (user == NULL || !checkup_run_as(user, serve_request, &r, state, sizeof *state)) {
-        snprintf(state->error, sizeof state->error, "cannot act as the user postgres");
+        snprintf(state->error, sizeof state->error, "cannot run as the user postgres");
     }
     return state->error[0] == '\0' && !state->is_foreign;
 }
@@ -191,13 +191,13 @@ static bool ask_server(const struct setup *s, bool creates, struct state *state)
 static bool explain(const struct state *state)
 {
     if (state->error[0] != '\0') {
-        ctl_say("the PostgreSQL server of this host: %s", state->error);
-        ctl_hint("repair that, or create a database yourself and pass --postgres URL");
+        ctl_say("cannot use the PostgreSQL server on this host: %s", state->error);
+        ctl_hint("fix this problem, or create a database yourself and pass --postgres URL");
     } else {
         ctl_say("PostgreSQL already has a role or a database named holdfast, which this setup did "
                 "not create");
-        ctl_hint("--postgres URL with an empty database; or, if nobody needs their data, in psql: "
-                 "DROP DATABASE holdfast; DROP ROLE holdfast");
+        ctl_hint("--postgres URL with an empty database; or, if the existing data is not needed, "
+                 "run in psql: DROP DATABASE holdfast; DROP ROLE holdfast");
     }
     return false;
 }

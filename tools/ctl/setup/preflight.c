@@ -81,7 +81,7 @@ static bool check_writable(const char *path, uint64_t free_min)
     }
     if (access(existing.text, W_OK | X_OK) != 0 || statvfs(existing.text, &space) != 0) {
         ctl_say("cannot write to %s: %s", existing.text, strerror(errno));
-        ctl_hint("correct its owner or its mount, or choose another directory");
+        ctl_hint("correct its owner or mount options, or choose another directory");
         return false;
     }
     uint64_t free_bytes = (uint64_t)space.f_bavail * space.f_frsize;
@@ -159,9 +159,10 @@ static bool check_backup_content(struct setup *s)
     const char *dir = s->backup_dir;
     const struct listing l = list_directory(s, dir);
     if (s->progress < PROGRESS_CONFIGURED && l.other_backup[0] != '\0') {
-        ctl_say("%s holds the backup of the cluster %s, and setup would begin an empty one", dir,
-                l.other_backup);
-        ctl_hint("to recover that shop, see docs/operations/all-hosts-lost.md; to begin a new "
+        ctl_say(
+            "%s holds the backup of the cluster %s, but setup would create a new, empty cluster",
+            dir, l.other_backup);
+        ctl_hint("to recover that shop, see docs/operations/all-hosts-lost.md; to create a new "
                  "one, choose another --backup-dir");
         return false;
     }
@@ -182,7 +183,7 @@ static bool check_backup_dir(struct setup *s)
     const char *dir = s->backup_dir;
     if (is_below(dir, s->data_dir) || is_below(s->data_dir, dir) || is_below(s->dir, dir) ||
         (s->uses_systemd && is_below(dir, s->dir))) {
-        ctl_say("the backup needs a directory apart from %s and %s", s->data_dir, s->dir);
+        ctl_say("the backup directory must not overlap with %s or %s", s->data_dir, s->dir);
         ctl_hint("--backup-dir with another directory");
         return false;
     }
@@ -190,9 +191,9 @@ static bool check_backup_dir(struct setup *s)
         return false;
     }
     if (s->uses_systemd && !is_reachable(s)) {
-        ctl_say("the backup service cannot reach %s", dir);
-        ctl_hint("a directory outside /home, /root, /run and /tmp whose parents every user may "
-                 "enter, such as --backup-dir /mnt/backup/holdfast");
+        ctl_say("the backup service cannot access %s", dir);
+        ctl_hint("a directory outside /home, /root, /run and /tmp whose parent directories are "
+                 "accessible to all users, such as --backup-dir /mnt/backup/holdfast");
         return false;
     }
     return true;
@@ -202,10 +203,11 @@ static void warn_of_shared_disk(const struct setup *s)
 {
     const char *dir = s->backup_dir;
     if (strcmp(identify_disk(dir).text, identify_disk(s->data_dir).text) == 0) {
-        ctl_say("warning: the backup in %s shares its disk with the data. One failure can destroy "
-                "both, and the backup can fill that disk",
+        ctl_say("warning: the backup in %s is on the same disk as the data. A disk failure can "
+                "destroy both, and the backup can fill the disk",
                 dir);
-        ctl_hint("--backup-dir on another disk, and a copy of the backup off this host");
+        ctl_hint(
+            "put --backup-dir on another disk, and keep a copy of the backup outside this host");
     }
 }
 
@@ -243,7 +245,8 @@ static bool check_hosts(const struct setup *s)
             ctl_hint("add it to /etc/hosts or to your DNS");
             good = false;
         } else if (error != 0 && i + 1 == s->node_id) {
-            ctl_say("%s is not this host: it resolves to no address of this machine", s->hosts[i]);
+            ctl_say("%s is not this host: it does not resolve to any address of this machine",
+                    s->hosts[i]);
             ctl_hint("%s; behind NAT, map the name to this host's own address in /etc/hosts",
                      s->hosts_count > 1 ? "this host's own bundle"
                                         : "--hosts with this host's name");
@@ -271,7 +274,7 @@ static bool check_port(const char *address, const char *purpose, const char *alt
         ctl_say("port %u, for %s, is in use%s", port, purpose, holder);
         ctl_hint("stop that program, or %s", alternative);
     } else {
-        ctl_say("cannot listen at %s, for %s: %s", address, purpose, strerror(error));
+        ctl_say("cannot listen on %s, for %s: %s", address, purpose, strerror(error));
         ctl_hint("%s", alternative);
     }
     return false;
@@ -296,7 +299,7 @@ static bool check_ports(const struct setup *s)
     } ports[] = {
         {https, "HTTPS", OTHER_HTTPS_PORT},
         {config_redirects(s) ? ":80" : NULL, "redirects and certbot",
-         "do without it: --domain NAME:8443, and a certificate that is not from certbot"},
+         "avoid port 80: use --domain NAME:8443 and a certificate that is not from certbot"},
         {s->listen_admin, "administration",
          "choose another port with --listen-admin 127.0.0.1:8181"},
         {raft, "the node", by_hand},
@@ -312,7 +315,7 @@ static bool check_ports(const struct setup *s)
         for (size_t k = 0; k < i && ports[i].address != NULL; k++) {
             if (ports[k].address != NULL &&
                 strcmp(strrchr(ports[k].address, ':'), strrchr(ports[i].address, ':')) == 0) {
-                ctl_say("port %s is needed for %s, and cannot also serve %s",
+                ctl_say("port %s is needed for %s and cannot also be used for %s",
                         strrchr(ports[i].address, ':') + 1, ports[i].purpose, ports[k].purpose);
                 ctl_hint("%s", ports[k].alternative);
                 good = false;
@@ -334,7 +337,7 @@ static bool check_cluster_answers(const struct setup *s)
             return true;
         }
     }
-    ctl_say("the cluster that this host is to join does not answer at %s:%d", s->hosts[0],
+    ctl_say("the cluster that this host should join does not respond at %s:%d", s->hosts[0],
             SETUP_PORT_NODE);
     ctl_hint("open the ports %d and %d between the hosts", SETUP_PORT_RAFT, SETUP_PORT_NODE);
     return false;
@@ -347,7 +350,7 @@ static bool check_size(const struct machine *m)
     struct sizes sizes;
     if (!sizes_choose(m, &sizes)) {
         ctl_say("this host is too small: %s", sizes.summary);
-        ctl_hint("more memory or free disk space: see docs/operations/sizing.md");
+        ctl_hint("add memory or free disk space: see docs/operations/sizing.md");
         return false;
     }
     return true;
@@ -381,8 +384,8 @@ bool preflight_system(const struct setup *s)
         return false;
     }
     if (access("/run/systemd/system", F_OK) != 0) {
-        ctl_say("systemd does not run here");
-        ctl_hint("--dir DIR, and then: holdfastctl serve DIR");
+        ctl_say("systemd is not running on this host");
+        ctl_hint("pass --dir DIR, then run holdfastctl serve DIR");
         return false;
     }
     for (const struct service *service = services; service < services + SERVICES; service++) {
@@ -441,7 +444,7 @@ static bool check_configured_host(struct setup *s)
 {
     bool replaces = certificate_is_pending(s);
     if (!replaces && s->certificate == CERTIFICATE_FILE && ctl_given(s->ctl, "certificate")) {
-        ctl_say("warning: setup keeps the certificate that is installed");
+        ctl_say("warning: setup does not replace the installed certificate");
         ctl_hint("to renew it, write the new key and chain to %s",
                  files_path(s, SETUP_CERTIFICATE).text);
     }
@@ -457,7 +460,7 @@ static void warn_of_open_administration(const struct setup *s)
         ctl_say("warning: other hosts can reach the administration listener at %s, and it serves "
                 "plain HTTP",
                 s->listen_admin);
-        ctl_hint("a loopback address and an SSH tunnel, or tls-cert-file in admin.ini");
+        ctl_hint("use a loopback address and an SSH tunnel, or set tls-cert-file in admin.ini");
     }
 }
 
@@ -465,9 +468,10 @@ bool preflight_unconfigured(const struct setup *s)
 {
     const char *existing = s->progress == PROGRESS_NONE ? files_find_existing(s) : NULL;
     if (existing != NULL) {
-        ctl_say("%s exists, but setup did not write it. This host seems to be configured by hand",
+        ctl_say("%s exists, but setup did not write it. This host seems to have been configured "
+                "manually",
                 files_path(s, existing).text);
-        ctl_hint("holdfastctl check; to begin again, move the files in %s away", s->dir);
+        ctl_hint("holdfastctl check; to start over, move the files in %s away", s->dir);
     }
     return existing == NULL;
 }

@@ -81,7 +81,7 @@ static bool create_directory(const struct setup *s)
         return false;
     }
     if (files_exist(s, SETUP_RECORD)) {
-        ctl_say("another setup has created %s meanwhile: nothing was changed", s->dir);
+        ctl_say("another setup has created %s in the meantime: nothing was changed", s->dir);
         return false;
     }
     return true;
@@ -140,7 +140,7 @@ static bool run_plan(struct setup *s, const json_t *plan, size_t count)
         }
         fprintf(stderr, "[%zu/%zu] %s\n", ++number, count, description);
         if (!setup_steps[i].run(s)) {
-            ctl_say("setup has stopped at step %zu. Run it again to continue from there", number);
+            ctl_say("setup failed at step %zu. Run it again to continue from there", number);
             return false;
         }
     }
@@ -200,8 +200,8 @@ static void explain_cluster(const struct setup *s, enum setup_progress before)
     if (s->progress < PROGRESS_RUNNING) {
         fprintf(
             stderr,
-            "\nThe cluster begins when all hosts are set up and reach each other at the ports "
-            "%d and %d.\nIf this was the last host, open those ports, and run setup here again.\n",
+            "\nThe cluster starts when all hosts are set up and can reach each other on ports %d "
+            "and %d.\nIf this was the last host, open those ports and run setup here again.\n",
             SETUP_PORT_RAFT, SETUP_PORT_NODE);
     } else if (s->hosts_known > 0 && before < PROGRESS_RUNNING) {
         fprintf(stderr, "\nThis node does not vote yet. When all new hosts are set up, run:\n");
@@ -215,7 +215,8 @@ static void print_summary(const struct setup *s, enum setup_progress before)
 {
     fprintf(stderr, "\n");
     print_addresses(s);
-    fprintf(stderr, "\nKeep these off this host, or its loss is the loss of the shop:\n");
+    fprintf(stderr, "\nKeep copies of the following outside this host. Without them, losing the "
+                    "host means losing the shop:\n");
     fprintf(stderr,
             "  - the keys and the configuration: holdfastctl config export host-%zu.config%s%s\n",
             s->node_id, strcmp(s->dir, SERVICES_CONFIG_DIR) != 0 ? " --config-dir " : "",
@@ -242,13 +243,12 @@ static void print_summary(const struct setup *s, enum setup_progress before)
 
 static enum ctl_exit refuse_lost_data(const struct setup *s)
 {
-    ctl_say("this host was set up before, but its data in %s is gone. setup has started nothing, "
-            "because an empty cluster would sell the same stock again",
+    ctl_say("this host was set up before, but its data in %s is missing. setup did not start any "
+            "service, because an empty cluster would sell the same stock again",
             s->data_dir);
-    ctl_hint(
-        "mount the disk if it still exists. If other nodes have the data, start this node, "
-        "which copies it. Otherwise restore the backup: see docs/operations/all-hosts-lost.md. "
-        "Then run setup again");
+    ctl_hint("mount the disk if it still exists. If other nodes have the data, start this node, "
+             "which then copies it from them. Otherwise restore the backup: see "
+             "docs/operations/all-hosts-lost.md. Then run setup again");
     return CTL_FAILURE;
 }
 
@@ -275,7 +275,7 @@ static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
         return refuse_lost_data(s);
     }
     if (rv == CTL_OK && count == 0) {
-        ctl_say("this host is set up already: nothing was changed");
+        ctl_say("this host is already set up: nothing was changed");
     }
     if (rv != CTL_OK || is_dry) {
         return rv;
@@ -283,7 +283,7 @@ static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
     bool is_checked = run_check(s);
     print_summary(s, before);
     if (!is_checked) {
-        ctl_say("check has found something wrong: see above");
+        ctl_say("holdfastctl check found a problem: see above");
     }
     return is_checked ? CTL_OK : CTL_FAILURE;
 }

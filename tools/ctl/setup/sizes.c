@@ -179,13 +179,12 @@ static void explain_refusal(const struct machine *m, char *out, size_t out_size)
     char of_memory[120] = "", of_disk[120] = "";
     if (m->memory_bytes < memory) {
         snprintf(of_memory, sizeof of_memory,
-                 "%" PRIu64 " MiB of memory are needed (a host with %u GB), and there are %" PRIu64
-                 " MiB",
+                 "it needs %" PRIu64 " MiB of memory (a host with %u GB), but has %" PRIu64 " MiB",
                  mib_up(memory), ladder[0].host_gb, m->memory_bytes / MIB);
     }
     if (m->disk_bytes < disk) {
         snprintf(of_disk, sizeof of_disk,
-                 "%" PRIu64 " MiB of free disk space are needed, and there are %" PRIu64 " MiB",
+                 "it needs %" PRIu64 " MiB of free disk space, but has %" PRIu64 " MiB",
                  mib_up(disk), m->disk_bytes / MIB);
     }
     snprintf(out, out_size, "%s%s%s", of_memory, *of_memory != '\0' && *of_disk != '\0' ? "; " : "",
@@ -210,7 +209,7 @@ bool sizes_choose(const struct machine *m, struct sizes *s)
     char orders[16], users[16], connections[16], disk[96] = "";
     if (size != by_memory) {
         snprintf(disk, sizeof disk,
-                 "; with %" PRIu64 " GiB of free disk space, the memory would allow more",
+                 "; %" PRIu64 " GiB of free disk space would allow higher limits",
                  (disk_needed(size + 1) + GIB - 1) / GIB);
     }
     snprintf(s->summary, sizeof s->summary,

@@ -156,7 +156,7 @@ static bool prepare_directory(const struct setup *s, const struct directory *d)
     const struct passwd *user = host_user(s, d->user);
     if (user != NULL &&
         (chmod(d->path, d->mode) != 0 || chown(d->path, user->pw_uid, user->pw_gid) != 0)) {
-        ctl_say("cannot give %s to the user %s: %s", d->path, d->user, strerror(errno));
+        ctl_say("cannot change the owner of %s to %s: %s", d->path, d->user, strerror(errno));
         return false;
     }
     return true;
@@ -291,7 +291,7 @@ static bool wait_for(const struct setup *s, enum service_kind kind, const char *
     uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
     while (!(address != NULL ? host_answers(address, path) : cluster_has_leader(s))) {
         if (clock_monotonic_ms() >= deadline_ms || is_unit("is-failed", unit)) {
-            ctl_say("%s does not become ready. Its log ends with:", unit);
+            ctl_say("%s did not become ready. Its log ends with:", unit);
             (void)host_run(
                 HOST_WORDS("journalctl", "--no-pager", "-o", "cat", "-n", "10", "-u", unit), NULL);
             ctl_hint("holdfastctl check");
@@ -326,7 +326,7 @@ static bool others_are_up(const struct setup *s)
     bool are_up = true;
     for (size_t id = 1; id <= s->hosts_count; id++) {
         if (!host_answers(host_address(s, id, SETUP_PORT_NODE).text, NULL)) {
-            ctl_say("the node on %s does not answer at port %d yet", s->hosts[id - 1],
+            ctl_say("the node on %s does not respond on port %d yet", s->hosts[id - 1],
                     SETUP_PORT_NODE);
             are_up = false;
         }
@@ -367,8 +367,8 @@ static void describe_cluster(struct setup *s, struct text *t)
         text_appendf(t, "add this node to the cluster as a standby");
     } else {
         text_appendf(
-            t, "wait until the cluster takes orders%s",
-            s->database == DATABASE_NONE ? ", and tell it that it will never have a database" : "");
+            t, "wait until the cluster accepts orders%s",
+            s->database == DATABASE_NONE ? ", and declare that it will never have a database" : "");
     }
 }
 
@@ -405,7 +405,7 @@ static void describe_certificate(struct setup *s, struct text *t)
     if (s->certificate == CERTIFICATE_SELF_SIGNED) {
         text_appendf(t, "keep the self-signed certificate");
     } else if (s->certificate == CERTIFICATE_FILE) {
-        text_appendf(t, "replace the self-signed certificate by %s", s->chain_file);
+        text_appendf(t, "replace the self-signed certificate with %s", s->chain_file);
     } else {
         text_appendf(t, "%sget a certificate for %s, and accept Let's Encrypt's terms of service",
                      host_has_package("certbot") ? "" : "install Debian's package certbot, ",
@@ -426,7 +426,7 @@ static bool needs_shop_credential(struct setup *s)
 static void describe_shop_system(struct setup *s, struct text *t)
 {
     if (needs_shop_credential(s)) {
-        text_appendf(t, "replace the gateway's credential by shop/host-%zu%s", s->node_id,
+        text_appendf(t, "replace the gateway's credential with shop/host-%zu%s", s->node_id,
                      s->uses_systemd ? ", and reload the gateway" : "");
     } else if (s->has_new_shop_system) {
         text_appendf(t, "keep the gateway's credential, and record the answer");
