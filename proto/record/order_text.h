@@ -1,5 +1,5 @@
-/* order_text: the texts that people give an order, with it or later. One row each: commands, the state, answers, events,
- * rows of PostgreSQL, recalls and holdfastctl go through this list. docs/internals/changing.md says where else a new one is named.
+/* order_text: the texts that people give an order, with it or later. One row each: commands, the state, requests and
+ * holdfastctl go through this list. A text is also an optional field (order_fields.h); see docs/internals/changing.md.
  *
  * Wire and storage values: a text keeps its place, and new ones come last. */
 #ifndef PROTO_ORDER_TEXT_H

@@ -129,14 +129,19 @@ void record_read(const struct record_field *f, const void *message, struct recor
     CHECK_UNREACHABLE();
 }
 
-const char *record_text(const struct record *r, const void *message, const char *json)
+const struct record_field *record_find(const struct record *r, const char *json)
 {
-    struct record_value v;
     for (const struct record_field *f = r->fields; f < r->fields + r->count; f++) {
         if (f->json != NULL && strcmp(f->json, json) == 0) {
-            record_read(f, message, &v);
-            return v.kind == VALUE_TEXT ? v.text : "";
+            return f;
         }
     }
     CHECK_UNREACHABLE();
+}
+
+const char *record_text(const struct record *r, const void *message, const char *json)
+{
+    struct record_value v;
+    record_read(record_find(r, json), message, &v);
+    return v.kind == VALUE_TEXT ? v.text : "";
 }

@@ -110,6 +110,9 @@ struct record_value {
 /* VALUE_NONE: it is optional, and empty. Texts borrow from the message, or from out. */
 void record_read(const struct record_field *f, const void *message, struct record_value *out);
 
+/* A field, by its name in JSON. It must exist. */
+const struct record_field *record_find(const struct record *r, const char *json);
+
 /* A text, by its name in JSON. */
 const char *record_text(const struct record *r, const void *message, const char *json);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/record/order_fields.h"
 #include "proto/record/sale_page.h"
 #include "proto/record/views.h"
 
@@ -153,10 +154,8 @@ static const struct record_field extra[] = {
 };
 ROWS(record_extra, holdfast__extra__descriptor, extra);
 
-/* Derived, so that it is also right for an order that a node of an earlier release has sent. */
-static int64_t goods_amount(const void *message)
+int64_t record_goods_amount(const Holdfast__Order *o)
 {
-    const Holdfast__Order *o = message;
     uint64_t amount = (uint64_t)o->amount;
     for (size_t i = 0; i < o->n_extras; i++) {
         amount -= (uint64_t)o->extras[i]->amount;
@@ -164,8 +163,22 @@ static int64_t goods_amount(const void *message)
     return (int64_t)amount;
 }
 
-#define ORDER(json, member, how)                          RECORD_FIELD(struct order_view, Holdfast__Order, json, member, how)
-#define ORDER_TEXT(ID, name, size_max, format, by_buyers) {ORDER(#name, name, SHOW_FILLED)},
+/* Derived, so that it is also right for an order that a node of an earlier release has sent. */
+static int64_t goods_amount(const void *message)
+{
+    return record_goods_amount(message);
+}
+
+#define ORDER(json, member, how)            RECORD_FIELD(struct order_view, Holdfast__Order, json, member, how)
+#define OPTIONAL(ID, name, kind, migration) {OPTIONAL_##kind(name)},
+#define OPTIONAL_FLAG(name)                 ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_BOOLEAN(name)              ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_TEXT(name)                 ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_ORDER(name)                ORDER(#name, name, SHOW_ORDER | SHOW_FILLED)
+#define OPTIONAL_EXTRAS(name)                                                                      \
+    RECORD_FIELD_LIST(struct order_view, Holdfast__Order, #name, name.items, name.count, name,     \
+                      record_extra),                                                               \
+        .how = SHOW_FILLED
 static const struct record_field order[] = {
     {ORDER("order_id", id, SHOW_ORDER)},
     {ORDER("version", version, SHOW_PLAIN)},
@@ -176,23 +189,14 @@ static const struct record_field order[] = {
                        record_order_line)},
     {ORDER("amount", amount, SHOW_PLAIN)},
     {ORDER("refunded_amount", refunded_amount, SHOW_PLAIN)},
-    {ORDER("rehearsal", rehearsal, SHOW_FILLED)},
-    {ORDER("from_line", from_line, SHOW_FILLED)},
     {ORDER("currency", currency, SHOW_PLAIN)},
     {ORDER("created_at", created_ms, SHOW_TIME)},
     {ORDER("pay_by", pay_by_ms, SHOW_TIME)},
     {ORDER("changed_at", changed_ms, SHOW_TIME)},
     {ORDER("created_index", created_index, SHOW_PLAIN)},
     {ORDER("changed_index", changed_index, SHOW_PLAIN)},
-    ORDER_TEXTS(ORDER_TEXT){ORDER("replaces", replaces, SHOW_ORDER | SHOW_FILLED)},
-    {ORDER("replaced_by", replaced_by, SHOW_ORDER | SHOW_FILLED)},
     {.json = "goods_amount", .message_type = RECORD_I64, .derive = goods_amount},
-    {RECORD_FIELD_LIST(struct order_view, Holdfast__Order, "extras", extras.items, extras.count,
-                       extras, record_extra),
-     .how = SHOW_FILLED},
-    {ORDER("payment_pending", payment_pending, SHOW_FILLED)},
-    {ORDER("paid_with", paid_with, SHOW_ORDER | SHOW_FILLED)},
-};
+    ORDER_FIELDS(OPTIONAL)};
 ROWS(record_order, holdfast__order__descriptor, order);
 
 /* ---- people ---- */

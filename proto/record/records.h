@@ -1,7 +1,7 @@
 /* records: the fields of each record, said once (proto/record/record.h). The node protocol's messages are made from these
  * tables (server/), answers over HTTP (gateway/), what holdfastctl prints, and what is read back from PostgreSQL.
  *
- * A new field is a member of the view, a line in node.proto and a row here. */
+ * A new field is a member of the view, a line in node.proto and a row here; that of an order is in order_fields.h. */
 #ifndef PROTO_RECORDS_H
 #define PROTO_RECORDS_H
 
@@ -26,6 +26,9 @@ extern const struct record record_revoked;     /* struct revoked_view */
 /* These have no view: the messages are made from events, orders and entries. */
 extern const struct record record_stock_change, record_sale_change, record_missing_order,
     record_audit_entry;
+
+/* The amount of an order without its extras. */
+int64_t record_goods_amount(const Holdfast__Order *o);
 
 /* What a node's answer lists: its items, and their record. NULL: it lists nothing that has one. */
 const struct record *records_in(const Holdfast__Response *r, void *const **items, size_t *count);

@@ -86,6 +86,7 @@ static bool make_order(struct reader *r, struct events *m, struct event_view *e,
                              .pay_by_ms = some_time(r),
                              .created_index = 100 + which,
                              .currency = "EUR",
+                             .rehearsal = e->rehearsal,
                              .lines_count = 1 + reader_u8(r) % ORDER_LINES_MAX};
     for (uint32_t i = 0; i < o->lines_count; i++) {
         o->lines[i] = (struct line_view){.sku = name(r)};

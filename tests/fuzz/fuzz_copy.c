@@ -76,6 +76,7 @@ static uint32_t column_type(enum persister_copy table, struct str column)
         {"line", 2},
         {"log_index", 8},
         {"missing", 8},
+        {"note", TYPE_TEXT},
         {"order_id", 8},
         {"outcome", TYPE_TEXT},
         {"paid_at", 8},
@@ -197,8 +198,8 @@ static bool is_told(const struct events *m, struct str text)
 {
     for (size_t i = 0; i < m->count; i++) {
         if (str_equal(text, m->events[i]->note) ||
-            str_equal(text, m->events[i]->texts[ORDER_TEXT_REFERENCE]) ||
-            str_equal(text, m->events[i]->texts[ORDER_TEXT_NOTE])) {
+            str_equal(text, m->events[i]->values[ORDER_FIELD_REFERENCE].text) ||
+            str_equal(text, m->events[i]->values[ORDER_FIELD_NOTE].text)) {
             return true;
         }
     }
@@ -283,22 +284,45 @@ static int64_t number(const json_t *root, const char *key)
     return json_integer_value(json_object_get(root, key));
 }
 
-static void check_total(const json_t *root, const struct persister_event *e)
+static void check_extras(const json_t *root, const struct persister_event *e)
 {
-    static const struct persister_total none;
-    const struct persister_total *t = e->total != NULL ? e->total : &none;
+    const union persister_value *v = &e->values[ORDER_FIELD_EXTRAS];
     const json_t *extras = json_object_get(root, "extras");
-    int64_t amount = t->extras_count > 0 ? number(root, "goods_amount") : e->order_amount;
-    CHECK(json_array_size(extras) == t->extras_count && (extras != NULL) == (t->extras_count > 0));
-    for (uint32_t i = 0; i < t->extras_count; i++) {
-        struct str label = t->extras[i].label;
+    int64_t amount = v->extras.count > 0 ? number(root, "goods_amount") : e->order_amount;
+    CHECK(json_array_size(extras) == v->extras.count && (extras != NULL) == (v->extras.count > 0));
+    for (uint32_t i = 0; i < v->extras.count; i++) {
+        struct str label = v->extras.items[i].label;
         CHECK(memchr(label.ptr, '\0', label.len) != NULL ||
               says(json_array_get(extras, i), "label", label));
         amount += number(json_array_get(extras, i), "amount");
     }
     CHECK(amount == e->order_amount);
-    CHECK(json_is_string(json_object_get(root, "paid_with")) == (t->paid_with != 0));
-    CHECK(json_is_true(json_object_get(root, "payment_pending")) == t->payment_pending);
+}
+
+static void check_optional_field(const json_t *root, const struct persister_event *e, int field)
+{
+    const char *key = order_field_rules[field].name;
+    const json_t *value = json_object_get(root, key);
+    uint64_t id;
+    CHECK((value != NULL) == order_fields_have(e->fields, field));
+    if (value == NULL) {
+        return;
+    }
+    switch (order_field_rules[field].kind) {
+    case ORDER_KIND_FLAG:
+    case ORDER_KIND_BOOLEAN:
+        CHECK(json_is_true(value));
+        break;
+    case ORDER_KIND_ORDER:
+        CHECK(order_id_parse(str_from(json_string_value(value)), &id) == 0);
+        CHECK(id == e->values[field].order);
+        break;
+    case ORDER_KIND_TEXT:
+        CHECK(says(root, key, e->values[field].text));
+        break;
+    case ORDER_KIND_EXTRAS:
+        break;
+    }
 }
 
 static void check_order(const json_t *root, const struct persister_event *e)
@@ -309,9 +333,9 @@ static void check_order(const json_t *root, const struct persister_event *e)
     CHECK(id == e->order);
     CHECK(json_array_size(json_object_get(root, "lines")) == e->lines_count);
     CHECK(number(root, "amount") == e->order_amount);
-    check_total(root, e);
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        CHECK(e->texts[i].len == 0 || says(root, order_text_rules[i].name, e->texts[i]));
+    check_extras(root, e);
+    for (int i = 0; i < ORDER_FIELD_COUNT; i++) {
+        check_optional_field(root, e, i);
     }
     CHECK(!persister_event_has_payment(e) || says(root, "payment", e->payment));
     CHECK(reason.len == 0 || memchr(reason.ptr, '\0', reason.len) != NULL ||

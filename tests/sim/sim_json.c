@@ -65,11 +65,11 @@ bool sim_json_put_totals(struct sim_ops *ops, const char *json)
         struct sim_row_order *o = &op->row.order;
         op->total = true;
         o->amount = number(&json, ",\"amount\":");
-        o->total.paid_with = (uint64_t)number(&json, ",\"paid_with\":");
-        o->total.payment_pending = skip(&json, ",\"payment_pending\":true");
         if (skip(&json, ",\"extras\":")) {
             json = sim_json_read_extras(json, &o->total);
         }
+        o->total.paid_with = (uint64_t)number(&json, ",\"paid_with\":");
+        o->total.payment_pending = skip(&json, ",\"payment_pending\":true");
         CHECK(skip(&json, "}"));
     }
     return skip(&json, "]");

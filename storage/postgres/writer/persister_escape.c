@@ -99,13 +99,22 @@ static const struct sale_change_view *escape_sale_change(struct escape *x,
     return c;
 }
 
-static const struct persister_total *escape_total(struct escape *x, const struct persister_event *e)
+static const union persister_value *escape_values(struct escape *x, const struct persister_event *e)
 {
-    struct persister_total *t = copy(x, e->total, persister_total_size(e->total->extras_count));
-    for (uint32_t i = 0; i < t->extras_count; i++) {
-        escape(x, &t->extras[i].label);
+    union persister_value *values = copy(x, e->values, ORDER_FIELD_COUNT * sizeof *values);
+    for (int i = 0; i < ORDER_FIELD_COUNT; i++) {
+        union persister_value *v = &values[i];
+        if (order_field_rules[i].kind == ORDER_KIND_TEXT) {
+            escape(x, &v->text);
+        } else if (order_field_rules[i].kind == ORDER_KIND_EXTRAS) {
+            struct extra *items = copy(x, v->extras.items, v->extras.count * sizeof *items);
+            for (uint32_t k = 0; k < v->extras.count; k++) {
+                escape(x, &items[k].label);
+            }
+            v->extras.items = items;
+        }
     }
-    return t;
+    return values;
 }
 
 static const struct persister_event *escape_event(struct escape *x, const struct persister_event *e)
@@ -116,15 +125,12 @@ static const struct persister_event *escape_event(struct escape *x, const struct
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         escape(x, texts[i]);
     }
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        escape(x, &to->texts[i]);
-    }
     struct persister_line *lines = copy(x, e->lines, e->lines_count * sizeof *lines);
     for (uint32_t i = 0; i < e->lines_count; i++) {
         escape(x, &lines[i].sku);
     }
     to->lines = lines;
-    to->total = e->total != NULL ? escape_total(x, e) : NULL;
+    to->values = escape_values(x, e);
     to->stock = e->stock != NULL ? escape_stock(x, e) : NULL;
     to->sale_change = e->sale_change != NULL ? escape_sale_change(x, e) : NULL;
     return to;

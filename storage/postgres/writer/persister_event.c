@@ -5,9 +5,9 @@
 
 #include "base/check.h"
 
-#define TEXTS_SIZE_MAX (2 * ID_SIZE_MAX + 4 * KEY_SIZE_MAX + REASON_SIZE_MAX + ORDER_TEXTS_SIZE_MAX)
-_Static_assert(sizeof(struct persister_event) + TEXTS_SIZE_MAX + 16 +
-                       sizeof(struct persister_total) +
+#define TEXTS_SIZE_MAX (2 * ID_SIZE_MAX + 4 * KEY_SIZE_MAX + REASON_SIZE_MAX)
+_Static_assert(sizeof(struct persister_event) + TEXTS_SIZE_MAX + 24 +
+                       ORDER_FIELD_COUNT * sizeof(union persister_value) + ORDER_TEXTS_SIZE_MAX +
                        EXTRAS_MAX * (sizeof(struct extra) + EXTRA_LABEL_SIZE_MAX) +
                        ORDER_LINES_MAX * (sizeof(struct persister_line) + ID_SIZE_MAX) <=
                    PERSISTER_EVENT_SIZE_MAX,
@@ -18,12 +18,12 @@ _Static_assert(sizeof(struct persister_event) + ID_SIZE_MAX + BY_SIZE_MAX + 16 +
                    PERSISTER_EVENT_SIZE_MAX,
                "the largest change of a sale fits");
 
-/* Copies to *at, which moves on, up to the next multiple of 8. */
+/* Copies to the next multiple of 8 from *at, which moves on. */
 static void *keep(char **at, const void *from, size_t size)
 {
-    void *kept = *at;
+    char *kept = *at + -(uintptr_t)*at % 8;
     memcpy(kept, from, size);
-    *at += (size + 7) & ~(size_t)7;
+    *at = kept + size;
     return kept;
 }
 
@@ -68,15 +68,55 @@ static void keep_sale_change(char **at, const struct event_view *e, struct persi
     to->sale_change = c;
 }
 
-static void keep_total(char **at, const struct order_view *o, struct persister_total *to)
+static void keep_extras(char **at, const struct extras *extras, union persister_value *to)
 {
-    to->paid_with = o->paid_with;
-    to->payment_pending = o->payment_pending;
-    to->extras_count = o->extras.count;
-    for (uint32_t i = 0; i < o->extras.count; i++) {
-        to->extras[i] = o->extras.items[i];
-        keep_text(at, &to->extras[i].label, EXTRA_LABEL_SIZE_MAX);
+    CHECK(extras->count <= EXTRAS_MAX);
+    struct extra *items = keep(at, extras->items, extras->count * sizeof *items);
+    for (uint32_t i = 0; i < extras->count; i++) {
+        keep_text(at, &items[i].label, EXTRA_LABEL_SIZE_MAX);
     }
+    to->extras.items = items;
+    to->extras.count = extras->count;
+}
+
+static const union persister_value no_values[ORDER_FIELD_COUNT];
+
+static void need_column(struct persister_event *to, int field)
+{
+    if (to->migration < order_field_rules[field].migration) {
+        to->migration = order_field_rules[field].migration;
+    }
+}
+
+static void keep_fields(char **at, const struct order_view *o, struct persister_event *to)
+{
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        CHECK(o->texts[i].len <= order_text_rules[i].size_max);
+    }
+    union persister_value *values = keep(at, no_values, sizeof no_values);
+    for (int i = 0; i < ORDER_FIELD_COUNT; i++) {
+        if (!order_fields_have(to->fields, i)) {
+            continue;
+        }
+        const void *member = (const char *)o + order_field_rules[i].view_at;
+        need_column(to, i);
+        switch (order_field_rules[i].kind) {
+        case ORDER_KIND_FLAG:
+        case ORDER_KIND_BOOLEAN:
+            break; /* it is true */
+        case ORDER_KIND_ORDER:
+            values[i].order = *(const uint64_t *)member;
+            break;
+        case ORDER_KIND_TEXT:
+            values[i].text = *(const struct str *)member;
+            keep_text(at, &values[i].text, ORDER_TEXTS_SIZE_MAX);
+            break;
+        case ORDER_KIND_EXTRAS:
+            keep_extras(at, member, &values[i]);
+            break;
+        }
+    }
+    to->values = values;
 }
 
 static void keep_order(char **at, const struct event_view *e, struct persister_event *to)
@@ -89,20 +129,9 @@ static void keep_order(char **at, const struct event_view *e, struct persister_e
     to->created_ms = o->created_ms;
     to->pay_by_ms = o->pay_by_ms;
     to->created_index = o->created_index;
-    to->replaces = o->replaces;
-    to->replaced_by = o->replaced_by;
-    to->from_line = o->from_line;
     memcpy(to->order_currency, o->currency, sizeof to->order_currency);
-    memcpy(to->texts, o->texts, sizeof to->texts);
     struct persister_line *lines = (struct persister_line *)(void *)*at;
     *at += o->lines_count * sizeof *lines;
-    if (e->has_extras || o->payment_pending) {
-        struct persister_total *total = (struct persister_total *)(void *)*at;
-        CHECK(o->extras.count <= EXTRAS_MAX);
-        *at += persister_total_size(o->extras.count);
-        keep_total(at, o, total);
-        to->total = total;
-    }
     for (uint32_t i = 0; i < o->lines_count; i++) {
         lines[i] = (struct persister_line){.sku = o->lines[i].sku,
                                            .unit_price = o->lines[i].unit_price,
@@ -113,6 +142,13 @@ static void keep_order(char **at, const struct event_view *e, struct persister_e
     }
     to->lines_count = (uint8_t)o->lines_count;
     to->lines = lines;
+    to->fields = order_fields_set_in(o);
+    if (to->fields != 0) {
+        keep_fields(at, o, to);
+    }
+    if (e->has_extras) { /* the last one may have been removed, and the row must follow */
+        need_column(to, ORDER_FIELD_EXTRAS);
+    }
 }
 
 size_t persister_event_write(const struct event_view *e, void *block)
@@ -144,6 +180,7 @@ size_t persister_event_write(const struct event_view *e, void *block)
         .by = e->by,
         .note = e->note,
         .unreadable = e->unreadable,
+        .values = no_values,
     };
     memcpy(to->paid_currency, e->currency, sizeof to->paid_currency);
     if (event_is_about_stock(e->kind)) {
@@ -160,9 +197,6 @@ size_t persister_event_write(const struct event_view *e, void *block)
     keep_text(&at, &to->by, KEY_SIZE_MAX);
     keep_text(&at, &to->note, KEY_SIZE_MAX);
     keep_text(&at, &to->unreadable, KEY_SIZE_MAX);
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        keep_text(&at, &to->texts[i], order_text_rules[i].size_max);
-    }
     to->size = (uint32_t)(at - (char *)block + 7) & ~7u;
     return to->size;
 }

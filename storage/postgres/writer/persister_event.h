@@ -12,6 +12,7 @@
 
 #include "base/str.h"
 #include "engine/views.h"
+#include "proto/record/order_fields.h"
 
 struct persister_line {
     struct str sku;
@@ -21,12 +22,14 @@ struct persister_line {
     uint32_t refunded;    /* in all */
 };
 
-/* What only orders of format 5 can have. */
-struct persister_total {
-    uint64_t paid_with; /* 0: none */
-    bool payment_pending;
-    uint32_t extras_count;
-    struct extra extras[];
+/* The value of an optional field of an order. Its enum order_field_kind selects the member. */
+union persister_value {
+    uint64_t order;
+    struct str text;
+    struct {
+        const struct extra *items;
+        uint32_t count;
+    } extras;
 };
 
 struct persister_event {
@@ -34,30 +37,27 @@ struct persister_event {
     enum event_kind kind;
     enum order_status status;
     uint32_t shard;
-    bool lapsed;    /* kind 8 */
-    bool rehearsal; /* kinds with an order or a right */
+    bool lapsed;    /* an eligibility was not used in time */
+    bool rehearsal; /* of an eligibility */
     bool restocked;
-    bool from_line; /* kinds with an order */
-    bool has_texts; /* likewise: it has, or had, more texts than its reference */
+    bool has_texts; /* the order has, or had, more texts than its reference */
     uint8_t lines_count;
     char order_currency[4], paid_currency[4];
     uint64_t sequence, index;
     int64_t time_ms;
-    uint64_t order, version; /* kinds with an order; order also of 12, 13 and 19, 0: none */
+    uint64_t order, version; /* order: also of an event about a payment; 0: none */
     int64_t order_amount, created_ms;
-    int64_t pay_by_ms; /* kind 7: until when the right must be used */
+    int64_t pay_by_ms; /* of an eligibility: until when it must be used */
     uint64_t created_index;
-    uint64_t replaces, replaced_by; /* kinds with an order: ids of others; 0: none */
-    int64_t paid_amount, paid_ms;   /* kinds 2, 5, 9, 12, 13, 19 */
-    uint64_t reported;              /* kinds 13, 19: sequence of the event that told of it */
-    int64_t refunded_now,
-        refunded_amount; /* kinds 6, 11, 13, 19, 20: with this event, and in all */
+    int64_t paid_amount, paid_ms; /* of the payment */
+    uint64_t reported; /* of a returned payment: the sequence of the event that reported it */
+    int64_t refunded_now, refunded_amount; /* with this event, and in total */
     /* As in struct event_view. Empty where there is none. */
     struct str sale, user, payment, reason, by, note, unreadable;
-    struct str texts[ORDER_TEXT_COUNT]; /* of the order */
     const struct persister_line *lines;
-    const struct persister_total
-        *total; /* NULL: it never had extras, and no payment is under way */
+    uint32_t fields;    /* the optional fields of the order that are set: order_fields.h */
+    uint32_t migration; /* the newest that these need, or those that it had before; 0: none */
+    const union persister_value *values;        /* by enum order_field; zero if it is not set */
     const struct stock_change_view *stock;      /* NULL: it is not about stock */
     const struct sale_change_view *sale_change; /* NULL: no sale was changed */
 };
@@ -100,11 +100,6 @@ static inline bool persister_event_gives_back(const struct persister_event *e)
 static inline bool persister_event_creates_order(const struct persister_event *e)
 {
     return e->kind == EVENT_ORDER_PLACED || e->kind == EVENT_ORDER_EXCHANGE_PLACED;
-}
-
-static inline size_t persister_total_size(uint32_t extras_count)
-{
-    return sizeof(struct persister_total) + extras_count * sizeof(struct extra);
 }
 
 #endif

@@ -17,6 +17,7 @@
 /* Names and punctuation, five times and numbers, and an escape of six bytes for each byte of text.
  */
 #define PAYLOAD_FIXED_SIZE 768
+#define FIELD_FIXED_SIZE   96 /* the name of an optional field, and a number */
 #define LINE_SIZE          (144 + 6 * ID_SIZE_MAX)
 
 static char *put(char *at, const char *literal, size_t len)
@@ -45,7 +46,7 @@ static char *put_number(char *at, int64_t value)
 }
 
 /* Most times of a batch fall into few seconds, and calendars are slow: the last texts are kept, by
- * second. Only a memory of a pure function. */
+ * second. This is only a cache. */
 static char *put_time(char *at, int64_t ms)
 {
     static _Thread_local struct {
@@ -172,61 +173,98 @@ static char *put_payment(char *at, const struct persister_event *e)
     return at;
 }
 
-static char *put_texts(char *at, const struct persister_event *e)
+/* At least what put_extras writes. */
+static size_t extras_size(const union persister_value *v)
 {
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        if (e->texts[i].len > 0) {
-            const char *name = order_text_rules[i].name;
-            at = PUT(put(PUT(at, ",\""), name, strlen(name)), "\":");
-            at = put_id(at, e->texts[i]);
-        }
-    }
-    return at;
-}
-
-/* At least what put_total writes. */
-static size_t total_size(const struct persister_total *t)
-{
-    size_t size = 128;
-    for (uint32_t i = 0; i < t->extras_count; i++) {
-        size += 48 + 6 * (size_t)t->extras[i].label.len;
+    size_t size = 2;
+    for (uint32_t i = 0; i < v->extras.count; i++) {
+        size += 48 + 6 * (size_t)v->extras.items[i].label.len;
     }
     return size;
 }
 
-static char *put_extras(char *at, const struct persister_total *t)
+static char *put_extras(char *at, const union persister_value *v)
 {
     *at++ = '[';
-    for (uint32_t i = 0; i < t->extras_count; i++) {
+    for (uint32_t i = 0; i < v->extras.count; i++) {
         at = i > 0 ? PUT(at, ",") : at;
-        at = put_text(PUT(at, "{\"label\":"), t->extras[i].label);
-        at = put_number(PUT(at, ",\"amount\":"), t->extras[i].amount);
+        at = put_text(PUT(at, "{\"label\":"), v->extras.items[i].label);
+        at = put_number(PUT(at, ",\"amount\":"), v->extras.items[i].amount);
         *at++ = '}';
     }
     *at++ = ']';
     return at;
 }
 
-void persister_append_extras(struct text *t, const struct persister_total *total)
+void persister_append_extras(struct text *t, const union persister_value *extras)
 {
-    char *start = text_reserve(t, total_size(total));
-    t->len += (size_t)(put_extras(start, total) - start);
+    char *start = text_reserve(t, extras_size(extras));
+    t->len += (size_t)(put_extras(start, extras) - start);
     t->data[t->len] = '\0';
 }
 
-static char *put_total(char *at, const struct persister_event *e)
+/* At least what put_fields writes. */
+static size_t fields_size(const struct persister_event *e)
 {
-    const struct persister_total *t = e->total;
-    if (t->extras_count > 0) {
-        int64_t goods_amount = e->order_amount;
-        for (uint32_t i = 0; i < t->extras_count; i++) {
-            goods_amount -= t->extras[i].amount;
+    size_t size = 0;
+    for (uint32_t rest = e->fields; rest != 0; rest &= rest - 1) {
+        int i = __builtin_ctz(rest);
+        size += FIELD_FIXED_SIZE;
+        if (order_field_rules[i].kind == ORDER_KIND_TEXT) {
+            size += 6 * (size_t)e->values[i].text.len;
+        } else if (order_field_rules[i].kind == ORDER_KIND_EXTRAS) {
+            size += extras_size(&e->values[i]);
         }
-        at = put_extras(PUT(at, ",\"extras\":"), t);
-        at = put_number(PUT(at, ",\"goods_amount\":"), goods_amount);
     }
-    at = t->paid_with != 0 ? put_order_id(PUT(at, ",\"paid_with\":"), t->paid_with) : at;
-    return t->payment_pending ? PUT(at, ",\"payment_pending\":true") : at;
+    return size;
+}
+
+enum id_form { IDS_AS_TEXT, IDS_AS_NUMBERS };
+
+/* fields: some or all of those that are set. */
+static char *put_fields(char *at, const struct persister_event *e, uint32_t fields,
+                        enum id_form ids)
+{
+    for (uint32_t rest = fields; rest != 0; rest &= rest - 1) {
+        int i = __builtin_ctz(rest);
+        const union persister_value *v = &e->values[i];
+        at = put_plain(PUT(at, ","), str_from(order_field_rules[i].name));
+        *at++ = ':';
+        switch (order_field_rules[i].kind) {
+        case ORDER_KIND_FLAG:
+        case ORDER_KIND_BOOLEAN:
+            at = PUT(at, "true");
+            break;
+        case ORDER_KIND_ORDER:
+            at =
+                ids == IDS_AS_TEXT ? put_order_id(at, v->order) : put_number(at, (int64_t)v->order);
+            break;
+        case ORDER_KIND_TEXT:
+            at = put_id(at, v->text);
+            break;
+        case ORDER_KIND_EXTRAS:
+            at = put_extras(at, v);
+            break;
+        }
+    }
+    return at;
+}
+
+void persister_append_columns(struct text *t, const struct persister_event *e, uint32_t fields)
+{
+    char *start = text_reserve(t, fields_size(e));
+    t->len += (size_t)(put_fields(start, e, fields & e->fields, IDS_AS_NUMBERS) - start);
+    t->data[t->len] = '\0';
+}
+
+static int64_t goods_amount(const struct persister_event *e)
+{
+    const union persister_value *v = &e->values[ORDER_FIELD_EXTRAS];
+    int64_t amount = e->order_amount;
+    for (uint32_t i = 0; i < v->extras.count; i++) {
+        amount -= v->extras.items[i].amount;
+    }
+    return amount;
 }
 
 static char *put_order(char *at, const struct persister_event *e)
@@ -238,11 +276,10 @@ static char *put_order(char *at, const struct persister_event *e)
     at = put_plain(PUT(at, ",\"status\":"), str_from(order_status_name(e->status)));
     at = put_number(PUT(at, ",\"version\":"), (int64_t)e->version);
     at = put_plain(PUT(at, ",\"currency\":"), str_from(e->order_currency));
-    at = e->from_line ? PUT(at, ",\"from_line\":true") : at;
-    at = put_texts(at, e);
-    at = e->replaces != 0 ? put_order_id(PUT(at, ",\"replaces\":"), e->replaces) : at;
-    at = e->replaced_by != 0 ? put_order_id(PUT(at, ",\"replaced_by\":"), e->replaced_by) : at;
-    at = e->total != NULL ? put_total(at, e) : at;
+    at = put_fields(at, e, e->fields, IDS_AS_TEXT);
+    if (order_fields_have(e->fields, ORDER_FIELD_EXTRAS)) {
+        at = put_number(PUT(at, ",\"goods_amount\":"), goods_amount(e));
+    }
     if (persister_event_has_payment(e)) {
         at = put_plain(PUT(at, ",\"payment\":"), e->payment);
         at = put_number(PUT(at, ",\"paid_amount\":"), e->paid_amount);
@@ -292,10 +329,10 @@ static char *put_sale(char *at, const struct persister_event *e)
 {
     at = put_id(PUT(at, "\"sale\":"), e->sale);
     at = put_id(PUT(at, ",\"user\":"), e->user);
-    at = e->rehearsal ? PUT(at, ",\"rehearsal\":true") : at;
     if (persister_event_has_order(e)) {
         return put_order(at, e);
     }
+    at = e->rehearsal ? PUT(at, ",\"rehearsal\":true") : at;
     bool granted = e->kind == EVENT_ELIGIBILITY_GRANTED;
     at = granted ? PUT(at, ",\"granted\":true") : PUT(at, ",\"granted\":false");
     at = granted && e->pay_by_ms != 0 ? put_time(PUT(at, ",\"use_by\":"), e->pay_by_ms) : at;
@@ -339,13 +376,9 @@ void persister_write_payload(struct text *t, const struct persister_event *e)
     size_t bound = PAYLOAD_FIXED_SIZE +
                    6 * ((size_t)e->sale.len + e->user.len + e->payment.len + e->reason.len +
                         e->by.len + e->note.len + e->unreadable.len) +
-                   e->lines_count * (size_t)LINE_SIZE;
-    bound += e->total != NULL ? total_size(e->total) : 0;
+                   e->lines_count * (size_t)LINE_SIZE + fields_size(e);
     if (e->stock != NULL) {
         bound += 6 * ((size_t)e->stock->sku.len + e->stock->by.len + e->stock->reason.len);
-    }
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        bound += 32 + 6 * (size_t)e->texts[i].len; /* with its name */
     }
     char *start = text_reserve(t, bound);
     CHECK(start != NULL);

@@ -13,6 +13,9 @@ void persister_write_payload(struct text *t, const struct persister_event *e);
 void persister_append_text(struct text *t, struct str s);
 
 /* The extras as a JSON array. */
-void persister_append_extras(struct text *t, const struct persister_total *total);
+void persister_append_extras(struct text *t, const union persister_value *extras);
+
+/* Appends ,"column":value for each of these optional fields that is set in the event's order. */
+void persister_append_columns(struct text *t, const struct persister_event *e, uint32_t fields);
 
 #endif

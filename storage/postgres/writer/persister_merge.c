@@ -66,7 +66,8 @@ void persister_merge_events(struct persister_merge *m, const struct persister_ev
             x->gave_back = persister_event_gives_back(e) ? e : x->gave_back;
             x->updated = x->updated || e->kind == EVENT_ORDER_UPDATED ||
                          e->kind == EVENT_ORDER_EXCHANGED ||
-                         (e->kind == EVENT_ORDER_CANCELLED && e->replaced_by != 0);
+                         (e->kind == EVENT_ORDER_CANCELLED &&
+                          order_fields_have(e->fields, ORDER_FIELD_REPLACED_BY));
         }
     }
 }

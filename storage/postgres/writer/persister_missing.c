@@ -5,6 +5,7 @@
 
 #include "engine/state/event_kind.h"
 #include "storage/postgres/connection/sql_literal.h"
+#include "storage/postgres/writer/persister_json.h"
 
 static void put_time(struct text *sql, int64_t ms)
 {
@@ -43,29 +44,25 @@ static void put_lines(struct text *sql, const struct persister_event *e)
     }
 }
 
-/* What few orders have. The schema has columns for it, or there would be no such order. */
-static void put_details(struct text *sql, const struct persister_event *e)
+/* The optional fields. The schema has columns for them, or there would be no such order. */
+static void put_fields(struct text *sql, const struct persister_event *e)
 {
-    bool any = e->from_line || e->rehearsal || e->replaces != 0 || e->replaced_by != 0;
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        any = any || e->texts[i].len > 0;
-    }
-    if (!any) {
+    if (e->fields == 0) {
         return;
     }
-    text_appendf(sql,
-                 "UPDATE holdfast.orders SET from_line = %s, rehearsal = %s, replaces = "
-                 "nullif(%" PRIu64 ", 0), replaced_by = nullif(%" PRIu64 ", 0)",
-                 e->from_line ? "true" : "false", e->rehearsal ? "true" : "false", e->replaces,
-                 e->replaced_by);
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        if (e->texts[i].len > 0) {
-            text_appendf(sql, ", %s = ", order_text_rules[i].name);
-            sql_put_literal(sql, e->texts[i]);
-        }
-    }
-    text_appendf(sql, " WHERE id = %" PRIu64 " AND shard = %u AND version = 0;", e->order,
+    struct text json = TEXT_INIT;
+    text_appendf(&json, "{\"version\":0");
+    persister_append_columns(&json, e, e->fields);
+    text_appendf(&json, "}");
+    text_appendf(sql, "UPDATE holdfast.orders SET (version");
+    order_fields_append_names(sql, e->fields, "");
+    text_appendf(sql, ") = (SELECT x.version");
+    order_fields_append_names(sql, e->fields, "x.");
+    text_appendf(sql, " FROM jsonb_populate_record(NULL::holdfast.orders, ");
+    sql_put_literal(sql, (struct str){json.data, (uint32_t)json.len});
+    text_appendf(sql, ") x) WHERE id = %" PRIu64 " AND shard = %u AND version = 0;", e->order,
                  e->shard);
+    text_close(&json);
 }
 
 /* Of a payment that went back. Its event does not say when it came: when it was sent, or else now. */
@@ -110,7 +107,7 @@ void persister_missing_write(struct text *sql, const struct persister_merge *m,
         if (m->orders[i].placed == NULL) {
             put_order(sql, m->orders[i].last);
             put_lines(sql, m->orders[i].last);
-            put_details(sql, m->orders[i].last);
+            put_fields(sql, m->orders[i].last);
         }
     }
     put_payments(sql, events, count);

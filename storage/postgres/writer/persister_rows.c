@@ -13,16 +13,19 @@
 #include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "storage/postgres/connection/sql_literal.h"
+#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/persister_merge.h"
 #include "storage/postgres/writer/persister_totals.h"
 
+/* The columns that put_order writes before the optional ones. */
+#define ORDER_CORE_COLUMNS                                                                         \
+    "id, shard, status, version, amount, created_at, pay_by, changed_at, created_index, "          \
+    "changed_index, currency, sale_id, user_id, restocked, reason"
+#define ORDER_CORE_COLUMNS_COUNT 15
+
 static const char *const copy_sql[COPY_COUNT] = {
-    [COPY_ORDERS] =
-        "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, "
-        "changed_at, created_index, changed_index, currency, sale_id, user_id, restocked, reason) "
-        "FROM STDIN (FORMAT binary)",
     [COPY_ORDER_LINES] =
         "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) "
         "FROM STDIN (FORMAT binary)",
@@ -38,10 +41,6 @@ static const char *const copy_sql[COPY_COUNT] = {
         "sequence, created_at) FROM STDIN (FORMAT binary)",
 };
 /* The same with more columns, which few rows need, and not every schema has. */
-#define COPY_DETAILS_SQL                                                                           \
-    "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, "               \
-    "changed_at, created_index, changed_index, currency, sale_id, user_id, restocked, reason, "    \
-    "reference, from_line, rehearsal, replaces, replaced_by"
 static const char *const copy_described_sql =
     "COPY holdfast.payments (sequence, shard, order_id, amount, log_index, received_at, "
     "currency, outcome, payment_id, reason, event_id, paid_at) FROM STDIN (FORMAT binary)";
@@ -198,32 +197,33 @@ static void array_end(struct persister_parameters *p, int i, uint32_t element_ty
     put_u32(at, 1); /* lower bound */
 }
 
-static void array_i32(struct text *t, uint32_t value)
+/* Elements of an array and fields of a row have the same form. */
+static void append_i32(struct text *t, uint32_t value)
 {
     grow_to(t, field_i32(text_reserve(t, 8), value));
 }
 
-static void array_i64(struct text *t, uint64_t value)
+static void append_i64(struct text *t, uint64_t value)
 {
     grow_to(t, field_i64(text_reserve(t, 12), value));
 }
 
-static void array_time(struct text *t, int64_t ms)
+static void append_time(struct text *t, int64_t ms)
 {
     grow_to(t, field_time(text_reserve(t, 12), ms));
 }
 
-static void array_str(struct text *t, struct str s)
+static void append_str(struct text *t, struct str s)
 {
     grow_to(t, field_text(text_reserve(t, 4 + 3 * (size_t)s.len), s));
 }
 
-static void array_null(struct text *t)
+static void append_null(struct text *t)
 {
     grow_to(t, field_null(text_reserve(t, 4)));
 }
 
-static void array_bool(struct text *t, bool value)
+static void append_bool(struct text *t, bool value)
 {
     grow_to(t, field_bool(text_reserve(t, 5), value));
 }
@@ -255,35 +255,51 @@ static char *field_order_or_null(char *at, uint64_t order)
     return order != 0 ? field_i64(at, order) : field_null(at);
 }
 
-/* The columns extras, paid_with and payment_pending. */
-static void put_total(struct text *t, const struct persister_total *total)
+static void need_migration(struct persister_rows *r, uint32_t migration)
 {
-    static const struct persister_total none;
-    total = total != NULL ? total : &none;
+    r->migration = migration > r->migration ? migration : r->migration;
+}
+
+static void put_extras(struct text *t, const union persister_value *extras)
+{
     size_t start = t->len;
-    grow_to(t, field_null(text_reserve(t, 4)));
-    if (total->extras_count > 0) {
-        text_append(t, "\1", 1); /* version of jsonb_recv's format */
-        persister_append_extras(t, total);
-        put_u32(t->data + start, (uint32_t)(t->len - start - 4));
+    text_append(t, "\0\0\0\0\1", 5); /* the size, known at the end, and jsonb_recv's version */
+    persister_append_extras(t, extras);
+    put_u32(t->data + start, (uint32_t)(t->len - start - 4));
+}
+
+static void put_optional_column(struct text *t, const struct persister_event *e, int field)
+{
+    enum order_field_kind kind = order_field_rules[field].kind;
+    bool is_set = order_fields_have(e->fields, field);
+    if (!is_set && kind != ORDER_KIND_BOOLEAN) {
+        append_null(t);
+        return;
     }
-    char *at = field_order_or_null(text_reserve(t, 32), total->paid_with);
-    grow_to(t, total->payment_pending ? field_bool(at, true) : field_null(at));
+    switch (kind) {
+    case ORDER_KIND_FLAG:
+    case ORDER_KIND_BOOLEAN:
+        append_bool(t, is_set);
+        break;
+    case ORDER_KIND_ORDER:
+        append_i64(t, e->values[field].order);
+        break;
+    case ORDER_KIND_TEXT:
+        append_str(t, e->values[field].text);
+        break;
+    case ORDER_KIND_EXTRAS:
+        put_extras(t, &e->values[field]);
+        break;
+    }
 }
 
 static void put_order(struct persister_rows *r, const struct merged *m)
 {
     struct text *t = &r->copies[COPY_ORDERS];
-    bool details = r->new_details;
-    uint32_t texts = r->new_texts;
     const struct persister_event *p = m->placed, *l = m->last;
     size_t size = 256 + texts_size(p) + (m->refunded != NULL ? texts_size(m->refunded) : 0);
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        size += 4 + 3 * (size_t)l->texts[i].len;
-    }
     char *at = text_reserve(t, size);
-    at = put_u16(
-        at, (uint16_t)((details ? 20 : 15) + __builtin_popcount(texts) + (r->new_totals ? 3 : 0)));
+    at = put_u16(at, (uint16_t)(ORDER_CORE_COLUMNS_COUNT + __builtin_popcount(r->order_fields)));
     at = field_i64(at, p->order);
     at = field_i32(at, p->shard);
     at = field_str(at, status_name(l));
@@ -303,19 +319,9 @@ static void put_order(struct persister_rows *r, const struct merged *m)
     } else {
         at = field_null(field_null(at));
     }
-    if (details) {
-        at = field_text_or_null(at, l->texts[ORDER_TEXT_REFERENCE]);
-        at = field_bool(at, p->from_line);
-        at = field_bool(at, p->rehearsal);
-        at = field_order_or_null(at, l->replaces);
-        at = field_order_or_null(at, l->replaced_by);
-    }
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        at = (texts >> i & 1) != 0 ? field_text_or_null(at, l->texts[i]) : at;
-    }
     grow_to(t, at);
-    if (r->new_totals) {
-        put_total(t, l->total);
+    for (uint32_t rest = r->order_fields; rest != 0; rest &= rest - 1) {
+        put_optional_column(t, l, __builtin_ctz(rest));
     }
 }
 
@@ -468,23 +474,23 @@ static void put_changes(struct persister_parameters *p, const struct persister_m
             continue;
         }
         p->count++;
-        array_i64(&v[0], x->last->order);
-        array_i32(&v[1], x->last->shard);
+        append_i64(&v[0], x->last->order);
+        append_i32(&v[1], x->last->shard);
         text_append_str(&v[2], status_name(x->last));
         text_append(&v[2], ",", 1);
-        array_i64(&v[3], x->last->version);
-        array_time(&v[4], x->last->time_ms);
-        array_i64(&v[5], x->last->index);
+        append_i64(&v[3], x->last->version);
+        append_time(&v[4], x->last->time_ms);
+        append_i64(&v[5], x->last->index);
         if (x->refunded != NULL) {
-            array_bool(&v[6], x->refunded->restocked);
+            append_bool(&v[6], x->refunded->restocked);
         } else {
-            array_null(&v[6]);
+            append_null(&v[6]);
         }
         struct str reason = x->refunded != NULL ? x->refunded->reason : (struct str){"", 0};
         if (reason.len > 0) {
-            array_str(&v[7], reason);
+            append_str(&v[7], reason);
         } else {
-            array_null(&v[7]);
+            append_null(&v[7]);
         }
     }
     for (int i = 0; i < p->parameters && p->count > 0; i++) {
@@ -507,13 +513,13 @@ static void put_eligibilities(struct persister_parameters *p, const struct persi
     }
     for (size_t i = 0; i < m->eligibilities_count; i++) {
         const struct persister_event *e = m->eligibilities[i].last;
-        array_str(&v[0], e->sale);
-        array_str(&v[1], e->user);
-        array_i32(&v[2], e->shard);
-        array_bool(&v[3], e->kind == EVENT_ELIGIBILITY_GRANTED);
-        array_time(&v[4], e->time_ms);
-        array_i64(&v[5], e->index);
-        array_i64(&v[6], e->sequence);
+        append_str(&v[0], e->sale);
+        append_str(&v[1], e->user);
+        append_i32(&v[2], e->shard);
+        append_bool(&v[3], e->kind == EVENT_ELIGIBILITY_GRANTED);
+        append_time(&v[4], e->time_ms);
+        append_i64(&v[5], e->index);
+        append_i64(&v[6], e->sequence);
     }
     for (int i = 0; i < p->parameters && p->count > 0; i++) {
         array_end(p, i, elements[i]);
@@ -535,7 +541,9 @@ static void put_refund(struct persister_rows *r, const struct merged *m)
         text_appendf(&r->refunds, "%s%u", i > 0 ? "," : "", e->lines[i].refunded);
     }
     text_appendf(&r->refunds, "}');");
-    r->partial_refunds = r->partial_refunds || !whole;
+    if (!whole) {
+        need_migration(r, SCHEMA_REFUNDS);
+    }
 }
 
 /* What the row of a payment has no column for in every schema, and the end of a payment that was to
@@ -544,14 +552,16 @@ static void put_payment_more(struct persister_rows *r, const struct persister_ev
 {
     bool returned = e->kind == EVENT_PAYMENT_RETURNED;
     if (e->kind == EVENT_PAYMENT_PARTIALLY_RETURNED) {
-        r->payment_parts = true;
+        need_migration(r, SCHEMA_PAYMENT_PARTS);
         text_appendf(&r->later, "SELECT holdfast.return_part(%" PRIu64 ", %u);", e->sequence,
                      e->shard);
         return;
     }
-    r->payments_more = r->payments_more || event_is_about_payment(e->kind);
+    if (event_is_about_payment(e->kind)) {
+        need_migration(r, SCHEMA_PAYMENTS);
+    }
     if (!returned && e->unreadable.len > 0) {
-        r->unreadable = true;
+        need_migration(r, SCHEMA_UNREADABLE);
         text_appendf(&r->later, "SELECT holdfast.keep_unreadable(%" PRIu64 ", %u);", e->sequence,
                      e->shard);
     }
@@ -575,76 +585,49 @@ static bool any_described(const struct persister_event *const *events, size_t co
     return false;
 }
 
-/* Further texts, as they are now. */
-static void put_texts(struct persister_rows *r, const struct persister_event *e)
-{
-    text_appendf(&r->later, "SELECT holdfast.put_texts(%" PRIu64 ", %u, '{", e->order, e->shard);
-    for (int i = ORDER_TEXT_REFERENCE + 1; i < ORDER_TEXT_COUNT; i++) {
-        text_appendf(&r->later, "%s%s", i > ORDER_TEXT_REFERENCE + 1 ? "," : "",
-                     order_text_rules[i].name);
-    }
-    text_appendf(&r->later, "}'");
-    for (int i = ORDER_TEXT_REFERENCE + 1; i < ORDER_TEXT_COUNT; i++) {
-        text_appendf(&r->later, ", ");
-        sql_put_literal(&r->later, e->texts[i]);
-    }
-    text_appendf(&r->later, ");");
-    r->texts = true;
-}
-
-/* Details that changed of an order whose row is there. */
+/* Updates an existing row with the optional fields from before migration 32, each by the function that came with its column.
+ * persister_totals.h writes all later ones. */
 static void put_details(struct persister_rows *r, const struct merged *m)
 {
     const struct persister_event *e = m->last;
     if (!m->updated || m->placed != NULL) {
         return;
     }
-    r->details = true;
+    need_migration(r, SCHEMA_DETAILS);
     text_appendf(&r->later, "SELECT holdfast.put_details(%" PRIu64 ", %u, %" PRId64 ", ", e->order,
                  e->shard, e->pay_by_ms);
-    sql_put_literal(&r->later, e->texts[ORDER_TEXT_REFERENCE]);
-    text_appendf(&r->later, ", %" PRIu64 ");", e->replaced_by);
+    sql_put_literal(&r->later, e->values[ORDER_FIELD_REFERENCE].text);
+    text_appendf(&r->later, ", %" PRIu64 ");", e->values[ORDER_FIELD_REPLACED_BY].order);
     if (e->has_texts) {
-        put_texts(r, e);
+        need_migration(r, SCHEMA_TEXTS);
+        text_appendf(&r->later, "SELECT holdfast.put_texts(%" PRIu64 ", %u, '{note}', ", e->order,
+                     e->shard);
+        sql_put_literal(&r->later, e->values[ORDER_FIELD_NOTE].text);
+        text_appendf(&r->later, ");");
     }
 }
 
-/* Of orders that are new here: which columns their rows need beyond those that every schema has. */
-static void find_details(struct persister_rows *r, const struct persister_merge *m)
+/* New rows get the optional columns up to the newest one that any of them needs. */
+static void choose_order_columns(struct persister_rows *r, const struct persister_merge *m)
 {
-    r->new_details = r->new_totals = false;
-    r->new_texts = 0;
+    uint32_t migration = 0;
     for (size_t i = 0; i < m->orders_count; i++) {
-        const struct persister_event *e = m->orders[i].last;
-        if (m->orders[i].placed == NULL) {
-            continue;
-        }
-        r->new_totals = r->new_totals || e->total != NULL;
-        r->new_details = r->new_details || r->new_totals ||
-                         e->texts[ORDER_TEXT_REFERENCE].len > 0 || e->has_texts || e->from_line ||
-                         e->rehearsal || e->replaces != 0 || e->replaced_by != 0;
-        for (int text = ORDER_TEXT_REFERENCE + 1; text < ORDER_TEXT_COUNT; text++) {
-            r->new_texts |= e->texts[text].len > 0 ? 1u << text : 0;
+        if (m->orders[i].placed != NULL && m->orders[i].last->migration > migration) {
+            migration = m->orders[i].last->migration;
         }
     }
+    need_migration(r, migration);
+    r->order_fields = order_fields_up_to(migration);
     text_clear(&r->orders_sql);
-    text_appendf(&r->orders_sql, COPY_DETAILS_SQL);
-    for (int text = ORDER_TEXT_REFERENCE + 1; text < ORDER_TEXT_COUNT; text++) {
-        if ((r->new_texts >> text & 1) != 0) {
-            text_appendf(&r->orders_sql, ", %s", order_text_rules[text].name);
-        }
-    }
-    text_appendf(&r->orders_sql, "%s) FROM STDIN (FORMAT binary)",
-                 r->new_totals ? ", extras, paid_with, payment_pending" : "");
-    r->totals = r->new_totals;
-    r->details = r->new_details;
-    r->texts = r->new_texts != 0;
+    text_appendf(&r->orders_sql, "COPY holdfast.orders (" ORDER_CORE_COLUMNS);
+    order_fields_append_names(&r->orders_sql, r->order_fields, "");
+    text_appendf(&r->orders_sql, ") FROM STDIN (FORMAT binary)");
 }
 
 /* The history of sales takes what it needs from the outbox. */
 static void put_sale_change(struct persister_rows *r, const struct persister_event *e)
 {
-    r->sale_changes = true;
+    need_migration(r, SCHEMA_SALE_CHANGES);
     text_appendf(&r->later, "SELECT holdfast.keep_sale_change(%" PRIu64 ", %u);", e->sequence,
                  e->shard);
 }
@@ -662,10 +645,12 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     text_clear(&r->refunds);
     text_clear(&r->later);
     text_clear(&r->missing);
-    r->partial_refunds = r->sale_changes = r->unreadable = r->payment_parts = false;
-    r->payments_more = r->described = any_described(events, count);
-    find_details(r, m);
-    r->totals = persister_totals_write(&r->later, m, &r->json) || r->totals;
+    r->described = any_described(events, count);
+    r->migration = r->described ? SCHEMA_PAYMENTS : SCHEMA_OLDEST;
+    choose_order_columns(r, m);
+    if (persister_totals_write(&r->later, m, &r->json)) {
+        need_migration(r, SCHEMA_TOTALS);
+    }
     for (size_t i = 0; i < m->orders_count; i++) {
         put_refund(r, &m->orders[i]);
         put_details(r, &m->orders[i]);
@@ -682,6 +667,7 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
         if (events[i]->kind == EVENT_STOCK_CHANGED) {
             put_stock_change(&r->copies[COPY_STOCK_CHANGES], events[i]);
             r->copy_rows[COPY_STOCK_CHANGES]++;
+            need_migration(r, SCHEMA_STOCK_CHANGES);
         }
         if (persister_event_has_payment(events[i])) {
             put_payment(&r->copies[COPY_PAYMENTS], events[i], r->described);
@@ -701,7 +687,7 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
 
 const char *persister_rows_copy_sql(const struct persister_rows *r, enum persister_copy copy)
 {
-    return copy == COPY_ORDERS && r->new_details   ? text_cstring(&r->orders_sql)
+    return copy == COPY_ORDERS                     ? text_cstring(&r->orders_sql)
            : copy == COPY_PAYMENTS && r->described ? copy_described_sql
                                                    : copy_sql[copy];
 }

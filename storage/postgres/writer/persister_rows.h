@@ -43,23 +43,13 @@ struct persister_rows {
     struct text copies[COPY_COUNT]; /* whole COPY streams; to be sent only if copy_rows is not 0 */
     size_t copy_rows[COPY_COUNT];
     struct persister_parameters change_orders, put_eligibilities;
-    struct text refunds;  /* statements, each with its semicolon; to follow the copies */
-    bool partial_refunds; /* some are of parts: a schema without them cannot hold this */
-    struct text later;    /* statements about payments and details of orders, likewise */
-    bool new_details;     /* the data of COPY_ORDERS have the columns of details */
-    bool details;         /* a schema without them cannot hold this */
-    uint32_t
-        new_texts; /* COPY_ORDERS has columns of these, besides the reference: bits by enum order_text */
-    bool texts;             /* a schema without them cannot hold this */
-    bool new_totals;        /* COPY_ORDERS has the columns extras, paid_with and payment_pending */
-    bool totals;            /* a schema without them cannot hold this */
-    struct text json;       /* scratch */
-    struct text orders_sql; /* the statement of such a COPY_ORDERS */
-    bool sale_changes;      /* a schema without the history of sales cannot hold this */
+    struct text refunds;    /* statements, each with its semicolon; to follow the copies */
+    struct text later;      /* statements about payments and details of orders, likewise */
+    uint32_t migration;     /* a schema without it cannot hold all this */
+    uint32_t order_fields;  /* the optional columns of COPY_ORDERS: order_fields.h */
+    struct text orders_sql; /* its statement */
     bool described;         /* the data of COPY_PAYMENTS have the columns event_id and paid_at */
-    bool payments_more;     /* a schema of before payments had ids of their own cannot hold this */
-    bool unreadable;     /* a schema without what nobody can read of a payment cannot hold this */
-    bool payment_parts;  /* a schema without what went back of a payment cannot hold this */
+    struct text json;       /* scratch */
     struct text missing; /* statements that make rows which PostgreSQL lacks: persister_missing.h */
     struct persister_merge *merge;
 };

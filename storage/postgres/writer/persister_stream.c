@@ -114,7 +114,7 @@ void stream_fail_lane(struct stream *s, const struct lane *lane)
     stream_fail(s, error);
 }
 
-bool stream_needs_schema(struct stream *s, enum schema_version version)
+bool stream_needs_schema(struct stream *s, uint32_t version)
 {
     if (s->schema >= version) {
         return true;
@@ -333,16 +333,7 @@ static void send_copies(struct stream *s, struct lane_run *run, const struct per
 {
     const struct text *copies[COPY_COUNT];
     size_t count = 0;
-    if ((rows->copy_rows[COPY_STOCK_CHANGES] > 0 &&
-         !stream_needs_schema(s, SCHEMA_STOCK_CHANGES)) ||
-        (rows->partial_refunds && !stream_needs_schema(s, SCHEMA_REFUNDS)) ||
-        (rows->payments_more && !stream_needs_schema(s, SCHEMA_PAYMENTS)) ||
-        (rows->unreadable && !stream_needs_schema(s, SCHEMA_UNREADABLE)) ||
-        (rows->payment_parts && !stream_needs_schema(s, SCHEMA_PAYMENT_PARTS)) ||
-        (rows->details && !stream_needs_schema(s, SCHEMA_DETAILS)) ||
-        (rows->texts && !stream_needs_schema(s, SCHEMA_TEXTS)) ||
-        (rows->totals && !stream_needs_schema(s, SCHEMA_TOTALS)) ||
-        (rows->sale_changes && !stream_needs_schema(s, SCHEMA_SALE_CHANGES))) {
+    if (!stream_needs_schema(s, rows->migration)) {
         return;
     }
     FAILPOINT("persister/before-rows", "new rows and COMMIT are to be sent");

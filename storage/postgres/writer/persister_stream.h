@@ -12,25 +12,8 @@
 
 #include "proto/node/arena.h"
 #include "storage/postgres/connection/persister_lane.h"
+#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister_worker.h"
-
-/* Migrations that something needs. Nodes of this release write to an older schema, too, as long as
- * nothing happens that it cannot hold: the database may be upgraded after the nodes. */
-enum schema_version {
-    SCHEMA_OLDEST = 4,
-    SCHEMA_STOCK_CHANGES = 6,
-    SCHEMA_REFUNDS = 8,   /* refunds in part */
-    SCHEMA_PAYMENTS = 12, /* payments without an order, and those that were returned */
-    SCHEMA_MOVED_SHARDS = 13,
-    SCHEMA_SALE_CHANGES = 16,
-    SCHEMA_DETAILS =
-        18, /* what few orders have: engine/orders/order_details.c, lines and rehearsals */
-    SCHEMA_UNREADABLE = 19,
-    SCHEMA_PAYMENT_PARTS = 30,
-    SCHEMA_TEXTS = 30, /* what people write in an order besides its reference */
-    SCHEMA_SINKS_SUSPECT = 32,
-    SCHEMA_TOTALS = 32, /* extras, exchanges and payments under way */
-};
 
 enum stream_state { STREAM_IDLE, STREAM_STARTING, STREAM_OPEN, STREAM_FAILED };
 
@@ -167,7 +150,7 @@ void stream_fail(struct stream *s, const char *error);
 /* Fails by what the lane says. */
 void stream_fail_lane(struct stream *s, const struct lane *lane);
 /* True, or it fails: the database lacks this migration. */
-bool stream_needs_schema(struct stream *s, enum schema_version version);
+bool stream_needs_schema(struct stream *s, uint32_t version);
 /* One tick of STARTING. */
 void stream_start_tick(struct stream *s, uint64_t now_ms);
 

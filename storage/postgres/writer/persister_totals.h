@@ -1,4 +1,4 @@
-/* persister_totals: the statement that sets the amount, the extras and payment_pending of orders whose rows exist.
+/* persister_totals: the statement that sets the amount of orders whose rows exist, and their optional fields from migration 32 on.
  *
  * Many shops add delivery to every order with its payment, so a transaction has one statement for all such orders. */
 #ifndef STORAGE_PERSISTER_TOTALS_H

@@ -32,7 +32,7 @@ static void read_order(struct cursor *c, struct sim_row *row)
     row->key = o->id;
 }
 
-/* The further columns of an order: 20 in all, or 23. */
+/* The further columns of an order: 20 in all, 21 or 24. */
 static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fields)
 {
     bool null; /* 0 then */
@@ -41,7 +41,11 @@ static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fie
     o->rehearsal = field_number(c, NULL);
     o->replaces = field_number(c, &null);
     o->replaced_by = field_number(c, &null);
-    if (fields == 23) {
+    if (fields >= 21) { /* the ledger has no notes */
+        char note[ORDER_TEXTS_SIZE_MAX + 1];
+        TEXT(c, note);
+    }
+    if (fields == 24) {
         char extras[1024];
         TEXT(c, extras);
         c->failed =
@@ -167,24 +171,21 @@ static void read_outbox(struct sim_session *x, struct cursor *c, struct sim_row 
     }
 }
 
+#define COPY_ORDERS_SQL(optional)                                                                  \
+    "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "   \
+    "created_index, changed_index, currency, sale_id, user_id, restocked, reason" optional         \
+    ") FROM STDIN (FORMAT binary)"
+#define DETAILS ", reference, from_line, rehearsal, replaces, replaced_by"
+
 static const struct {
     enum sim_table table;
     unsigned fields;
     const char *sql;
 } copies[] = {
-    {ROW_ORDER, 15,
-     "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "
-     "created_index, changed_index, currency, sale_id, user_id, restocked, reason) FROM STDIN "
-     "(FORMAT binary)"},
-    {ROW_ORDER, 20,
-     "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "
-     "created_index, changed_index, currency, sale_id, user_id, restocked, reason, reference, "
-     "from_line, rehearsal, replaces, replaced_by) FROM STDIN (FORMAT binary)"},
-    {ROW_ORDER, 23,
-     "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "
-     "created_index, changed_index, currency, sale_id, user_id, restocked, reason, reference, "
-     "from_line, rehearsal, replaces, replaced_by, extras, paid_with, payment_pending) FROM STDIN "
-     "(FORMAT binary)"},
+    {ROW_ORDER, 15, COPY_ORDERS_SQL("")},
+    {ROW_ORDER, 20, COPY_ORDERS_SQL(DETAILS)},
+    {ROW_ORDER, 21, COPY_ORDERS_SQL(DETAILS ", note")},
+    {ROW_ORDER, 24, COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending")},
     {ROW_LINE, 6,
      "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) FROM STDIN "
      "(FORMAT binary)"},

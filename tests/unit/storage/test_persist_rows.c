@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "engine/views.h"
+#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/persister_rows.h"
@@ -421,14 +422,14 @@ static void test_partial_refund(void **unused)
     struct persister_rows rows;
     persister_rows_init(&rows);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_true(rows.partial_refunds);
+    assert_int_equal(rows.migration, SCHEMA_REFUNDS);
     assert_string_equal(text_cstring(&rows.refunds),
                         "SELECT holdfast.put_refund(4194304, 1, 600, '{0,2}');");
     /* Of an order that was there before and is refunded whole, change_orders knows everything. */
     count = 0;
     add_simple(EVENT_ORDER_REFUNDED, 1, ORDER_REFUNDED, 5);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_false(rows.partial_refunds);
+    assert_int_equal(rows.migration, SCHEMA_OLDEST);
     assert_string_equal(text_cstring(&rows.refunds), "");
     persister_rows_close(&rows);
 }
@@ -451,8 +452,7 @@ static void test_sale_change(void **unused)
     persister_rows_init(&rows);
     persister_rows_build(&rows, cluster, events, count);
     assert_string_equal(text_cstring(&rows.later), "SELECT holdfast.keep_sale_change(1, 2);");
-    assert_true(rows.sale_changes);
-    assert_false(rows.payments_more);
+    assert_int_equal(rows.migration, SCHEMA_SALE_CHANGES);
     persister_rows_close(&rows);
 }
 
@@ -482,7 +482,7 @@ static void test_payments(void **unused)
     struct persister_rows rows;
     persister_rows_init(&rows);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_true(rows.payments_more);
+    assert_int_equal(rows.migration, SCHEMA_UNREADABLE);
     assert_string_equal(text_cstring(&rows.later), "SELECT holdfast.keep_unreadable(7, 3);");
     assert_int_equal(rows.change_orders.count + rows.put_eligibilities.count, 0);
     struct str f[16];
@@ -508,7 +508,7 @@ static void test_payments(void **unused)
         "\"returned_by\":\"o'neil \\\\a\\\"\",\"occurred_at\":\"2026-11-22T15:00:00.123Z\","
         "\"log_index\":100,\"sequence\":9}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_true(rows.payments_more);
+    assert_int_equal(rows.migration, SCHEMA_PAYMENTS);
     assert_string_equal(text_cstring(&rows.later),
                         "SELECT holdfast.return_payment(7, 3, 1795359600123, E'o''neil \\\\a\"');");
     assert_int_equal(rows.copy_rows[COPY_PAYMENTS], 0); /* its row is there already */
@@ -532,7 +532,7 @@ static void test_payments(void **unused)
         "\"refunded_now\":-500,\"refunded_amount\":0,"
         "\"occurred_at\":\"2026-11-22T15:00:00.123Z\",\"log_index\":100,\"sequence\":9}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_true(rows.payment_parts);
+    assert_int_equal(rows.migration, SCHEMA_PAYMENT_PARTS);
     assert_string_equal(text_cstring(&rows.later), "SELECT holdfast.return_part(9, 3);");
     assert_int_equal(rows.copy_rows[COPY_PAYMENTS], 0);
 
@@ -540,7 +540,7 @@ static void test_payments(void **unused)
     count = 0;
     add_simple(EVENT_ORDER_PAID, 1, ORDER_PAID, 2);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_false(rows.payments_more);
+    assert_int_equal(rows.migration, SCHEMA_OLDEST);
     assert_string_equal(text_cstring(&rows.later), "");
     persister_rows_close(&rows);
 }
@@ -556,11 +556,11 @@ static void test_details(void **unused)
     struct event_view v = add(EVENT_ORDER_PLACED, 1, ORDER_PENDING_PAYMENT, 1);
     v.order.reference = STR_LITERAL("cart 1");
     v.order.replaces = 5;
-    v.rehearsal = v.order.from_line = true;
+    v.rehearsal = v.order.rehearsal = v.order.from_line = true;
     keep(&v);
     add_simple(EVENT_ORDER_PLACED, 2, ORDER_PENDING_PAYMENT, 1);
     persister_rows_build(&rows, cluster, events, 2);
-    assert_true(rows.new_details && rows.details);
+    assert_int_equal(rows.migration, SCHEMA_DETAILS);
     struct copy c = copy_open(&rows.copies[COPY_ORDERS]);
     assert_int_equal(copy_next(&c, f), 20);
     assert_true(str_equal(f[15], STR_LITERAL("cart 1")));
@@ -580,7 +580,8 @@ static void test_details(void **unused)
     v.order.reference = STR_LITERAL("o'neil\\1");
     keep(&v);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_true(rows.details && !rows.new_details);
+    assert_int_equal(rows.migration, SCHEMA_DETAILS);
+    assert_int_equal(rows.order_fields, 0);
     assert_int_equal(rows.change_orders.count, 1);
     assert_string_equal(text_cstring(&rows.later),
                         "SELECT holdfast.put_details(4194304, 1, 901000, E'o''neil\\\\1', 0);");
@@ -590,9 +591,70 @@ static void test_details(void **unused)
     v.order.replaced_by = 6;
     keep(&v);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_true(rows.details);
+    assert_int_equal(rows.migration, SCHEMA_DETAILS);
     assert_string_equal(text_cstring(&rows.later),
                         "SELECT holdfast.put_details(4194304, 1, 901000, E'', 6);");
+    persister_rows_close(&rows);
+}
+
+static struct event_view add_with_all_fields(enum event_kind kind)
+{
+    struct event_view v = add(kind, 1, ORDER_PENDING_PAYMENT, 1);
+    v.order.reference = STR_LITERAL("cart 1");
+    v.order.from_line = v.order.rehearsal = v.order.payment_pending = true;
+    v.order.replaces = 2 << 22;
+    v.order.replaced_by = 3 << 22;
+    v.order.paid_with = 4 << 22;
+    v.order.note = STR_LITERAL("\"fragile\"");
+    v.order.extras = (struct extras){1, {{STR_LITERAL("Ben's van"), 490}}};
+    v.has_texts = v.has_extras = true;
+    assert_int_equal(order_fields_set_in(&v.order), order_fields_up_to(UINT32_MAX));
+    return v;
+}
+
+static void test_every_optional_field_reaches_event_and_row(void **unused)
+{
+    (void)unused;
+    struct persister_rows rows;
+    struct str f[15 + ORDER_FIELD_COUNT];
+    persister_rows_init(&rows);
+    count = 0;
+    struct event_view v = add_with_all_fields(EVENT_ORDER_PLACED);
+    v.order.lines_count = 1;
+    expect_payload(
+        &v, "order.placed",
+        "{\"order\":\"0000000040000\",\"status\":\"pending_payment\",\"version\":1,\"lines\":["
+        "{\"sku\":\"red\",\"quantity\":1,\"unit_price\":990}],\"amount\":1990,\"currency\":\"EUR\","
+        "\"pay_by\":\"1970-01-01T00:15:01.000Z\",\"sale\":\"spring\",\"user\":\"u1\","
+        "\"reference\":\"cart 1\",\"from_line\":true,\"rehearsal\":true,"
+        "\"replaces\":\"0000000080000\",\"replaced_by\":\"00000000C0000\","
+        "\"note\":\"\\\"fragile\\\"\",\"extras\":[{\"label\":\"Ben's van\",\"amount\":490}],"
+        "\"goods_amount\":1500,\"paid_with\":\"00000000G0000\",\"payment_pending\":true,"
+        "\"occurred_at\":\"2026-11-22T15:00:00.123Z\",\"log_index\":100,\"sequence\":1}");
+    persister_rows_build(&rows, cluster, events, 1);
+    assert_int_equal(rows.migration, SCHEMA_TOTALS);
+    assert_non_null(strstr(persister_rows_copy_sql(&rows, COPY_ORDERS),
+                           "reason, reference, from_line, rehearsal, replaces, replaced_by, note, "
+                           "extras, paid_with, payment_pending)"));
+    struct copy c = copy_open(&rows.copies[COPY_ORDERS]);
+    assert_int_equal(copy_next(&c, f), 24);
+    assert_int_equal(number(f[19]), 3 << 22);
+    assert_true(str_equal(f[20], v.order.note));
+    assert_true(str_equal(f[21], STR_LITERAL("\1[{\"label\":\"Ben's van\",\"amount\":490}]")));
+    assert_int_equal(number(f[22]), 4 << 22);
+    assert_int_equal(number(f[23]), 1);
+
+    count = 0;
+    v = add_with_all_fields(EVENT_ORDER_UPDATED);
+    keep(&v);
+    persister_rows_build(&rows, cluster, events, 1);
+    assert_string_equal(
+        text_cstring(&rows.later),
+        "SELECT holdfast.put_totals(E'[{\"id\":4194304,\"shard\":1,\"amount\":1990,"
+        "\"extras\":[{\"label\":\"Ben''s van\",\"amount\":490}],\"paid_with\":16777216,"
+        "\"payment_pending\":true}]');"
+        "SELECT holdfast.put_details(4194304, 1, 901000, E'cart 1', 12582912);"
+        "SELECT holdfast.put_texts(4194304, 1, '{note}', E'\"fragile\"');");
     persister_rows_close(&rows);
 }
 
@@ -617,6 +679,7 @@ int main(void)
         cmocka_unit_test(test_sale_change),
         cmocka_unit_test(test_payments),
         cmocka_unit_test(test_details),
+        cmocka_unit_test(test_every_optional_field_reaches_event_and_row),
         cmocka_unit_test(test_event_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

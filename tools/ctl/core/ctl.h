@@ -236,6 +236,7 @@ json_t *ctl_json_u64(uint64_t n);
 json_t *ctl_json_order(uint64_t id);
 /* A message of the node protocol, with all its fields. */
 json_t *ctl_record(const struct record *r, const void *message);
+json_t *ctl_record_value(const struct record_field *f, const void *message);
 /* Some of its fields: "version, changed_at=time_ms". A time has another name than in the message. */
 json_t *ctl_fields(const void *message, const char *names);
 json_t *ctl_text_or_null(const char *text); /* null for "" and NULL */

@@ -27,7 +27,7 @@ static json_t *empty_value(const struct record_field *f)
                                            : json_null();
 }
 
-static json_t *value_of(const struct record_field *f, const void *message)
+json_t *ctl_record_value(const struct record_field *f, const void *message)
 {
     struct record_value v;
     record_read(f, message, &v);
@@ -115,7 +115,7 @@ json_t *ctl_record(const struct record *r, const void *message)
         if (f->json == NULL) {
             continue;
         }
-        json_object_set_new(record, f->json, value_of(f, message));
+        json_object_set_new(record, f->json, ctl_record_value(f, message));
         put_former_name(record, r, f);
         if ((f->how & SHOW_KINDS) == SHOW_CURRENCY) {
             ctl_put_decimals(record, json_string_value(json_object_get(record, f->json)));

@@ -1,7 +1,6 @@
 /* See persist_rewrite.h. Lists are read from the leader page by page; each page is compared with every server, which knows
  * the shards that lie there, and what is missing is kept. */
 #include "tools/ctl/postgres/persist_rewrite.h"
-#include "proto/record/order_text.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,8 +8,11 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/record/order_fields.h"
 #include "proto/record/order_id.h"
+#include "proto/record/records.h"
 #include "proto/record/shard.h"
+#include "storage/postgres/schema/schema_version.h"
 
 enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
 {
@@ -43,26 +45,22 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
 
 /* ---- what the leader has in memory, with the names of the columns ---- */
 
-/* The columns of data format 5 are left out where they are NULL. */
-static void put_total(json_t *record, const Holdfast__Order *o)
+/* Leaves out the optional fields that are not set, so that their columns become NULL. */
+static void put_optional_fields(json_t *record, const Holdfast__Order *o)
 {
-    json_t *extras = o->n_extras > 0 ? json_array() : NULL;
-    for (size_t i = 0; i < o->n_extras; i++) {
-        json_array_append_new(extras, json_pack("{s:s, s:I}", "label", o->extras[i]->label,
-                                                "amount", (json_int_t)o->extras[i]->amount));
-    }
-    if (extras != NULL) {
-        json_object_set_new(record, "extras", extras);
-    }
-    if (o->paid_with != 0) {
-        json_object_set_new(record, "paid_with", json_integer((json_int_t)o->paid_with));
-    }
-    if (o->payment_pending) {
-        json_object_set_new(record, "payment_pending", json_true());
+    for (int i = 0; i < ORDER_FIELD_COUNT; i++) {
+        const char *name = order_field_rules[i].name;
+        const struct record_field *f = record_find(&record_order, name);
+        struct record_value v;
+        record_read(f, o, &v);
+        if (v.kind == VALUE_NONE) {
+            continue;
+        }
+        bool is_id = order_field_rules[i].kind == ORDER_KIND_ORDER;
+        json_object_set_new(record, name, is_id ? json_integer(v.number) : ctl_record_value(f, o));
     }
 }
 
-#define TEXT_COLUMN(ID, name, size_max, format, by_buyers) #name ", "
 static json_t *order_record(const void *item, uint32_t shards)
 {
     const Holdfast__Order *o = item;
@@ -70,7 +68,7 @@ static json_t *order_record(const void *item, uint32_t shards)
     json_t *x = ctl_fields(
         o, "id, version, amount, refunded_amount, created_at=created_ms, pay_by=pay_by_ms, "
            "changed_at=changed_ms, created_index, changed_index, currency, sale_id=sale, "
-           "user_id=user, " ORDER_TEXTS(TEXT_COLUMN) "from_line, rehearsal, replaces, replaced_by");
+           "user_id=user, rehearsal"); /* which cannot be NULL */
     json_t *lines = json_array();
     (void)shards;
     for (size_t i = 0; i < o->n_lines; i++) {
@@ -86,7 +84,7 @@ static json_t *order_record(const void *item, uint32_t shards)
     json_object_set_new(x, "shard", json_integer(order_id_shard(o->id)));
     json_object_set_new(x, "status", json_string(order_status_name(o->status)));
     json_object_set_new(x, "lines", lines);
-    put_total(x, o);
+    put_optional_fields(x, o);
     return x;
 }
 
@@ -248,36 +246,31 @@ static const char put_eligibilities[] =
     " ON CONFLICT (user_id, sale_id, shard) DO UPDATE SET granted = excluded.granted"
     "  WHERE g.sequence < $2::bigint RETURNING 1 AS n";
 
-#define TEXT_VALUE(ID, name, size_max, format, by_buyers)    "nullif(x." #name ", ''), "
-#define TEXT_EXCLUDED(ID, name, size_max, format, by_buyers) #name " = excluded." #name ", "
-static const char put_orders[] =
-    "INSERT INTO holdfast.orders AS o (id, shard, status, version, amount, refunded_amount,"
-    "  created_at, pay_by, changed_at, created_index, changed_index, currency, sale_id, user_id,"
-    "  " ORDER_TEXTS(
-        TEXT_COLUMN) "from_line, rehearsal, replaces, replaced_by)"
-                     " SELECT x.id, x.shard, x.status, x.version, x.amount, x.refunded_amount,"
-                     "  x.created_at, x.pay_by, x.changed_at, x.created_index, x.changed_index, "
-                     "x.currency,"
-                     "  x.sale_id, x.user_id, " ORDER_TEXTS(
-                         TEXT_VALUE) "nullif(x.from_line, false), x.rehearsal,"
-                                     "  nullif(x.replaces, 0), nullif(x.replaced_by, 0)"
-                                     " FROM jsonb_populate_recordset(NULL::holdfast.orders, "
-                                     "$1::jsonb) x"
-                                     " JOIN holdfast.watermark w ON w.shard = x.shard"
-                                     " ON CONFLICT (id, shard) DO UPDATE SET status = "
-                                     "excluded.status, version = excluded.version,"
-                                     "  pay_by = excluded.pay_by, changed_at = excluded.changed_at,"
-                                     "  changed_index = excluded.changed_index, " ORDER_TEXTS(
-                                         TEXT_EXCLUDED) "  replaced_by = excluded.replaced_by, "
-                                                        "refunded_amount = excluded.refunded_amount"
-                                                        "  WHERE o.version < excluded.version"
-                                                        " RETURNING (o.status IN ('paid', "
-                                                        "'refund_due', 'refunded') AND o.amount > "
-                                                        "0 AND NOT EXISTS"
-                                                        "  (SELECT FROM holdfast.payments p WHERE "
-                                                        "p.order_id = o.id AND p.shard = "
-                                                        "o.shard))::integer"
-                                                        "  AS unpaid";
+/* With the optional columns that the database has. `unpaid` counts orders whose payment has no row. */
+static void write_put_orders(struct text *sql, uint32_t fields)
+{
+    static const char columns[] =
+        "id, shard, status, version, amount, refunded_amount, created_at, pay_by, changed_at,"
+        " created_index, changed_index, currency, sale_id, user_id";
+    text_appendf(sql, "INSERT INTO holdfast.orders AS o (%s", columns);
+    order_fields_append_names(sql, fields, "");
+    text_appendf(sql, ") SELECT %s", columns);
+    order_fields_append_names(sql, fields, "");
+    text_appendf(sql,
+                 " FROM jsonb_populate_recordset(NULL::holdfast.orders, $1::jsonb)"
+                 " WHERE shard IN (SELECT w.shard FROM holdfast.watermark w)"
+                 " ON CONFLICT (id, shard) DO UPDATE SET"
+                 " (status, version, amount, refunded_amount, pay_by, changed_at, changed_index");
+    order_fields_append_names(sql, fields, "");
+    text_appendf(sql, ") = (excluded.status, excluded.version, excluded.amount,"
+                      " excluded.refunded_amount, excluded.pay_by, excluded.changed_at,"
+                      " excluded.changed_index");
+    order_fields_append_names(sql, fields, "excluded.");
+    text_appendf(sql, ") WHERE o.version < excluded.version"
+                      " RETURNING (o.status IN ('paid', 'refund_due', 'refunded') AND o.amount > 0"
+                      "  AND NOT EXISTS (SELECT FROM holdfast.payments p"
+                      "   WHERE p.order_id = o.id AND p.shard = o.shard))::integer AS unpaid");
+}
 
 /* Of the orders that were just written: their rows are as new as these lines. */
 static const char put_lines[] =
@@ -290,15 +283,6 @@ static const char put_lines[] =
     " CROSS JOIN jsonb_array_elements(x.lines) WITH ORDINALITY e (v, n)"
     " ON CONFLICT (order_id, line, shard) DO UPDATE SET refunded = excluded.refunded"
     " RETURNING 1 AS n";
-
-/* The same for what changes with the extras, and the other columns that a schema before data format 5 lacks. */
-static const char put_totals[] =
-    "UPDATE holdfast.orders o SET amount = x.amount, extras = x.extras, paid_with = x.paid_with,"
-    "  payment_pending = x.payment_pending"
-    " FROM jsonb_populate_recordset(NULL::holdfast.orders, $1::jsonb) x"
-    " WHERE o.id = x.id AND o.shard = x.shard AND o.version = x.version RETURNING 1 AS n";
-static const char has_totals[] =
-    "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass($1) AND attname = 'extras'";
 
 /* Runs a statement with a part of `missing`, in the caller's transaction. *rows: how many were written. */
 static enum ctl_exit put(struct ctl *ctl, PGconn *c, const char *sql, const char *const values[2],
@@ -319,20 +303,30 @@ static enum ctl_exit put(struct ctl *ctl, PGconn *c, const char *sql, const char
     return rv;
 }
 
-/* Some records, on one server. */
-static enum ctl_exit put_some(struct ctl *ctl, PGconn *c, const char *const statements[2],
+/* Orders and their order lines. */
+static enum ctl_exit put_orders(struct ctl *ctl, PGconn *c, const char *const values[2],
+                                json_int_t *rows, json_int_t *unpaid)
+{
+    char migration[16];
+    json_int_t lines = 0;
+    struct text sql = TEXT_INIT;
+    postgres_value(c, "SELECT max(version) FROM holdfast.schema_migrations", NULL, migration,
+                   sizeof migration);
+    uint32_t version = (uint32_t)strtoul(migration, NULL, 10);
+    /* A schema that is older still must make the statement fail, instead of losing fields. */
+    write_put_orders(&sql, order_fields_up_to(version > SCHEMA_TEXTS ? version : SCHEMA_TEXTS));
+    enum ctl_exit rv = put(ctl, c, text_cstring(&sql), values, rows, unpaid);
+    text_close(&sql);
+    return rv == CTL_OK ? put(ctl, c, put_lines, values, &lines, unpaid) : rv;
+}
+
+/* Some records, on one server. sql: NULL for orders. */
+static enum ctl_exit put_some(struct ctl *ctl, PGconn *c, const char *sql,
                               const char *const values[2], json_int_t *rows, json_int_t *unpaid)
 {
-    json_int_t ignored = 0;
     postgres_begin(c, "", ctl->timeout_ms);
-    enum ctl_exit rv = put(ctl, c, statements[0], values, rows, unpaid);
-    if (rv == CTL_OK && statements[1] != NULL) {
-        rv = put(ctl, c, statements[1], values, &ignored, &ignored);
-    }
-    if (rv == CTL_OK && statements[0] == put_orders &&
-        postgres_value(c, has_totals, "holdfast.orders", NULL, 0) != 0) {
-        rv = put(ctl, c, put_totals, values, &ignored, &ignored);
-    }
+    enum ctl_exit rv = sql != NULL ? put(ctl, c, sql, values, rows, unpaid)
+                                   : put_orders(ctl, c, values, rows, unpaid);
     PGresult *end = PQexec(c, rv == CTL_OK ? "COMMIT" : "ROLLBACK");
     if (rv == CTL_OK && strcmp(PQcmdStatus(end), "COMMIT") != 0) {
         ctl_say("PostgreSQL: %s", postgres_error(c));
@@ -344,8 +338,8 @@ static enum ctl_exit put_some(struct ctl *ctl, PGconn *c, const char *const stat
 }
 
 static enum ctl_exit put_all(struct ctl *ctl, struct ctl_servers *s, const json_t *missing,
-                             const char *const statements[2], const char *events_next,
-                             json_int_t *rows, json_int_t *unpaid)
+                             const char *sql, const char *events_next, json_int_t *rows,
+                             json_int_t *unpaid)
 {
     enum ctl_exit rv = CTL_OK;
     for (size_t at = 0; at < json_array_size(missing) && rv == CTL_OK; at += CTL_PAGE_ITEMS) {
@@ -357,7 +351,7 @@ static enum ctl_exit put_all(struct ctl *ctl, struct ctl_servers *s, const json_
         CHECK(text != NULL);
         const char *const values[] = {text, events_next};
         for (size_t i = 0; i < s->known.count && rv == CTL_OK; i++) {
-            rv = put_some(ctl, s->connections[i], statements, values, rows, unpaid);
+            rv = put_some(ctl, s->connections[i], sql, values, rows, unpaid);
         }
         free(text);
         json_decref(some);
@@ -371,13 +365,11 @@ enum ctl_exit rewrite_missing(struct ctl *ctl, struct ctl_servers *s,
     char next[24];
     json_int_t ignored = 0;
     snprintf(next, sizeof next, "%" PRIu64, m->events_next);
-    enum ctl_exit rv = put_all(ctl, s, m->payments, (const char *const[]){put_payments, NULL}, next,
-                               &written->payments, &ignored);
-    rv = rv == CTL_OK ? put_all(ctl, s, m->orders, (const char *const[]){put_orders, put_lines},
-                                next, &written->orders, &written->unpaid)
+    enum ctl_exit rv =
+        put_all(ctl, s, m->payments, put_payments, next, &written->payments, &ignored);
+    rv = rv == CTL_OK ? put_all(ctl, s, m->orders, NULL, next, &written->orders, &written->unpaid)
                       : rv;
-    return rv == CTL_OK
-               ? put_all(ctl, s, m->eligibilities, (const char *const[]){put_eligibilities, NULL},
-                         next, &written->eligibilities, &ignored)
-               : rv;
+    return rv == CTL_OK ? put_all(ctl, s, m->eligibilities, put_eligibilities, next,
+                                  &written->eligibilities, &ignored)
+                        : rv;
 }
