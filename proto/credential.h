@@ -14,7 +14,7 @@
 #define CREDENTIAL_NAME_SIZE 80 /* "gateway/berlin-1" and its NUL */
 #define CREDENTIAL_ROOT_SIZE 9  /* 8 hex digits that tell root keys apart, and a NUL */
 
-/* Kinds that may read what holdfastctl shows only if it may, besides admins and nodes. server/session/rights.c has all rights. */
+/* Kinds that may read what holdfastctl shows only if it may, besides admins and nodes. server/session/rights.c has all requests. */
 #define CREDENTIAL_READS_CLUSTER (CREDENTIAL_OPERATOR | CREDENTIAL_VIEWER)
 #define CREDENTIAL_READS_SALES                                                                     \
     (CREDENTIAL_GATEWAY | CREDENTIAL_VIEWER | CREDENTIAL_MANAGER | CREDENTIAL_SUPPORT |            \
@@ -35,7 +35,7 @@ struct credential_roots {
 };
 bool credential_has_root(const struct credential_roots *roots);
 
-/* What comes before the slash: server/session/rights.c says what each may do. */
+/* What comes before the slash: server/session/rights.c and proto/command/command_kind.c say what each may do. */
 enum credential_kind {
     CREDENTIAL_NODE = 1,
     CREDENTIAL_ADMIN = 2,

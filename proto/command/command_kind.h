@@ -67,5 +67,15 @@ enum kind_trait {
 bool command_kind_is(enum command_kind k, enum kind_trait trait);
 /* The format that the kind came with. */
 uint32_t command_kind_format(enum command_kind k);
+/* Its name in the audit log, such as "stock.adjust". NULL: it has none. */
+const char *command_kind_action(enum command_kind k);
+/* The credentials that may send it, as a set of enum credential_kind. k may be a kind of a newer program. */
+uint32_t command_kind_senders(enum command_kind k);
+/* Whether it has an author, which command_set_by sets. */
+bool command_kind_has_by(enum command_kind k);
+
+/* What a command can bring into being under an ID that its sender chose: proto/record/new_id.h. */
+enum kind_creates { CREATES_NOTHING, CREATES_SKU, CREATES_SALE, CREATES_USER, CREATES_LEASE };
+enum kind_creates command_kind_creates(enum command_kind k);
 
 #endif

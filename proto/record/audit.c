@@ -5,44 +5,8 @@
 #include "proto/command/command_kind.h"
 #include "proto/command/reply.h"
 
+/* Actions that are not commands. Those of commands are in command_kind.c. */
 static const char *const names[UINT8_MAX + 1] = {
-    [COMMAND_SKU_PUT] = "sku.put",
-    [COMMAND_STOCK_ADJUST] = "stock.adjust",
-    [COMMAND_STOCK_COUNT] = "stock.count",
-    [COMMAND_STOCK_WRITE_OFF] = "stock.write-off",
-    [COMMAND_SALE_PUT] = "sale.put",
-    [COMMAND_SALE_PAUSE] = "sale.pause",
-    [COMMAND_SALE_RESUME] = "sale.resume",
-    [COMMAND_SALE_CLOSE] = "sale.close",
-    [COMMAND_SALE_CLEAR] = "sale.clear",
-    [COMMAND_SALE_DRAW] = "sale.draw",
-    [COMMAND_PAGE_SET] = "page.set",
-    [COMMAND_ELIGIBILITY_GRANT] = "eligibility.grant",
-    [COMMAND_ELIGIBILITY_REVOKE] = "eligibility.revoke",
-    [COMMAND_LINE_ENTER] = "line.enter",
-    [COMMAND_LINE_LEAVE] = "line.leave",
-    [COMMAND_ORDER_PLACE] = "order.place",
-    [COMMAND_ORDER_CANCEL] = "order.cancel",
-    [COMMAND_ORDER_REPLACE] = "order.replace",
-    [COMMAND_ORDER_EXCHANGE] = "order.exchange",
-    [COMMAND_PAYMENT_PROGRESS] = "payment.progress",
-    [COMMAND_ORDER_EXTEND] = "order.extend",
-    [COMMAND_ORDER_REFERENCE] = "order.describe",
-    [COMMAND_ORDER_DESCRIBE] = "order.describe",
-    [COMMAND_ORDER_REFUND] = "order.refund",
-    [COMMAND_ORDERS_PRUNE] = "order.prune",
-    [COMMAND_PAYMENT_APPLY] = "payment.report",
-    [COMMAND_PAYMENT_REPORT] = "payment.report",
-    [COMMAND_PAYMENT_REFUNDED] = "payment.refunded",
-    [COMMAND_PAYMENT_RETURNED] = "payment.returned",
-    [COMMAND_LEASE_ACQUIRE] = "lease.acquire",
-    [COMMAND_LEASE_RENEW] = "lease.renew",
-    [COMMAND_LEASE_RELEASE] = "lease.release",
-    [COMMAND_DENY_PUT] = "denylist.put",
-    [COMMAND_DENY_REMOVE] = "denylist.remove",
-    [COMMAND_DIGEST_MARK] = "audit.mark",
-    [COMMAND_CREDENTIAL_REVOKE] = "credential.revoke",
-    [COMMAND_AUTHOR_ERASE] = "person.erase",
     [AUDIT_MEMBER_ADD] = "member.add",
     [AUDIT_MEMBER_ASSIGN] = "member.assign",
     [AUDIT_MEMBER_REMOVE] = "member.remove",
@@ -80,7 +44,9 @@ static const char *const names[UINT8_MAX + 1] = {
 
 const char *audit_action_name(uint8_t action)
 {
-    return names[action] != NULL ? names[action] : AUDIT_UNKNOWN;
+    const char *name =
+        action <= COMMAND_KIND_MAX ? command_kind_action((enum command_kind)action) : names[action];
+    return name != NULL ? name : AUDIT_UNKNOWN;
 }
 
 const char *audit_outcome_name(uint8_t outcome)

@@ -22,20 +22,17 @@ static const char *check_put(struct str id, const char *what, uint64_t expected_
 
 const char *new_id_find_bad(const struct command *c, bool any_is_new)
 {
-    switch ((int)c->kind) {
-    case COMMAND_SKU_PUT:
+    switch (command_kind_creates(c->kind)) {
+    case CREATES_SKU:
         return check_put(c->sku_put.sku, "sku", c->sku_put.expected_version, any_is_new);
-    case COMMAND_SALE_PUT:
+    case CREATES_SALE:
         return check_put(c->sale_put.id, "sale", c->sale_put.expected_version, any_is_new);
-    case COMMAND_ORDER_PLACE:
-    case COMMAND_ORDER_EXCHANGE:
-    case COMMAND_ELIGIBILITY_GRANT:
-    case COMMAND_LINE_ENTER:
-    case COMMAND_DENY_PUT:
+    case CREATES_USER:
         return check(command_user(c), "user");
-    case COMMAND_LEASE_ACQUIRE:
+    case CREATES_LEASE:
         return check(c->lease.name, "lease");
-    default:
-        return NULL;
+    case CREATES_NOTHING:
+        break;
     }
+    return NULL;
 }

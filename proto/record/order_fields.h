@@ -2,7 +2,7 @@
  * times. Any other field is a row of this table, and is left out wherever it is 0, false or empty.
  *
  * A field has one name: in struct order_view, node.proto, HTTP responses, -o json, event payloads and holdfast.orders. The row
- * drives all code that converts between these (records.c, storage/postgres/ and `holdfastctl persist rewrite`).
+ * drives all code that converts between these (records.c, storage/postgres/ and `holdfastctl persist accept-loss`).
  * docs/internals/changing.md lists what else a new field needs. */
 #ifndef PROTO_ORDER_FIELDS_H
 #define PROTO_ORDER_FIELDS_H

@@ -332,23 +332,6 @@ enum ctl_exit ctl_find_author(struct ctl *ctl)
     return CTL_OK;
 }
 
-/* Where a command has its author; NULL: nowhere. */
-static struct str *author_of(struct command *c)
-{
-    return c->kind == COMMAND_SALE_PUT          ? &c->sale_put.by
-           : c->kind == COMMAND_SALE_PAUSE      ? &c->sale_control.by
-           : c->kind == COMMAND_SALE_RESUME     ? &c->sale_control.by
-           : c->kind == COMMAND_SALE_CLOSE      ? &c->sale_control.by
-           : c->kind == COMMAND_SALE_CLEAR      ? &c->sale_control.by
-           : c->kind == COMMAND_SALE_DRAW       ? &c->sale_draw.by
-           : c->kind == COMMAND_STOCK_ADJUST    ? &c->stock_adjust.by
-           : c->kind == COMMAND_STOCK_COUNT     ? &c->stock_count.by
-           : c->kind == COMMAND_STOCK_WRITE_OFF ? &c->stock_write_off.by
-           : c->kind == COMMAND_ORDER_REFUND    ? &c->order_refund.by
-           : c->kind == COMMAND_ORDER_EXCHANGE  ? &c->order_exchange.by
-                                                : NULL;
-}
-
 enum ctl_exit ctl_submit(struct ctl *ctl, struct command *command, struct reply *reply)
 {
     return ctl_submit_unless(ctl, command, reply, RESULT_OK);
@@ -381,15 +364,16 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
         *reply = own;
         return CTL_USAGE;
     }
-    struct str *author = author_of(command);
+    /* `payment returned` names the person itself. */
+    bool signs = command_kind_has_by(command->kind) && command->kind != COMMAND_PAYMENT_RETURNED;
     enum ctl_exit rv = ctl_open(ctl);
-    rv = rv == CTL_OK && author != NULL ? ctl_find_author(ctl) : rv;
+    rv = rv == CTL_OK && signs ? ctl_find_author(ctl) : rv;
     if (rv != CTL_OK) {
         *reply = own;
         return rv;
     }
-    if (author != NULL) {
-        *author = str_from(ctl->author);
+    if (signs) {
+        command_set_by(command, str_from(ctl->author));
     }
     if (command->scope.len == 0) {
         command->scope = str_from(CTL_SCOPE);
