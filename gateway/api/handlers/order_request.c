@@ -14,6 +14,7 @@
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/order_requests.h"
 #include "gateway/api/upstream/upstream.h"
+#include "proto/record/records.h"
 #include "proto/record/words.h"
 
 #define TRUSTED_MS                                                                                 \
@@ -47,11 +48,7 @@ static void answer_placed(struct exchange *x, const Holdfast__Response *now)
     json_put(&w, "pay_by", time, r.pay_by_ms);
     if (upstream_is_there(now)) {
         const Holdfast__Order *o = now->orders->items[0];
-        int64_t goods_amount = o->amount;
-        for (size_t i = 0; i < o->n_extras; i++) {
-            goods_amount -= o->extras[i]->amount;
-        }
-        json_put(&w, "goods_amount", int, goods_amount);
+        json_put(&w, "goods_amount", int, record_goods_amount(o));
         json_put(&w, "user_id", text, str_from(o->user));
         json_put(&w, "status", text, str_from(order_status_name((enum order_status)o->status)));
     }
