@@ -150,7 +150,7 @@ static enum ctl_exit open_ticket(struct snapshot_download *s)
     enum ctl_exit rv = wait_ticket(s, &wrong);
     if (rv != CTL_OK) {
         bool message = s->opened != NULL && s->opened->message[0] != '\0';
-        ctl_say("cannot get a snapshot from node %" PRIu64 ": %s", s->node,
+        ctl_say("node %" PRIu64 " could not provide a snapshot: %s", s->node,
                 message ? s->opened->message : wrong);
         ctl_hint("%s", s->opened != NULL && s->opened->status == HOLDFAST__STATUS__STATUS_FORBIDDEN
                            ? "a credential of the kind operator or admin: "
