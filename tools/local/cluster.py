@@ -159,8 +159,8 @@ class Cluster(Holdfastctl):
         return process
 
     def ctl_environment(self):
-        return {**super().ctl_environment(), "HOLDFAST_ENDPOINTS": ",".join(self.endpoints()),
-                "HOLDFAST_CLUSTER_KEY_FILE": self.link_keys.admin()}
+        return {"HOLDFAST_ENDPOINTS": ",".join(self.endpoints()), "HOLDFAST_CLUSTER_KEY_FILE": self.link_keys.admin(),
+                **super().ctl_environment()}
 
     def endpoints(self):
         """Where holdfastctl asks."""

@@ -242,8 +242,8 @@ class Stage(Holdfastctl):
 
     def ctl_environment(self):
         """For the node of start_node(). The stage of a Cluster has none: use the cluster's ctl."""
-        return {**super().ctl_environment(), "HOLDFAST_ENDPOINTS": f"127.0.0.1:{self.node_port}",
-                "HOLDFAST_CLUSTER_KEY_FILE": self.link_keys.admin()}
+        return {"HOLDFAST_ENDPOINTS": f"127.0.0.1:{self.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": self.link_keys.admin(),
+                **super().ctl_environment()}
 
     def user_token(self, user, **changes):
         claims = {"sub": user, "exp": int(time.time()) + 3600}
