@@ -9,42 +9,26 @@ A receiver checks the signature and the headers of every event it gets, whatever
 """
 import base64
 import collections
-import hashlib
-import hmac
-import http.server
+import contextlib
 import json
 import pathlib
 import signal
-import socket
-import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import time
-import traceback
 
 import harness
+from clients.metrics import metrics
+from clients.web import fetch
+from clients.webhooks import Response, WebhookServer
 from private_pg import PrivatePostgres
-from processes import PATIENCE_S, Process
+from processes import PATIENCE_S, Process, wait
 
 SHARDS = 8
 SECRET = "whsec_" + base64.b64encode(b"0123456789abcdef01234567").decode()
 TYPES = ("order.placed", "order.paid", "order.refund_due", "order.cancelled")
 KNOWN = {*TYPES, "order.expired"}  # a slow cluster may end an order before its buyer has paid
-
-
-def eventually(what, check):
-    end = time.monotonic() + PATIENCE_S
-    while not check():
-        assert time.monotonic() < end, f"never: {what}"
-        time.sleep(0.01)
-
-
-def sign(secret, identifier, timestamp, body):
-    key = base64.b64decode(secret.removeprefix("whsec_"))
-    mac = hmac.new(key, f"{identifier}.{timestamp}.".encode() + body, hashlib.sha256)
-    return "v1," + base64.b64encode(mac.digest()).decode()
 
 
 class Database:
@@ -53,12 +37,25 @@ class Database:
     def __init__(self, build):
         self.build = pathlib.Path(build)
         self.server = PrivatePostgres().__enter__()
-        url = self.server.database("template")
-        subprocess.run([self.build / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
-                       capture_output=True)
+        url = self.server.migrated_database(build, "template")
         self.server.sql(f"""INSERT INTO holdfast.cluster (cluster_id, shards)
             VALUES ('6f1c2b1e-7f2a-8f0e-9c55-0a4de2a1f001', {SHARDS}); SELECT holdfast.create_shards(0, {SHARDS - 1})""",
                         url)
+
+    @contextlib.contextmanager
+    def outbox(self, name):
+        """After a failure it prints what the relays logged last."""
+        outbox = Outbox(self, name)
+        try:
+            yield outbox
+            outbox.close()
+        except Exception:
+            for relay in outbox.relays:
+                print(f"---- {relay.name}", *relay.lines[-15:], sep="\n")
+            raise
+        finally:
+            for relay in outbox.relays:
+                relay.stop(signal.SIGKILL)
 
     def close(self):
         self.server.__exit__()
@@ -70,8 +67,7 @@ class Outbox:
     def __init__(self, database, name):
         self.build = database.build
         self.server = database.server
-        self.server.sql(f"CREATE DATABASE {name} TEMPLATE template")
-        self.url = self.server.url.replace("dbname=postgres", f"dbname={name}")
+        self.url = self.server.database(name, "template")
         self.last = 0  # sequence
         self.relays = []
 
@@ -108,7 +104,7 @@ class Outbox:
         return self.number(f"SELECT count(*) FROM holdfast.undelivered WHERE sink = '{sink}'{wanted}")
 
     def wait_until_noted(self, sink):
-        eventually(f"{sink} has everything", lambda: self.undelivered(sink) == 0 and self.number(
+        wait(f"{sink} has everything", lambda: self.undelivered(sink) == 0 and self.number(
             f"SELECT count(*) FROM holdfast.delivered WHERE sink = '{sink}' AND sequence = {self.last}") == SHARDS)
 
     def close(self):
@@ -124,19 +120,14 @@ class Relay(Process):
         self.port = int(self.wait_for(r"listening address=\S+ port=(\d+)")[1])
 
     def get(self, path):
-        with socket.create_connection(("127.0.0.1", self.port), PATIENCE_S) as s:
-            s.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
-            answer = b"".join(iter(lambda: s.recv(65536), b"")).decode()
-        head, _, body = answer.partition("\r\n\r\n")
-        return int(head.split()[1]), body
+        return fetch(f"http://127.0.0.1:{self.port}{path}", status=None)
+
+    def metrics_text(self):
+        return self.get("/metrics").body.decode()
 
     def metric(self, name, **labels):
         """The value, or None when there is no such sample."""
-        wanted = name + "{" + ",".join(f'{k}="{v}"' for k, v in labels.items()) + "} "
-        for line in self.get("/metrics")[1].splitlines():
-            if line.startswith(wanted):
-                return float(line[len(wanted):])
-        return None
+        return metrics(self).get(name + "{" + ",".join(f'{k}="{v}"' for k, v in labels.items()) + "}")
 
 
 class Certificate:
@@ -155,13 +146,10 @@ class Certificate:
 
 
 Seen = collections.namedtuple("Seen", "id type order sequence status")
-Answer = collections.namedtuple("Answer", "status headers body", defaults=({}, b""))
-HANG = "hang"    # never answer
-CUT = "cut"      # end the connection without an answer
 
 
-class Receiver:
-    """behave(headers, event) → an Answer, a status, HANG or CUT; called for each event."""
+class Receiver(WebhookServer):
+    """behave(headers, event) → a Response, a status, HANG or CUT; called for each event."""
 
     def __init__(self, secrets=(SECRET,), behave=lambda headers, event: 204, port=0, tls=None):
         self.secrets, self.behave = secrets, behave
@@ -169,50 +157,16 @@ class Receiver:
         self.seen = []
         self.faults = []
         self.under_way = collections.Counter()
-        self.connections = set()
-        self.ending = threading.Event()
-        receiver = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-            disable_nagle_algorithm = True
-
-            def setup(self):
-                super().setup()
-                receiver.connections.add(self.connection)
-
-            def do_POST(self):
-                receiver.take(self)
-
-            def log_message(self, *_):  # pylint: disable=arguments-differ
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            request_queue_size = 128
-            daemon_threads = True
-
-            def handle_error(self, request, client_address):
-                pass  # a relay that was killed
-
-        self.server = Server(("127.0.0.1", port), Handler)
-        self.port = self.server.server_address[1]
-        self.url = f"http://127.0.0.1:{self.port}/events"
-        if tls:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(*tls)
-            self.server.socket = context.wrap_socket(self.server.socket, server_side=True,
-                                                     do_handshake_on_connect=False)  # but by who serves it
-            self.url = f"https://localhost:{self.port}/events"
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+        super().__init__(self.take, port=port, tls=tls)
+        self.url += "/events"
 
     # ---- one event ----
 
-    def check(self, headers, body):
-        event = json.loads(body)
+    def check(self, request):
+        headers, event = request.headers, json.loads(request.body)
         sequence, identifier = event["sequence"], headers["webhook-id"]
         age = time.time() - int(headers["webhook-timestamp"])
-        given = headers.get("webhook-signature", "").split()
-        assert given == [sign(s, identifier, headers["webhook-timestamp"], body) for s in self.secrets], given
+        assert request.signatures() == [request.signature_by(secret) for secret in self.secrets], request.signatures()
         assert -2 < age < PATIENCE_S, f"signed {age} s ago"
         assert identifier == headers["ce-id"] and int(identifier[-12:], 16) == sequence, identifier
         expected = {"ce-specversion": "1.0", "ce-source": "/holdfast", "ce-subject": event["order"],
@@ -223,37 +177,23 @@ class Receiver:
         assert headers["ce-time"].endswith("Z"), dict(headers)
         return event
 
-    def take(self, handler):
-        body = handler.rfile.read(int(handler.headers["content-length"]))
+    def take(self, request):
         try:
-            event = self.check(handler.headers, body)
+            event = self.check(request)
         except (AssertionError, KeyError, ValueError, TypeError) as e:
             self.faults.append(repr(e))
-            handler.send_error(500)
-            return
+            return 500
         order = event["order"]
         with self.lock:
             self.under_way[order] += 1
             if self.under_way[order] > 1:
                 self.faults.append(f"two events of {order} at once")
-        answer = self.behave(handler.headers, event)
-        if isinstance(answer, int):
-            answer = Answer(answer)
+        answer = self.behave(request.headers, event)
         with self.lock:
-            self.under_way[order] -= 1 # who hangs is given up, and its event may come again
-            self.seen.append(Seen(handler.headers["webhook-id"], handler.headers["ce-type"], order, event["sequence"],
-                                  answer if isinstance(answer, str) else answer.status))
-        if isinstance(answer, str):
-            if answer == HANG:
-                self.ending.wait()
-            handler.close_connection = True
-            return
-        handler.send_response(answer.status)
-        for name, value in answer.headers.items():
-            handler.send_header(name, value)
-        handler.send_header("Content-Length", str(len(answer.body)))
-        handler.end_headers()
-        handler.wfile.write(answer.body)
+            self.under_way[order] -= 1  # who hangs is given up, and its event may come again
+            self.seen.append(Seen(request.headers["webhook-id"], request.headers["ce-type"], order, event["sequence"],
+                                  answer.status if isinstance(answer, Response) else answer))
+        return answer
 
     # ---- what came ----
 
@@ -263,7 +203,7 @@ class Receiver:
             return list(dict.fromkeys(s.sequence for s in self.seen if s.status in range(200, 300)))
 
     def wait_for(self, count):
-        eventually(f"{count} events at {self.url}, {len(self.taken())} came; {self.faults[:3]}",
+        wait(f"{count} events at {self.url}, {len(self.taken())} came; {self.faults[:3]}",
                    lambda: len(self.taken()) >= count or self.faults)
         self.judge()
 
@@ -279,47 +219,8 @@ class Receiver:
                 known.add(s.id)
                 last[s.order] = s.sequence
 
-    def close(self):
-        """As if killed: whoever is connected is cut off."""
-        self.ending.set()
-        self.server.shutdown()
-        self.server.server_close()
-        for connection in list(self.connections):
-            try:
-                connection.shutdown(socket.SHUT_RDWR)
-            except OSError:
-                pass  # it ended by itself
 
-
-def run_tests(script, names, arguments):
-    """The functions test_… among the names, or those that are asked for: BUILD [NAME …]. Returns the exit status."""
-    build, *wanted = arguments
-    tests = {n: f for n, f in names.items() if n.startswith("test_") and (not wanted or n in wanted)}
-    assert len(tests) >= max(len(wanted), 1), f"no such test: {wanted}"
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that everything is ended
-    database = Database(build)
-    try:
-        failed = [name for name, test in tests.items() if not run_test(Outbox(database, name), name, test)]
-    finally:
-        database.close()
-    if failed:
-        print(f"again: {pathlib.Path(script).relative_to(harness.ROOT)} {build} {' '.join(failed)}")
-    return 1 if failed else 0
-
-
-def run_test(outbox, name, test):
-    begun = time.monotonic()
-    good = False
-    try:
-        test(outbox)
-        outbox.close()
-        good = True
-    except Exception:  # pylint: disable=broad-exception-caught
-        traceback.print_exc()
-        for relay in outbox.relays:
-            print(f"---- {relay.name}", *relay.lines[-15:], sep="\n", file=sys.stderr)
-    finally:
-        for relay in outbox.relays:
-            relay.stop(signal.SIGKILL)
-    print(f"{'ok' if good else 'FAILED':6} {name} {time.monotonic() - begun:.1f} s", flush=True)
-    return good
+def run_relay_tests(script):
+    """Runs the functions test_… of a script, each with an Outbox of its own."""
+    with contextlib.closing(Database(harness.build())) as database:
+        harness.run_tests(script, fixture=database.outbox)

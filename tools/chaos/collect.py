@@ -119,7 +119,7 @@ def read_events(final: dict[str, Any], part: Callable[[str, Callable[[], Any]], 
 
 def _audit(cluster, url):
     words = ["--postgres-url", url] if url else ["--no-postgres"]
-    done = cluster.ctl("audit", "-o", "json", "--wait", "60s", *words, check=False, timeout=AUDIT_S)
+    done = cluster.ctl("audit", "-o", "json", "--wait", "60s", *words, status=None, timeout=AUDIT_S)
     try:
         rows = json.loads(done.stdout)
     except ValueError:
@@ -129,7 +129,7 @@ def _audit(cluster, url):
 
 def _nodes(cluster):
     def hashes():
-        done = cluster.ctl("endpoint", "hash", "-o", "json", "--timeout", "15s", check=False)
+        done = cluster.ctl("endpoint", "hash", "-o", "json", "--timeout", "15s", status=None)
         assert done.stdout, f"endpoint hash: {done.returncode} {done.stderr.strip()}"
         return {str(row["id"]): row for row in json.loads(done.stdout)}
     return _patiently(hashes, 30)

@@ -199,7 +199,7 @@ class Drill(Conductor):
             self.ctl("sale", "close", sale, "--yes")
         self.wait("the last reservations expire", lambda: not any(sku["reserved"] for sku in self.ctl("sku", "list")))
         self.load.buy_the_rest(lambda sku: self.ctl("sku", "get", sku)["available"])
-        audit = self.stand.ctl("audit", *self.database, check=False)
+        audit = self.stand.ctl("audit", *self.database, status=None)
         self.seen.update(orders=self.stand.stage.items("/v1/orders"),
                          audit={"status": audit.returncode, "output": audit.stdout + audit.stderr})
         write_json(self.out / "final.json", self.seen)

@@ -552,7 +552,7 @@ class Stand(Cluster):
 
     def statuses(self, *arguments):
         """{node id: row of holdfastctl endpoint status} of those that answer; within seconds, whatever is broken."""
-        done = self.ctl("endpoint", "status", "-o", "json", "--timeout", "2s", *arguments, check=False)
+        done = self.ctl("endpoint", "status", "-o", "json", "--timeout", "2s", *arguments, status=None)
         try:
             return {r["id"]: r for r in json.loads(done.stdout) if r["reachable"]}
         except (ValueError, KeyError):

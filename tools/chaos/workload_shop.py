@@ -36,7 +36,7 @@ Call = tuple[str, dict[str, Any]]
 
 def is_possible(cluster: Any) -> bool:
     """Whether the cluster has data format 5. A holdfastctl that does not know the command is of an earlier release."""
-    done = cluster.ctl("cluster", "format", "-o", "json", "--timeout", "30s", check=False)
+    done = cluster.ctl("cluster", "format", "-o", "json", "--timeout", "30s", status=None)
     if done.returncode not in (0, 2):
         raise RuntimeError(f"the data format could not be read: {done.stderr.strip()}")
     return done.returncode == 0 and bool(json.loads(done.stdout)["format"] >= 5)

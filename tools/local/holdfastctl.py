@@ -61,3 +61,7 @@ class Holdfastctl:
         if done.returncode != OK and not done.stdout:
             return None
         return json.loads(done.stdout)
+
+    def ctl_succeeds(self, *arguments: object, **how: Any) -> bool:
+        """For conditions to wait for."""
+        return self.ctl(*arguments, status=None, **how).returncode == OK

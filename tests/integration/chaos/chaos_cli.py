@@ -11,23 +11,20 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(ROOT / "tools" / name) for name in ("chaos", "local")]
+import harness
+import check
+import cli
+import conductor
+import history
+import leftovers
+from processes import wait_until
 
-import check  # noqa: E402
-import cli  # noqa: E402
-import conductor  # noqa: E402
-import history  # noqa: E402
-import leftovers  # noqa: E402
-
-BUILD = None
-TOOL = str(ROOT / "tools/chaos/holdfast-chaos")
+BUILD = harness.build()
+TOOL = str(harness.ROOT / "tools/chaos/holdfast-chaos")
 PATIENCE_S = 120
 
 SHORT = """# For tests.
@@ -197,9 +194,7 @@ class Runs(Tool):
         child = subprocess.Popen([TOOL, "run", str(self.scenario), "--out", str(out), "--build", str(BUILD)],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         try:
-            end = time.monotonic() + PATIENCE_S
-            while time.monotonic() < end and '"kill"' not in self.text(out / "history.jsonl"):
-                time.sleep(0.1)
+            wait_until(lambda: '"kill"' in self.text(out / "history.jsonl"), PATIENCE_S, 0.1)
             tokens = {p.name for p in leftovers.home().iterdir()}
             child.send_signal(signal.SIGINT)
             stdout, stderr = child.communicate(timeout=PATIENCE_S)
@@ -236,9 +231,7 @@ class Many(Tool):
         child = subprocess.Popen([TOOL, "matrix", "--only", "leases", "--out", str(out), "--build", str(BUILD)],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         try:
-            end = time.monotonic() + PATIENCE_S
-            while time.monotonic() < end and not list(out.glob("*/run.json")):
-                time.sleep(0.05)
+            wait_until(lambda: list(out.glob("*/run.json")), PATIENCE_S, 0.05)
             child.send_signal(signal.SIGTERM)
             stdout, stderr = child.communicate(timeout=PATIENCE_S)
         finally:
@@ -329,5 +322,4 @@ class Shrinking(Tool):
 
 
 if __name__ == "__main__":
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)
+    harness.run_unittest()

@@ -15,7 +15,6 @@ import signal
 import subprocess
 import sys
 import time
-import urllib.request
 
 import harness
 import collect
@@ -23,9 +22,10 @@ import failpoints
 import failpoints_build
 import faults
 import leftovers
+from clients.web import fetch
 from cluster import Load
 from faults import needs
-from processes import is_stopped
+from processes import is_stopped, wait_until
 from skips import skip_all, skip_part
 from stand import Interrupted, Stand
 
@@ -40,12 +40,8 @@ def of(part, *kinds):
     return add
 
 
-def seen(stand, what, condition):
-    return stand.wait(what, condition, 60)
-
-
 def another_leader(stand, old):
-    return seen(stand, "another leader", lambda: (lambda l: l is not None and l.name != old)(stand.leader()))
+    return stand.wait("another leader", lambda: (lambda l: l is not None and l.name != old)(stand.leader()))
 
 
 def log_says(stand, name, pattern):
@@ -71,8 +67,7 @@ def kill(stand, load):
     load.wait_for(10)
     with faults.make(stand, "kill").on("gateway") as f:
         assert not stand.parts(f.victims)[0].running()
-    with urllib.request.urlopen(stand.parts(f.victims)[0].url() + "/livez", timeout=60) as answer:
-        assert answer.status == 200
+    fetch(stand.parts(f.victims)[0].url() + "/livez", status=200)
 
 
 @of("processes", "pause")
@@ -85,12 +80,11 @@ def pause(stand, load):
     assert not stand.parts(f.victims)[0].paused()
     with faults.make(stand, "pause").on("g2"):
         try:
-            urllib.request.urlopen(stand.gateways[1].url() + "/livez", timeout=1).close()
+            fetch(stand.gateways[1].url() + "/livez", status=None, timeout=1)
             raise AssertionError("a paused gateway answers")
         except OSError:
             pass
-    with urllib.request.urlopen(stand.gateways[1].url() + "/livez", timeout=60) as answer:
-        assert answer.status == 200
+    fetch(stand.gateways[1].url() + "/livez", status=200)
 
 
 @of("processes", "restart")
@@ -105,16 +99,16 @@ def restart(stand, load):
 @of("workers", "worker-kill")
 def worker_kill(stand, load):
     gateway = stand.gateways[0]
-    seen(stand, "both workers", lambda: len(gateway.workers()) == 2)
+    stand.wait("both workers", lambda: len(gateway.workers()) == 2)
     first, supervisor = {worker.pid for worker in gateway.workers()}, gateway.process.pid
     for left in (1, 0):
         with faults.make(stand, "worker-kill").on("gateway"):
             assert len(first & {worker.pid for worker in gateway.workers()}) == left
-        seen(stand, "a new worker", lambda: len(gateway.workers()) == 2)
+        stand.wait("a new worker", lambda: len(gateway.workers()) == 2)
         load.wait_for(10)
     assert gateway.process.pid == supervisor and gateway.running()
     with faults.make(stand, "pause").on("gateway"):
-        seen(stand, "the workers stand still", lambda: all(is_stopped(worker.pid) for worker in gateway.workers()))
+        stand.wait("the workers stand still", lambda: all(is_stopped(worker.pid) for worker in gateway.workers()))
     load.wait_for(10)
     workers = gateway.workers()
     with faults.make(stand, "kill").on("gateway"):
@@ -131,7 +125,7 @@ def partition(stand, load):
             def other(old=int(f.victims[0][1:])):
                 rows = stand.statuses()
                 return any(r["role"] == "leader" and r["ready"] and i != old for i, r in rows.items())
-            seen(stand, f"another leader: {shape}", other)
+            stand.wait(f"another leader: {shape}", other)
             load.wait_for(10)
         stand.wait_ready()
     with faults.make(stand, "partition", shape="bridge").on("follower") as f:
@@ -173,7 +167,7 @@ def slow_link(stand, load):
 def stall(stand, load):
     with faults.make(stand, "stall").on("leader") as f:
         old = int(f.victims[0][1:])
-        seen(stand, "another leader", lambda: any(r["role"] == "leader" and r["ready"] and i != old
+        stand.wait("another leader", lambda: any(r["role"] == "leader" and r["ready"] and i != old
                                                  for i, r in stand.statuses().items()))
         load.wait_for(10)
     stand.wait_ready()
@@ -186,10 +180,10 @@ def reset(stand, load):
     for every_ms in (150, 1):  # 1 ms is shorter than a handshake, as 150 ms is on a busy machine
         before = lost()
         with faults.make(stand, "reset", every_ms=every_ms).on("network"):
-            seen(stand, "connections break", lambda: lost() >= before + 3)
+            stand.wait("connections break", lambda: lost() >= before + 3)
             load.wait_for(5)
             # An election succeeds on such links, too.
-            old = seen(stand, "a leader", stand.leader)
+            old = stand.wait("a leader", stand.leader)
             with faults.make(stand, "pause").on(old.name):
                 another_leader(stand, old.name)
             load.wait_for(5)
@@ -256,7 +250,7 @@ def disk_full(stand, load):
 def write_error(stand, load):
     with faults.make(stand, "write-error").on("leader") as f:
         node = stand.parts(f.victims)[0]
-        seen(stand, "it ends", lambda: not node.running())
+        stand.wait("it ends", lambda: not node.running())
         assert node.process.child.wait() == 74
         load.wait_for(10)
     stand.wait_ready()
@@ -307,7 +301,7 @@ def power_loss(stand, load):
 def bit_flip(stand, load):
     for file in ("log", "checkpoint", "current", "identity"):
         load.wait_for(20)
-        seen(stand, "a checkpoint", lambda: stand.statuses().get(2, {}).get("checkpoint_index", 0) > 0)
+        stand.wait("a checkpoint", lambda: stand.statuses().get(2, {}).get("checkpoint_index", 0) > 0)
         f = faults.make(stand, "bit-flip", file=file)
         with f.on("follower"):
             assert f.data["outcome"].startswith("refused: status 1:"), f.data
@@ -332,7 +326,7 @@ def clock_jump(stand, load):
 def clock_skew(stand, load):
     with faults.make(stand, "clock-skew", wall_ppm=50000, monotonic_ppm=50000).on("follower") as f:
         number = int(f.victims[0][1:])
-        seen(stand, "it is known to be wrong", lambda: stand.statuses().get(number, {}).get("clock_suspect"))
+        stand.wait("it is known to be wrong", lambda: stand.statuses().get(number, {}).get("clock_suspect"))
         load.wait_for(5)
     stand.wait_ready()
 
@@ -351,13 +345,12 @@ def postgres_fault(stand, load, kind, **parameters):
     with faults.make(stand, kind, **parameters).on("pg") as f:
         if kind == "pg-lock":
             waiting = "SELECT 1 FROM pg_locks WHERE NOT granted"
-            seen(stand, "somebody waits for the lock", lambda: load.wait_for(1) or stand.postgres.query(waiting))
+            stand.wait("somebody waits for the lock", lambda: load.wait_for(1) or stand.postgres.query(waiting))
         else:
             def lags():
-                done = stand.ctl("persist", "status", check=False)
-                return done.returncode != 0
+                return not stand.ctl_succeeds("persist", "status")
             if kind != "pg-freeze":
-                seen(stand, "persist status says so", lags)
+                stand.wait("persist status says so", lags)
             else:
                 assert stand.postgres.primary.stopped()
         load.wait_for(20)  # orders go on
@@ -376,7 +369,7 @@ def failover(stand, load):
     persisted(stand, load)
     with faults.make(stand, "pg-failover", behind_ms=1500).on("pg") as f:
         assert stand.postgres.primary.name == "b" and f.data["behind"]
-        seen(stand, "the log names the hole, and that it is filled", lambda: any(
+        stand.wait("the log names the hole, and that it is filled", lambda: any(
             "events that it had acknowledged" in line and "they are written again" in line
             for n in stand.nodes for line in n.process.lines))
         load.wait_for(10)
@@ -413,7 +406,7 @@ def receiver_failing(stand, load):
             if answer is None:
                 assert not stand.receiver.running()
             else:
-                seen(stand, f"an event meets with {shape}", lambda: load.wait_for(1) or any(
+                stand.wait(f"an event meets with {shape}", lambda: load.wait_for(1) or any(
                     json.loads(line)["answer"] == answer for line in open(stand.receiver.events, encoding="utf-8")))
             load.wait_for(10)
         delivered(stand, load)
@@ -423,25 +416,25 @@ def receiver_failing(stand, load):
 
 def recovers(stand, node, may_end):
     """Waits until the node has a checkpoint of later entries. An error that it got before the heal may end it first."""
-    index = max(r["applied_index"] for r in seen(stand, "a status", stand.statuses).values())
+    index = max(r["applied_index"] for r in stand.wait("a status", stand.statuses).values())
 
     def has_checkpoint():
         if not node.running():
             assert may_end, f"{node.name} ended after the heal"
             node.start()
         return stand.statuses().get(node.id, {}).get("checkpoint_index", 0) > index
-    seen(stand, "a new checkpoint", has_checkpoint)
+    stand.wait("a new checkpoint", has_checkpoint)
 
 
 @of("failpoints", "failpoint")
 def failpoint(stand, load):
     with faults.make(stand, "failpoint", name="checkpoint/before-begin", action="abort,count=1").on("follower") as f:
-        seen(stand, "it ends there", lambda: not stand.parts(f.victims)[0].running())
+        stand.wait("it ends there", lambda: not stand.parts(f.victims)[0].running())
         load.wait_for(10)
     stand.wait_ready()
     with faults.make(stand, "failpoint", name="checkpoint/before-begin", action="sleep(10)").on("n1"):
         points = failpoints.Socket(stand.failpoint_socket("n1"))
-        seen(stand, "it comes there", lambda: points.list()["checkpoint/before-begin"].fired)
+        stand.wait("it comes there", lambda: points.list()["checkpoint/before-begin"].fired)
     assert all(p.rule == "off" for p in points.list().values()), points.list()
     # The fault is healed while its victim is dying: the slow disk keeps it between the failpoint and its end.
     dying = stand.node(2).process
@@ -538,9 +531,7 @@ def killed_up(build):
     tool = [str(harness.ROOT / "tools/chaos/holdfast-chaos")]
     child = subprocess.Popen([*tool, "up", "--dir", directory, "--build", build], stdout=subprocess.DEVNULL,
                              stderr=subprocess.DEVNULL)
-    end = time.monotonic() + 60
-    while not os.path.exists(directory + "/parts/n2.json") and time.monotonic() < end:
-        time.sleep(0.01)
+    wait_until(lambda: os.path.exists(directory + "/parts/n2.json"))
     child.kill()
     child.wait(60)
     token = leftovers.token_of(directory)

@@ -221,7 +221,7 @@ class Campaign:
 
     def statuses(self):
         """Of the nodes that answer; briefly, because some are gone."""
-        done = self.cluster.ctl("endpoint", "status", "-o", "json", "--timeout", "2s", check=False)
+        done = self.cluster.ctl("endpoint", "status", "-o", "json", "--timeout", "2s", status=None)
         try:
             return [row for row in json.loads(done.stdout) if row["reachable"]]
         except ValueError:
@@ -344,9 +344,9 @@ class Campaign:
         """To the armed node and away from it, until something happens."""
         def move():
             node = self.armed[2]
-            self.cluster.ctl("member", "move-leader", node.id, "--confirm", node.id, "--timeout", "3s", check=False)
+            self.cluster.ctl("member", "move-leader", node.id, "--confirm", node.id, "--timeout", "3s", status=None)
             time.sleep(1)
-            self.cluster.ctl("member", "move-leader", "--yes", "--timeout", "3s", check=False)
+            self.cluster.ctl("member", "move-leader", "--yes", "--timeout", "3s", status=None)
         self.meanwhile(name, move)
 
     def change(self, name, rule):
@@ -358,16 +358,16 @@ class Campaign:
         self.arm(victim, name, rule)
 
         def change():
-            self.cluster.ctl("member", "demote", member.id, "--confirm", member.id, "--timeout", "3s", check=False)
-            self.cluster.ctl("member", "promote", member.id, "--timeout", "3s", check=False)
+            self.cluster.ctl("member", "demote", member.id, "--confirm", member.id, "--timeout", "3s", status=None)
+            self.cluster.ctl("member", "promote", member.id, "--timeout", "3s", status=None)
         self.meanwhile(name, change)
 
     def after_change(self):
         """All are voters again."""
         def voters():
             for node in self.cluster.nodes:
-                self.cluster.ctl("member", "promote", node.id, check=False)
-            rows = json.loads(self.cluster.ctl("member", "list", "-o", "json").stdout)
+                self.cluster.ctl("member", "promote", node.id, status=None)
+            rows = self.cluster.ctl_json("member", "list")
             return all(row["role"] == "voter" for row in rows)
         self.cluster.wait("all are voters again", voters)
 
@@ -410,12 +410,7 @@ class Campaign:
     # ---- programs that end by themselves ----
 
     def ctl_armed(self, name, rule, *arguments):
-        environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
-        environment.update(HOLDFAST_ENDPOINTS=",".join(self.cluster.endpoints()),
-                           HOLDFAST_CLUSTER_KEY_FILE=self.cluster.link_keys.admin(),
-                           HOLDFAST_FAILPOINTS=f"{name}={rule}")
-        done = subprocess.run([str(self.cluster.holdfastctl), *map(str, arguments)], capture_output=True, text=True,
-                              timeout=120, env=environment, stdin=subprocess.DEVNULL, check=False)
+        done = self.cluster.ctl(*arguments, status=None, environment={"HOLDFAST_FAILPOINTS": f"{name}={rule}"})
         fired = re.search(rf"failpoint {re.escape(name)} fires: ", done.stderr) is not None
         assert done.returncode != 0 or not fired or rule.startswith("sleep"), done.stderr
         return fired
@@ -440,7 +435,7 @@ class Campaign:
                  *(x for n in self.cluster.nodes for x in ("--member", n.member()))]
         fired = self.ctl_armed(name, rule, *words)
         if os.path.exists(folder):
-            done = self.cluster.ctl("node", "verify", folder, check=False)
+            done = self.cluster.ctl("node", "verify", folder, status=None)
             assert done.returncode != 0, f"half restored, and well:\n{done.stdout}"
             shutil.rmtree(folder)
         self.cluster.ctl(*words)
@@ -505,8 +500,7 @@ class Campaign:
         return fired, rule, where
 
     def audit(self):
-        done = self.cluster.ctl("audit", "--postgres-url", self.postgres.url, "--wait", "60s", check=False, timeout=180)
-        assert done.returncode == 0, done.stdout + done.stderr
+        self.cluster.ctl("audit", "--postgres-url", self.postgres.url, "--wait", "60s", timeout=180)
 
 
 def actions_of(point):

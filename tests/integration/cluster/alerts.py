@@ -7,34 +7,24 @@ Usage: alerts.py BUILD [TEST]
 import json
 import pathlib
 import subprocess
-import sys
 import time
 import unittest
-import urllib.error
 import urllib.parse
-import urllib.request
 
-import harness  # noqa: F401
+import harness
+from clients.web import fetch
 from cluster import Cluster
+from holdfastctl import FAILURE
 from private_pg import PrivatePostgres
-from processes import Process, free_port
-from skips import skip_part
+from processes import PATIENCE_S, Process, free_port
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-RULES = ROOT / "packaging/examples/prometheus/holdfast.rules.yml"
-BUILD = pathlib.Path(".")
-SOON_S = 5        # within which health agrees with what is so
-PATIENCE_S = 60   # of a test on a busy machine
+RULES = harness.ROOT / "packaging/examples/prometheus/holdfast.rules.yml"
+BUILD = harness.build()
+SOON_S = 5  # within which health agrees with what is so
 
 
-def fetch(address, path, method="GET"):
-    """(status, headers, body)"""
-    request = urllib.request.Request(f"http://{address}{path}", method=method)
-    try:
-        with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
-            return answer.status, answer.headers, answer.read().decode()
-    except urllib.error.HTTPError as e:
-        return e.code, e.headers, e.read().decode()
+def get(address, path):
+    return fetch(f"http://{address}{path}", status=None)
 
 
 class Prometheus:
@@ -53,18 +43,18 @@ class Prometheus:
         self.process = Process("prometheus", [
             "prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data",
             f"--web.listen-address={self.address}", "--log.level=warn"])
-        cluster.wait("Prometheus answers", self.answers, PATIENCE_S)
+        cluster.wait("Prometheus answers", self.answers)
         groups = self.get("/api/v1/rules")["groups"]
         self.expressions = {r["name"]: r["query"] for g in groups for r in g["rules"]}
 
     def answers(self):
         try:
-            return fetch(self.address, "/-/ready")[0] == 200
+            return get(self.address, "/-/ready").status == 200
         except OSError:
             return False
 
     def get(self, path):
-        return json.loads(fetch(self.address, path)[2])["data"]
+        return get(self.address, path).json["data"]
 
     def query(self, expression):
         return self.get("/api/v1/query?" + urllib.parse.urlencode({"query": expression}))["result"]
@@ -89,16 +79,20 @@ class Monitored(unittest.TestCase):
         self.prometheus = Prometheus(self.cluster, self.http)
         self.addCleanup(self.prometheus.stop)
         self.cluster.wait("figures of all", lambda: len(self.prometheus.query(
-            'holdfast_has_leader{job="holdfast-node"} == 1')) == 3, PATIENCE_S)
+            'holdfast_has_leader{job="holdfast-node"} == 1')) == 3)
 
     def status(self):
         """holdfastctl status: (exit status, record)."""
-        done = self.cluster.ctl("status", "-o", "json", "--timeout", "5s", check=False)
+        done = self.cluster.ctl("status", "-o", "json", "--timeout", "5s", status=None)
         return done.returncode, json.loads(done.stdout or "{}")
+
+    def leader_is_ready(self):
+        """Returns the details of /readyz."""
+        return fetch(f"http://{self.http[self.cluster.leader().id - 1]}/readyz?verbose", status=200).body.decode()
 
     def soon(self, what, condition):
         begun = time.monotonic()
-        self.cluster.wait(what, condition, PATIENCE_S)
+        self.cluster.wait(what, condition)
         took = time.monotonic() - begun
         if took > SOON_S:
             print(f"{what}: took {took:.1f} s", flush=True)
@@ -113,35 +107,31 @@ class Monitored(unittest.TestCase):
         self.soon("the backup", lambda: not self.prometheus.fires("HoldfastNoBackup"))
         self.assertEqual(self.prometheus.firing() - expected, set())
         for address in self.http:
-            self.assertEqual(fetch(address, "/readyz")[0], 200)
+            self.assertEqual(get(address, "/readyz").status, 200)
         gateway = f"127.0.0.1:{self.cluster.stage.ports['admin']}"
-        self.assertEqual(fetch(gateway, "/readyz")[0], 200)
+        self.assertEqual(get(gateway, "/readyz").status, 200)
         leader = self.cluster.leader()
         for node in self.cluster.nodes:
             if node is not leader:
                 node.kill()
         left = self.http[leader.id - 1]
-        self.soon("the node knows", lambda: fetch(left, "/readyz")[0] == 503)
-        self.assertIn("[-]leader failed", fetch(left, "/readyz?verbose")[2])
-        self.assertRegex(fetch(left, "/metrics")[2], r"(?m)^holdfast_has_leader 0$")
-        self.soon("the gateway knows", lambda: fetch(gateway, "/readyz")[0] == 503)
+        self.soon("the node knows", lambda: get(left, "/readyz").status == 503)
+        self.assertIn("[-]leader failed", get(left, "/readyz?verbose").body.decode())
+        self.assertRegex(get(left, "/metrics").body.decode(), r"(?m)^holdfast_has_leader 0$")
+        self.soon("the gateway knows", lambda: get(gateway, "/readyz").status == 503)
         self.soon("the alert", lambda: self.prometheus.fires("HoldfastNoLeader"))
         self.soon("both are missed", lambda: len(self.prometheus.fires("HoldfastDown")) == 2)
         self.soon("the gateway's alert", lambda: self.prometheus.fires("HoldfastGatewayWithoutLeader"))
         code, record = self.status()
         self.assertEqual((code, record["leader_id"]), (1, 0))
-        self.assertEqual(self.cluster.ctl("endpoint", "health", check=False).returncode, 1)
+        self.cluster.ctl("endpoint", "health", status=FAILURE)
 
     def test_postgres_is_away(self):
         with PrivatePostgres() as server:
             if server.url is None:
-                skip_part(self.id(), "PostgreSQL is not installed")
                 self.skipTest("PostgreSQL is not installed")
-            url = server.database("shop")
-            subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", url], check=True,
-                           stdout=subprocess.DEVNULL)
-            self.start("--postgres-url", url)
-            self.cluster.wait("all is well", lambda: self.status()[0] == 0, PATIENCE_S)
+            self.start("--postgres-url", server.migrated_database(BUILD))
+            self.cluster.wait("all is well", lambda: self.status()[0] == 0)
             server.run("crash")
             self.cluster.shop("S", "A", 10)
             self.cluster.ctl("order", "place", "S", "--user", "u", "--line", "A=1")
@@ -153,11 +143,9 @@ class Monitored(unittest.TestCase):
             self.soon("the alert", lambda: self.prometheus.fires("HoldfastPostgresAway"))
             self.cluster.wait("the metric, too", lambda: self.prometheus.query("holdfast_persist_lag_seconds > 2"))
             # Orders go on, so the node stays in service, and says what is wrong.
-            status, _, body = fetch(self.http[self.cluster.leader().id - 1], "/readyz?verbose")
-            self.assertEqual(status, 200)
-            self.assertIn("[!]PostgreSQL is away", body)
+            self.assertIn("[!]PostgreSQL is away", self.leader_is_ready())
             server.run("start")
-            self.cluster.wait("all is well again", lambda: self.status()[0] == 0, PATIENCE_S)
+            self.cluster.wait("all is well again", lambda: self.status()[0] == 0)
 
     def test_a_disk_is_nearly_full(self):
         self.start()
@@ -168,7 +156,7 @@ class Monitored(unittest.TestCase):
         self.soon("status knows", lambda: self.status()[0] == 1)
         self.assertIn(f"the disk of node {node.id} is nearly full", self.status()[1]["problems"])
         self.soon("the alert", lambda: self.prometheus.fires("HoldfastDiskLow"))
-        self.assertIn("[!]disk is nearly full", fetch(self.http[node.id - 1], "/readyz?verbose")[2])
+        self.assertIn("[!]disk is nearly full", get(self.http[node.id - 1], "/readyz?verbose").body.decode())
 
     def test_a_limit_fills(self):
         """A warning while there is room, a problem when there is none."""
@@ -182,9 +170,7 @@ class Monitored(unittest.TestCase):
         self.assertEqual((code, record["status"], record["problems"]), (0, "healthy", []))
         self.assertIn("users-max is nearly reached: 8 of 10 users", record["warnings"][0])
         self.assertIn({"name": "users_max", "used": 8, "max": 10}, record["limits"])
-        status, _, body = fetch(self.http[self.cluster.leader().id - 1], "/readyz?verbose")
-        self.assertEqual(status, 200)
-        self.assertIn("[!]users-max is nearly reached: 8 of 10 users", body)
+        self.assertIn("[!]users-max is nearly reached: 8 of 10 users", self.leader_is_ready())
         self.soon("the alert", lambda: self.prometheus.fires("HoldfastLimitNear"))
         for n in range(8, 10):
             self.cluster.ctl("order", "place", "S", "--user", f"u{n}", "--line", "A=1")
@@ -200,20 +186,20 @@ class Http(unittest.TestCase):
     def test_answers(self):
         address = f"127.0.0.1:{free_port()}"
         with Cluster(BUILD, nodes=1, gateway=False, node_options=["--listen-http", address]):
-            status, headers, body = fetch(address, "/metrics")
-            self.assertEqual((status, headers["Content-Type"]), (200, "text/plain; version=0.0.4; charset=utf-8"))
-            check = subprocess.run(["promtool", "check", "metrics"], input=body, capture_output=True, text=True)
+            url = f"http://{address}"
+            page = fetch(url + "/metrics", status=200)
+            self.assertEqual(page.headers["content-type"], "text/plain; version=0.0.4; charset=utf-8")
+            check = subprocess.run(["promtool", "check", "metrics"], input=page.body.decode(), capture_output=True, text=True)
             self.assertNotIn("error", check.stderr + check.stdout)
-            self.assertEqual(fetch(address, "/livez")[::2], (200, "ok\n"))
-            self.assertEqual(fetch(address, "/readyz")[::2], (200, "ok\n"))
-            self.assertIn("[+]leader ok\n", fetch(address, "/readyz?verbose")[2])
-            self.assertEqual(json.loads(fetch(address, "/version")[2])["program"], "holdfastd")
-            status, headers, body = fetch(address, "/metrics", "HEAD")
-            self.assertEqual((status, body), (200, ""))
-            self.assertGreater(int(headers["Content-Length"]), 1000)
-            self.assertEqual(fetch(address, "/")[0], 404)
-            status, headers, _ = fetch(address, "/metrics", "POST")
-            self.assertEqual((status, headers["Allow"]), (405, "GET, HEAD"))
+            self.assertEqual(fetch(url + "/livez", status=200).body, b"ok\n")
+            self.assertEqual(fetch(url + "/readyz", status=200).body, b"ok\n")
+            self.assertIn(b"[+]leader ok\n", fetch(url + "/readyz?verbose").body)
+            self.assertEqual(json.loads(fetch(url + "/version").body)["program"], "holdfastd")
+            head = fetch(url + "/metrics", "HEAD", status=200)
+            self.assertEqual(head.body, b"")
+            self.assertGreater(int(head.headers["content-length"]), 1000)
+            fetch(url + "/", status=404)
+            self.assertEqual(fetch(url + "/metrics", "POST", status=405).headers["allow"], "GET, HEAD")
 
     def test_a_port_that_is_taken(self):
         """Ends a node that was told to use it."""
@@ -236,5 +222,4 @@ class Http(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-    unittest.main(verbosity=2)
+    harness.run_unittest()

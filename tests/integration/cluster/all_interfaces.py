@@ -14,25 +14,26 @@ import tempfile
 import uuid
 
 import harness
+import programs
 from certificates import Authority
 from gateway_harness import Wire
+from holdfastctl import Holdfastctl
 from overheard import enter_network
 from processes import PATIENCE_S, Process, wait_until
 from skips import skip_all
 
-BUILD = pathlib.Path()
+BUILD = harness.build()
+CTL = programs.path(BUILD, "holdfastctl")
 PORTS = {"holdfastd": {"listen-raft": 7001, "listen-node": 7101, "listen-http": 7201},
          "holdfast-gateway": {"listen": 443, "listen-redirect": 80, "listen-admin": 8081, "listen-monitoring": 8082},
          "holdfast-relay": {"listen": 8090}}
-FOLDERS = {"holdfastd": "server", "holdfast-gateway": "gateway", "holdfast-relay": "relay"}
 ALL_PORTS = [port for ports in PORTS.values() for port in ports.values()]
 ELSEWHERE = "10.9.0.1"  # an address of this namespace that does not count as loopback
 
 
 def write_files(folder):
     key = folder / "cluster.key"
-    key.write_text("ab" * 32 + "\n")
-    key.chmod(0o600)
+    programs.write_private(key, "ab" * 32 + "\n")
     Authority(str(folder / "authority")).issue(str(folder / "tls.pem"), str(folder / "tls.key"))
     others = {
         "holdfastd": {"id": 1, "data-dir": folder / "data", "cluster-id": uuid.uuid4(), "cluster-key-file": key,
@@ -53,7 +54,7 @@ def accepts(host, port):
 
 def check_ports(folder, before):
     words = [word for name in PORTS for word in ("--config", folder / f"{name}.ini")]
-    done = subprocess.run([*before, BUILD / "tools/ctl/holdfastctl", "check", *words, "-o", "json"], capture_output=True,
+    done = subprocess.run([*before, CTL, "check", *words, "-o", "json"], capture_output=True,
                           text=True, timeout=PATIENCE_S, check=False)
     return [(line["verdict"], line["detail"]) for line in json.loads(done.stdout) if line["subject"] == "ports"]
 
@@ -64,8 +65,9 @@ def running(before=()):
     with tempfile.TemporaryDirectory(prefix="holdfast-listen-") as name, contextlib.ExitStack() as stack:
         folder, processes = pathlib.Path(name), {}
         write_files(folder)
-        for program, place in FOLDERS.items():
-            processes[program] = Process(program, [*before, BUILD / place / program, "--config", folder / f"{program}.ini"])
+        for program in PORTS:
+            argv = [*before, programs.path(BUILD, program), "--config", folder / f"{program}.ini"]
+            processes[program] = Process(program, argv)
             stack.callback(processes[program].stop)
         for port in ALL_PORTS:
             assert wait_until(lambda: accepts("127.0.0.1", port) or not all(p.running() for p in processes.values()))
@@ -74,8 +76,7 @@ def running(before=()):
 
 
 def get(port, source, path, header=""):
-    wire = Wire(port, source, source if source == ELSEWHERE else "127.0.0.1")
-    with contextlib.closing(wire):
+    with Wire(port, source, source if source == ELSEWHERE else "127.0.0.1") as wire:
         wire.send(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n{header}\r\n".encode())
         return wire.read()
 
@@ -100,10 +101,9 @@ def check_ipv4_callers(folder, node):
     lines = map(json.loads, log.read_text().splitlines())
     assert [line["client"] for line in lines if line.get("path") == "/v1/skus"] == ["192.0.2.7", "127.0.0.4"]
     other = folder / "other.key"
-    other.write_text("cd" * 32 + "\n")
-    other.chmod(0o600)
-    subprocess.run([BUILD / "tools/ctl/holdfastctl", "status", "--endpoints", f"{ELSEWHERE}:7101", "--cluster-key-file", other,
-                    "--timeout", "1s"], capture_output=True, timeout=PATIENCE_S, check=False)
+    programs.write_private(other, "cd" * 32 + "\n")
+    Holdfastctl(CTL).ctl("status", "--endpoints", f"{ELSEWHERE}:7101", "--cluster-key-file", other, "--timeout", "1s",
+                         status=None)
     node.wait_for(ELSEWHERE)
     assert not [line for line in node.lines if "::ffff:" in line], node.lines
 

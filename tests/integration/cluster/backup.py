@@ -7,7 +7,6 @@ N: how often a node is killed while it gives a snapshot (2)
 """
 import argparse
 import concurrent.futures
-import json
 import os
 import pathlib
 import random
@@ -21,19 +20,12 @@ import uuid
 
 import harness
 from cluster import Cluster, Load
+from clusters.persisting import persister, wait_persisted
+from clusters.unstarted import nodes
 from faultio import Faults
+from holdfastctl import FAILURE, REFUSED, UNREACHABLE, USAGE, clean_environment
 from private_pg import PrivatePostgres
 from skips import skip_part
-
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
-
-
-def expect(cluster, status, *arguments):
-    """Runs holdfastctl, checks its exit status, returns (parsed output or None, standard error)."""
-    done = cluster.ctl(*arguments, "-o", "json", check=False, timeout=120)
-    assert done.returncode == status, \
-        f"{' '.join(map(str, arguments))}: {done.returncode}, not {status}\n{done.stdout}\n{done.stderr}"
-    return (json.loads(done.stdout) if done.stdout else None), done.stderr
 
 
 def order_ids(cluster, sale):
@@ -56,24 +48,23 @@ def save_under_load(old, load):
         load.wait_for(20)
         before = set(load.placed.values())
         path = old.path(f"{name}.snapshot")
-        report, _ = expect(old, OK, "snapshot", "save", path, *options)
+        report = old.ctl_json("snapshot", "save", path, *options)
         assert stat.S_IMODE(os.stat(path).st_mode) == 0o600, oct(os.stat(path).st_mode)
         assert report["bytes"] == os.path.getsize(path) and report["cluster_id"] == old.id, report
         if options:
             assert report["node"] == options[1], report
-        inspected, _ = expect(old, OK, "snapshot", "inspect", path)
+        inspected = old.ctl_json("snapshot", "inspect", path)
         assert inspected == report, (inspected, report)
-        verified, _ = expect(old, OK, "snapshot", "verify", path)
+        verified = old.ctl_json("snapshot", "verify", path)
         assert verified["whole"] and verified["orders"] >= len(before), (verified, len(before))
         assert {k: verified[k] for k in report} == report, (verified, report)
         saved.append((path, report, before))
-    newest, _ = expect(old, OK, "snapshot", "save", old.path("newest.snapshot"), "--newest", "--node", leader.id)
+    newest = old.ctl_json("snapshot", "save", old.path("newest.snapshot"), "--newest", "--node", leader.id)
     assert newest["index"] >= saved[-1][1]["index"], newest
     assert not [f for f in os.listdir(old.path(".")) if f.endswith(".part")]
     # What is there is not written over unless that is asked for.
-    _, said = expect(old, REFUSED, "snapshot", "save", saved[0][0])
-    assert "already" in said and "--force" in said, said
-    again, _ = expect(old, OK, "snapshot", "save", old.path("newest.snapshot"), "--force")
+    old.ctl_json("snapshot", "save", saved[0][0], status=REFUSED, says=("already", "--force"))
+    again = old.ctl_json("snapshot", "save", old.path("newest.snapshot"), "--force")
     assert again["index"] >= newest["index"]
     return saved
 
@@ -87,46 +78,43 @@ def damage(old, path):
     def refused(content, *words):
         with open(bad, "wb") as f:
             f.write(content)
-        _, said = expect(old, FAILURE, "snapshot", "verify", bad)
-        assert bad in said and all(w in said for w in words), said
+        old.ctl_json("snapshot", "verify", bad, status=FAILURE, says=(bad, *words))
     for at in sorted({0, 9, 40, 200, len(good) // 3, len(good) // 2, len(good) - 30, len(good) - 1}):
         refused(good[:at] + bytes([good[at] ^ 0x10]) + good[at + 1:], "offset")
     for size in (0, 5, 100, len(good) // 2, len(good) - 44, len(good) - 1):
         refused(good[:size], "offset", "truncated")
     refused(good + b"\0", "offset", "after the end")
     refused(b"not a snapshot at all" * 100, "not the beginning of a snapshot")
-    _, said = expect(old, FAILURE, "snapshot", "verify", old.path("none.snapshot"))
-    assert "No such file" in said, said
+    old.ctl_json("snapshot", "verify", old.path("none.snapshot"), status=FAILURE, says="No such file")
     # Nothing is left of a restore from a damaged file.
     with open(bad, "wb") as f:
         f.write(good[:-1])
-    expect(old, FAILURE, *restore_arguments(bad, old.path("restored-bad"), 1, str(uuid.uuid4()), old.nodes))
+    old.ctl_json(*restore_arguments(bad, old.path("restored-bad"), 1, str(uuid.uuid4()), old.nodes), status=FAILURE)
     assert not os.path.exists(old.path("restored-bad"))
 
 
-def restore_arguments(path, directory, number, cluster_id, nodes):
-    members = [x for n in nodes for x in ("--member", n.member())]
-    return ["snapshot", "restore", path, "--data-dir", directory, "--id", number, "--cluster-id", cluster_id, *members]
+def restore_arguments(path, directory, number, cluster_id, members):
+    options = [x for n in members for x in ("--member", n.member())]
+    return ["snapshot", "restore", path, "--data-dir", directory, "--id", number, "--cluster-id", cluster_id, *options]
 
 
 def kill_the_giver(old, rounds):
     """A node that dies while it gives its snapshot: FILE is whole, or is not there and it was said."""
     victim = next(n for n in old.nodes if n is not old.leader())
-    environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
     chance = random.Random(1)
     for i in range(rounds):
         path = old.path(f"killed-{i}.snapshot")
         child = subprocess.Popen([str(old.holdfastctl), "snapshot", "save", path, "--node", str(victim.id),
                                   "--timeout", "2s", "--endpoints", victim.address,
                                   "--cluster-key-file", old.link_keys.credential("operator/backup")],
-                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment)
+                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=clean_environment())
         time.sleep(chance.uniform(0, 0.04))
         victim.signal(signal.SIGSTOP)
         time.sleep(0.05)
         victim.kill()
         out, said = child.communicate(timeout=120)
         if child.returncode == 0:
-            expect(old, OK, "snapshot", "verify", path)
+            old.ctl_json("snapshot", "verify", path)
         else:
             assert child.returncode == UNREACHABLE, (child.returncode, out, said)
             assert f"node {victim.id} " in said and "try:" in said, said
@@ -134,20 +122,19 @@ def kill_the_giver(old, rounds):
         victim.start()
         old.wait_ready()
     victim.kill()
-    _, said = expect(old, UNREACHABLE, "snapshot", "save", old.path("dead.snapshot"), "--node", victim.id,
-                     "--timeout", "1s")
-    assert f"node {victim.id} gives no snapshot" in said, said
+    old.ctl_json("snapshot", "save", old.path("dead.snapshot"), "--node", victim.id, "--timeout", "1s", status=UNREACHABLE,
+                 says=f"node {victim.id} gives no snapshot")
     # Nobody need know which node is down.
-    expect(old, OK, "snapshot", "save", old.path("others.snapshot"))
+    old.ctl_json("snapshot", "save", old.path("others.snapshot"))
     # Without a majority nobody knows who has everything; the last node gives what it has.
     leader = old.leader()
     leader.kill()
     last = next(n for n in old.nodes if n not in (victim, leader))
-    _, said = expect(old, UNREACHABLE, "snapshot", "save", old.path("last.snapshot"), "--timeout", "1s")
-    assert "no leader answers" in said and "--node" in said, said
-    _, said = expect(old, OK, "snapshot", "save", old.path("last.snapshot"), "--node", last.id, "--timeout", "5s")
-    assert "may lack newer orders" in said, said
-    expect(old, OK, "snapshot", "verify", old.path("last.snapshot"))
+    old.ctl_json("snapshot", "save", old.path("last.snapshot"), "--timeout", "1s", status=UNREACHABLE,
+                 says=("no leader answers", "--node"))
+    old.ctl_json("snapshot", "save", old.path("last.snapshot"), "--node", last.id, "--timeout", "5s",
+                 says="may lack newer orders")
+    old.ctl_json("snapshot", "verify", old.path("last.snapshot"))
     leader.start()
     victim.start()
     old.wait_ready()
@@ -155,8 +142,7 @@ def kill_the_giver(old, rounds):
 
 def restore(old, new, path, report):
     """Three directories from one file; returns what they say."""
-    _, said = expect(new, REFUSED, *restore_arguments(path, new.node(1).dir, 1, old.id, new.nodes))
-    assert "snapshot's own cluster" in said, said
+    new.ctl_json(*restore_arguments(path, new.node(1).dir, 1, old.id, new.nodes), status=REFUSED, says="snapshot's own cluster")
     assert not os.path.exists(new.node(1).dir)
     # A data directory may be a link to another disk, and that disk a file system of its own.
     disk = new.path("disk")
@@ -164,45 +150,40 @@ def restore(old, new, path, report):
     os.symlink(disk, new.node(2).dir)
     reports = []
     for node in new.nodes:
-        restored, said = expect(new, OK, *restore_arguments(path, node.dir, node.id, new.id, new.nodes))
-        assert "are valid again" in said and "credential revoke" in said, said
+        restored = new.ctl_json(*restore_arguments(path, node.dir, node.id, new.id, new.nodes),
+                                says=("are valid again", "credential revoke"))
         assert restored["from_digest"] == report["digest"] and restored["from_cluster_id"] == old.id, restored
         assert restored["first_index"] > report["index"] + 2**32, restored
         reports.append((restored["digest"], restored["first_index"]))
     assert len(set(reports)) == 1, reports
-    _, said = expect(new, REFUSED, *restore_arguments(path, new.node(1).dir, 1, new.id, new.nodes))
-    assert "not an empty directory" in said, said
+    new.ctl_json(*restore_arguments(path, new.node(1).dir, 1, new.id, new.nodes), status=REFUSED, says="not an empty directory")
     for wrong in (("--id", "9"), ("--cluster-id", "nonsense"), ("--member", "1=here/there")):
         arguments = restore_arguments(path, new.path("wrong"), 1, new.id, new.nodes)
-        expect(new, USAGE, *arguments[:3], *wrong, *[
-            a for i, a in enumerate(arguments) if i >= 3 and a != wrong[0] and arguments[i - 1] != wrong[0]])
+        others = [a for i, a in enumerate(arguments) if i >= 3 and a != wrong[0] and arguments[i - 1] != wrong[0]]
+        new.ctl_json(*arguments[:3], *wrong, *others, status=USAGE)
         assert not os.path.exists(new.path("wrong"))
     return reports[0]
 
 
 def mixed(build, old, saved):
     """One member is restored from a newer backup than the others: it says so and stops, and the others fill it."""
-    new = Cluster(build)
-    try:
+    with nodes(build, gateway=True) as new:
         for node in new.nodes:
             path = saved[-1 if node.id == 1 else 0][0]
-            expect(new, OK, *restore_arguments(path, node.dir, node.id, new.id, new.nodes))
+            new.ctl_json(*restore_arguments(path, node.dir, node.id, new.id, new.nodes))
         others = [new.node(2).start(), new.node(3).start()]
         new.start_gateway()
         new.wait_ready(others)
-        expect(new, OK, "cluster", "resume", "--yes")
+        new.ctl_json("cluster", "resume", "--yes")
         with Load(new, "S", "A", threads=4):
             wrong = new.node(1).start()
             new.wait("the wrong member stops", lambda: not wrong.running())
         assert wrong.process.stop() == FAILURE, wrong.process.lines[-3:]
         assert "was restored from another backup than node" in wrong.process.lines[-1], wrong.process.lines[-3:]
-        expect(new, OK, "node", "rebuild", wrong.dir, "--yes")
+        new.ctl_json("node", "rebuild", wrong.dir, "--yes")
         wrong.start()
         new.wait_ready()
-        assert len(set(new.digests().values())) == 1, new.digests()
-    finally:
-        complaints = new.close()
-    assert not complaints, complaints
+        new.check_digests()
 
 
 def strangers(old, new):
@@ -231,7 +212,7 @@ def strangers(old, new):
     terms = {n.id: n.status()["term"] for n in new.nodes[1:]}
     old_node.start("--listen-raft", new_node.raft, "--log-level", "debug")
     old_node.process.wait_for(r"connection from node .*cluster")
-    rows = json.loads(new.ctl("member", "list", "-o", "json").stdout)
+    rows = new.ctl_json("member", "list")
     assert [r["connected"] for r in rows if r["id"] == 1] == [False], rows
     assert {n.id: n.status()["term"] for n in new.nodes[1:]} == terms
     old_node.kill()
@@ -242,22 +223,19 @@ def strangers(old, new):
 def serve(old, new, path, report, before, replayed):
     """The new cluster has what was acknowledged before the snapshot, and goes on."""
     first = restore(old, new, path, report)
-    for node in new.nodes:
-        node.start()
-    new.start_gateway()
-    new.wait_ready()
+    new.start_all()
     digests = new.digests()
     assert len(digests) == 3 and len(set(digests.values())) == 1, digests
     restored = set(order_ids(new, "S"))
     assert before <= restored, f"{len(before - restored)} acknowledged orders are not in the restored cluster"
     some = sorted(before)[0]
-    assert expect(new, OK, "order", "get", some)[0]["status"] == "pending_payment"
-    assert attempt(new, "too-early", "somebody")[1]["code"] == "ON_HOLD"
-    expect(new, OK, "cluster", "resume", "--yes")
+    assert new.ctl_json("order", "get", some)["status"] == "pending_payment"
+    assert new.stage.place("S", "somebody", "too-early").code == "ON_HOLD"
+    new.ctl_json("cluster", "resume", "--yes")
     # Keys from before the snapshot still know their answers: the callers are the same.
     key, user, order = replayed
-    status, answer = attempt(new, key, user)
-    assert status in (200, 201) and answer["order_id"] == order, (status, answer)
+    answer = new.stage.place("S", user, key)
+    assert answer.status in (200, 201) and answer.json["order_id"] == order, (answer.status, answer.body)
     with Load(new, "S", "A", threads=2) as load:
         load.wait_for(30)
     placed = set(load.placed.values())
@@ -266,7 +244,7 @@ def serve(old, new, path, report, before, replayed):
     sku = new.stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="backend").json
     assert sku["available"] + sku["reserved"] + sku["sold"] == sku["received"], sku
     assert sku["reserved"] + sku["sold"] == len(listed), (sku, len(listed))
-    expect(new, OK, "audit", "--no-postgres")
+    new.ctl_json("audit", "--no-postgres")
     # Restarted at once, it comes back; a node that is emptied is filled by the others.
     new.node(2).kill()
     new.node(2).start()
@@ -274,32 +252,20 @@ def serve(old, new, path, report, before, replayed):
     shutil.rmtree(new.node(3).dir)
     new.node(3).start()
     new.wait_ready()
-    assert len(set(new.digests().values())) == 1, new.digests()
+    new.check_digests()
     # A backup of it says so, and can itself be restored.
-    report, _ = expect(new, OK, "snapshot", "save", new.path("second.snapshot"))
+    report = new.ctl_json("snapshot", "save", new.path("second.snapshot"))
     assert report["cluster_id"] == new.id and report["index"] >= first[1], report
-    expect(new, OK, "snapshot", "verify", new.path("second.snapshot"))
+    new.ctl_json("snapshot", "verify", new.path("second.snapshot"))
     return placed
-
-
-def attempt(cluster, key, user):
-    answer = cluster.stage.call("POST", "/v1/orders", {"sale_id": "S", "user_id": user,
-                                                       "lines": [{"sku": "A", "quantity": 1}]},
-                                who="backend", key=key)
-    return answer.status, answer.json
 
 
 # ---- PostgreSQL ----
 
-def persisted(cluster):
-    row = json.loads(cluster.ctl("persist", "status", "-o", "json", check=False).stdout or "{}")
-    return row.get("connected") and row["events_pending"] == 0
-
-
-def place(cluster, key, user="buyer"):
-    status, answer = attempt(cluster, key, user)
-    assert status == 201, (status, answer)
-    return answer["order_id"]
+def place(cluster, key, user):
+    answer = cluster.stage.place("S", user, key)
+    assert answer.status == 201, (answer.status, answer.body)
+    return answer.json["order_id"]
 
 
 def adopt(build):
@@ -314,134 +280,117 @@ def adopt(build):
 def take_over(build, database):
     options = ["--postgres-url", database.url, "--shards", "4"]
     old = Cluster(build, nodes=1, node_options=options)
-    new = Cluster(build, nodes=1, node_options=options)
     path, older, newer = old.path("backup"), old.path("older"), old.path("newer")
-    try:
-        expect(old, OK, "migrate", "up", "--postgres-url", database.url)
-        with old:
-            old.shop("S", "A", units=1000)
-            expect(old, OK, "snapshot", "save", older)
-            kept = [place(old, f"kept-{i}", f"user-{i}") for i in range(12)]
-            old.ctl("order", "pay", kept[0])
-            old.ctl("order", "cancel", kept[1])
-            old.ctl("eligibility", "grant", "S", "early")
-            old.ctl("eligibility", "grant", "S", "wavering")
-            old.wait("events in PostgreSQL", lambda: persisted(old))
-            before = database.sql(ROWS)
-            expect(old, OK, "snapshot", "save", path)
-            # What the backup does not have: new orders, payments and changes of old ones.
-            lost = [place(old, f"lost-{i}", f"user-{i}") for i in range(7)]
-            for order in (kept[2], kept[3], lost[0]):
-                old.ctl("order", "pay", order)
-            old.ctl("order", "refund", kept[0], "--restock", "--reason", "after the backup")
-            old.ctl("eligibility", "revoke", "S", "wavering")
-            old.ctl("eligibility", "grant", "S", "late")
-            old.ctl("credential", "revoke", "support/gone", "--yes")
-            old.wait("the audit log in PostgreSQL", lambda: database.sql(
-                "SELECT about FROM holdfast.audit_log WHERE action = 'credential.revoke'") == "support/gone")
-            old.wait("events in PostgreSQL", lambda: persisted(old))
-            assert database.sql(ROWS) != before
-            expect(old, OK, "snapshot", "save", newer)
-            # A relay has delivered all of it to one sink, which refused an event of before and one of after.
-            expect(old, OK, "webhook", "add", "sink", "http://127.0.0.1:9/", "--postgres-url", database.url)
-            database.sql("INSERT INTO holdfast.undelivered (sink, shard, sequence, aggregateid, state) SELECT 'sink', "
-                         "shard, sequence, aggregateid, 'dead' FROM holdfast.outbox WHERE sequence = 1 OR sequence = "
-                         "(SELECT max(sequence) FROM holdfast.outbox)")
-            leaderless = old.node(1)
-            leaderless.kill()  # the disaster
-            node = new.node(1)
-            restored, _ = expect(new, OK, *restore_arguments(path, node.dir, 1, new.id, new.nodes))
-            check_page_command(new, database.url)
-            node.start()
-            new.start_gateway()
-            new.wait_ready()
-            # The old rows are not mixed with the new ones before somebody says so.
-            new.wait("the database is refused", lambda: "another cluster" in new.ctl(
-                "persist", "status", "-o", "json", check=False).stdout)
-            assert attempt(new, "meanwhile", "patient")[1]["code"] == "ON_HOLD"
-            arguments = ["persist", "adopt", path, "--cluster-id", new.id, "--postgres-url", database.url]
-            # With another backup than the restored one, orders would be lost, and there is no way back.
-            for wrong, age in ((older, "a newer"), (newer, "an older")):
-                for options in (["--dry-run"], ["--yes"]):
-                    _, said = expect(new, REFUSED, *arguments[:2], wrong, *arguments[3:], *options)
-                    assert f"cluster {new.id} was restored from {age} backup than this one" in said, said
-            # With another id, such as one that was generated again, no cluster would own the database.
-            _, said = expect(new, REFUSED, *arguments[:4], "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", *arguments[5:], "--yes")
-            assert f"try: --cluster-id {new.id}" in said, said
-            # Nobody can tell while the new cluster does not answer: it is said what to compare.
-            alone = [*arguments, "--endpoints", leaderless.address, "--timeout", "1s"]
-            _, said = expect(new, USAGE, *alone)
-            assert f"compare INDEX {restored['index']} with" in said, said
-            assert "was restored" not in expect(new, OK, *arguments, "--dry-run")[1]
-            dry, _ = expect(new, OK, *arguments, "--dry-run")
-            assert (dry["orders"], dry["changed_orders"], dry["payments"], dry["eligibilities"], dry["adopted"]) == \
-                (7, 3, 3, 2, False), dry
-            assert dry["from_cluster_id"] == old.id, dry
-            _, said = expect(new, USAGE, *arguments)  # not confirmed
-            assert f"cluster {old.id} seems to be running: it wrote" in said, said
-            assert f"cluster {old.id} stops writing" in said, said
-            database.sql("UPDATE holdfast.watermark SET updated_at = updated_at - interval '1 hour'")
-            _, said = expect(new, OK, *arguments, "--dry-run")
-            assert "seems to be running" not in said, said
-            assert database.sql("SELECT count(*) FROM holdfast.set_aside") == "0"
-            # A backup of yet another cluster, and one that is younger than the database, are refused.
-            with_other_id = arguments[:4] + [old.id] + arguments[5:]
-            _, said = expect(new, REFUSED, *with_other_id, "--yes")
-            assert "has it already" in said, said
-            database.sql("UPDATE holdfast.watermark SET sequence = sequence - 1000")
-            _, said = expect(new, REFUSED, *arguments, "--yes") if report_acked(old, path) else (None, "lack events")
-            assert "lack events" in said, said
-            database.sql("UPDATE holdfast.watermark SET sequence = sequence + 1000")
-            # Without the cluster the command changes only the database, whose rows can then be compared.
-            done, said = expect(new, OK, *alone, "--yes")
-            assert done == {**dry, "adopted": True, "selling": False, "losses": []}, (done, dry)
-            assert "cluster resume" in said, said
-            assert database.sql("SELECT count(*) FROM holdfast.set_aside WHERE kind = 'order'") == "7"
-            _, said = expect(new, REFUSED, *arguments, "--yes")
-            assert f"belongs to cluster {new.id} already" in said and "cluster resume --dry-run" in said, said
-            # No cursor stands where events of the new cluster will be, nor where a relay that still sends left it.
-            assert database.sql("SELECT count(*) FROM holdfast.delivered JOIN holdfast.watermark w USING (shard) "
-                                "WHERE delivered.sequence < w.sequence") == "4"
-            assert database.sql("SELECT sequence FROM holdfast.undelivered") == "1"
-            new.wait("events in PostgreSQL", lambda: persisted(new))
-            # As it was at the backup.
-            rows = database.sql(ROWS).splitlines()
-            assert rows == before.splitlines(), "\n".join(rows) + "\n---\n" + before
-            losses, _ = expect(new, OK, "cluster", "resume", "--yes", "--postgres-url", database.url)
-            assert [row["id"] for row in losses if row["kind"] == "order"] == lost, losses
-            assert [row["id"] for row in losses if row["kind"] == "payment"] == [kept[2], kept[3]], losses
-            # A credential that was revoked after the backup is valid again, until its command is run.
-            assert "support/gone" not in new.ctl("credential", "list").stdout
-            command, = (row["command"] for row in losses if row["id"] == "support/gone")
-            new.ctl(*command.split()[1:])
-            assert "support/gone" in new.ctl("credential", "list").stdout
-            again = place(new, "lost-0", "user-0")
-            assert again not in lost + kept
-            new.ctl("order", "pay", kept[5])
-            new.ctl("order", "cancel", kept[4])
-            new.ctl("eligibility", "revoke", "S", "early")
-            expect(new, OK, "audit", "--postgres-url", database.url)
-            # The old cluster comes back from the dead: it writes nothing.
-            rows = database.sql(ROWS)
-            leaderless.start()
-            old.wait_ready()
-            place(old, "from-the-dead", "zombie")
-            old.wait("the database is refused", lambda: "another cluster" in old.ctl(
-                "persist", "status", "-o", "json", check=False).stdout)
-            assert database.sql(ROWS) == rows
-            expect(new, OK, "audit", "--postgres-url", database.url)
-            wrong = new.close()
-            assert not wrong, wrong
-    except BaseException:
-        for p in new.processes:
-            print(f"--- new {p.name} ---", *p.lines[-25:], sep="\n", flush=True)
-        new.close()
-        raise
+    old.ctl_json("migrate", "up", "--postgres-url", database.url)
+    with old, nodes(build, 1, gateway=True, node_options=options) as new:
+        old.shop("S", "A", units=1000)
+        old.ctl_json("snapshot", "save", older)
+        kept = [place(old, f"kept-{i}", f"user-{i}") for i in range(12)]
+        old.ctl("order", "pay", kept[0])
+        old.ctl("order", "cancel", kept[1])
+        old.ctl("eligibility", "grant", "S", "early")
+        old.ctl("eligibility", "grant", "S", "wavering")
+        wait_persisted(old)
+        before = database.sql(ROWS)
+        old.ctl_json("snapshot", "save", path)
+        # What the backup does not have: new orders, payments and changes of old ones.
+        lost = [place(old, f"lost-{i}", f"user-{i}") for i in range(7)]
+        for order in (kept[2], kept[3], lost[0]):
+            old.ctl("order", "pay", order)
+        old.ctl("order", "refund", kept[0], "--restock", "--reason", "after the backup")
+        old.ctl("eligibility", "revoke", "S", "wavering")
+        old.ctl("eligibility", "grant", "S", "late")
+        old.ctl("credential", "revoke", "support/gone", "--yes")
+        old.wait("the audit log in PostgreSQL", lambda: database.sql(
+            "SELECT about FROM holdfast.audit_log WHERE action = 'credential.revoke'") == "support/gone")
+        wait_persisted(old)
+        assert database.sql(ROWS) != before
+        old.ctl_json("snapshot", "save", newer)
+        # A relay has delivered all of it to one sink, which refused an event of before and one of after.
+        old.ctl_json("webhook", "add", "sink", "http://127.0.0.1:9/", "--postgres-url", database.url)
+        database.sql("INSERT INTO holdfast.undelivered (sink, shard, sequence, aggregateid, state) SELECT 'sink', "
+                     "shard, sequence, aggregateid, 'dead' FROM holdfast.outbox WHERE sequence = 1 OR sequence = "
+                     "(SELECT max(sequence) FROM holdfast.outbox)")
+        leaderless = old.node(1)
+        leaderless.kill()  # the disaster
+        node = new.node(1)
+        restored = new.ctl_json(*restore_arguments(path, node.dir, 1, new.id, new.nodes))
+        check_page_command(new, database.url)
+        new.start_all()
+        # The old rows are not mixed with the new ones before somebody says so.
+        new.wait("the database is refused", lambda: "another cluster" in persister(new).get("error", ""))
+        assert new.stage.place("S", "patient", "meanwhile").code == "ON_HOLD"
+        arguments = ["persist", "adopt", path, "--cluster-id", new.id, "--postgres-url", database.url]
+        # With another backup than the restored one, orders would be lost, and there is no way back.
+        for wrong, age in ((older, "a newer"), (newer, "an older")):
+            for options in (["--dry-run"], ["--yes"]):
+                new.ctl_json(*arguments[:2], wrong, *arguments[3:], *options, status=REFUSED,
+                             says=f"cluster {new.id} was restored from {age} backup than this one")
+        # With another id, such as one that was generated again, no cluster would own the database.
+        new.ctl_json(*arguments[:4], "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", *arguments[5:], "--yes", status=REFUSED,
+                     says=f"try: --cluster-id {new.id}")
+        # Nobody can tell while the new cluster does not answer: it is said what to compare.
+        alone = [*arguments, "--endpoints", leaderless.address, "--timeout", "1s"]
+        new.ctl_json(*alone, status=USAGE, says=f"compare INDEX {restored['index']} with")
+        assert "was restored" not in new.ctl(*arguments, "--dry-run", "-o", "json").stderr
+        dry = new.ctl_json(*arguments, "--dry-run")
+        assert (dry["orders"], dry["changed_orders"], dry["payments"], dry["eligibilities"], dry["adopted"]) == \
+            (7, 3, 3, 2, False), dry
+        assert dry["from_cluster_id"] == old.id, dry
+        new.ctl_json(*arguments, status=USAGE,
+                     says=(f"cluster {old.id} seems to be running: it wrote", f"cluster {old.id} stops writing"))  # not confirmed
+        database.sql("UPDATE holdfast.watermark SET updated_at = updated_at - interval '1 hour'")
+        said = new.ctl(*arguments, "--dry-run", "-o", "json").stderr
+        assert "seems to be running" not in said, said
+        assert database.sql("SELECT count(*) FROM holdfast.set_aside") == "0"
+        # A backup of yet another cluster, and one that is younger than the database, are refused.
+        with_other_id = arguments[:4] + [old.id] + arguments[5:]
+        new.ctl_json(*with_other_id, "--yes", status=REFUSED, says="has it already")
+        database.sql("UPDATE holdfast.watermark SET sequence = sequence - 1000")
+        if report_acked(old, path):
+            new.ctl_json(*arguments, "--yes", status=REFUSED, says="lack events")
+        database.sql("UPDATE holdfast.watermark SET sequence = sequence + 1000")
+        # Without the cluster the command changes only the database, whose rows can then be compared.
+        done = new.ctl_json(*alone, "--yes", says="cluster resume")
+        assert done == {**dry, "adopted": True, "selling": False, "losses": []}, (done, dry)
+        assert database.sql("SELECT count(*) FROM holdfast.set_aside WHERE kind = 'order'") == "7"
+        new.ctl_json(*arguments, "--yes", status=REFUSED,
+                     says=(f"belongs to cluster {new.id} already", "cluster resume --dry-run"))
+        # No cursor stands where events of the new cluster will be, nor where a relay that still sends left it.
+        assert database.sql("SELECT count(*) FROM holdfast.delivered JOIN holdfast.watermark w USING (shard) "
+                            "WHERE delivered.sequence < w.sequence") == "4"
+        assert database.sql("SELECT sequence FROM holdfast.undelivered") == "1"
+        wait_persisted(new)
+        # As it was at the backup.
+        rows = database.sql(ROWS).splitlines()
+        assert rows == before.splitlines(), "\n".join(rows) + "\n---\n" + before
+        losses = new.ctl_json("cluster", "resume", "--yes", "--postgres-url", database.url)
+        assert [row["id"] for row in losses if row["kind"] == "order"] == lost, losses
+        assert [row["id"] for row in losses if row["kind"] == "payment"] == [kept[2], kept[3]], losses
+        # A credential that was revoked after the backup is valid again, until its command is run.
+        assert "support/gone" not in new.ctl("credential", "list").stdout
+        command, = (row["command"] for row in losses if row["id"] == "support/gone")
+        new.ctl(*command.split()[1:])
+        assert "support/gone" in new.ctl("credential", "list").stdout
+        again = place(new, "lost-0", "user-0")
+        assert again not in lost + kept
+        new.ctl("order", "pay", kept[5])
+        new.ctl("order", "cancel", kept[4])
+        new.ctl("eligibility", "revoke", "S", "early")
+        new.ctl_json("audit", "--postgres-url", database.url)
+        # The old cluster comes back from the dead: it writes nothing.
+        rows = database.sql(ROWS)
+        leaderless.start()
+        old.wait_ready()
+        place(old, "from-the-dead", "zombie")
+        old.wait("the database is refused", lambda: "another cluster" in persister(old).get("error", ""))
+        assert database.sql(ROWS) == rows
+        new.ctl_json("audit", "--postgres-url", database.url)
 
 
 def report_acked(cluster, path):
     """Whether the snapshot knows of anything that PostgreSQL has."""
-    verified, _ = expect(cluster, OK, "snapshot", "verify", path)
+    verified = cluster.ctl_json("snapshot", "verify", path)
     return verified["events_pending"] < verified["last_event"]
 
 
@@ -483,11 +432,11 @@ def wait_for_the_first(build):
     node.environment.update(disk.environment)
     with cluster, concurrent.futures.ThreadPoolExecutor(1) as pool:
         disk.set("sync */checkpoint/gen-*/data.mdb hold")
-        saving = pool.submit(expect, cluster, OK, "snapshot", "save", cluster.path("first.snapshot"), "--timeout", "1s")
+        saving = pool.submit(cluster.ctl_json, "snapshot", "save", cluster.path("first.snapshot"), "--timeout", "1s")
         disk.wait_hit("sync")
         time.sleep(3)
         disk.clear()
-        assert saving.result()[0]["index"] > 0
+        assert saving.result()["index"] > 0
 
 
 def main():
@@ -507,36 +456,25 @@ def main():
 def files_and_clusters(arguments):
     with Cluster(arguments.build) as old:
         old.shop("S", "A", units=1000000)
-        status, answer = attempt(old, "before-the-backup", "somebody")
-        assert status == 201, (status, answer)
-        with Load(old, "S", "A", threads=3) as load:
-            progress("saving")
-            saved = save_under_load(old, load)
-            path, report, before = saved[1]
-            progress("damaging")
-            damage(old, path)
-            progress("restoring from two backups")
-            mixed(arguments.build, old, saved)
-            progress("restoring")
-            new = Cluster(arguments.build)
-            shutil.copy(old.link_keys.node_file, new.link_keys.node_file)
-            try:
-                placed = serve(old, new, path, report, before, ("before-the-backup", "somebody", answer["order_id"]))
-            except BaseException:
-                for p in new.processes:
-                    print(f"--- new {p.name} ---", *p.lines[-25:], sep="\n", flush=True)
-                new.close()
-                raise
-            load.wait_for(10)
-            # Both clusters went on from one index: no id of one names an order of the other.
-            both = placed & set(load.placed.values())
-            assert not both, f"{len(both)} order ids were given twice"
-        progress("meeting strangers")
-        try:
+        replayed = ("before-the-backup", "somebody", place(old, "before-the-backup", "somebody"))
+        with nodes(arguments.build, gateway=True) as new:
+            with Load(old, "S", "A", threads=3) as load:
+                progress("saving")
+                saved = save_under_load(old, load)
+                path, report, before = saved[1]
+                progress("damaging")
+                damage(old, path)
+                progress("restoring from two backups")
+                mixed(arguments.build, old, saved)
+                progress("restoring")
+                shutil.copy(old.link_keys.node_file, new.link_keys.node_file)
+                placed = serve(old, new, path, report, before, replayed)
+                load.wait_for(10)
+                # Both clusters went on from one index: no id of one names an order of the other.
+                both = placed & set(load.placed.values())
+                assert not both, f"{len(both)} order ids were given twice"
+            progress("meeting strangers")
             strangers(old, new)
-        finally:
-            wrong = new.close()
-        assert not wrong, wrong
         progress("killing")
         kill_the_giver(old, arguments.rounds)
     progress("waiting for a first checkpoint")

@@ -6,22 +6,20 @@ The only dump is older than all orders, so every order in a restored database co
 Usage: backup_restore.py BUILD
 """
 import contextlib
-import json
 import os
 import pathlib
 import shutil
-import subprocess
-import sys
 import unittest
 import uuid
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
+from clusters.persisting import wait_persisted
+from holdfastctl import FAILURE, OK, REFUSED, USAGE
 from private_pg import PrivatePostgres, program
 from skips import require_postgres
 
-BUILD = pathlib.Path(".")
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
+BUILD = harness.build()
 SERVERS = ("main", "b")
 TABLES = ("orders", "order_lines", "payments", "refunds", "eligibilities", "stock_changes", "sale_changes")
 # These also grow while nobody sells, so they are compared up to a log index.
@@ -41,7 +39,7 @@ class BackupRestore(unittest.TestCase):
         self.files = 0
         self.live = self.new_databases("live", owner="postgres")
         self.cluster.node_options += [*self.options(self.live), "--shards", "4"]
-        self.ctl(OK, "migrate", "up", *self.options(self.live))
+        self.cluster.ctl_json("migrate", "up", *self.options(self.live))
         self.enterContext(self.cluster)
 
     def new_databases(self, name, owner="new_owner"):
@@ -56,17 +54,10 @@ class BackupRestore(unittest.TestCase):
         file.write_text(f"b {urls['b']}\n", encoding="utf-8")
         return ["--postgres-url", urls["main"], "--postgres-servers-file", str(file)]
 
-    def ctl(self, status, *words):
-        """Returns the JSON output, and keeps the messages in self.said."""
-        done = self.cluster.ctl(*words, "-o", "json", check=False, timeout=PATIENCE_S)
-        self.assertEqual(done.returncode, status, (words, done.stdout, done.stderr))
-        self.said = done.stderr
-        return json.loads(done.stdout) if done.stdout else None
-
-    def restore(self, status, *options, directory=None):
+    def restore(self, status, *options, directory=None, says=()):
         self.files += 1
         file = self.cluster.path(f"restored-{self.files}.snapshot")
-        return self.ctl(status, "backup", "restore", directory or self.directory, file, *options)
+        return self.cluster.ctl_json("backup", "restore", directory or self.directory, file, *options, status=status, says=says)
 
     def rows(self, urls):
         query = " UNION ALL ".join(f"SELECT '{table} ' || t::text FROM holdfast.{table} t" for table in TABLES)
@@ -81,14 +72,10 @@ class BackupRestore(unittest.TestCase):
                     f"{query} WHERE {column} <= {index}", self.live[server]).splitlines(), server)
         self.assertIn("order.refund", self.postgres.sql("SELECT action FROM holdfast.audit_log", urls["main"]))
 
-    def wait_persisted(self):
-        self.cluster.wait("all events are in PostgreSQL", lambda: json.loads(
-            self.cluster.ctl("persist", "status", "-o", "json", check=False).stdout)["events_pending"] == 0, PATIENCE_S)
-
     def mark(self):
         """A log index with its digest, as the node computes it, and PostgreSQL's rows at that index."""
-        self.wait_persisted()
-        mark = self.ctl(OK, "endpoint", "hash")[0]
+        wait_persisted(self.cluster, PATIENCE_S)
+        mark = self.cluster.ctl_json("endpoint", "hash")[0]
         self.cluster.wait("the audit entry of the mark is in PostgreSQL", lambda: self.postgres.sql(
             f"SELECT 1 FROM holdfast.audit_log WHERE id >> 12 >= {mark['index']}", self.live["main"]))
         return mark, self.rows(self.live)
@@ -100,8 +87,9 @@ class BackupRestore(unittest.TestCase):
         try:
             yield
             index = self.cluster.node(1).status()["applied_index"]
-            self.cluster.wait("the backup has the newest entry", lambda: any(r["to_index"] >= index for r in json.loads(
-                self.cluster.ctl("backup", "verify", self.directory, "-o", "json", check=False).stdout)), PATIENCE_S)
+            self.cluster.wait("the backup has the newest entry", lambda: any(
+                r["to_index"] >= index for r in self.cluster.ctl_json("backup", "verify", self.directory, status=None)),
+                PATIENCE_S)
         finally:
             self.assertEqual(service.stop(), 0, service.lines)
 
@@ -114,16 +102,16 @@ class BackupRestore(unittest.TestCase):
         orders = sorted(load.placed.values())
         for order in orders[:6]:
             self.assertEqual(stage.pay(order, f"evt-{order}", 250).status, 200)
-        self.wait_persisted()
-        self.ctl(OK, "order", "refund", orders[0], "--restock", "--reason", "it's broken")
-        self.ctl(OK, "order", "refund", orders[1], "--amount", "100")
-        self.ctl(OK, "order", "cancel", orders[-1])
-        self.ctl(OK, "sale", "pause", name)
+        wait_persisted(self.cluster, PATIENCE_S)
+        self.cluster.ctl_json("order", "refund", orders[0], "--restock", "--reason", "it's broken")
+        self.cluster.ctl_json("order", "refund", orders[1], "--amount", "100")
+        self.cluster.ctl_json("order", "cancel", orders[-1])
+        self.cluster.ctl_json("sale", "pause", name)
 
     def record_history(self):
         self.cluster.shop("early", "EARLY", 10)
-        self.wait_persisted()
-        self.ctl(OK, "shard", "move", "2-3", "--to", "b", *self.options(self.live))
+        wait_persisted(self.cluster, PATIENCE_S)
+        self.cluster.ctl_json("shard", "move", "2-3", "--to", "b", *self.options(self.live))
         self.postgres.sql("GRANT SELECT ON holdfast.audit_log TO auditor", self.live["main"])
         with self.backup_running(*self.options(self.live)):
             self.cluster.wait("both dumps", lambda: len(list(self.folder.glob("*.dump"))) == 2, PATIENCE_S)
@@ -136,7 +124,7 @@ class BackupRestore(unittest.TestCase):
             self.cluster.wait("a snapshot after all orders", lambda: self.index_of(self.files_like("*.snapshot")[-1]) >
                               self.end["index"] and len(self.files_like("*.log")) >= 3, PATIENCE_S)
         self.mark()
-        self.wait_persisted()
+        wait_persisted(self.cluster, PATIENCE_S)
         self.cluster.node(1).stop()
 
     def files_like(self, pattern, folder=None):
@@ -156,20 +144,18 @@ class BackupRestore(unittest.TestCase):
         self.check_lost_database()
 
     def check_targets(self):
-        (whole,) = self.ctl(OK, "backup", "verify", self.directory)
+        (whole,) = self.cluster.ctl_json("backup", "verify", self.directory)
         self.assertEqual((whole["cluster_id"], whole["dumps"]), (self.cluster.id, 2))
-        newest = self.restore(OK)
-        self.assertIn("PostgreSQL was not restored", self.said)
+        newest = self.restore(OK, says="PostgreSQL was not restored")
         self.assertEqual((newest["index"], newest["time"]), (whole["to_index"], whole["to_time"]))
         for mark in (self.middle, self.end):
             by_index = self.restore(OK, "--index", mark["index"], "--no-postgres")
-            self.assertEqual(self.ctl(OK, "snapshot", "verify", by_index["file"])["digest"], mark["digest"])
+            self.assertEqual(self.cluster.ctl_json("snapshot", "verify", by_index["file"])["digest"], mark["digest"])
             by_time = self.restore(OK, "--time", by_index["time"], "--no-postgres", directory=self.folder)
             self.assertEqual(by_time["time"], by_index["time"])
             self.assertGreaterEqual(by_time["index"], by_index["index"])
             self.assertGreater(self.restore(OK, "--index", by_time["index"] + 1)["time"], by_time["time"])
-        self.restore(FAILURE, "--time", "2100-01-01T00:00:00Z")
-        self.assertIn(f"--index {whole['to_index']}", self.said)
+        self.restore(FAILURE, "--time", "2100-01-01T00:00:00Z", says=f"--index {whole['to_index']}")
         self.restore(FAILURE, "--time", "2001-01-01T00:00:00Z")
         self.restore(USAGE, "--time", "5m", "--index", "5")
 
@@ -193,11 +179,8 @@ class BackupRestore(unittest.TestCase):
             copy = self.damaged_copy()
             segments = self.files_like("*.log", copy)
             damage(segments[1])
-            (usable,) = self.ctl(FAILURE, "backup", "verify", copy)
-            self.assertIn(str(segments[named]), self.said)
-            self.restore(FAILURE, directory=copy)
-            self.assertIn(str(segments[named]), self.said)
-            self.assertIn(f"--index {usable['to_index']}", self.said)
+            (usable,) = self.cluster.ctl_json("backup", "verify", copy, status=FAILURE, says=str(segments[named]))
+            self.restore(FAILURE, says=(str(segments[named]), f"--index {usable['to_index']}"), directory=copy)
             self.restore(OK, "--index", usable["to_index"], directory=copy)
         copy = self.damaged_copy()
         snapshot = pathlib.Path(shutil.copy(self.files_like("*.snapshot")[-1], copy))
@@ -206,29 +189,22 @@ class BackupRestore(unittest.TestCase):
         self.flip(dump)
         with open(self.files_like("*.log", copy)[-1], "ab") as newest:
             newest.write(b"\1\0\0")
-        self.ctl(FAILURE, "backup", "verify", copy)
-        for text in (str(snapshot), str(dump), "incomplete write"):
-            self.assertIn(text, self.said)
-        self.assertEqual(self.restore(OK)["digest"], self.restore(OK, directory=copy)["digest"])
-        self.assertIn(f"warning: skipping the snapshot {snapshot}", self.said)
-        self.assertIn("incomplete write", self.said)
-        self.restore(FAILURE, *self.options(self.new_databases("damaged")), directory=copy)
-        self.assertIn(str(dump), self.said)
+        self.cluster.ctl_json("backup", "verify", copy, status=FAILURE, says=(str(snapshot), str(dump), "incomplete write"))
+        from_copy = self.restore(OK, directory=copy, says=(f"warning: skipping the snapshot {snapshot}", "incomplete write"))
+        self.assertEqual(self.restore(OK)["digest"], from_copy["digest"])
+        self.restore(FAILURE, *self.options(self.new_databases("damaged")), says=str(dump), directory=copy)
 
     def check_missing_dumps(self):
         copy = self.damaged_copy()
-        self.ctl(OK, "backup", "verify", copy)
-        self.assertNotIn("no dump", self.said)
+        self.assertNotIn("no dump", self.cluster.ctl("backup", "verify", copy, "-o", "json").stderr)
         dump = self.files_like("*.dump", copy)[0]
         unfinished = dump.rename(f"{dump}.part")
-        self.ctl(OK, "backup", "verify", copy)
+        self.cluster.ctl_json("backup", "verify", copy)
         unfinished.unlink()
-        self.ctl(FAILURE, "backup", "verify", copy)
-        self.assertIn(f"{dump}: is missing", self.said)
+        self.cluster.ctl_json("backup", "verify", copy, status=FAILURE, says=f"{dump}: is missing")
         for file in self.files_like("postgres-*", copy):  # as with --no-postgres
             file.unlink()
-        self.ctl(OK, "backup", "verify", copy)
-        self.assertIn(f"warning: {copy}: has no dump of PostgreSQL", self.said)
+        self.cluster.ctl_json("backup", "verify", copy, says=f"warning: {copy}: has no dump of PostgreSQL")
 
     def check_own_backup(self):
         """A database that is behind is rolled forward, also after an interruption. One that is ahead is left alone."""
@@ -240,33 +216,28 @@ class BackupRestore(unittest.TestCase):
         self.postgres.sql("ALTER TABLE holdfast.refunds ADD CONSTRAINT interrupt CHECK (false) NOT VALID;"
                           "ALTER TABLE holdfast.payments ADD CONSTRAINT interrupt CHECK (false) NOT VALID;"
                           "ALTER TABLE holdfast.orders ADD CONSTRAINT interrupt CHECK (false) NOT VALID", own["b"])
-        self.ctl(FAILURE, *command)
-        self.assertIn("interrupt", self.said)
+        self.cluster.ctl_json(*command, status=FAILURE, says="interrupt")
         for table in ("refunds", "payments", "orders"):
             self.postgres.sql(f"ALTER TABLE holdfast.{table} DROP CONSTRAINT interrupt", own["b"])
         self.cluster.wait("the interrupted run has disconnected", lambda: not self.postgres.sql(
             "SELECT 1 FROM pg_stat_activity WHERE application_name = 'holdfast persister'"))
-        self.assertEqual(self.ctl(OK, *command)["postgres"], "rolled forward")
+        self.assertEqual(self.cluster.ctl_json(*command)["postgres"], "rolled forward")
         self.assert_rows(own, self.end_rows, self.end["index"])
-        self.assertEqual(self.ctl(OK, *command)["postgres"], "unchanged")
+        self.assertEqual(self.cluster.ctl_json(*command)["postgres"], "unchanged")
         self.assertEqual(self.restore(OK, "--index", self.middle["index"], *self.options(own))["postgres"], "unchanged")
         self.assert_rows(own, self.end_rows, self.end["index"])
-        self.restore(REFUSED, "--postgres-url", own["main"])
-        self.assertIn("on none of the PostgreSQL servers", self.said)
+        self.restore(REFUSED, "--postgres-url", own["main"], says="on none of the PostgreSQL servers")
 
     def check_refused_databases(self):
         urls = self.new_databases("middle")
         options = ("--index", self.middle["index"], *self.options(urls))
-        self.ctl(OK, "migrate", "up", "--postgres-url", urls["b"])
-        self.restore(REFUSED, *options)
-        self.assertIn("DROP SCHEMA", self.said)
+        self.cluster.ctl_json("migrate", "up", "--postgres-url", urls["b"])
+        self.restore(REFUSED, *options, says="DROP SCHEMA")
         self.postgres.sql(f"INSERT INTO holdfast.cluster (cluster_id, shards) VALUES ('{uuid.UUID(int=1)}', 4)", urls["b"])
-        self.restore(REFUSED, *options)
-        self.assertIn(f"belongs to cluster {uuid.UUID(int=1)}", self.said)
+        self.restore(REFUSED, *options, says=f"belongs to cluster {uuid.UUID(int=1)}")
         self.postgres.sql("DROP SCHEMA holdfast CASCADE", urls["b"])
         self.postgres.sql("ALTER ROLE auditor RENAME TO somebody")
-        self.restore(REFUSED, *options)
-        self.assertIn("CREATE ROLE auditor;", self.said)
+        self.restore(REFUSED, *options, says="CREATE ROLE auditor;")
         self.postgres.sql("ALTER ROLE somebody RENAME TO auditor")
         self.assertEqual(self.restore(OK, *options)["postgres"], "restored")
         self.assert_rows(urls, self.middle_rows, self.middle["index"])
@@ -281,33 +252,28 @@ class BackupRestore(unittest.TestCase):
         spy.write_text(f'#!/bin/sh\necho "$*" >> "$0.arguments"\nexec {program("pg_restore")} "$@"\n', encoding="utf-8")
         spy.chmod(0o755)
         file = self.cluster.path("newest.snapshot")
-        done = subprocess.run([self.cluster.holdfastctl, "backup", "restore", self.directory, file, *self.options(urls)[2:],
-                               "-o", "json"],
-                              env={**os.environ, "PATH": f"{spy.parent}:{os.environ['PATH']}",
-                                   "HOLDFAST_POSTGRES_URL": urls["main"] + " password=s3cret"},
-                              capture_output=True, text=True, check=False, timeout=PATIENCE_S)
-        self.assertEqual(done.returncode, OK, done.stderr)
+        restored = self.cluster.ctl_json("backup", "restore", self.directory, file, *self.options(urls)[2:], environment={
+            "PATH": f"{spy.parent}:{os.environ['PATH']}", "HOLDFAST_POSTGRES_URL": urls["main"] + " password=s3cret"})
         arguments = spy.with_suffix(".arguments").read_text(encoding="utf-8")
         self.assertIn("lost_main", arguments)
         self.assertNotIn("s3cret", arguments)
-        self.assert_rows(urls, self.end_rows, json.loads(done.stdout)["index"])
+        self.assert_rows(urls, self.end_rows, restored["index"])
 
         new = self.start_restored(file, self.options(urls))
         new.ctl("persist", "adopt", file, "--cluster-id", new.id, "--confirm", new.id, *self.options(urls))
         for url in urls.values():
             self.assertEqual(self.postgres.sql("SELECT count(*) FROM holdfast.set_aside", url), "0")
-        self.assertIn("on hold", new.ctl("status", check=False).stdout)  # the database was rebuilt
+        self.assertIn("on hold", new.ctl("status", status=None).stdout)  # the database was rebuilt
         new.ctl("cluster", "resume", "--yes", *self.options(urls))
-        new.wait("the audit passes", lambda: new.ctl("audit", *self.options(urls), check=False).returncode == OK, PATIENCE_S)
+        new.wait("the audit passes", lambda: new.ctl_succeeds("audit", *self.options(urls)), PATIENCE_S)
         self.check_two_clusters(new)
         self.check_abandoned_restore(new)
 
     def start_restored(self, file, node_options):
         new = Cluster(BUILD, nodes=1, gateway=False, node_options=node_options)
         self.addCleanup(new.close)
-        node = new.node(1)
-        new.ctl("snapshot", "restore", file, "--data-dir", node.dir, "--id", 1, "--cluster-id", new.id, "--member", node.member())
-        node.start()
+        new.restore(file)
+        node = new.node(1).start()
         new.wait("the restored node leads", lambda: (node.status() or {}).get("role") == "leader")
         return new
 
@@ -318,9 +284,9 @@ class BackupRestore(unittest.TestCase):
 
     def check_two_clusters(self, new):
         self.back_up(new)
-        self.assertEqual([r["cluster_id"] for r in self.ctl(OK, "backup", "verify", self.directory)], [self.cluster.id, new.id])
-        self.assertEqual(self.restore(OK)["cluster_id"], new.id)
-        self.assertIn(f"restoring {self.directory / new.id}", self.said)
+        verified = self.cluster.ctl_json("backup", "verify", self.directory)
+        self.assertEqual([r["cluster_id"] for r in verified], [self.cluster.id, new.id])
+        self.assertEqual(self.restore(OK, says=f"restoring {self.directory / new.id}")["cluster_id"], new.id)
         by_index = self.restore(OK, "--index", self.end["index"])
         self.assertEqual(by_index["digest"], self.end["digest"])
         self.assertEqual(self.restore(OK, "--time", by_index["time"])["cluster_id"], self.cluster.id)
@@ -330,16 +296,13 @@ class BackupRestore(unittest.TestCase):
         earlier = self.restore(OK, "--index", self.index_of(self.files_like("*.snapshot")[0]))
         second = self.start_restored(earlier["file"], [])
         self.back_up(second)
-        self.restore(REFUSED)
-        self.assertIn(f"{first.id} has the highest log index, but {self.directory / second.id} has a later", self.said)
+        self.restore(REFUSED, says=f"{first.id} has the highest log index, but {self.directory / second.id} has a later")
         shutil.rmtree(self.directory / first.id)
-        self.restore(REFUSED)
-        self.assertIn("still on hold", self.said)
+        self.restore(REFUSED, says="still on hold")
         for cluster in (self.cluster, second):
             self.assertEqual(self.restore(OK, directory=self.directory / cluster.id)["cluster_id"], cluster.id)
 
 
 if __name__ == "__main__":
-    BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
     require_postgres()
-    unittest.main()
+    harness.run_unittest()

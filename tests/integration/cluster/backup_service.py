@@ -12,22 +12,22 @@ import resource
 import shutil
 import signal
 import stat
-import sys
 import unittest
 import uuid
 
-import harness  # noqa: F401
+import harness
+from clients.metrics import metrics
 from cluster import Cluster, Load
+from holdfastctl import REFUSED
 from private_pg import PrivatePostgres, program
 
-BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-REFUSED = 4
+BUILD = harness.build()
 TRAILING = 512  # the fewest log entries that a node keeps behind a checkpoint
 PASSWORD = "not-on-a-command-line"
 
 
 def status(cluster):
-    return json.loads(cluster.ctl("status", "-o", "json", check=False).stdout or "{}")
+    return cluster.ctl_json("status", status=None) or {}
 
 
 def wait_state(cluster, state):
@@ -38,11 +38,7 @@ def wait_saved(cluster):
     """Until the backup has everything that is committed now."""
     leader = cluster.wait("a leader", cluster.leader)
     index = leader.status()["commit_index"]
-
-    def saved():
-        found = re.search(r"(?m)^holdfast_backup_saved_index (\d+)", cluster.ctl("node", "metrics", leader.id).stdout)
-        return found and int(found[1]) >= index
-    cluster.wait(f"the backup has index {index}", saved)
+    cluster.wait(f"the backup has index {index}", lambda: metrics(leader).get("holdfast_backup_saved_index", -1) >= index)
 
 
 def files(cluster, pattern):
@@ -67,22 +63,21 @@ class Service(unittest.TestCase):
     def restored_orders(self, cluster):
         path = cluster.path(f"{uuid.uuid4()}.snapshot")
         cluster.ctl("backup", "restore", cluster.path("backup"), path, "--no-postgres")
-        return json.loads(cluster.ctl("snapshot", "verify", path, "-o", "json").stdout)["orders"]
+        return cluster.ctl_json("snapshot", "verify", path)["orders"]
 
     def test_failures_lose_nothing(self):
         """With a single snapshot, every later order can only come from the saved log."""
         with Cluster(BUILD) as c:
             directory = c.path("backup")
             c.shop("S", "A", units=1000000)
-            done = c.ctl("status")
-            self.assertIn("warning: there is no backup", done.stderr)
+            c.ctl("status", says="warning: there is no backup")
             backup = c.start_backup(directory)
             backup.wait_for("verified .*snapshot")
             wait_state(c, "ok")
             self.assertNotIn("backup", c.ctl("status").stderr)
             c.wait("the gateway shows the age", lambda: "age_ms" in c.stage.expect(
                 200, "GET", "/v1/cluster", who="admin", listener="admin").json["backup"])
-            self.assertIn("another backup process", c.ctl("backup", "run", directory, check=False).stderr)
+            c.ctl("backup", "run", directory, status=None, says="another backup process")
             with Load(c, "S", "A", threads=1, pause_s=0.03) as load:
                 backup.stop(signal.SIGKILL)
                 with open(files(c, "log-*.log")[-1], "ab") as segment:
@@ -143,9 +138,9 @@ class Service(unittest.TestCase):
     def test_removed_files_are_replaced(self):
         def restored_skus():
             path = c.path(f"{uuid.uuid4()}.snapshot")
-            if c.ctl("backup", "restore", c.path("backup"), path, "--no-postgres", check=False).returncode != 0:
+            if not c.ctl_succeeds("backup", "restore", c.path("backup"), path, "--no-postgres"):
                 return None
-            return json.loads(c.ctl("snapshot", "verify", path, "-o", "json").stdout)["skus"]
+            return c.ctl_json("snapshot", "verify", path)["skus"]
 
         with Cluster(BUILD, nodes=1, gateway=False) as c:
             c.start_backup(c.path("backup"))
@@ -159,8 +154,8 @@ class Service(unittest.TestCase):
     def test_another_cluster_at_the_same_address(self):
         with Cluster(BUILD, nodes=1, gateway=False) as c:
             directory, node = c.path("backup"), c.node(1)
-            done = c.ctl("backup", "run", directory, "--cluster-key-file", c.link_keys.credential("viewer/v"), check=False)
-            self.assertEqual((done.returncode, "does not allow backups" in done.stderr), (REFUSED, True), done.stderr)
+            c.ctl("backup", "run", directory, "--cluster-key-file", c.link_keys.credential("viewer/v"), status=REFUSED,
+                  says="does not allow backups")
             backup = c.start_backup(directory)
             backup.wait_for("verified .*snapshot")
             c.ctl("sku", "put", "A")
@@ -183,8 +178,7 @@ class Service(unittest.TestCase):
             node.kill()
             shutil.rmtree(node.dir)
             c.id = str(uuid.uuid4())
-            c.ctl("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", 1, "--cluster-id", c.id,
-                  "--member", node.member())
+            c.restore(snapshot)
             node.start()
             backup.wait_for(f"verified .*{c.id}/snapshot")
             wait_state(c, "ok")
@@ -247,7 +241,7 @@ class Service(unittest.TestCase):
             self.assertEqual((call.count(PASSWORD), call.endswith(f"({PASSWORD})")), (1, True), call)
         self.assertEqual({stat.S_IMODE(os.stat(path).st_mode) for path in files(c, "*")}, {0o600})
         # Only the snapshots are in the audit log, and not the reads of the log.
-        entries = json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)
+        entries = c.ctl_json("audit-log", "--all")
         self.assertEqual({e["action"] for e in entries if "operator/backup" in json.dumps(e)}, {"snapshot.save"})
         c.ctl("backup", "verify", directory)
         empty = database.database("empty")
@@ -256,4 +250,4 @@ class Service(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    harness.run_unittest()

@@ -8,6 +8,7 @@ every acknowledged order is there once, and all digests are equal. --rounds: how
 kills is --rounds 20.
 """
 import argparse
+import functools
 import pathlib
 import random
 import re
@@ -15,7 +16,7 @@ import resource
 import shutil
 import time
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
 from node_link import Link, message
 
@@ -217,28 +218,30 @@ TESTS = {"behind": behind, "emptied": emptied, "kill-follower": kill_follower, "
          "alternate": alternate}
 
 
+def run_under_load(test, options):
+    with Cluster(options.build, nodes=3, node_options=OPTIONS) as cluster:
+        cluster.shop("S", "A", units=10000000)
+        with Load(cluster, "S", "A", threads=8, pause_s=0) as load:
+            load.wait_for(1500)  # some state to install
+            load.pause_s = 0.02
+            try:
+                test(cluster, load, options.rounds)
+            except BaseException:
+                for p in cluster.processes:
+                    interesting = [x for x in p.lines if "session " not in x and "checkpoint index=" not in x]
+                    print(f"--- {p.name}: in short ---", *interesting[-40:], sep="\n", flush=True)
+                raise
+        load.check()
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("build")
     parser.add_argument("test", nargs="*", default=[])
     parser.add_argument("--rounds", type=int, default=1)
     options = parser.parse_args()
-    for name in options.test or ["behind", "emptied", "kill-follower", "kill-leader"]:
-        begun = time.monotonic()
-        with Cluster(options.build, nodes=3, node_options=OPTIONS) as cluster:
-            cluster.shop("S", "A", units=10000000)
-            with Load(cluster, "S", "A", threads=8, pause_s=0) as load:
-                load.wait_for(1500)  # some state to install
-                load.pause_s = 0.02
-                try:
-                    TESTS[name](cluster, load, options.rounds)
-                except BaseException:
-                    for p in cluster.processes:
-                        interesting = [x for x in p.lines if "session " not in x and "checkpoint index=" not in x]
-                        print(f"--- {p.name}: in short ---", *interesting[-40:], sep="\n", flush=True)
-                    raise
-            load.check()
-        print(f"ok {name} {time.monotonic() - begun:.1f} s, {len(load.times)} orders", flush=True)
+    cases = {name: functools.partial(run_under_load, test, options) for name, test in TESTS.items()}
+    harness.run_cases(cases, names=options.test or ["behind", "emptied", "kill-follower", "kill-leader"])
 
 
 if __name__ == "__main__":

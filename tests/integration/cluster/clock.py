@@ -18,16 +18,14 @@ import pathlib
 import random
 import re
 import signal
-import sys
 import threading
 import time
-import urllib.error
-import urllib.request
 import uuid
 
 import harness  # noqa: F401
 from cluster import Cluster
 from faultclock import FaultClock
+from holdfastctl import FAILURE
 
 HOUR_MS = 3600000
 BOUND_MS = 100
@@ -69,21 +67,14 @@ class Prober:
         assert not self.thread.is_alive(), "the prober never got an answer"
 
     def _call(self, method, path, body=None, key=None):
-        headers = {"Authorization": "Bearer " + self.cluster.stage.keys["backend"]}
-        if key:
-            headers.update({"Content-Type": "application/json", "Idempotency-Key": f'"{key}"'})
-        request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.stage.ports['public']}{path}",
-                                         body, headers, method=method)
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
-                return answer.status, json.loads(answer.read())
-        except urllib.error.HTTPError as e:
-            return e.code, json.loads(e.read() or b"{}")
-        except (OSError, ValueError):
+            answer = self.cluster.stage.call(method, path, body, who="backend", key=key)
+            return answer.status, answer.json or {}
+        except (OSError, EOFError, ValueError):
             return 0, {}
 
     def _place(self):
-        body = json.dumps({"sale_id": "S", "user_id": "prober", "lines": [{"sku": "A", "quantity": 1}]}).encode()
+        body = {"sale_id": "S", "user_id": "prober", "lines": [{"sku": "A", "quantity": 1}]}
         key = uuid.uuid4().hex
         asked = monotonic_ms()
         while not self.stopping.is_set():
@@ -215,9 +206,8 @@ def leaders_wall_clock_jumps(stand, prober):
         assert status["clock_suspect"], status
         assert abs(status["clock_offset_ms"] - jump) < 1000, status
         leader.process.wait_for(r"wall clock is off by [+-]3[56]\d{5} ms")
-        told = stand.cluster.ctl("status", "-o", "json", check=False)
-        shown = json.loads(told.stdout)
-        assert told.returncode == 1 and shown["clocks_suspect"] >= 1, shown
+        shown = stand.cluster.ctl_json("status", status=FAILURE)
+        assert shown["clocks_suspect"] >= 1, shown
         prober.wait_for(20)
         stand.clocks[leader.id].set(wall=0)
     prober.check()
@@ -235,7 +225,7 @@ def elected_with_a_wrong_clock(stand, prober):
     stand.wait_leader("another leader", lambda l: l is not leader)
     prober.wait_for(20)
     if stand.leader() is other:  # it was not elected: it shall be
-        stand.cluster.ctl("member", "move-leader", wrong.id, check=False)
+        stand.cluster.ctl("member", "move-leader", wrong.id, status=None)
     prober.wait_for(20)
     leader.start()
     stand.cluster.wait_ready()
@@ -265,7 +255,7 @@ def all_hosts_are_suspended(stand, prober):
     leader.process.wait_for("this host was suspended for 28800 s")
 
     def told():
-        done = stand.cluster.ctl("status", "-o", "json", check=False)
+        done = stand.cluster.ctl("status", "-o", "json", status=None)
         problems = json.loads(done.stdout or "{}").get("problems", [])
         return done.returncode == 1 and any("8 h behind the wall clocks" in problem for problem in problems)
     stand.cluster.wait("status says that sales open late", told)
@@ -359,8 +349,7 @@ def main():
             # What is still held ends too.
             cluster.wait("an expiry was seen", lambda: prober.expired > 0 or prober.wrong)
         assert not prober.wrong, prober.wrong
-        digests = cluster.digests()
-        assert len(set(digests.values())) == 1, digests
+        cluster.check_digests()
 
 
 if __name__ == "__main__":

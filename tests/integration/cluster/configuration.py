@@ -2,30 +2,26 @@
 
     configuration.py GATEWAY NODE HOLDFASTCTL [NAME …]        only the tests with these names
 """
+import contextlib
 import hashlib
 import json
 import os
 import pathlib
 import resource
 import select
-import signal
 import socket
 import subprocess
 import sys
 import time
-import traceback
 import uuid
 
-import harness  # noqa: F401
+import harness
 import gateway_harness
+from holdfastctl import OK, REFUSED, USAGE
 from processes import PATIENCE_S, Process, free_port
 from timing import attempts, in_time
 
 GATEWAY, NODE, CTL = sys.argv[1:4]
-
-
-def count(process, text):
-    return sum(text in line for line in process.lines)
 
 
 def add_key(stage, name, role, caller="backend"):
@@ -34,15 +30,6 @@ def add_key(stage, name, role, caller="backend"):
     digest = hashlib.sha256(stage.keys[name].encode()).hexdigest()
     with open(stage.path("api-keys"), "a") as f:
         f.write(f"{caller} {role} {digest}  -\n")  # as sha256sum prints it
-
-
-def reload(process, says="reloaded"):
-    before = count(process, says)
-    process.child.send_signal(signal.SIGHUP)
-    end = time.monotonic() + PATIENCE_S
-    while count(process, says) == before:
-        assert time.monotonic() < end and process.child.poll() is None, process.lines[-10:]
-        time.sleep(0.01)
 
 
 def order(stage, who, key):
@@ -56,14 +43,14 @@ def test_keys_come_and_go(stage):
     stage.put_sale("S", ["A"])
     assert order(stage, "backend", "k").status == 201
     add_key(stage, "newer", "backend")
-    reload(stage.gateway)
+    stage.gateway.reload()
     again = order(stage, "newer", "k")
     assert again.status == 201 and again.headers["idempotency-replayed"] == "true", again.body
     assert again.json["order_id"] == order(stage, "backend", "k").json["order_id"]
     assert stage.call("GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"] == 1
     lines = pathlib.Path(stage.path("api-keys")).read_text().splitlines(keepends=True)
     stage._write("api-keys", "".join(line for line in lines if not line.startswith("backend backend") or "-" in line))
-    reload(stage.gateway)
+    stage.gateway.reload()
     assert order(stage, "backend", "l").status == 401
     assert order(stage, "newer", "l").status == 201
 
@@ -71,15 +58,15 @@ def test_keys_come_and_go(stage):
 def test_a_broken_file_changes_nothing(stage):
     good = pathlib.Path(stage.path("api-keys")).read_text()
     stage._write("api-keys", good + "backend admin " + "0" * 64 + "\n")  # another role
-    reload(stage.gateway, "not reloaded")
+    stage.gateway.reload("not reloaded")
     stage.gateway.wait_for("this name has another role")
     stage.expect(200, "GET", "/v1/skus", who="viewer")
     stage._write("api-keys", "# none\n")
-    reload(stage.gateway)
+    stage.gateway.reload()
     stage.gateway.wait_for("api-keys has no API key")
     stage.expect(401, "GET", "/v1/skus", who="viewer")
     stage._write("api-keys", good)
-    reload(stage.gateway)
+    stage.gateway.reload()
     stage.expect(200, "GET", "/v1/skus", who="viewer")
 
 
@@ -88,8 +75,8 @@ def test_nodes_reload(stage):
     newer = os.urandom(32).hex()
     for text in (f"{key}\n{newer}\n", f"{newer}\n{key}\n", f"{newer}\n"):
         stage._write("cluster.key", text)
-        reload(stage.node)
-        reload(stage.gateway)
+        stage.node.reload()
+        stage.gateway.reload()
         stage.expect(200, "GET", "/v1/skus?consistency=strong", who="viewer")
     wire = Process("a gateway that has the new key", [
         GATEWAY, "--listen", "127.0.0.1:0", "--listen-admin", "127.0.0.1:0", "--nodes", f"127.0.0.1:{stage.node_port}",
@@ -127,7 +114,7 @@ def connect_with_wrong_key(stage, listener):
         "--cluster-key-file", stage.path("other.key")])
     stage.processes.append(gateway)
     end = time.monotonic() + PATIENCE_S
-    while not count(gateway, "no connection to node") and time.monotonic() < end:
+    while not gateway.count("no connection to node") and time.monotonic() < end:
         forward_connection(listener, stage.node_port)
     for _ in range(3):  # further attempts, which must not be logged
         forward_connection(listener, stage.node_port)
@@ -136,9 +123,9 @@ def connect_with_wrong_key(stage, listener):
     in_time("timed out" not in reason, reason)
     assert reason == "peer does not hold the cluster key", reason
     stage.node.wait_for(r"refused a connection from 127.0.0.1: it closed the connection after checking this node's cluster key")
-    reload(stage.node)  # all earlier lines of its log have been read after this
-    assert count(gateway, "no connection to node") == 1, gateway.lines
-    assert count(stage.node, "refused a connection from") == 1, stage.node.lines
+    stage.node.reload()  # all earlier lines of its log have been read after this
+    assert gateway.count("no connection to node") == 1, gateway.lines
+    assert stage.node.count("refused a connection from") == 1, stage.node.lines
 
 
 def test_names(stage):
@@ -194,14 +181,14 @@ def test_limits_that_this_host_cannot_have(stage):
         return node
 
     def init(wait, status):
-        ctl(stage, "cluster", "init", "--yes", "--wait", wait, "--endpoints", f"127.0.0.1:{port}", status=status)
+        stage.ctl("cluster", "init", "--yes", "--wait", wait, "--endpoints", f"127.0.0.1:{port}", status=status)
     node = start("--orders-max", "268435456", "--idempotency-max", "268435456", "--users-max", "268435456")
     init("1s", None)
     assert node.child.wait(PATIENCE_S) == 1
     stage.processes.remove(node)
     assert any("of address space are needed" in line for line in node.lines), node.lines
     start()
-    init("30s", 0)
+    init("30s", OK)
 
 
 def test_options_that_the_cluster_does_not_follow(stage):
@@ -218,38 +205,29 @@ def test_options_that_the_cluster_does_not_follow(stage):
     node.wait_for(rf"the cluster knows this node at 127.0.0.1:{stage.raft_port}/.*, not at 127.0.0.1:{port}/")
     stage.wait_ready()
     node.wait_for("events-max = 4000000000 has no effect")
-    assert count(node, "has no effect") == 2, node.lines
-
-
-def ctl(stage, *arguments, status=0):
-    run = subprocess.run([CTL, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False, env={
-        "HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": stage.link_keys.admin(),
-        "HOLDFAST_API_KEYS_FILE": stage.path("api-keys"), "PATH": os.environ["PATH"]})
-    assert status in (run.returncode, None), run
-    return run
+    assert node.count("has no effect") == 2, node.lines
 
 
 def test_key_commands(stage):
     """Made, used, listed and removed by holdfastctl."""
-    made = json.loads(ctl(stage, "key", "add", "viewer", "viewer", "-o", "json").stdout)
+    made = stage.ctl_json("key", "add", "viewer", "viewer")
     stage.keys["made"] = made["key"]
-    reload(stage.gateway)
+    stage.gateway.reload()
     stage.expect(200, "GET", "/v1/skus", who="made")
-    listed = json.loads(ctl(stage, "key", "list", "-o", "json").stdout)
+    listed = stage.ctl_json("key", "list")
     assert [k["id"] for k in listed if k["name"] == "viewer"][1] == made["id"], listed
     assert made["key"] not in pathlib.Path(stage.path("api-keys")).read_text()
-    ctl(stage, "key", "add", "viewer", "admin", status=4)
+    stage.ctl("key", "add", "viewer", "admin", status=REFUSED)
     # The gateway knows what can be made.
     for role in ("admin", "backend", "finance", "manager", "operator", "payments", "support", "warehouse"):
-        stage.keys[role] = json.loads(ctl(stage, "key", "add", f"new-{role}", role, "-o", "json").stdout)["key"]
-    reload(stage.gateway)
+        stage.keys[role] = stage.ctl_json("key", "add", f"new-{role}", role)["key"]
+    stage.gateway.reload()
     for role in ("admin", "backend", "finance", "payments", "support"):
         stage.expect(200, "GET", "/v1/orders", who=role)
     assert "the role manager" in stage.expect(403, "GET", "/v1/orders", who="manager").json["detail"]
-    ctl(stage, "key", "remove", made["id"], status=2)  # not confirmed
-    removed = ctl(stage, "key", "remove", made["id"], "--yes")
-    assert f"copy {stage.path('api-keys')} to each gateway's host" in removed.stderr, removed
-    reload(stage.gateway)
+    stage.ctl("key", "remove", made["id"], status=USAGE)  # not confirmed
+    stage.ctl("key", "remove", made["id"], "--yes", says=f"copy {stage.path('api-keys')} to each gateway's host")
+    stage.gateway.reload()
     stage.expect(401, "GET", "/v1/skus", who="made")
     stage.expect(200, "GET", "/v1/skus", who="viewer")
 
@@ -261,17 +239,17 @@ def test_refusals_have_one_vocabulary(stage):
     over_http = stage.call("POST", "/v1/orders", {"sale_id": "S", "user_id": "u", "lines": [{"sku": "A", "quantity": 2}]},
                            who="backend", key="k")
     assert over_http.code == "SOLD_OUT"
-    run = ctl(stage, "order", "place", "S", "--user", "u", "--line", "A=2", "-o", "json", status=4)
+    run = stage.ctl("order", "place", "S", "--user", "u", "--line", "A=2", "-o", "json", status=REFUSED)
     ours = json.loads(run.stdout)
     assert ours == {k: v for k, v in over_http.json.items() if k != "detail"}, (ours, over_http.json)
     assert "only" in run.stderr or "SOLD_OUT" in run.stderr, run.stderr
-    assert ctl(stage, "order", "place", "S", "--user", "u", "--line", "A=2", status=4).stdout == ""
-    placed = json.loads(ctl(stage, "order", "place", "S", "--user", "u", "--line", "A", "-o", "json").stdout)
+    assert stage.ctl("order", "place", "S", "--user", "u", "--line", "A=2", status=REFUSED).stdout == ""
+    placed = stage.ctl_json("order", "place", "S", "--user", "u", "--line", "A")
     assert placed["order_id"] == placed["id"]
     shown = stage.expect(200, "GET", f"/v1/orders/{placed['id']}?consistency=strong", who="viewer").json
-    record = json.loads(ctl(stage, "order", "get", placed["id"], "-o", "json").stdout)
+    record = stage.ctl_json("order", "get", placed["id"])
     assert {k: record.get(k) for k in shown} == shown, (record, shown)
-    missing = json.loads(ctl(stage, "sku", "get", "B", "-o", "json", status=4).stdout)
+    missing = stage.ctl_json("sku", "get", "B", status=REFUSED)
     assert missing["code"] == "NOT_FOUND", missing
 
 
@@ -332,26 +310,14 @@ def test_check_config_of_a_node(stage):
     assert f"low-space = 2GiB ; {config}" in numbers and "checkpoint-interval = 1m ; default" in numbers, numbers
 
 
-def run_one(name, test):
-    stage = gateway_harness.Stage(GATEWAY, NODE, cluster_key=test in (test_nodes_reload, test_wrong_cluster_key))
-    try:
-        stage.start_node()
-        stage.start_gateway()
-        stage.wait_ready()
-        test(stage)
-        wrong = []
-    except Exception:  # pylint: disable=broad-except
-        wrong = [traceback.format_exc()]
-    wrong += stage.close()
-    print(f"{'FAILED' if wrong else 'ok'} {name}", *wrong, sep="\n  ", flush=True)
-    return bool(wrong)
-
-
-def main():
-    tests = {n: t for n, t in globals().items() if n.startswith("test_") and (not sys.argv[4:] or n in sys.argv[4:])}
-    assert tests, "no such test"
-    return sum([run_one(n, t) for n, t in tests.items()]) > 0
+@contextlib.contextmanager
+def new_stage(test):
+    with gateway_harness.Stage(GATEWAY, NODE, cluster_key=test in ("test_nodes_reload", "test_wrong_cluster_key")) as stage:
+        stage.holdfastctl = CTL
+        stage.variables = {"HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_API_KEYS_FILE": stage.path("api-keys")}
+        stage.start()
+        yield stage
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    harness.run_tests(globals(), names=sys.argv[4:], fixture=new_stage)

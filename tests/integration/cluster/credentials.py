@@ -5,18 +5,17 @@
 Everything runs on the loopback device of this machine, or of a network of its own when root runs it: then the traffic is
 read, too, and must show no order once the change is over.
 """
-import json
 import os
 import pathlib
 import shutil
-import signal
 import subprocess
-import sys
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
+from holdfastctl import FAILURE, REFUSED, UNREACHABLE, USAGE
 from overheard import enter_network, overheard
 from processes import Process
+from programs import write_private
 
 
 def restart(c, node, *more, without_shared_key=False):
@@ -41,7 +40,7 @@ def credential(c, name):
 def check_rights(c):
     """As people and components who have the credential see it."""
     def allowed(name, *command):
-        done = c.ctl(*command, "--cluster-key-file", credential(c, name), check=False)
+        done = c.ctl(*command, "--cluster-key-file", credential(c, name), status=None)
         assert done.returncode in (0, 4), (name, command, done)
         assert done.returncode == 0 or "does not allow this" in done.stderr, done.stderr
         return done.returncode == 0
@@ -51,13 +50,13 @@ def check_rights(c):
     assert not allowed("warehouse/tom", "sale", "pause", "S")
     assert allowed("support/anna", "order", "list") and not allowed("support/anna", "sku", "put", "B", "--title", "b")
     assert allowed("operator/ole", "member", "list") and not allowed("operator/ole", "order", "list")
-    audit = c.ctl("audit", "--cluster-key-file", credential(c, "operator/ole"), check=False)
-    assert audit.returncode == 4 and "WRONG" not in audit.stdout and "admin/NAME" in audit.stderr, audit
+    audit = c.ctl("audit", "--cluster-key-file", credential(c, "operator/ole"), status=REFUSED, says="admin/NAME")
+    assert "WRONG" not in audit.stdout, audit
     top = c.ctl("top", "--once", "--cluster-key-file", credential(c, "operator/ole"))
     assert "sales are not visible to you" in top.stdout, top
     c.ctl("top", "--once", "--cluster-key-file", credential(c, "warehouse/wim"))
-    save = c.ctl("snapshot", "save", c.path("stolen"), "--cluster-key-file", credential(c, "support/anna"), check=False)
-    assert save.returncode == 4 and "kind operator or admin" in save.stderr, save
+    c.ctl("snapshot", "save", c.path("stolen"), "--cluster-key-file", credential(c, "support/anna"), status=REFUSED,
+          says="kind operator or admin")
     assert allowed("viewer/prometheus", "order", "list") and not allowed("viewer/prometheus", "sale", "pause", "S")
     assert allowed("admin/boss", "sale", "pause", "S") and allowed("manager/mia", "sale", "resume", "S")
 
@@ -69,16 +68,14 @@ def check_revoked(c):
                             who="backend", headers={"Idempotency-Key": user})
 
     erase = ("user", "erase", "tom", "--only", "staff", "--dry-run")
-    assert "credential revoke warehouse/tom" in c.ctl(*erase).stderr
+    c.ctl(*erase, says="credential revoke warehouse/tom")
     assert order("bob").status == 201
     for name, said in (("warehouse/tomm", "nobody has changed anything with"), ("warehouse/tom", ""),
                        ("gateway/g2", "do not know which gateways"), ("gateway/g1", "")):
         warned = c.ctl("credential", "revoke", name, "--confirm", name).stderr
         assert said in warned if said else warned == "", warned
-        refused = c.ctl("sku", "list", "--cluster-key-file", credential(c, name), check=False)
-        assert refused.returncode == 4 and f"{name} was revoked" in refused.stderr, refused
-        refused = c.ctl("sku", "put", "C", "--cluster-key-file", credential(c, name), check=False)
-        assert refused.returncode == 4 and f"{name} was revoked" in refused.stderr, refused
+        c.ctl("sku", "list", "--cluster-key-file", credential(c, name), status=REFUSED, says=f"{name} was revoked")
+        refused = c.ctl("sku", "put", "C", "--cluster-key-file", credential(c, name), status=REFUSED, says=f"{name} was revoked")
         assert "another kind" not in refused.stderr, refused
     assert c.ctl(*erase).stderr == ""
     late = order("eve")
@@ -95,19 +92,17 @@ def check_revoked(c):
         file.write_text(f"[holdfast-gateway]\nlisten = 127.0.0.1:0\nlisten-admin = 127.0.0.1:0\n"
                         f"nodes = {','.join(c.endpoints())}\ncluster-key-file = {credential(c, name)}\n")
         files += ["--config", file]
-    checked = c.ctl("check", *files, check=False)
-    assert checked.returncode == 1 and checked.stdout.count(said) == 1, checked
+    checked = c.ctl("check", *files, status=FAILURE)
+    assert checked.stdout.count(said) == 1, checked
 
     def forbidden():
-        entries = json.loads(c.ctl("audit-log", "--refused", "--all", "-o", "json").stdout)
+        entries = c.ctl_json("audit-log", "--refused", "--all")
         return [e for e in entries if e["outcome"] == "FORBIDDEN"]
     c.wait("the audit log gives the reason", lambda: any(e["reason"] == "revoked" for e in forbidden()))
     assert not [e for e in forbidden() if "wim" in e["credential"]], "top has asked for what it may not read"
     assert "gateway/g1" in c.ctl("credential", "list").stdout
-    unknown = c.ctl("credential", "revoke", "auditor/ada", "--yes", check=False)
-    assert unknown.returncode == 2 and "'auditor' is no kind" in unknown.stderr and "viewer" in unknown.stderr, unknown
-    again = c.ctl("credential", "revoke", "node/2", "--confirm", "node/2", check=False)
-    assert again.returncode == 2 and "member remove" in again.stderr, again
+    c.ctl("credential", "revoke", "auditor/ada", "--yes", status=USAGE, says=("'auditor' is no kind", "viewer"))
+    c.ctl("credential", "revoke", "node/2", "--confirm", "node/2", status=USAGE, says="member remove")
 
 
 def check_changed(c):
@@ -115,9 +110,7 @@ def check_changed(c):
     def reload(file):
         key = c.path("cluster.key")  # which holdfastctl reads, too
         shutil.copy(file, key)
-        count = len(c.stage.gateway.lines)
-        c.stage.gateway.child.send_signal(signal.SIGHUP)
-        c.wait("the gateway reloads", lambda: any("reloaded api_keys" in line for line in c.stage.gateway.lines[count:]))
+        c.stage.gateway.reload("reloaded api_keys")
         shutil.copy(credential(c, "admin/test"), key)
 
     reload(credential(c, "gateway/g3"))
@@ -129,8 +122,7 @@ def check_changed(c):
             c.stage.gateway.wait_for(f"use the new credential credential={new}")
         # A credential of another root key: the connections that work stay.
         other = pathlib.Path(c.path("other.key"))
-        other.write_text(os.urandom(32).hex() + "\n")
-        other.chmod(0o600)
+        write_private(other, os.urandom(32).hex() + "\n")
         c.ctl("credential", "create", "gateway/g6", c.path("foreign"), "--root-key-file", other)
         reload(c.path("foreign"))
         c.stage.gateway.wait_for("the previous credential stays in use")
@@ -141,12 +133,10 @@ def check_changed(c):
 
 def main():
     can_capture = enter_network()
-    build = sys.argv[1]
-    with Cluster(build, cluster_key=True) as c:
+    with Cluster(harness.build(), cluster_key=True) as c:
         c.ctl("cluster", "database", "none", "--yes")  # or nobody could read the audit log
         root = pathlib.Path(c.path("root.key"))
-        root.write_text(os.urandom(32).hex() + "\n")
-        root.chmod(0o600)
+        write_private(root, os.urandom(32).hex() + "\n")
         ports = {int(address.rpartition(":")[2]) for n in c.nodes for address in (n.raft, n.address)}
         c.shop("S", "A", 100000)
         with Load(c, "S", "A", threads=4) as load:
@@ -157,8 +147,7 @@ def main():
                 restart(c, node, "--root-key-file", root)
             key, old = pathlib.Path(c.path("cluster.key")), pathlib.Path(c.path("old.key"))
             shutil.copy(key, old)
-            warned = c.ctl("status", check=False).stderr
-            assert "that use the old cluster key, one from 127.0.0.1" in warned, warned
+            c.ctl("status", status=None, says="that use the old cluster key, one from 127.0.0.1")
             c.stage.gateway.stop()
             assert not [line for line in c.stage.gateway.lines if "admin/NAME" in line]
             shutil.copy(credential(c, "gateway/g1"), key)
@@ -174,9 +163,8 @@ def main():
                 heard = overheard(ports)
                 assert len(heard) > 10000 and b"k:backend" not in heard, "an order can be read"
         load.check()
-        refused = c.ctl("sku", "list", "--cluster-key-file", old, "--timeout", "3s", check=False)
-        assert refused.returncode == 3 and "encrypted" in refused.stderr, refused
-        assert "credential create" in refused.stderr, refused
+        c.ctl("sku", "list", "--cluster-key-file", old, "--timeout", "3s", status=UNREACHABLE,
+              says=("encrypted", "credential create"))
         wrong = subprocess.run([*c.stage.gateway_argv([c.nodes[0].address]), "--check-config",
                                 "--cluster-key-file", credential(c, "warehouse/tom")], capture_output=True, text=True)
         assert wrong.returncode == 1 and "gateway/NAME" in wrong.stderr, wrong

@@ -5,11 +5,12 @@ the while, and none that was acknowledged is lost.
 
     tests/integration/cluster/damage.py BUILD [log | newest | data | current]...
 """
+import functools
 import pathlib
-import sys
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
+from holdfastctl import FAILURE, REFUSED
 
 
 def segments(node):
@@ -56,31 +57,30 @@ def hurt_current(node):
 CASES = {"log": hurt_log, "newest": hurt_newest, "data": hurt_data, "current": hurt_current}
 
 
-def damaged_and_rebuilt(cluster, load, node, hurt):
+def damaged_and_rebuilt(hurt, cluster, load):
+    node = cluster.node(3)
+    load.wait_for(60)
     assert node.stop() == 0
-    assert cluster.ctl("node", "verify", node.dir).returncode == 0
-    assert cluster.ctl("log", "inspect", node.dir).returncode == 0
+    cluster.ctl("node", "verify", node.dir)
+    cluster.ctl("log", "inspect", node.dir)
     name, place = hurt(node)
 
-    verified = cluster.ctl("node", "verify", node.dir, check=False)
-    assert verified.returncode == 1, verified
+    verified = cluster.ctl("node", "verify", node.dir, status=FAILURE)
     assert name in verified.stdout and place in verified.stdout and "node rebuild" in verified.stdout, verified.stdout
     if name.endswith(".wal"):
-        inspected = cluster.ctl("log", "inspect", node.dir, "--entries", check=False)
-        assert inspected.returncode == 1 and name in inspected.stdout and "damage" in inspected.stdout, inspected
+        inspected = cluster.ctl("log", "inspect", node.dir, "--entries", status=FAILURE)
+        assert name in inspected.stdout and "damage" in inspected.stdout, inspected
 
     # Started nevertheless, three times: refused each time, and nothing is changed.
     for _ in range(3):
         node.start()
-        assert node.process.child.wait(60) == 1
-        node.process.reader.join(60)
+        assert node.process.wait_exit() == 1
         said = "\n".join(node.process.lines)
         assert name in said and place in said and "holdfastctl node rebuild" in said, said
     load.wait_for(20)  # the others go on
 
-    running = cluster.ctl("node", "rebuild", cluster.node(1).dir, "--yes", check=False)
-    assert running.returncode == 4 and "uses this directory" in running.stderr, running
-    assert cluster.ctl("node", "rebuild", node.dir, check=False).returncode != 0  # nobody confirmed
+    cluster.ctl("node", "rebuild", cluster.node(1).dir, "--yes", status=REFUSED, says="uses this directory")
+    assert not cluster.ctl_succeeds("node", "rebuild", node.dir)  # nobody confirmed
     rebuilt = cluster.ctl("node", "rebuild", node.dir, "--yes")
     aside = [p for p in pathlib.Path(node.dir).parent.glob(pathlib.Path(node.dir).name + ".damaged-*")
              if not p.name.endswith("-kept")]
@@ -91,23 +91,18 @@ def damaged_and_rebuilt(cluster, load, node, hurt):
     node.process.wait_for("refilling: no votes")
     node.process.wait_for("the log is whole")
     cluster.wait_ready()
-    assert len(set(cluster.digests().values())) == 1, cluster.digests()
+    cluster.check_digests()
 
 
 def main():
-    build, names = sys.argv[1], sys.argv[2:] or list(CASES)
     options = ["--checkpoint-interval", "200ms", "--checkpoint-entries", "100", "--trailing-entries", "512",
                "--segment-size", "1MiB"]
-    with Cluster(build, nodes=3, node_options=options) as c:
+    with Cluster(harness.build(), nodes=3, node_options=options) as c:
         c.shop("S", "A", units=1000000)
         with Load(c, "S", "A", threads=3) as load:
-            for name in names:
-                load.wait_for(60)
-                damaged_and_rebuilt(c, load, c.node(3), CASES[name])
-                print(f"ok {name}", flush=True)
+            harness.run_cases({name: functools.partial(damaged_and_rebuilt, hurt) for name, hurt in CASES.items()}, c, load)
         load.check()
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

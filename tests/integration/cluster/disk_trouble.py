@@ -9,7 +9,6 @@ others go on; the node comes back and has everything. --long: each case three ti
 more callers, and (root only) a file system that is really full.
 """
 import argparse
-import json
 import os
 import pathlib
 import random
@@ -23,6 +22,7 @@ import time
 import harness  # noqa: F401
 from cluster import Cluster, Load
 from faultio import Faults
+from holdfastctl import FAILURE, REFUSED
 from skips import skip_part
 
 EXIT_LOG = 74
@@ -81,8 +81,7 @@ class Trouble:
 
     def wait_end(self, node, *words):
         """The process ends with the log's status; its last words name what they should."""
-        code = node.process.child.wait(90)
-        node.process.reader.join(30)
+        code = node.process.wait_exit(90)
         assert code == EXIT_LOG, f"{node.process.name} ended with {code}:\n" + "\n".join(node.process.lines[-5:])
         last = [line for line in node.process.lines if " error " in line][-2:]
         assert len(last) == 2 and "stopping" in last[1] and "start this node again" in last[1], last
@@ -191,10 +190,10 @@ def behind(t, role):
     t.faults[node.id].wait_hit("write")
     held = leader.status()["last_index"]
     t.cluster.wait("many entries that it lacks", lambda: leader.status()["last_index"] > held + 100)
-    health = t.cluster.ctl("endpoint", "health", check=False)
-    assert health.returncode == 1 and re.search(r"has \d+ of \d+ entries", health.stdout), health.stdout
+    health = t.cluster.ctl("endpoint", "health", status=FAILURE)
+    assert re.search(r"has \d+ of \d+ entries", health.stdout), health.stdout
     t.mend(node)
-    t.cluster.wait("all healthy", lambda: t.cluster.ctl("endpoint", "health", check=False).returncode == 0)
+    t.cluster.wait("all healthy", lambda: t.cluster.ctl_succeeds("endpoint", "health"))
     t.tell(f"far behind, {role}", "health said so")
 
 
@@ -206,9 +205,9 @@ def slow_start(t, role):
     t.break_disk(node, f"read {LOG} hold")
     node.start()
     t.faults[node.id].wait_hit("read")
-    pause = ("sale", "pause", "slow", "--idempotency-key", "slow", "-o", "json")
-    t.cluster.ctl(*pause, "--endpoints", t.leader().address)
-    again = json.loads(t.cluster.ctl(*pause, "--endpoints", node.address).stdout)
+    pause = ("sale", "pause", "slow", "--idempotency-key", "slow")
+    t.cluster.ctl_json(*pause, "--endpoints", t.leader().address)
+    again = t.cluster.ctl_json(*pause, "--endpoints", node.address)
     assert again["replayed"], again
     t.mend(node)
     t.cluster.wait_ready()
@@ -249,8 +248,7 @@ def read_eio(t, role):
     node.stop()
     t.break_disk(node, f"read {LOG} errno=EIO")
     node.start()
-    code = node.process.child.wait(60)
-    node.process.reader.join(30)
+    code = node.process.wait_exit()
     assert code not in (0, None), code
     said = next((line for line in node.process.lines if re.search(r"\.wal.*Input/output error", line)), None)
     assert said, node.process.lines[-10:]
@@ -269,8 +267,7 @@ def identity_eio(t, role):
         for rule in ("sync *identity* errno=EIO", "write *identity* errno=ENOSPC"):
             faults.set(rule)
             node.start(members=t.cluster.nodes)
-            assert node.process.child.wait(60) != 0
-            node.process.reader.join(30)
+            assert node.process.wait_exit() != 0
             said = [line for line in node.process.lines if "identity" in line and " error " in line]
             assert said, node.process.lines
     finally:
@@ -288,7 +285,7 @@ def checkpoint_fails(t, role, rules=("write */checkpoint*/* errno=ENOSPC",), nam
     node.process.wait_for("no checkpoint could be written, 1 in a row")
     before = node.status()["checkpoint_index"]
     t.serve()
-    health = t.cluster.ctl("endpoint", "health", check=False)
+    health = t.cluster.ctl("endpoint", "health", status=None)
     assert health.returncode != 0 and "cannot write checkpoints" in health.stdout, health.stdout
     t.mend(node)
     t.cluster.wait("a checkpoint after all", lambda: (lambda s: s and s["checkpoint_failures"] == 0 and
@@ -391,10 +388,9 @@ def low_space_everywhere(t, role):
     refused_sku = s.call("PUT", "/v1/skus/NEW", {"title": "N"}, who="admin", listener="admin",
                          headers={"If-None-Match": "*"})
     assert (refused_sku.status, refused_sku.code) == (503, "LOW_SPACE"), refused_sku.body
-    status = t.cluster.ctl("status", check=False).stdout
+    status = t.cluster.ctl("status", status=None).stdout
     assert "nearly full" in status, status
-    done = t.cluster.ctl("sku", "put", "NEW", check=False)
-    assert done.returncode == 4 and "short of space" in done.stderr, done
+    t.cluster.ctl("sku", "put", "NEW", status=REFUSED, says="short of space")
     for node in t.cluster.nodes:
         t.mend(node)
     t.serve()

@@ -5,28 +5,22 @@ Usage: failures.py BUILD [NAME …]      NAME: of a test, e.g. test_leader_cut_o
 """
 import concurrent.futures
 import hashlib
-import json
 import pathlib
 import shutil
+import signal
 import struct
-import time
 
 import harness
-import gateway_harness
+from clients.metrics import metric
 from cluster import Cluster, Load
-from network import CLIENT, Network
+from clusters.networked import Networked
+from holdfastctl import FAILURE
+from network import CLIENT
 from node_link import NO_CLUSTER, SERVICE_RAFT, Link, crc32c, message
-from processes import Process
+from processes import Process, free_port
 
-BUILD = None
+BUILD = harness.build()
 SUBMIT = 10
-
-
-def metric(cluster, node, name):
-    for line in cluster.ctl("node", "metrics", node.id).stdout.splitlines():
-        if line.rpartition(" ")[0] == name:
-            return float(line.rpartition(" ")[2])
-    raise AssertionError(f"no metric {name}")
 
 
 def order(cluster, key, wait="2", sale="S", sku="A"):
@@ -36,10 +30,6 @@ def order(cluster, key, wait="2", sale="S", sku="A"):
 
 def reserved(cluster, query=""):
     return cluster.stage.expect(200, "GET", "/v1/skus/A" + query, who="backend").json["reserved"]
-
-
-def healthy(cluster):
-    return cluster.ctl("status", check=False).returncode == 0
 
 
 # ---- three nodes, faults of processes ----
@@ -52,16 +42,15 @@ def test_one_node_killed():
             for victim in (follower, c.leader()):
                 victim.kill()
                 load.wait_for(20)
-                health = c.ctl("endpoint", "health", "-o", "json", check=False)
-                rows = {r["id"]: r["healthy"] for r in json.loads(health.stdout)}
-                assert health.returncode == 1 and rows == {n.id: n is not victim for n in c.nodes}, rows
+                rows = {r["id"]: r["healthy"] for r in c.ctl_json("endpoint", "health", status=FAILURE)}
+                assert rows == {n.id: n is not victim for n in c.nodes}, rows
                 leader = c.wait("a leader", c.leader)
                 assert any(f"node {victim.id} is disconnected" in line for line in leader.process.lines)
                 victim.start()
                 c.wait_ready()
             assert not load.refused, load.refused
         load.check()
-        assert healthy(c)
+        c.ctl("status")
 
 
 def lose_majority(c):
@@ -89,7 +78,7 @@ def test_majority_lost():
         placed = order(c, "before")
         assert placed.status == 201, placed.body
         left, gone, during = lose_majority(c)
-        c.wait("it steps down", lambda: metric(c, left, "holdfast_has_leader") == 0)
+        c.wait("it steps down", lambda: metric(left, "holdfast_has_leader") == 0)
         later = order(c, "later", wait="1")
         assert (later.status, later.code) == (503, "NO_LEADER"), later.body
         assert later.headers["retry-after"], later.headers
@@ -97,7 +86,7 @@ def test_majority_lost():
         assert (strong.status, strong.code) == (503, "NO_LEADER"), strong.body
         assert c.stage.expect(200, "GET", "/v1/skus/A", who="backend").json["reserved"] >= 1  # what it has applied
         assert c.stage.call("GET", "/readyz").status == 503
-        assert not healthy(c)
+        assert not c.ctl_succeeds("status")
         gone[0].start()  # two of three are enough
         c.wait("orders again", lambda: order(c, during).status == 201)
         gone[1].start()
@@ -105,7 +94,7 @@ def test_majority_lost():
         assert order(c, "before").body == placed.body
         sku = c.stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="backend").json
         assert sku["reserved"] == 2, sku  # what was answered with 503 has not happened, the order of unknown outcome once
-        assert len(set(c.digests().values())) == 1
+        c.check_digests()
 
 
 def test_own_changes_are_read():
@@ -147,7 +136,7 @@ def test_gateway_killed():
         with Load(c, "S", "A", threads=3) as load:
             for _ in range(2):
                 load.wait_for(20)
-                c.stage.gateway.stop(gateway_harness.signal.SIGKILL)
+                c.stage.gateway.stop(signal.SIGKILL)
                 c.start_gateway()
                 load.wait_for(20)
         load.check()
@@ -155,14 +144,8 @@ def test_gateway_killed():
 
 # ---- three nodes, faults of the network between them ----
 
-class Networked(Cluster):
-    def __init__(self):
-        super().__init__(BUILD)
-        self.network = Network(self)
-
-
 def test_leader_cut_off():
-    with Networked() as c:
+    with Networked(BUILD) as c:
         c.shop("S", "A", units=100000)
         with Load(c, "S", "A", threads=3) as load:
             for way in ("both", "out", "in"):
@@ -176,7 +159,7 @@ def test_leader_cut_off():
                     s and s["role"] == "leader" and s["ready"]
                     for s in [n.status() for n in c.nodes if n is not old]))
                 if way == "both":
-                    c.wait("the old one notices", lambda: metric(c, old, "holdfast_is_leader") == 0)
+                    c.wait("the old one notices", lambda: metric(old, "holdfast_is_leader") == 0)
                 load.wait_for(20)
                 c.network.heal()
                 c.wait_ready()
@@ -188,21 +171,21 @@ def back_up_what_it_lacks(c, node, placed):
     """A backup from a node that lacks acknowledged orders waits for them."""
     path = c.path("behind.snapshot")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        saving = pool.submit(c.ctl, "snapshot", "save", path, "--node", node.id, timeout=120)
+        saving = pool.submit(c.ctl, "snapshot", "save", path, "--node", node.id)
         # A backup that did not wait would end before these, which start later and do the same work three times.
         other = next(n for n in c.nodes if n is not node)
         for number in range(3):
-            c.ctl("snapshot", "save", c.path(f"marker-{number}.snapshot"), "--node", other.id, timeout=120)
+            c.ctl("snapshot", "save", c.path(f"marker-{number}.snapshot"), "--node", other.id)
         assert not saving.done(), f"the backup did not wait: {saving.result()}"
         c.network.heal()
         saving.result()
-    saved = json.loads(c.ctl("snapshot", "verify", path, "-o", "json").stdout)
+    saved = c.ctl_json("snapshot", "verify", path)
     assert saved["orders"] >= placed, f"{saved['orders']} orders of {placed} are in the backup"
 
 
 def test_follower_cut_off():
     """The gateway still reaches it, and nobody is told its old state."""
-    with Networked() as c:
+    with Networked(BUILD) as c:
         c.shop("S", "A", units=100000)
         with Load(c, "S", "A", threads=3) as load:
             leader = c.leader()
@@ -213,9 +196,8 @@ def test_follower_cut_off():
             for _ in range(2 * len(c.nodes)):  # at once: money that is listed wrongly is sent back twice, or never
                 listed = c.stage.expect(200, "GET", "/v1/payments?state=to_return", who="backend").json["items"]
                 assert [p["payment_id"] for p in listed] == ["gift"], listed
-            c.wait("it knows no leader", lambda: metric(c, cut, "holdfast_has_leader") == 0)
-            c.wait("the leader sees it behind", lambda: metric(
-                c, leader, f'holdfast_peer_lag_entries{{peer="{cut.id}"}}') > 0)
+            c.wait("it knows no leader", lambda: metric(cut, "holdfast_has_leader") == 0)
+            c.wait("the leader sees it behind", lambda: metric(leader, f'holdfast_peer_lag_entries{{peer="{cut.id}"}}') > 0)
             load.wait_for(20)
             newest = reserved(c, "?consistency=strong")
             c.wait("it is not read", lambda: all(reserved(c) >= newest for _ in range(4 * len(c.nodes))))
@@ -229,7 +211,7 @@ def test_follower_cut_off():
 
 def test_draw_without_a_follower():
     """It knows neither the last entry nor the seal: the list that is published is the sealed one all the same."""
-    with Networked() as c:
+    with Networked(BUILD) as c:
         stage = c.stage
         stage.put_sku("D", 10)
         stage.put_sale("lots", ["D"], allocation="draw", draws_at="2110-01-01T00:00:00Z", draw_source="the number of Sunday")
@@ -257,7 +239,7 @@ def test_draw_without_a_follower():
 
 def test_gateway_cut_off_from_the_leader():
     """The other nodes reach it, so nobody else is elected: one of them passes on what the gateway has for it."""
-    with Networked() as c:
+    with Networked(BUILD) as c:
         c.shop("S", "A", units=100000)
         c.shop("T", "B", units=10)
         with Load(c, "S", "A", threads=3) as load:
@@ -286,7 +268,7 @@ def test_gateway_cut_off_from_the_leader():
 
 
 def test_slow_network():
-    with Networked() as c:
+    with Networked(BUILD) as c:
         c.shop("S", "A", units=100000)
         c.network.delay(30)
         c.wait_ready()
@@ -303,7 +285,7 @@ def test_slow_network():
 
 def test_database_down_until_the_backlog_is_full():
     with Cluster(BUILD, nodes=1, node_options=["--events-max", "64", "--postgres-url",
-                                               f"postgresql://nobody@127.0.0.1:{gateway_harness.free_port()}/none"]) as c:
+                                               f"postgresql://nobody@127.0.0.1:{free_port()}/none"]) as c:
         node = c.node(1)
         c.shop("S", "A", units=1000)
         answers = [order(c, f"key-{i}") for i in range(70)]
@@ -311,9 +293,9 @@ def test_database_down_until_the_backlog_is_full():
         full = codes.index("BACKLOG_FULL")
         assert full > 20 and set(codes[:full]) == {"placed"} and set(codes[full:]) == {"BACKLOG_FULL"}, codes
         assert answers[-1].status == 503 and answers[-1].headers["retry-after"], answers[-1].headers
-        assert metric(c, node, "holdfast_persist_connected") == 0
-        assert metric(c, node, "holdfast_persist_lag_events") == full
-        assert c.ctl("persist", "status", check=False).returncode == 1
+        assert metric(node, "holdfast_persist_connected") == 0
+        assert metric(node, "holdfast_persist_lag_events") == full
+        c.ctl("persist", "status", status=FAILURE)
         # What was promised can still be kept: an order that exists can be paid.
         assert c.stage.pay(answers[0].json["order_id"], "event", answers[0].json["amount"]).status == 200
         assert order(c, "key-0").json["order_id"] == answers[0].json["order_id"]
@@ -362,9 +344,7 @@ def test_wrong_key():
 def expect_refusal(c, node, pattern):
     """It ends by itself, with status 1 and this in its log."""
     node.start()
-    code = node.process.child.wait(gateway_harness.PATIENCE_S)
-    node.process.reader.join(gateway_harness.PATIENCE_S)
-    assert code == 1, (code, node.process.lines)
+    assert node.process.wait_exit() == 1, node.process.lines
     node.process.wait_for(pattern)
 
 
@@ -464,7 +444,7 @@ def test_a_member_of_another_format():
         assert order(c, "meanwhile").status == 201
         newer.start()
         c.wait_ready()
-        rows = json.loads(c.ctl("endpoint", "status", "-o", "json").stdout)
+        rows = c.ctl_json("endpoint", "status")
         assert rows and all(r["format"] == r["format_newest"] for r in rows), rows
 
 
@@ -492,8 +472,7 @@ def test_a_client_of_another_version():
         command = bytes([21, 3]) + b"sys" + b"\0" + struct.pack("<I", 2)  # COMMAND_FORMAT_RAISE: only the leader may
         outcome = link.ask(SUBMIT, message({1: command}))[10]
         assert outcome == message({1: message({1: 5})}), outcome  # MALFORMED
-        while c.node(1).status()["format"] == 0:  # it has no state yet
-            time.sleep(0.05)
+        c.wait("the node has a state", lambda: c.node(1).status()["format"] != 0)
         assert c.node(1).status()["format"] == 5
         link.close()
 

@@ -10,22 +10,21 @@ import os
 import pathlib
 import shutil
 import signal
-import sys
 import threading
 import time
 import unittest
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster
-from gateway_harness import Stage
+from clusters.unstarted import nodes
 
-BUILD = pathlib.Path(".")
+BUILD = harness.build()
 USERS, MORE, MOST = 1000, 1500, 2000
 
 
 def status(cluster):
     """holdfastctl status: (exit status, record)."""
-    done = cluster.ctl("status", "-o", "json", check=False)
+    done = cluster.ctl("status", "-o", "json", status=None)
     return done.returncode, json.loads(done.stdout)
 
 
@@ -35,9 +34,8 @@ def limit(cluster, name):
 
 def place(cluster, user):
     """An order of this user, under the key that belongs to it; whoever is told to come again does."""
-    stage: Stage = cluster.stage
     while True:
-        answer = stage.place("S", f"user-{user}", f"key-{user}")
+        answer = cluster.stage.place("S", f"user-{user}", f"key-{user}")
         if answer.status not in (502, 503, 504) or answer.code == "CAPACITY":
             return answer
         time.sleep(0.05)
@@ -113,7 +111,7 @@ class Limits(unittest.TestCase):
         code, record = status(cluster)
         self.assertEqual((code, record["status"]), (1, "degraded: a limit is reached, new orders are refused"))
         self.assertIn("configure more and restart the nodes one after the other", record["problems"][0])
-        manual = (pathlib.Path(__file__).resolve().parents[3] / "docs/reference/limits.md").read_text(encoding="utf-8")
+        manual = (harness.ROOT / "docs/reference/limits.md").read_text(encoding="utf-8")
         names = {i["name"] for i in record["limits"]}
         self.assertEqual({n for n in names if f"`{n}`" not in manual and f"--{n.replace('_', '-')}`" not in manual}, set())
         with Asking(cluster, USERS, orders[0]) as asking:
@@ -167,23 +165,14 @@ class Limits(unittest.TestCase):
         orders = fill(old, 0, USERS)
         path = old.path("backup")
         old.ctl("snapshot", "save", path)
-        new = Cluster(BUILD)
-        members = [word for n in new.nodes for word in ("--member", n.member())]
-        try:
-            for node in new.nodes:
-                new.ctl("snapshot", "restore", path, "--data-dir", node.dir, "--id", node.id, "--cluster-id", new.id, *members)
-                node.options = ["--users-max", str(MORE)]
-                node.start()
-            new.start_gateway()
-            new.wait_ready()
+        with nodes(BUILD, gateway=True, node_options=["--users-max", str(MORE)]) as new:
+            new.restore(path)
+            new.start_all()
             new.ctl("cluster", "resume", "--yes")
             new.wait("the limit goes up", lambda: limit(new, "users_max")["max"] == MORE)
             self.assertEqual(place(new, USERS).status, 201)
             self.assertEqual(place(new, 5).json["order_id"], orders[5])
-            self.assertEqual(len(set(new.digests().values())), 1)
-        finally:
-            complaints = new.close()
-        self.assertEqual(complaints, [])
+            new.check_digests()
 
     def test_reload(self):
         """What is said of a changed limit is so: when it is reloaded, and when the node starts."""
@@ -209,7 +198,6 @@ class Limits(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
     for name in ("HOLDFAST_USERS_MAX", "HOLDFAST_ORDERS_MAX"):  # which all tests have: the environment beats a file
         os.environ.pop(name, None)
-    unittest.main(verbosity=2)
+    harness.run_unittest()

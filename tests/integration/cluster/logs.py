@@ -15,13 +15,13 @@ import uuid
 
 import harness
 from cluster import Cluster
+from holdfastctl import clean_environment
 from private_pg import PrivatePostgres, program
 from processes import PATIENCE_S, Process, free_port
 from skips import skip_part
 
-BUILD = pathlib.Path()
+BUILD = harness.build()
 NODE, GATEWAY, RELAY, CTL = "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"
-CLEAN = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "PG"))}
 
 
 def parse(lines):
@@ -39,7 +39,7 @@ def has(lines, level, name, pattern):
 
 def run(path, *words, **environment):
     return subprocess.run([BUILD / path, *words], capture_output=True, text=True, timeout=PATIENCE_S, check=False,
-                          env={**CLEAN, **environment})
+                          env={**clean_environment(), **environment})
 
 
 def write_private(path, text):

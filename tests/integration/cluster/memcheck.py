@@ -12,11 +12,11 @@ import re
 import shutil
 import stat
 import sys
-import time
 
 import harness
 import gateway_harness
-from processes import PATIENCE_S
+from processes import wait
+from skips import skip_all
 
 VALGRIND = ("--quiet", "--leak-check=full", "--errors-for-leak-kinds=definite", "--show-leak-kinds=definite",
             "--error-exitcode=99", "--fair-sched=yes", "--num-callers=30", "--child-silent-after-fork=yes")
@@ -76,16 +76,6 @@ def sell(stage, orders, prefix):
         stage.expect(200, "GET", path, who="admin", listener="admin")
 
 
-def checkpoint(stage):
-    end = time.monotonic() + PATIENCE_S
-    folder = stage.path("node/checkpoint")
-    while time.monotonic() < end:
-        if os.path.isdir(folder) and "CURRENT" in os.listdir(folder):
-            return
-        time.sleep(0.05)
-    raise AssertionError("no checkpoint came")
-
-
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("gateway")
@@ -93,20 +83,17 @@ def main():
     parser.add_argument("--orders", type=int, default=36)
     args = parser.parse_args()
     if shutil.which("valgrind") is None:
-        print("valgrind is not here: tools/setup test installs it")
-        return 77
+        skip_all("valgrind is not here: tools/setup test installs it")
     stage = CheckedStage(args.gateway, args.node)
     stage.keep_folder = True  # until its logs are read
     stage.check()
     wrong, found = [], []
     try:
-        stage.start_node()
-        stage.start_gateway()
-        stage.wait_ready()
+        stage.start()
         stage.put_sku("A", 100000)
         stage.put_sale("open", ["A"])
         sell(stage, args.orders, "before")
-        checkpoint(stage)
+        wait("a checkpoint", lambda: os.path.exists(stage.path("node/checkpoint/CURRENT")))
         wrong += [f"node ended with {code}" for code in [stage.node.stop()] if code != 0]
         stage.start_node()
         stage.wait_ready()

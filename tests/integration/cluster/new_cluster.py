@@ -3,28 +3,22 @@
 
 Usage: new_cluster.py BUILD [NAME ...]     NAME: a test function below
 """
-import json
 import pathlib
 import shutil
 import signal
-import sys
 import threading
 import time
 
-import harness  # noqa: F401
+import harness
 from clusters.unstarted import nodes
+from holdfastctl import FAILURE, OK, REFUSED, UNREACHABLE, USAGE
 
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN = range(6)
+BUILD = harness.build()
 QUIET_S = 4  # so long nobody may be elected: several election timeouts
 
 
-def init(cluster, status=OK, says="", **changes):
-    """holdfastctl cluster init: what it says on standard output, as JSON."""
-    arguments = changes.pop("arguments", ["--yes"])
-    done = cluster.ctl("cluster", "init", "-o", "json", *arguments, check=False, timeout=90)
-    assert done.returncode == status, (done.returncode, done.stdout, done.stderr)
-    assert says in done.stderr, (says, done.stderr)
-    return json.loads(done.stdout) if done.stdout else None
+def init(cluster, status=OK, says=(), arguments=("--yes",)):
+    return cluster.ctl_json("cluster", "init", *arguments, status=status, says=says, timeout=90)
 
 
 def waits(cluster, node, phrase):
@@ -44,7 +38,7 @@ def nobody_leads(cluster):
 
 
 def units(cluster):
-    return json.loads(cluster.ctl("sku", "get", "A", "-o", "json").stdout)["available"]
+    return cluster.ctl_json("sku", "get", "A")["available"]
 
 
 def stock(cluster, count):
@@ -57,9 +51,9 @@ def wipe(node):
     shutil.rmtree(node.dir)
 
 
-def test_one_command(build):
+def test_one_command():
     """Nodes wait and say for what; every obstacle is named; the command begins the cluster, once."""
-    with nodes(build) as c:
+    with nodes(BUILD) as c:
         one, two, three = c.nodes
         one.start()
         two.start()
@@ -69,8 +63,7 @@ def test_one_command(build):
         three.start()
         for node in c.nodes:
             waits(c, node, "'holdfastctl cluster init'")
-        done = c.ctl("status", check=False)
-        assert done.returncode == FAILURE and "waits for 'holdfastctl cluster init'" in done.stderr, done
+        c.ctl("status", status=FAILURE, says="waits for 'holdfastctl cluster init'")
         init(c, USAGE, "nothing was done without being confirmed", arguments=[])
         nobody_leads(c)
         begun = init(c, arguments=["--confirm", "init"])
@@ -80,11 +73,11 @@ def test_one_command(build):
         again = init(c, says="there is a cluster already")
         assert not again["created"] and again["leader_id"] == begun["leader_id"], again
         assert units(c) == 7
-        assert len(set(c.digests().values())) == 1
+        c.check_digests()
 
 
-def test_from_two_terminals(build):
-    with nodes(build) as c:
+def test_from_two_terminals():
+    with nodes(BUILD) as c:
         for node in c.nodes:
             node.start()
         waits(c, c.node(1), "'holdfastctl cluster init'")
@@ -97,17 +90,17 @@ def test_from_two_terminals(build):
         assert len(answers) == 3 and all(a["leader_id"] for a in answers), answers
         c.wait_ready()
         stock(c, 7)
-        assert len(set(c.digests().values())) == 1
+        c.check_digests()
 
 
-def test_interrupted(build):
+def test_interrupted():
     """A node dies while the cluster begins: what is left goes on, and the command finishes it."""
     for round_ in range(3):
-        with nodes(build) as c:
+        with nodes(BUILD) as c:
             for node in c.nodes:
                 node.start()
             waits(c, c.node(3), "'holdfastctl cluster init'")
-            command = threading.Thread(target=lambda c=c: c.ctl("cluster", "init", "--yes", "--wait", "1s", check=False))
+            command = threading.Thread(target=lambda c=c: c.ctl("cluster", "init", "--yes", "--wait", "1s", status=None))
             command.start()
             c.node(1 + round_).process.wait_for("a new cluster begins")
             c.node(1 + round_).kill()
@@ -116,16 +109,14 @@ def test_interrupted(build):
             assert init(c, arguments=["--yes", "--wait", "60s"])["leader_id"]
             c.wait_ready()
             stock(c, 7)
-            assert len(set(c.digests().values())) == 1
+            c.check_digests()
 
 
-def test_acknowledged_units_stay(build):
+def test_acknowledged_units_stay():
     """Node 2 was away when units came; node 3 has lost its disk and is told to begin a new cluster."""
-    with nodes(build) as c:
+    with nodes(BUILD) as c:
         one, two, three = c.nodes
-        for node in c.nodes:
-            node.start("--new-cluster")
-        c.wait_ready()
+        c.start_all("--new-cluster")
         stock(c, 1)
         assert two.stop() == 0
         c.wait("a leader", c.leader)
@@ -144,17 +135,15 @@ def test_acknowledged_units_stay(build):
         one.start()
         c.wait_ready()
         assert units(c) == 101
-        assert len(set(c.digests().values())) == 1
+        c.check_digests()
         three.process.wait_for("the log is whole")
 
 
-def test_two_disks_lost(build):
+def test_two_disks_lost():
     """The only copy is on a node that is away: two empty ones, told to begin, wait for it."""
-    with nodes(build) as c:
+    with nodes(BUILD) as c:
         one, two, three = c.nodes
-        for node in c.nodes:
-            node.start("--new-cluster")
-        c.wait_ready()
+        c.start_all("--new-cluster")
         stock(c, 100)
         for node in c.nodes:
             node.kill()
@@ -169,9 +158,9 @@ def test_two_disks_lost(build):
         nobody_leads(c)
 
 
-def test_flag_on_some(build):
+def test_flag_on_some():
     """One that was told is enough; two wait for the third; a node with data takes no harm from the flag."""
-    with nodes(build) as c:
+    with nodes(BUILD) as c:
         one, two, three = c.nodes
         one.start("--new-cluster")
         two.start()
@@ -190,8 +179,8 @@ def test_flag_on_some(build):
         assert units(c) == 7
 
 
-def test_lists_differ(build):
-    with nodes(build) as c:
+def test_lists_differ():
+    with nodes(BUILD) as c:
         one, two, three = c.nodes
         one.start("--new-cluster")
         three.start()
@@ -205,24 +194,23 @@ def test_lists_differ(build):
         c.wait_ready()
 
 
-def test_other_cluster(build):
+def test_other_cluster():
     """A node that is configured for another cluster is named as such."""
-    with nodes(build) as c:
+    with nodes(BUILD) as c:
         for node in c.nodes[:2]:
             node.start()
         own, c.id = c.id, "0f6f1c1b-0000-4000-8000-000000000001"
         c.node(3).start()
         c.id = own
         c.node(3).process.wait_for("listening for requests")
-        done = c.ctl("cluster", "init", "--yes", "--endpoints", c.node(1).address, check=False)
-        assert done.returncode == REFUSED, done
-        assert "is configured for another cluster, 0f6f1c1b-0000-4000-8000-000000000001" in done.stderr, done.stderr
+        c.ctl("cluster", "init", "--yes", "--endpoints", c.node(1).address, status=REFUSED,
+              says="is configured for another cluster, 0f6f1c1b-0000-4000-8000-000000000001")
         waits(c, c.node(1), "Compare the cluster keys and cluster ids")
 
 
-def test_corrected_key(build):
+def test_corrected_key():
     """A node has another root key. Corrected and reloaded, without a restart, it finds the others."""
-    with nodes(build) as c:
+    with nodes(BUILD) as c:
         three, key = c.node(3), pathlib.Path(c.path("node-3.key"))
         key.write_text("ab" * 32 + "\n")
         key.chmod(0o600)
@@ -236,8 +224,8 @@ def test_corrected_key(build):
         init(c)
 
 
-def test_single_node(build):
-    with nodes(build, count=1) as c:
+def test_single_node():
+    with nodes(BUILD, count=1) as c:
         c.node(1).start()
         waits(c, c.node(1), "'holdfastctl cluster init'")
         assert init(c)["nodes"] == 1
@@ -245,13 +233,5 @@ def test_single_node(build):
         assert units(c) == 7
 
 
-def main():
-    tests = {name: test for name, test in globals().items() if name.startswith("test_")}
-    for name in sys.argv[2:] or tests:
-        tests[name](sys.argv[1])
-        print(f"ok {name}", flush=True)
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    harness.run_tests(globals())

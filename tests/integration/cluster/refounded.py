@@ -4,22 +4,22 @@
 Usage: refounded.py BUILD [NAME ...]     NAME: a test function below
 """
 import concurrent.futures
-import json
 import os
 import re
 import shutil
 import signal
-import sys
 import threading
 import uuid
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster
+from clusters.persisting import wait_persisted
+from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
 from processes import children
 from clusters.unstarted import nodes
 
-REFUSED = 4
+BUILD = harness.build()
 ALARM = "has lost its data"
 
 
@@ -66,8 +66,8 @@ def put_sku(cluster):
     return cluster.stage.call("PUT", "/v1/skus/B", {"title": "B"}, who="admin", listener="admin", headers={"If-None-Match": "*"})
 
 
-def selling(build, count):
-    return Cluster(build, nodes=count, gateway_options=["--workers", "2"])
+def selling(count):
+    return Cluster(BUILD, nodes=count, gateway_options=["--workers", "2"])
 
 
 def found_again(cluster):
@@ -91,12 +91,12 @@ def found_again(cluster):
             done.set()
     seen = set().union(*(caller.result() for caller in callers))
     assert seen <= {503, 504}, seen
-    assert json.loads(cluster.ctl("sku", "list", "-o", "json").stdout) == []
+    assert cluster.ctl_json("sku", "list") == []
 
 
-def test_gateway_refuses(build):
+def test_gateway_refuses():
     """No alarm for a refill or a restart. Then every worker refuses, also a new one, until the data is back."""
-    with selling(build, 3) as c:
+    with selling(3) as c:
         c.stage.wait_ready()
         c.shop("drop", "A", 10000)
         leader = c.wait("a leader", c.leader)
@@ -119,7 +119,7 @@ def test_gateway_refuses(build):
                 assert answer.status == 503 and answer.headers["retry-after"], answer.headers
         for worker in children(c.stage.gateway.pid):
             os.kill(worker, signal.SIGKILL)
-        c.wait("new workers", lambda: sum("replaced a worker" in line for line in c.stage.gateway.lines) == 2)
+        c.wait("new workers", lambda: c.stage.gateway.count("replaced a worker") == 2)
         each_worker(c, lambda: put_sku(c), "CLUSTER_REPLACED")
         assert b"[-]cluster failed" in c.stage.expect(503, "GET", "/readyz?verbose").body
         seen = c.stage.expect(200, "GET", "/v1/cluster", who="admin", listener="admin").json
@@ -132,9 +132,9 @@ def test_gateway_refuses(build):
         c.stage.wait_ready()
 
 
-def test_gateway_follows_the_restore(build):
+def test_gateway_follows_the_restore():
     """The cure that the log names works without a restart of the gateway."""
-    with selling(build, 1) as c:
+    with selling(1) as c:
         node, snapshot = c.node(1), c.path("shop.snapshot")
         c.stage.wait_ready()
         c.shop("drop", "A", 10000)
@@ -144,19 +144,14 @@ def test_gateway_follows_the_restore(build):
         node.kill()
         shutil.rmtree(node.dir)
         c.id = str(uuid.uuid4())
-        c.ctl("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", 1, "--cluster-id", c.id, "--member", node.member())
+        c.restore(snapshot)
         node.start()
         each_worker(c, lambda: order(c), "ON_HOLD")
         each_worker(c, lambda: c.stage.call("GET", "/v1/skus/A", who="backend"), None)
 
 
-def persisted(cluster):
-    state = json.loads(cluster.ctl("persist", "status", "-o", "json", check=False).stdout)
-    return state["connected"] and state["events_pending"] == 0
-
-
 def persist_errors(cluster):
-    return int(re.search(r"^holdfast_persist_errors_total\S* (\d+)", cluster.ctl("node", "metrics", 1).stdout, re.M)[1])
+    return int(re.search(r"^holdfast_persist_errors_total\S* (\d+)", cluster.node(1).metrics_text(), re.M)[1])
 
 
 def stock(cluster, changes):
@@ -170,31 +165,30 @@ def is_refused(cluster, cause):
     cluster.node(1).process.wait_for(f"{cause}.*restore a backup")
 
     def told():
-        done = cluster.ctl("status", check=False)
+        done = cluster.ctl("status", status=None)
         return done.returncode == 1 and cause in done.stderr and "restore a backup" in done.stderr
     cluster.wait("status fails", told)
 
 
-def test_database_remembers(build):
+def test_database_remembers():
     """cluster init refuses. A cluster that --new-cluster founds is not healthy, in an earlier term or a later one."""
     with PrivatePostgres() as server:
         url = server.database("shop")
         init = ["cluster", "init", "--yes", "--postgres-url", url]
-        with nodes(build, 1, node_options=["--postgres-url", url, "--shards", "2"]) as c:
+        with nodes(BUILD, 1, node_options=["--postgres-url", url, "--shards", "2"]) as c:
             node = c.node(1)
             node.start().process.wait_for("waits for 'holdfastctl cluster init'")
             c.ctl("migrate", "up", "--postgres-url", url)  # as far as an interrupted init gets
             c.ctl(*init)
             stock(c, 2)
-            c.wait("the events are in PostgreSQL", lambda: persisted(c))
-            assert "there is a cluster already" in c.ctl(*init).stderr
+            wait_persisted(c)
+            c.ctl(*init, says="there is a cluster already")
             history = server.sql("SELECT * FROM holdfast.outbox ORDER BY sequence", url)
 
             set_aside(c)
             node.start().process.wait_for("waits for 'holdfastctl cluster init'")
-            done = c.ctl(*init, check=False)
-            assert done.returncode == REFUSED and f"holds the history of cluster {c.id}" in done.stderr, done
-            assert "holdfastctl snapshot restore" in done.stderr and node.status()["progress"] == "waiting", done
+            done = c.ctl(*init, status=REFUSED, says=(f"holds the history of cluster {c.id}", "holdfastctl snapshot restore"))
+            assert node.status()["progress"] == "waiting", done
 
             node.kill()
             node.start("--new-cluster")
@@ -212,13 +206,5 @@ def test_database_remembers(build):
             assert server.sql("SELECT * FROM holdfast.outbox ORDER BY sequence", url) == history
 
 
-def main():
-    tests = {name: test for name, test in globals().items() if name.startswith("test_")}
-    for name in sys.argv[2:] or tests:
-        tests[name](sys.argv[1])
-        print(f"ok {name}", flush=True)
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    harness.run_tests(globals())

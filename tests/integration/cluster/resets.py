@@ -16,7 +16,7 @@ import harness
 from cluster import Cluster, Load
 from processes import Process, free_port
 
-BUILD = None
+BUILD = harness.build()
 
 
 def raft_port(node):

@@ -5,14 +5,13 @@
 
 Reads of the checkpoint, or of the log, are held (tests/faults) for as long as the test looks.
 """
-import pathlib
 import signal
-import sys
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
 from faultio import Faults
 
+BUILD = harness.build()
 # Small checkpoints, often: what is restarted has one.
 OPTIONS = ["--checkpoint-entries", "50", "--checkpoint-interval", "500ms", "--trailing-entries", "512"]
 LOADING, REPLAYING = 1, 2
@@ -30,10 +29,10 @@ def phase_seen(cluster, node, phase):
     return cluster.wait(f"node {node.id} in phase {phase}", seen)
 
 
-def held_while(build, rule, phase, words):
-    with Cluster(build, nodes=3, node_options=OPTIONS) as c:
+def held_while(rule, phase, words):
+    with Cluster(BUILD, nodes=3, node_options=OPTIONS) as c:
         node = c.node(2)
-        faults = Faults(pathlib.Path(build) / "tests/faults/libfaultio.so", c.path("."))
+        faults = Faults(BUILD / "tests/faults/libfaultio.so", c.path("."))
         c.shop("S", "A", units=100000)
         with Load(c, "S", "A", threads=2) as load:
             with_checkpoint(c, node)
@@ -47,7 +46,7 @@ def held_while(build, rule, phase, words):
             c.wait("/readyz?verbose says it", lambda: words in c.stage.call("GET", "/readyz?verbose").body.decode())
             assert c.stage.call("GET", "/readyz").status == 200
             c.wait("a line of the log says it", lambda: any("starting: " in line for line in node.process.lines))
-            metrics = c.ctl("endpoint", "metrics", "--endpoints", node.address, check=False).stdout
+            metrics = c.ctl("endpoint", "metrics", "--endpoints", node.address, status=None).stdout
             assert not metrics or f"holdfast_startup_phase {phase}" in metrics, metrics
             # Told to stop, it stops at once, and nothing is wrong with what it leaves.
             node.signal(signal.SIGTERM)
@@ -61,17 +60,17 @@ def held_while(build, rule, phase, words):
         load.check()
 
 
-def test_seen_while_loading(build):
-    held_while(build, "read */checkpoint/gen-*/data.mdb hold", LOADING, "node 2 loading its checkpoint: ")
+def test_seen_while_loading():
+    held_while("read */checkpoint/gen-*/data.mdb hold", LOADING, "node 2 loading its checkpoint: ")
 
 
-def test_seen_while_reading_the_log(build):
-    held_while(build, "read */log/*.wal hold", REPLAYING, "node 2 replaying its log: ")
+def test_seen_while_reading_the_log():
+    held_while("read */log/*.wal hold", REPLAYING, "node 2 replaying its log: ")
 
 
-def test_all_at_once(build):
+def test_all_at_once():
     """Everything is killed during load, again and again: each restart is from checkpoint and log."""
-    with Cluster(build, nodes=3, node_options=OPTIONS) as c:
+    with Cluster(BUILD, nodes=3, node_options=OPTIONS) as c:
         c.shop("S", "A", units=100000)
         with Load(c, "S", "A", threads=4) as load:
             for _ in range(3):
@@ -87,14 +86,5 @@ def test_all_at_once(build):
             assert any("checkpoint loaded" in line for line in node.process.lines), node.process.lines
 
 
-def main():
-    build, names = sys.argv[1], sys.argv[2:]
-    tests = {name: f for name, f in globals().items() if name.startswith("test_") and (not names or name in names)}
-    assert tests, "no such test"
-    for name, test in tests.items():
-        print(name, flush=True)
-        test(build)
-
-
 if __name__ == "__main__":
-    main()
+    harness.run_tests(globals())

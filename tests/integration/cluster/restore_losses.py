@@ -7,19 +7,19 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import time
 import unittest
 
-import harness  # noqa: F401
+import harness
 import first_format
 import node_link
+from clients.metrics import metric
 from cluster import Cluster
+from holdfastctl import FAILURE, OK, REFUSED, UNREACHABLE, USAGE, Holdfastctl
 from private_pg import PrivatePostgres
 from time_jump import HOUR_MS, TimeJump
 
-BUILD = sys.argv.pop(1)
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
+BUILD = harness.build()
 ODD = "-it's $(odd)"  # a shell or an option parser would act on it
 
 
@@ -33,7 +33,7 @@ class Losses(unittest.TestCase):
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
         if "first_format" in self.id():
             self.cluster.holdfastd = first_format.program(BUILD)
-        self.ctl("migrate", "up", *self.postgres)
+        self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
         self.reported = []  # what each count said about held-back units
@@ -42,20 +42,10 @@ class Losses(unittest.TestCase):
         """Returns the URL of a database as an earlier release allowed it."""
         url = self.database.url.replace("dbname=postgres", "dbname=latin")
         self.database.sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
-        subprocess.run([f"{BUILD}/tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", self.database.url],
-                       capture_output=True, check=True)
+        Holdfastctl(BUILD / "tools/ctl/holdfastctl").ctl("migrate", "up", "--postgres-url", self.database.url)
         self.database.load(url, self.database.dump(self.database.url))
         self.database.url = url
         return url
-
-    def run_ctl(self, status, *arguments):
-        done = self.cluster.ctl(*arguments, check=False)
-        self.assertEqual(done.returncode, status, (arguments, done.stdout, done.stderr))
-        return done
-
-    def ctl(self, *arguments):
-        at = arguments.index("--") if "--" in arguments else len(arguments)
-        return json.loads(self.run_ctl(OK, *arguments[:at], "-o", "json", *arguments[at:]).stdout)
 
     def shell(self, command):
         """Runs a listed command as an administrator would."""
@@ -75,7 +65,7 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.cluster.stage.pay(order, f"pay-{order}", amount).status, 200)
 
     def status(self, order):
-        return self.ctl("order", "get", order)["status"]
+        return self.cluster.ctl_json("order", "get", order)["status"]
 
     def sellable(self, sale="S", sku="A"):
         """Buys until the SKU is sold out, and returns the number of units."""
@@ -87,17 +77,16 @@ class Losses(unittest.TestCase):
         self.fail("the SKU does not sell out")
 
     def wait_persisted(self):
-        self.cluster.wait("events in PostgreSQL", lambda: json.loads(
-            self.cluster.ctl("status", "-o", "json", check=False).stdout)["events_pending"] == 0)
+        self.cluster.wait("events in PostgreSQL", lambda: self.cluster.ctl_json("status", status=None)["events_pending"] == 0)
 
     def wait_audit_log(self):
-        newest = self.ctl("audit-log", "--limit", "1")[0]["number"]
+        newest = self.cluster.ctl_json("audit-log", "--limit", "1")[0]["number"]
         self.cluster.wait("the audit log in PostgreSQL", lambda: self.database.sql(
             f"SELECT count(*) FROM holdfast.audit_log WHERE number = {newest}") == "1")
 
     def save(self):
         self.wait_persisted()
-        self.ctl("snapshot", "save", self.backup, "--force")
+        self.cluster.ctl_json("snapshot", "save", self.backup, "--force")
 
     def restore(self, nodes=1, options=None, **more):
         """Loses all nodes, and starts new ones from the backup."""
@@ -105,31 +94,26 @@ class Losses(unittest.TestCase):
         new = Cluster(BUILD, nodes=nodes, node_options=self.options if options is None else options, shop_key=True,
                       **more)
         self.addCleanup(lambda: self.assertEqual(new.close(), []))
-        members = [word for node in new.nodes for word in ("--member", node.member())]
-        for node in new.nodes:
-            new.ctl("snapshot", "restore", self.backup, "--data-dir", node.dir, "--id", node.id, "--cluster-id", new.id,
-                    *members)
-            node.start()
-        new.start_gateway()
-        new.wait_ready()
+        new.restore(self.backup)
+        new.start_all()
         self.cluster = new
 
     def adopt(self):
-        return self.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+        return self.cluster.ctl_json("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
 
     def resume(self):
-        return self.ctl("cluster", "resume", "--yes", *self.postgres)
+        return self.cluster.ctl_json("cluster", "resume", "--yes", *self.postgres)
 
     def assert_on_hold(self, unpaid):
         stage = self.cluster.stage
         for answer in (stage.place("S", "impatient", "impatient"), stage.pay(unpaid, "impatient", 250)):
             self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), answer.body)
             self.assertIn("retry-after", {name.lower() for name in answer.headers})
-        self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "place", "S", "--user", "staff", "--line", "A").stderr)
-        self.assertIn("not resumed", self.run_ctl(REFUSED, "lease", "acquire", "job", "--owner", "me", "--ttl", "1m").stderr)
-        self.assertIn("on hold", self.run_ctl(FAILURE, "status").stdout)
-        self.assertIn("on hold", self.run_ctl(FAILURE, "audit", "--no-postgres").stdout)
-        self.assertIn("holdfast_on_hold 1", self.run_ctl(OK, "node", "metrics", "1").stdout)
+        self.cluster.ctl("order", "place", "S", "--user", "staff", "--line", "A", status=REFUSED, says="not resumed")
+        self.cluster.ctl("lease", "acquire", "job", "--owner", "me", "--ttl", "1m", status=REFUSED, says="not resumed")
+        self.assertIn("on hold", self.cluster.ctl("status", status=FAILURE).stdout)
+        self.assertIn("on hold", self.cluster.ctl("audit", "--no-postgres", status=FAILURE).stdout)
+        self.assertEqual(metric(self.cluster.node(1), "holdfast_on_hold"), 1)
         self.assertFalse(stage.expect(200, "GET", "/v1/cluster", who="admin", listener="admin").json["takes_orders"])
 
     def test_ten_units_are_not_sold_seventeen_times(self):
@@ -142,8 +126,8 @@ class Losses(unittest.TestCase):
         self.wait_persisted()
         self.restore(nodes=3)
         self.assert_on_hold(kept[0])
-        self.assertIn("persist adopt", self.run_ctl(REFUSED, "cluster", "resume", "--yes", *self.postgres).stderr)
-        self.assertIn("--no-postgres", self.run_ctl(USAGE, "cluster", "resume", "--yes").stderr)
+        self.cluster.ctl("cluster", "resume", "--yes", *self.postgres, status=REFUSED, says="persist adopt")
+        self.cluster.ctl("cluster", "resume", "--yes", status=USAGE, says="--no-postgres")
 
         adopted = self.adopt()
         self.assertFalse(adopted["selling"])
@@ -157,27 +141,27 @@ class Losses(unittest.TestCase):
         # The hold outlasts a restart of all nodes, and a node that is filled by the others knows it too.
         for node in self.cluster.nodes:
             node.kill()
-        self.ctl("node", "rebuild", self.cluster.node(3).dir, "--yes")
+        self.cluster.ctl_json("node", "rebuild", self.cluster.node(3).dir, "--yes")
         for node in self.cluster.nodes:
             node.start()
         self.cluster.wait_ready()
-        self.run_ctl(OK, "member", "move-leader", "3", "--yes")
+        self.cluster.ctl("member", "move-leader", "3", "--yes")
         self.cluster.wait_ready()
         self.cluster.wait("the gateway finds the leader", lambda: self.cluster.stage.place("S", "x", "x").code == "ON_HOLD")
         self.assert_on_hold(kept[0])
 
-        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), adopted["losses"])
+        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), adopted["losses"])
         self.assertIn(rows["order", lost[0]]["release_command"],
-                      self.run_ctl(USAGE, "cluster", "resume", *self.postgres).stdout)  # it is not confirmed
+                      self.cluster.ctl("cluster", "resume", *self.postgres, status=USAGE).stdout)  # it is not confirmed
         self.assert_on_hold(kept[0])
         self.assertEqual(self.resume(), adopted["losses"])
         self.assertEqual(self.sellable(), 0)
         for _ in range(2):
             self.shell(rows["order", lost[0]]["release_command"])
-        self.assertEqual(self.ctl("sku", "get", "A")["available"], 1)
-        self.run_ctl(OK, "audit", *self.postgres)
-        self.assertIn("not on hold", self.run_ctl(OK, "cluster", "resume").stderr)
-        self.assertLessEqual({"persist.adopt", "cluster.resume"}, {e["action"] for e in self.ctl("audit-log")})
+        self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 1)
+        self.cluster.ctl("audit", *self.postgres)
+        self.cluster.ctl("cluster", "resume", says="not on hold")
+        self.assertLessEqual({"persist.adopt", "cluster.resume"}, {e["action"] for e in self.cluster.ctl_json("audit-log")})
 
     def test_staff_changes_and_refunds_are_listed_with_their_commands(self):
         self.cluster.shop("S", "A", units=100)
@@ -185,27 +169,27 @@ class Losses(unittest.TestCase):
         refunded, partly, extended, cancelled = (self.order(user, quantity=2) for user in ("a", "b", "c", "d"))
         self.pay(refunded, 500)
         self.pay(partly, 500)
-        self.ctl("denylist", "add", "forgiven", "--yes")
+        self.cluster.ctl_json("denylist", "add", "forgiven", "--yes")
         self.save()
-        self.ctl("sku", "write-off", "A", "90", "--reason", ODD)
-        self.ctl("sku", "adjust", "B", "+10")
+        self.cluster.ctl_json("sku", "write-off", "A", "90", "--reason", ODD)
+        self.cluster.ctl_json("sku", "adjust", "B", "+10")
         gone = self.order("e", "closing", "B", 1)
-        self.ctl("sale", "close", "closing", "--yes")
-        self.ctl("sale", "put", "S", "--offer", "A=300,max=3", "--title", ODD, "--payment-timeout", "1h")
-        self.ctl("sku", "put", "--title", ODD, "--", "new size")
-        self.ctl("sku", "adjust", "new size", "+4")
-        self.ctl("sale", "put", "fresh", "--offer", "new size=5", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",
-                 "--eligibility-required")
-        self.ctl("eligibility", "grant", "fresh", "invited")
-        self.ctl("denylist", "add", "--yes", f"--reason={ODD}", "--", ODD)
-        self.ctl("denylist", "remove", "forgiven", "--yes")
-        self.ctl("credential", "revoke", "support/gone", "--yes")
-        self.ctl("order", "refund", refunded, f"--reason={ODD}")
-        self.ctl("order", "refund", partly, "--line", "A=1", "--restock")
-        self.ctl("order", "refund", partly, "--amount", "10")
-        self.ctl("order", "extend", extended, "--for", "1h")
-        self.ctl("order", "set", extended, f"--reference={ODD}")
-        self.ctl("order", "cancel", cancelled)
+        self.cluster.ctl_json("sale", "close", "closing", "--yes")
+        self.cluster.ctl_json("sale", "put", "S", "--offer", "A=300,max=3", "--title", ODD, "--payment-timeout", "1h")
+        self.cluster.ctl_json("sku", "put", "--title", ODD, "--", "new size")
+        self.cluster.ctl_json("sku", "adjust", "new size", "+4")
+        self.cluster.ctl_json("sale", "put", "fresh", "--offer", "new size=5", "--currency", "EUR", "--opens=-1h", "--closes",
+                              "+1d", "--eligibility-required")
+        self.cluster.ctl_json("eligibility", "grant", "fresh", "invited")
+        self.cluster.ctl_json("denylist", "add", "--yes", f"--reason={ODD}", "--", ODD)
+        self.cluster.ctl_json("denylist", "remove", "forgiven", "--yes")
+        self.cluster.ctl_json("credential", "revoke", "support/gone", "--yes")
+        self.cluster.ctl_json("order", "refund", refunded, f"--reason={ODD}")
+        self.cluster.ctl_json("order", "refund", partly, "--line", "A=1", "--restock")
+        self.cluster.ctl_json("order", "refund", partly, "--amount", "10")
+        self.cluster.ctl_json("order", "extend", extended, "--for", "1h")
+        self.cluster.ctl_json("order", "set", extended, f"--reference={ODD}")
+        self.cluster.ctl_json("order", "cancel", cancelled)
         self.assertEqual(self.cluster.stage.pay(extended, "wrong-amount", 1).status, 200)
 
         def state():
@@ -213,14 +197,14 @@ class Losses(unittest.TestCase):
                 return {name: record.get(name) for name in names.split()}
             offer = "sku unit_price units_per_order_max available"
             return {
-                "skus": [pick(s, "id title available") for s in self.ctl("sku", "list")],
+                "skus": [pick(s, "id title available") for s in self.cluster.ctl_json("sku", "list")],
                 "sales": [{**pick(s, "id title phase payment_timeout_ms closes_at eligibility_required"),
-                           "offers": [pick(o, offer) for o in s["offers"]]} for s in self.ctl("sale", "list")],
-                "orders": [pick(self.ctl("order", "get", o), "status refunded_amount pay_by reference")
+                           "offers": [pick(o, offer) for o in s["offers"]]} for s in self.cluster.ctl_json("sale", "list")],
+                "orders": [pick(self.cluster.ctl_json("order", "get", o), "status refunded_amount pay_by reference")
                            for o in (refunded, partly, extended, cancelled)],
-                "denied": [pick(d, "user_id reason") for d in self.ctl("denylist", "list")],
-                "invited": len(self.ctl("eligibility", "list", "--sale", "fresh")),
-                "revoked": "support/gone" in self.run_ctl(OK, "credential", "list").stdout}
+                "denied": [pick(d, "user_id reason") for d in self.cluster.ctl_json("denylist", "list")],
+                "invited": len(self.cluster.ctl_json("eligibility", "list", "--sale", "fresh")),
+                "revoked": "support/gone" in self.cluster.ctl("credential", "list").stdout}
         before = state()
         self.wait_persisted()
         self.wait_audit_log()
@@ -228,7 +212,7 @@ class Losses(unittest.TestCase):
         losses = self.adopt()["losses"]
         self.assertLessEqual({("order", gone), ("payment", "wrong-amount"), ("stock_change", "A")},
                              {(row["kind"], row["id"]) for row in losses})
-        self.assertEqual(self.ctl("sku", "get", "A")["available"], 5)  # the write-off did not wait for anybody
+        self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 5)  # the write-off did not wait for anybody
         for row in losses:
             if row["command"] is not None:
                 self.shell(row["command"])
@@ -237,8 +221,8 @@ class Losses(unittest.TestCase):
             if row["kind"] in ("stock", "refund") and row["command"] is not None:
                 self.shell(row["command"])
         self.assertEqual(state(), before)
-        self.run_ctl(REFUSED, "order", "refund", refunded)
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("order", "refund", refunded, status=REFUSED)
+        self.cluster.ctl("audit", *self.postgres)
 
     def test_a_restocked_unit_that_a_lost_order_took_is_not_sold_again(self):
         self.cluster.shop("S", "A", units=5)
@@ -247,10 +231,10 @@ class Losses(unittest.TestCase):
             self.pay(order)
         self.pay(both, 500)
         self.save()
-        self.ctl("order", "refund", broken)
-        self.ctl("order", "refund", both, "--line", "A")
+        self.cluster.ctl_json("order", "refund", broken)
+        self.cluster.ctl_json("order", "refund", both, "--line", "A")
         for order in (returned, both, skipped):
-            self.ctl("order", "refund", order, "--restock")
+            self.cluster.ctl_json("order", "refund", order, "--restock")
         self.pay(self.order("lost", quantity=3), 750)
         self.wait_persisted()
         self.restore()
@@ -265,9 +249,9 @@ class Losses(unittest.TestCase):
         for sku, number in units.items():
             self.cluster.stage.put_sku(sku, number)
         for kit, *parts in kits:
-            self.ctl("sku", "put", kit, *(f"--part={part}" for part in parts))
+            self.cluster.ctl_json("sku", "put", kit, *(f"--part={part}" for part in parts))
         offers = [f"--offer={sku}={200 if sku == 'cheap' else 250},max=9" for sku in (*units, *(kit[0] for kit in kits))]
-        self.ctl("sale", "put", "S", "--currency", "EUR", "--opens=-1h", "--closes", "+1d", *offers, *options)
+        self.cluster.ctl_json("sale", "put", "S", "--currency", "EUR", "--opens=-1h", "--closes", "+1d", *offers, *options)
 
     def bought(self, user, sku, quantity=1):
         order = self.order(user, sku=sku, quantity=quantity)
@@ -275,7 +259,7 @@ class Losses(unittest.TestCase):
         return order
 
     def exchange(self, order, *options):
-        return self.ctl("order", "exchange", order, *options)["id"]
+        return self.cluster.ctl_json("order", "exchange", order, *options)["id"]
 
     def report(self, kind, order, **members):
         stage = self.cluster.stage
@@ -293,7 +277,7 @@ class Losses(unittest.TestCase):
         return stock, self.adopt()["losses"]
 
     def stock(self):
-        return {sku["id"]: sku["available"] for sku in self.ctl("sku", "list")}
+        return {sku["id"]: sku["available"] for sku in self.cluster.ctl_json("sku", "list")}
 
     def repeat(self, losses):
         self.shell("\n".join(row["command"] for row in losses if row["command"] is not None))
@@ -302,23 +286,24 @@ class Losses(unittest.TestCase):
         self.sale({"cup": 10, "saucer": 10}, [("set", "cup", "saucer=2")])
         returned = self.bought("returned", "set")
         self.save()
-        self.ctl("order", "refund", returned, "--restock")
+        self.cluster.ctl_json("order", "refund", returned, "--restock")
         self.bought("a", "set", 2)
-        self.ctl("order", "refund", self.bought("b", "set", 2), "--line", "set", "--restock")
+        self.cluster.ctl_json("order", "refund", self.bought("b", "set", 2), "--line", "set", "--restock")
         self.order("c", sku="cup")
-        self.ctl("sku", "put", "pair", "--part", "cup=2", f"--title={ODD}; a=b")
-        self.ctl("sku", "put", "lid", "--title", "Lid")
-        self.ctl("sku", "put", "mug", "--part", "cup", "--part", "lid=3")
+        self.cluster.ctl_json("sku", "put", "pair", "--part", "cup=2", f"--title={ODD}; a=b")
+        self.cluster.ctl_json("sku", "put", "lid", "--title", "Lid")
+        self.cluster.ctl_json("sku", "put", "mug", "--part", "cup", "--part", "lid=3")
         unclear = {"long": "€" * 40, "unsold": "saucer=1; A kit"}
         for kit, title in unclear.items():
-            self.ctl("sku", "put", kit, "--part", "cup=2", "--title", title)
-            self.ctl("sku", "put", kit, "--title", "Renamed")
-        self.ctl("sku", "put", "set", "--part", "cup", "--part", "saucer=2", "--title", "Set")
-        self.ctl("sale", "put", "S", "--offer", "pair=250")
+            self.cluster.ctl_json("sku", "put", kit, "--part", "cup=2", "--title", title)
+            self.cluster.ctl_json("sku", "put", kit, "--title", "Renamed")
+        self.cluster.ctl_json("sku", "put", "set", "--part", "cup", "--part", "saucer=2", "--title", "Set")
+        self.cluster.ctl_json("sale", "put", "S", "--offer", "pair=250")
         self.bought("d", "pair")
 
         def definitions():
-            return {sku["id"]: (sku["title"], sku.get("parts")) for sku in self.ctl("sku", "list") if sku["id"] not in unclear}
+            return {sku["id"]: (sku["title"], sku.get("parts"))
+                    for sku in self.cluster.ctl_json("sku", "list") if sku["id"] not in unclear}
         defined = definitions()
         stock, losses = self.lose()
         self.assertEqual((stock["cup"], stock.pop("unsold"), stock.pop("long"), stock["saucer"]), (4, 2, 2, 4))
@@ -327,7 +312,7 @@ class Losses(unittest.TestCase):
                          [("sku", "pair", True), ("sku", "mug", True), ("sku", "long", False), ("sku", "unsold", False)])
         self.assertIn("cut off", losses[2]["description"])
         self.assertIn("ambiguous", losses[3]["description"])
-        self.assertIn("--part", self.run_ctl(REFUSED, "cluster", "resume", "--yes", *self.postgres).stderr)
+        self.cluster.ctl("cluster", "resume", "--yes", *self.postgres, status=REFUSED, says="--part")
         self.assertEqual(self.cluster.stage.place("S", "e", "e", "cup").code, "ON_HOLD")
         self.repeat(losses)
         losses = self.resume()
@@ -337,25 +322,25 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.stock(), stock)
         self.release(losses, "a")
         self.assertEqual(self.stock(), {"cup": 6, "saucer": 8, "set": 4, "pair": 3, "lid": 0, "mug": 0})
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("audit", *self.postgres)
 
     def test_an_erasure_is_repeated_for_orders_that_the_backup_has_in_memory(self):
         def erase():
             TimeJump(pathlib.Path(BUILD), self.cluster).forward(72 * HOUR_MS)
-            self.cluster.wait("the cluster has forgotten the user", lambda: self.cluster.ctl(
-                "user", "erase", "zoe", "--dry-run", *self.postgres, check=False).returncode == OK)
-            return self.ctl("user", "erase", "zoe", "--yes", *self.postgres)
+            self.cluster.wait("the cluster has forgotten the user", lambda: self.cluster.ctl_succeeds(
+                "user", "erase", "zoe", "--dry-run", *self.postgres))
+            return self.cluster.ctl_json("user", "erase", "zoe", "--yes", *self.postgres)
 
         def traces():
             return self.database.sql(" UNION ALL ".join(
                 f"SELECT t::text FROM holdfast.{table} t WHERE t::text ~* '\\mzoe\\M'"
                 for table in ("orders", "events", "set_aside", "audit_log", "refunds", "stock_changes")))
         self.sale({"A": 5, "B": 5})
-        first = self.ctl("order", "place", "S", "--user", "zoe", "--line", "A=2", "--extra", "To ZOE street=50",
-                         "--reference", "ZOE-1", "--note", "Ring at ZOE")["id"]
+        first = self.cluster.ctl_json("order", "place", "S", "--user", "zoe", "--line", "A=2", "--extra", "To ZOE street=50",
+                                      "--reference", "ZOE-1", "--note", "Ring at ZOE")["id"]
         self.pay(first, 550)
         given = self.exchange(first, "--user", "yan")
-        self.ctl("order", "refund", given, "--line", "A=1", "--reason", "ZOE complained")
+        self.cluster.ctl_json("order", "refund", given, "--line", "A=1", "--reason", "ZOE complained")
         self.save()
         erased = erase()
         self.exchange(given, "--line", "B")
@@ -367,11 +352,11 @@ class Losses(unittest.TestCase):
         self.assertIn("To ZOE street", traces())
         again = erase()
         self.assertEqual((again["orders"], again["pseudonym"], traces()), (1, erased["pseudonym"], ""))
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("audit", *self.postgres)
 
     def test_a_short_part_pauses_the_sales_of_its_kits(self):
         self.cluster.stage.put_sku("cup", 1)
-        self.ctl("sku", "put", "pair", "--part", "cup=2")
+        self.cluster.ctl_json("sku", "put", "pair", "--part", "cup=2")
         self.cluster.stage.put_sale("S", ["pair"], offers=[{"sku": "pair", "unit_price": 250, "oversell_allowance": 3}])
         self.save()
         self.bought("a", "pair")
@@ -384,25 +369,25 @@ class Losses(unittest.TestCase):
         firsts = resized, given, twice, dressed, early = [self.bought(user, "M", 2 if user == "c" else 1) for user in "abcde"]
         holder = self.exchange(early, "--line", "cap")
         self.save()
-        self.ctl("order", "set", self.exchange(resized, "--line", "L"), f"--note={ODD}")
-        self.ctl("order", "set", resized, "--reference", "old")
+        self.cluster.ctl_json("order", "set", self.exchange(resized, "--line", "L"), f"--note={ODD}")
+        self.cluster.ctl_json("order", "set", resized, "--reference", "old")
         self.exchange(given, "--user", ODD)
-        self.ctl("order", "refund", twice, "--amount", "10")
+        self.cluster.ctl_json("order", "refund", twice, "--amount", "10")
         self.exchange(self.exchange(twice, "--line", "cheap=2"), "--line", "M", "--line", "cheap", "--user", "friend",
                       "--waive-difference")
-        self.ctl("order", "refund", twice, "--line", "cheap", "--restock")
+        self.cluster.ctl_json("order", "refund", twice, "--line", "cheap", "--restock")
         self.exchange(dressed, "--line", "outfit")
-        self.ctl("sku", "put", "XL")
-        self.ctl("sku", "adjust", "XL", "+1")
-        self.ctl("sale", "put", "S", "--offer", "XL=250")
+        self.cluster.ctl_json("sku", "put", "XL")
+        self.cluster.ctl_json("sku", "adjust", "XL", "+1")
+        self.cluster.ctl_json("sale", "put", "S", "--offer", "XL=250")
         self.exchange(holder, "--line", "XL", "--no-restock")
         self.exchange(self.exchange(self.bought("lost", "M"), "--line", "outfit", "--no-restock"), "--line", "L", "--no-restock")
         self.bought("next", "M", self.available("M"))  # with those that the exchanges gave back
 
         def orders():
-            found = [self.ctl("order", "get", first) for first in firsts]
+            found = [self.cluster.ctl_json("order", "get", first) for first in firsts]
             return [(o["status"], o["refunded_amount"], o["user_id"], o["lines"], o["reference"], o["note"])
-                    for o in found + [self.ctl("order", "get", first["replaced_by"]) for first in found]]
+                    for o in found + [self.cluster.ctl_json("order", "get", first["replaced_by"]) for first in found]]
         before = orders()
         stock, losses = self.lose()
         self.assertEqual(stock, {"M": 0, "L": 0, "XL": 0, "cheap": 5, "cap": 2, "outfit": 0})
@@ -413,7 +398,7 @@ class Losses(unittest.TestCase):
             self.repeat(losses)
             self.assertEqual((self.stock(), orders()), (stock, before))
             self.resume()
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("audit", *self.postgres)
 
     def test_a_refused_exchange_keeps_its_units_off_sale(self):
         self.sale({"M": 1, "L": 1, "A": 2, "cheap": 1})
@@ -422,16 +407,16 @@ class Losses(unittest.TestCase):
         self.exchange(given, "--user", "e")
         self.exchange(order, "--line", "L")
         self.exchange(repriced, "--line", "cheap")
-        self.ctl("order", "refund", repriced, "--line", "cheap")
-        self.ctl("sale", "put", "S", "--offer", "A=200", "--remove-offer", "cheap")
+        self.cluster.ctl_json("order", "refund", repriced, "--line", "cheap")
+        self.cluster.ctl_json("sale", "put", "S", "--offer", "A=200", "--remove-offer", "cheap")
         _, losses = self.lose()
         withheld = [row["description"] for row in losses if row["kind"] in ("exchange", "refund") and row["command"] is None]
         self.assertEqual(len(withheld), 2, losses)
         self.assertIn("(cheap cost 200, A cost 250)", withheld[0])
         self.shell("\n".join(description.partition("this repeats it: ")[2] for description in withheld))
-        self.assertEqual(self.ctl("order", "get", repriced)["refunded_amount"], 250)
-        self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "b").stderr)  # it is not listed
-        self.ctl("order", "refund", order)
+        self.assertEqual(self.cluster.ctl_json("order", "get", repriced)["refunded_amount"], 250)
+        self.cluster.ctl("order", "exchange", order, "--user", "b", status=REFUSED, says="not resumed")  # it is not listed
+        self.cluster.ctl_json("order", "refund", order)
         with self.assertRaisesRegex(AssertionError, "ORDER_NOT_EXCHANGEABLE"):
             self.repeat(losses)
         self.assertEqual(self.stock(), {"M": 1, "L": 0, "A": 1, "cheap": 0})
@@ -443,23 +428,23 @@ class Losses(unittest.TestCase):
         self.exchange(disputed, "--line", "B")
         self.report("refunded", disputed, refunded_amount=250, as_of=1795363200)
         for order in (waived, cleared):
-            self.ctl("order", "set", order, "--extra", "Delivery=90")
+            self.cluster.ctl_json("order", "set", order, "--extra", "Delivery=90")
         self.report("pending", failed)
         self.save()
         self.report("succeeded", paid, amount=300, extras=[{"label": "Доставка", "amount": 50}])
         self.report("succeeded", waived, amount=250, extras=[])
-        self.ctl("order", "set", changed, f"--extra={ODD}=-20", "--extra", "a=b=5", "--extra", "Упаковка 🎁=1")
-        self.ctl("order", "set", cleared, "--extra", "")
+        self.cluster.ctl_json("order", "set", changed, f"--extra={ODD}=-20", "--extra", "a=b=5", "--extra", "Упаковка 🎁=1")
+        self.cluster.ctl_json("order", "set", cleared, "--extra", "")
         self.report("pending", debit)
         self.report("failed", failed)
         self.report("refunded", disputed, refunded_amount=0, as_of=1795363201)
-        lost = self.ctl("order", "place", "S", "--user", "h", "--line", "A", "--extra", "Delivery=90")["id"]
+        lost = self.cluster.ctl_json("order", "place", "S", "--user", "h", "--line", "A", "--extra", "Delivery=90")["id"]
         self.report("pending", lost)
 
         def state():
-            found = [self.ctl("order", "get", order) for order in (*orders, disputed)]
+            found = [self.cluster.ctl_json("order", "get", order) for order in (*orders, disputed)]
             return [(o["status"], o["amount"], o["extras"], o["payment_pending"], o["pay_by"]) for o in found], \
-                self.ctl("sku", "get", "B")["sold"]
+                self.cluster.ctl_json("sku", "get", "B")["sold"]
         before = state()
         stock, losses = self.lose()
         rows = {row["id"]: row for row in losses}
@@ -467,11 +452,11 @@ class Losses(unittest.TestCase):
                          ["replayed", "replayed", "manual", "manual", "replayed", "manual", "manual", "held_back"])
         self.assertIn("sold again", rows[disputed]["description"])
         self.assertEqual((rows[lost]["amount"], rows[lost]["order"]["payment_pending"]), (340, True))
-        self.assertEqual((self.stock(), self.ctl("order", "get", debit)["pay_by"]), (stock, before[0][4][4]))
-        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), losses)
+        self.assertEqual((self.stock(), self.cluster.ctl_json("order", "get", debit)["pay_by"]), (stock, before[0][4][4]))
+        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), losses)
         self.repeat(losses)
         self.resume()
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("audit", *self.postgres)
         self.report("pending", debit)
         self.report("failed", failed)
         self.report("refunded", disputed, refunded_amount=0, as_of=1795363201)
@@ -479,7 +464,7 @@ class Losses(unittest.TestCase):
         self.assertGreater(after[0][4][4], before[0][4][4])  # the hold has begun anew
         after[0][4] = (*after[0][4][:4], before[0][4][4])
         self.assertEqual((after, self.stock()), (before, stock))
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("audit", *self.postgres)
 
     def lose_orders(self):
         """Of 10 units of A, 1 is sold, 2 are broken and 4 belong to lost orders: 8 are on the shelf, and 3 may be sold.
@@ -488,8 +473,8 @@ class Losses(unittest.TestCase):
         self.cluster.shop("T", "B", units=1)
         self.pay(self.order("kept"))
         self.save()
-        self.ctl("sku", "write-off", "A", "2")
-        self.ctl("sku", "adjust", "B", "+4")
+        self.cluster.ctl_json("sku", "write-off", "A", "2")
+        self.cluster.ctl_json("sku", "adjust", "B", "+4")
         self.cluster.shop("U", "N", units=5)
         for user, sale, sku in (("a", "S", "A"), ("b", "S", "A"), ("c", "T", "B"), ("d", "U", "N")):
             self.pay(self.order(user, sale, sku, 2), 500)
@@ -499,7 +484,7 @@ class Losses(unittest.TestCase):
         return self.resume()
 
     def available(self, sku="A"):
-        return self.ctl("sku", "get", sku)["available"]
+        return self.cluster.ctl_json("sku", "get", sku)["available"]
 
     def release(self, losses, user):
         self.shell(next(row["release_command"] for row in losses if row.get("order", {}).get("user_id") == user))
@@ -524,7 +509,7 @@ class Losses(unittest.TestCase):
                                       headers={"Idempotency-Key": f"delivery-{number}"})
         self.assertEqual((count("B", 5, None, "long"), self.available("B")), (None, 3))
         self.wait_persisted()
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.ctl("audit", *self.postgres)
 
         self.database.run("stop")
         self.assertIsNotNone(count("A", 8, None, "blind"))
@@ -533,7 +518,7 @@ class Losses(unittest.TestCase):
 
     def count_by_tool(self, sku, units, unshipped, key):
         done = self.cluster.ctl("sku", "count", sku, units, "--idempotency-key", key, "-o", "json",
-                                *([] if unshipped is None else ["--unshipped", unshipped]), check=False)
+                                *([] if unshipped is None else ["--unshipped", unshipped]), status=None)
         self.reported.append(done.stderr)
         return None if done.returncode == OK else json.loads(done.stdout)["code"] if done.stdout else done.stderr
 
@@ -560,7 +545,7 @@ class Losses(unittest.TestCase):
             path = pathlib.Path(self.cluster.path("stock.csv"))
             path.write_text(text)
             os.utime(path, (time.time() + 60,) * 2)  # after everything that has happened
-            return self.run_ctl(status, "sku", "import", path, *options).stderr
+            return self.cluster.ctl("sku", "import", path, *options, status=status).stderr
         losses = self.lose_orders()
         shelf = "sku,stock\nA,8\nB,5\nN,5\n"
         for _ in range(2):
@@ -585,7 +570,7 @@ class Losses(unittest.TestCase):
         self.assertEqual((self.count_by_tool("A", 4, None, "tool"), self.available()), (None, 4))
         self.assertEqual((self.count_by_api("A", 5, None, "api"), self.available()), (None, 5))
         pathlib.Path(self.cluster.path("stock.csv")).write_text("sku,stock\nA,6\n")
-        self.ctl("sku", "import", self.cluster.path("stock.csv"))
+        self.cluster.ctl_json("sku", "import", self.cluster.path("stock.csv"))
         self.assertEqual(self.available(), 6)
 
     def test_neither_an_exchange_nor_a_shop_system_takes_units(self):
@@ -593,7 +578,7 @@ class Losses(unittest.TestCase):
         order = self.cluster.stage.place("S", "ann", "ann").json["order_id"]
         self.save()
         self.restore()
-        self.assertIn("not resumed", self.run_ctl(REFUSED, "order", "exchange", order, "--user", "bob").stderr)
+        self.cluster.ctl("order", "exchange", order, "--user", "bob", status=REFUSED, says="not resumed")
         changes = (("POST", "/cancel", {}), ("PATCH", "", {"note": "n"}), ("POST", "/extend", {"extend_ms": 1000}),
                    ("POST", "/pay", {"payment_id": "p", "amount": 250, "currency": "EUR"}), ("POST", "/refund", {}))
         for name in ("gateway/one", "shop/one", "admin/one", "the cluster key"):
@@ -631,11 +616,11 @@ class Losses(unittest.TestCase):
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)
         for user in ("first", "second", "third", "fourth", "fifth"):
-            self.ctl("line", "enter", "S", user, "A")
-        orders = {o["user_id"]: o["id"] for o in self.ctl("order", "list")}
+            self.cluster.ctl_json("line", "enter", "S", user, "A")
+        orders = {o["user_id"]: o["id"] for o in self.cluster.ctl_json("order", "list")}
         self.assertEqual(set(orders), {"first", "second"})
         self.save()
-        self.ctl("order", "cancel", orders["first"])  # the unit goes to the third
+        self.cluster.ctl_json("order", "cancel", orders["first"])  # the unit goes to the third
         self.wait_persisted()
         self.restore()
         self.cluster.node(1).kill()  # a new leader proposes no batch for a while, and must answer all the same
@@ -643,29 +628,29 @@ class Losses(unittest.TestCase):
         self.cluster.wait_ready()
         self.assertEqual({(row["kind"], row["action"]) for row in self.adopt()["losses"]},
                          {("cancellation", "replayed"), ("order", "held_back"), ("stock", "held_back")})
-        self.ctl("sku", "adjust", "A", "+1")
-        self.assertEqual(self.ctl("order", "get", orders["first"])["changed_at"],
-                         self.ctl("snapshot", "inspect", self.backup)["time"])
-        self.assertEqual(len(self.ctl("order", "list")), 2)
-        self.assertEqual(self.ctl("sku", "get", "A")["available"], 1)
+        self.cluster.ctl_json("sku", "adjust", "A", "+1")
+        self.assertEqual(self.cluster.ctl_json("order", "get", orders["first"])["changed_at"],
+                         self.cluster.ctl_json("snapshot", "inspect", self.backup)["time"])
+        self.assertEqual(len(self.cluster.ctl_json("order", "list")), 2)
+        self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 1)
         self.resume()
-        self.cluster.wait("one turn", lambda: len(self.ctl("order", "list")) == 3)
-        self.assertEqual(self.ctl("sku", "get", "A")["available"], 0)
-        self.run_ctl(OK, "audit", *self.postgres)
+        self.cluster.wait("one turn", lambda: len(self.cluster.ctl_json("order", "list")) == 3)
+        self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 0)
+        self.cluster.ctl("audit", *self.postgres)
 
     def test_lost_preorders_pause_their_sale(self):
         self.cluster.stage.put_sku("A", 1)
         self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
         self.save()
-        self.ctl("sale", "pause", "S")
-        self.ctl("sale", "resume", "S")
+        self.cluster.ctl_json("sale", "pause", "S")
+        self.cluster.ctl_json("sale", "resume", "S")
         for user in "abcd":
             self.pay(self.order(user))
         self.wait_persisted()
         self.restore()
         losses = self.adopt()["losses"]
         self.assertIn("3 more units", json.dumps(losses))
-        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), losses)
+        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), losses)
         self.shell(next(row["command"] for row in losses if row["kind"] == "sale"))
         self.assertIn("3 more units", json.dumps(self.resume()))
         self.assertEqual(self.cluster.stage.place("S", "e", "e").code, "SALE_PAUSED")
@@ -676,14 +661,14 @@ class Losses(unittest.TestCase):
         self.cluster.shop("lenient", "B", units=1, payment_timeout_ms=1000, late_payment="accept_if_available")
         in_time, too_late, delivered = orders = [self.order("a"), self.order("b"), self.order("c", "lenient", "B")]
         self.cluster.wait("the orders expire", lambda: {self.status(order) for order in orders} == {"expired"})
-        self.ctl("sku", "adjust", "--", "B", "-1")
+        self.cluster.ctl_json("sku", "adjust", "--", "B", "-1")
         self.save()
         body = json.dumps({"type": "payment.succeeded", "order_id": in_time, "amount": 250, "currency": "EUR",
-                           "paid_at": self.ctl("order", "get", in_time)["created_at"]}).encode()
+                           "paid_at": self.cluster.ctl_json("order", "get", in_time)["created_at"]}).encode()
         stage.call("POST", "/v1/payments/events", body, headers=stage.signature("in-time", body))
         self.pay(too_late)
-        self.ctl("order", "refund", too_late)
-        self.ctl("sku", "adjust", "B", "+1")
+        self.cluster.ctl_json("order", "refund", too_late)
+        self.cluster.ctl_json("sku", "adjust", "B", "+1")
         self.pay(delivered)
         self.assertEqual([self.status(order) for order in orders], ["paid", "refunded", "paid"])
         self.wait_persisted()
@@ -692,11 +677,10 @@ class Losses(unittest.TestCase):
         self.assertEqual({(row["id"], row["action"]) for row in losses if row["id"] in orders},
                          {(in_time, "replayed"), (delivered, "held_back")})
         self.assertEqual(self.status(in_time), "paid")
-        self.assertEqual(self.ctl("cluster", "resume", "--dry-run", *self.postgres), losses)
+        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), losses)
 
     def assert_adoption_keeps_hold(self, reason):
-        done = self.run_ctl(OK, "persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
-        self.assertIn(reason, done.stderr)
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres, says=reason)
         self.assertEqual(self.cluster.stage.place("S", "next", "next").code, "ON_HOLD")
 
     def test_a_database_that_ends_before_the_backup_does_not_end_the_hold(self):
@@ -704,7 +688,7 @@ class Losses(unittest.TestCase):
         self.wait_persisted()
         self.database.run("stop")
         self.order("saved")
-        self.ctl("snapshot", "save", self.backup)
+        self.cluster.ctl_json("snapshot", "save", self.backup)
         self.order("unknown")
         self.restore()
         self.database.run("start")
@@ -716,20 +700,20 @@ class Losses(unittest.TestCase):
         self.cluster.wait("the first snapshot", lambda: list(folder.glob("*/*.snapshot")))
         self.cluster.shop("S", "A", units=2)
         index = self.cluster.node(1).status()["applied_index"]
-        self.cluster.wait("the saved log", lambda: self.cluster.ctl(
-            "backup", "restore", folder, self.backup, "--index", index, "--no-postgres", check=False).returncode == OK)
+        self.cluster.wait("the saved log", lambda: self.cluster.ctl_succeeds(
+            "backup", "restore", folder, self.backup, "--index", index, "--no-postgres"))
         service.stop()
         self.restore(options=["--shards", "4"])
         self.database.sql("DROP SCHEMA holdfast CASCADE")
-        self.ctl("migrate", "up", *self.postgres)
-        self.ctl("backup", "restore", folder, self.backup, "--index", index, *self.postgres)
+        self.cluster.ctl_json("migrate", "up", *self.postgres)
+        self.cluster.ctl_json("backup", "restore", folder, self.backup, "--index", index, *self.postgres)
         self.assert_adoption_keeps_hold("was rebuilt")
 
     def test_the_first_format_does_not_end_the_hold(self):
         self.cluster.shop("S", "A", units=2)
         self.order("saved")
         self.save()
-        self.ctl("sku", "adjust", "--", "A", "-1")
+        self.cluster.ctl_json("sku", "adjust", "--", "A", "-1")
         self.restore()
         self.assert_adoption_keeps_hold("changes to stock")
 
@@ -751,13 +735,12 @@ class Losses(unittest.TestCase):
         self.wait_persisted()
         self.restore()
         self.cluster.node(1).kill()
-        done = self.run_ctl(OK, "persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", "--timeout", "1s",
-                            *self.postgres)
-        self.assertIn("not settled", done.stderr)
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", "--timeout", "1s",
+                         *self.postgres, says="not settled")
         self.cluster.node(1).start()
         self.cluster.wait_ready()
         # This backup is of a cluster on hold. After a second disaster, the first one's losses are still found.
-        self.ctl("snapshot", "save", self.backup, "--force")
+        self.cluster.ctl_json("snapshot", "save", self.backup, "--force")
         self.restore()
         self.assertFalse(self.adopt()["selling"])
         self.resume()
@@ -769,12 +752,13 @@ class Losses(unittest.TestCase):
         self.save()
         self.restore(options=["--shards", "4"])
         self.assert_on_hold(unpaid)
-        self.assertRegex(self.run_ctl(USAGE, "cluster", "resume").stderr, "(?s)cannot know.*'order pay'.*'sku write-off'")
-        self.ctl("order", "pay", unpaid, "--idempotency-key", f"pay-{unpaid}")
-        self.run_ctl(OK, "cluster", "resume", "--confirm", self.cluster.id)
+        said = self.cluster.ctl("cluster", "resume", status=USAGE).stderr
+        self.assertRegex(said, "(?s)cannot know.*'order pay'.*'sku write-off'")
+        self.cluster.ctl_json("order", "pay", unpaid, "--idempotency-key", f"pay-{unpaid}")
+        self.cluster.ctl("cluster", "resume", "--confirm", self.cluster.id)
         self.assertEqual(self.status(unpaid), "paid")
         self.assertEqual(self.sellable(), 2)
 
 
 if __name__ == "__main__":
-    unittest.main(warnings="ignore")
+    harness.run_unittest()

@@ -4,19 +4,16 @@
 Usage: small_machine.py BUILD [NAME …]
 """
 import contextlib
-import json
-import os
 import pathlib
 import re
 import subprocess
 import tempfile
-import time
 
 import harness
-from processes import free_port
+from holdfastctl import Holdfastctl, clean_environment
+from processes import free_port, wait_until
 
-BUILD = pathlib.Path(".")
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
+BUILD = harness.build()
 SMALL = {f"{name}-max": 1000 for name in ("skus", "sales", "users", "eligibilities", "orders", "idempotency", "leases", "events")}
 SMALL_LOG = {"checkpoint-size": "1MiB", "checkpoint-entries": 1000, "low-space": "1MiB"}
 # No test machine has this much. The limits add to it, so the number shows which limits were counted.
@@ -40,7 +37,8 @@ class Host:
     @contextlib.contextmanager
     def node(self, *flags):
         with self.log.open("w") as log:
-            process = subprocess.Popen([BUILD / "server/holdfastd", "--config", self.config, *flags], stderr=log, env=ENVIRONMENT)
+            process = subprocess.Popen([BUILD / "server/holdfastd", "--config", self.config, *flags], stderr=log,
+                                       env=clean_environment())
         try:
             yield
         finally:
@@ -48,20 +46,17 @@ class Host:
             process.wait()
 
     def until(self, condition):
-        deadline = time.monotonic() + 60
-        while not condition():
-            assert time.monotonic() < deadline, self.log.read_text()
-            time.sleep(0.05)
+        assert wait_until(condition, every_s=0.05), self.log.read_text()
 
     def logged(self):
         return [found[0] for found in NEED.finditer(self.log.read_text())]
 
     def check(self):
         """The verdicts on the limits."""
-        done = subprocess.run([BUILD / "tools/ctl/holdfastctl", "check", "--config", self.config, "-o", "json"],
-                              capture_output=True, text=True, env={**ENVIRONMENT, "HOME": str(self.folder)}, check=False)
-        found = [v for v in json.loads(done.stdout) if "limits need" in v["detail"]]
-        assert [v["subject"] for v in found] == ["disk", "memory"], done
+        cli = Holdfastctl(BUILD / "tools/ctl/holdfastctl", HOME=str(self.folder))
+        verdicts = cli.ctl_json("check", "--config", self.config, status=None)
+        found = [v for v in verdicts if "limits need" in v["detail"]]
+        assert [v["subject"] for v in found] == ["disk", "memory"], verdicts
         return found[::-1]
 
     def warnings(self):

@@ -5,27 +5,24 @@ order is there once.
 Usage: moving_shards.py BUILD [TEST]
 """
 import concurrent.futures
-import glob
-import json
-import os
 import pathlib
 import signal
 import subprocess
-import sys
 import time
 import unittest
-import urllib.request
 
-import harness  # noqa: F401
+import harness
+from clients.web import fetch
 from cluster import Cluster, Load
-from private_pg import PrivatePostgres
+from clusters.persisting import persister
+from holdfastctl import FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Holdfastctl
+from private_pg import PrivatePostgres, program
 from processes import free_port
 from skips import require_postgres
 
-BUILD = pathlib.Path(".")
+BUILD = harness.build()
 SHARDS = 4
 PATIENCE_S = 120  # on a busy machine
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN = range(6)
 
 
 class MovingShards(unittest.TestCase):
@@ -44,25 +41,16 @@ class MovingShards(unittest.TestCase):
         self.enterContext(self.cluster)
         self.cluster.shop("launch", "A", 1000000)
 
-    def command(self, status, *words):
-        """Runs it over both servers: what it prints as JSON, or says when it fails."""
-        done = self.cluster.ctl(*words[:2], *self.databases, "-o", "json", *words[2:], check=False)
-        self.assertEqual(done.returncode, status, (words, done.stdout, done.stderr))
-        return json.loads(done.stdout) if status == OK else done.stderr
-
-    def status(self):
-        return json.loads(self.cluster.ctl("persist", "status", "-o", "json", check=False).stdout)
-
-    def fetch(self, path):
-        with urllib.request.urlopen(f"http://{self.http}{path}", timeout=PATIENCE_S) as answer:
-            return answer.read().decode()
+    def command(self, status, *words, says=()):
+        """Runs it over both servers, and returns what it prints as JSON."""
+        return self.cluster.ctl_json(*words[:2], *self.databases, *words[2:], status=status, says=says)
 
     def wait_persisted(self):
-        self.cluster.wait("all events are in PostgreSQL", lambda: self.status()["events_pending"] == 0, PATIENCE_S)
+        self.cluster.wait("all events are in PostgreSQL", lambda: persister(self.cluster)["events_pending"] == 0, PATIENCE_S)
 
     def wait_connected(self, **wanted):
         self.cluster.wait(f"the persisters are {wanted}", lambda: wanted == {
-            s["name"]: s["connected"] for s in self.status()["servers"] if s["name"] in wanted}, PATIENCE_S)
+            s["name"]: s["connected"] for s in persister(self.cluster)["servers"] if s["name"] in wanted}, PATIENCE_S)
 
     def places(self):
         return {row["shard"]: row["server"] for row in self.command(OK, "shard", "list")}
@@ -146,8 +134,7 @@ class MovingShards(unittest.TestCase):
         """Shard 0 leaves b with the first order of a hand-over, and shard 3 goes there and back with the second."""
         giver, taker = (self.rows("main", f"SELECT min('gift' || n) FROM generate_series(1, 99) n"
                                           f" WHERE holdfast.shard('gift' || n, {SHARDS}) = {shard}")[0] for shard in (0, 3))
-        first = json.loads(self.cluster.ctl("order", "place", "launch", "--user", giver, "--line", "A",
-                                            "--extra", "Delivery=90", "-o", "json").stdout)["id"]
+        first = self.cluster.ctl_json("order", "place", "launch", "--user", giver, "--line", "A", "--extra", "Delivery=90")["id"]
         self.cluster.ctl("order", "pay", first)
         self.cluster.ctl("order", "exchange", first, "--user", taker)
         self.wait_persisted()
@@ -165,17 +152,14 @@ class MovingShards(unittest.TestCase):
         """The mover ended after its first step: everybody says so, with the command that finishes the move."""
         self.rows("main", "SELECT holdfast.give_up_shard(3, 'b')")
         cure = "holdfastctl shard move 3 --to b"
-        self.assertIn(cure, self.command(REFUSED, "migrate", "up"))
-        self.cluster.wait("the status says so", lambda: self.status()["attention"], PATIENCE_S)
+        self.command(REFUSED, "migrate", "up", says=cure)
+        self.cluster.wait("the status says so", lambda: persister(self.cluster)["attention"], PATIENCE_S)
         for words in (("status",), ("persist", "status")):
-            done = self.cluster.ctl(*words, check=False)
-            self.assertEqual(done.returncode, FAILURE, done.stdout)
-            self.assertIn("shard 3 lies on no PostgreSQL server", done.stderr)
-            self.assertIn(cure, done.stderr)
-        self.assertIn(cure, self.fetch("/readyz?verbose"))
-        self.assertIn("holdfast_persist_shards_missing 1\n", self.fetch("/metrics"))
+            self.cluster.ctl(*words, status=FAILURE, says=("shard 3 lies on no PostgreSQL server", cure))
+        self.assertIn(cure, fetch(f"http://{self.http}/readyz?verbose").body.decode())
+        self.assertIn(b"holdfast_persist_shards_missing 1\n", fetch(f"http://{self.http}/metrics").body)
         self.command(OK, *cure.split()[1:])
-        self.cluster.wait("all is well again", lambda: self.cluster.ctl("status", check=False).returncode == OK, PATIENCE_S)
+        self.cluster.wait("all is well again", lambda: self.cluster.ctl_succeeds("status"), PATIENCE_S)
 
     def erase(self):
         """What a bank wrote of a person's payment lies on another server than the order that a person found for it, and so
@@ -207,7 +191,7 @@ class MovingShards(unittest.TestCase):
         self.rows("main", f"UPDATE holdfast.orders SET user_id = '{person}' WHERE id = {order} AND shard = {shard}")
         function = "ALTER FUNCTION holdfast.{}(text, text, uuid, bigint) RENAME TO {}"
         self.rows("b", function.format("erase_author", "away"))
-        said = self.command(REFUSED, "user", "erase", person, "--yes")
+        said = self.cluster.ctl("user", "erase", person, "--yes", *self.databases, "-o", "json", status=REFUSED).stderr
         self.rows("b", function.format("away", "erase_author"))
         new_id = self.rows("main", f"SELECT user_id FROM holdfast.orders WHERE id = {order} AND shard = {shard}")[0]
         self.assertNotEqual(new_id, person)
@@ -215,23 +199,20 @@ class MovingShards(unittest.TestCase):
 
     def refusals(self):
         migrating = self.hold("b", "DO $$ BEGIN PERFORM pg_advisory_lock(7525352680829580148); END $$")
-        self.assertIn("migrate up is running", self.command(REFUSED, "shard", "move", "0", "--to", "b"))
+        self.command(REFUSED, "shard", "move", "0", "--to", "b", says="migrate up is running")
         migrating.communicate()
-        self.assertIn("no PostgreSQL server 'c'", self.command(USAGE, "shard", "move", "1", "--to", "c"))
+        self.command(USAGE, "shard", "move", "1", "--to", "c", says="no PostgreSQL server 'c'")
         for wrong in ("4", "2-1", "x", "-1", "1-"):
-            self.assertIn(f"'{wrong}' is no shard", self.command(USAGE, "shard", "move", "--to", "b", "--", wrong))
-        alone = self.cluster.ctl("shard", "list", "--postgres-url", self.urls["main"], check=False)
-        self.assertEqual(alone.returncode, FAILURE)
-        self.assertIn("name all in --postgres-servers-file", alone.stderr)
-        alone = self.cluster.ctl("audit", "--postgres-url", self.urls["main"], check=False)
-        self.assertEqual(alone.returncode, FAILURE)
+            self.command(USAGE, "shard", "move", "--to", "b", "--", wrong, says=f"'{wrong}' is no shard")
+        self.cluster.ctl("shard", "list", "--postgres-url", self.urls["main"], status=FAILURE,
+                         says="name all in --postgres-servers-file")
+        self.cluster.ctl("audit", "--postgres-url", self.urls["main"], status=FAILURE)
         for words in (("user", "erase", "nobody"), ("outbox", "prune", "--older-than", "90d"),
                       ("order", "prune", "--older-than", "10y")):
-            alone = self.cluster.ctl(*words, "--yes", "--postgres-url", self.urls["main"], check=False)
-            self.assertEqual(alone.returncode, REFUSED, alone.stderr)
-            self.assertIn(f"2 of the cluster's {SHARDS} shards", alone.stderr)
-        self.assertIn("the same database as 'main'", self.cluster.ctl(
-            "shard", "move", "1", "--to", "b", "--postgres-url", self.urls["b"], *self.databases[2:], check=False).stderr)
+            self.cluster.ctl(*words, "--yes", "--postgres-url", self.urls["main"], status=REFUSED,
+                             says=f"2 of the cluster's {SHARDS} shards")
+        self.cluster.ctl("shard", "move", "1", "--to", "b", "--postgres-url", self.urls["b"], *self.databases[2:], status=None,
+                         says="the same database as 'main'")
 
     def sinks_before_the_first_move(self):
         """b is new: it gets the sinks with its first shard, and until then they are changed where they are."""
@@ -241,21 +222,18 @@ class MovingShards(unittest.TestCase):
         self.command(OK, "webhook", "rotate-secret", "early", "--at-once")
         self.assertEqual(self.command(OK, "outbox", "retry", "early", "--all", "--yes"), {"retried": 0})
         self.command(OK, "outbox", "replay", "early", "--from", "1", "--dry-run")
-        self.assertIn("there is no webhook late", self.command(REFUSED, "webhook", "disable", "late"))
+        self.command(REFUSED, "webhook", "disable", "late", says="there is no webhook late")
         self.assertEqual(self.rows("b", "SELECT name FROM holdfast.sinks"), [])
         self.command(OK, "webhook", "remove", "early", "--yes")
 
     def another_database(self):
         """The servers that are configured with the cluster's URL are left alone when somebody names a copy of it."""
         copy = self.urls["main"] + " connect_timeout=9"
-        add = [str(self.cluster.holdfastctl), "webhook", "add", "drill", "http://127.0.0.1:9/", "--postgres-url"]
-        environment = {**os.environ, "HOLDFAST_POSTGRES_URL": self.urls["main"],
-                       "HOLDFAST_POSTGRES_SERVERS_FILE": self.databases[3]}
-        done = subprocess.run([*add, copy], env=environment, capture_output=True, text=True, timeout=PATIENCE_S)
-        self.assertEqual(done.returncode, REFUSED, done.stderr)
-        self.assertIn(f"2 of the cluster's {SHARDS} shards", done.stderr)
-        done = subprocess.run([*add, self.urls["main"]], env=environment, capture_output=True, text=True, timeout=PATIENCE_S)
-        self.assertEqual(done.returncode, OK, done.stderr)
+        add = ["webhook", "add", "drill", "http://127.0.0.1:9/", "--postgres-url"]
+        cli = Holdfastctl(self.cluster.holdfastctl, HOLDFAST_POSTGRES_URL=self.urls["main"],
+                          HOLDFAST_POSTGRES_SERVERS_FILE=self.databases[3])
+        cli.ctl(*add, copy, status=REFUSED, says=f"2 of the cluster's {SHARDS} shards")
+        cli.ctl(*add, self.urls["main"])
         self.command(OK, "webhook", "remove", "drill", "--yes")
 
     def secrets(self):
@@ -264,13 +242,10 @@ class MovingShards(unittest.TestCase):
             'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); RETURN NULL; END';
             CREATE CONSTRAINT TRIGGER lost AFTER INSERT OR UPDATE ON holdfast.sinks DEFERRABLE INITIALLY DEFERRED
             FOR EACH ROW EXECUTE FUNCTION lose_connection()""")
-        said = self.command(UNKNOWN, "webhook", "add", "lost", "http://127.0.0.1:9/")
-        self.assertIn("webhook rotate-secret lost --at-once", said)
-        self.assertIn("for all servers", self.command(UNKNOWN, "webhook", "rotate-secret", "points"))
+        self.command(UNKNOWN, "webhook", "add", "lost", "http://127.0.0.1:9/", says="webhook rotate-secret lost --at-once")
+        self.command(UNKNOWN, "webhook", "rotate-secret", "points", says="for all servers")
         self.rows("b", "DROP FUNCTION lose_connection CASCADE")
-        listed = self.cluster.ctl("webhook", "list", *self.databases)
-        self.assertIn("different secrets for points", listed.stderr)
-        self.assertIn("do not know the sink lost", listed.stderr)
+        self.cluster.ctl("webhook", "list", *self.databases, says=("different secrets for points", "do not know the sink lost"))
         self.command(OK, "webhook", "add", "lost", "http://127.0.0.1:9/", "--server", "b")
         for name in ("lost", "points"):
             self.command(OK, "webhook", "rotate-secret", name, "--at-once")
@@ -286,10 +261,7 @@ class MovingShards(unittest.TestCase):
                           PATIENCE_S)
         main = self.databases[:2]
         add = ("webhook", "add", "points", "http://127.0.0.1:9/")
-        alone = self.cluster.ctl(*add, *main, check=False)
-        self.assertEqual(alone.returncode, REFUSED, alone.stderr)
-        self.assertIn("others on 'b'; nothing was changed", alone.stderr)
-        self.assertIn("--postgres-servers-file FILE", alone.stderr)
+        self.cluster.ctl(*add, *main, status=REFUSED, says=("others on 'b'; nothing was changed", "--postgres-servers-file FILE"))
         self.command(OK, *add, "--from-start")
         self.command(OK, "webhook", "disable", "points")
         both = self.command(OK, "outbox", "list", "points")[0]
@@ -297,7 +269,7 @@ class MovingShards(unittest.TestCase):
         self.assertEqual(both["pending"], sum(one["pending"] for one in each))
         self.assertEqual([both["delivered_to"]] * 2, [0, min(one["delivered_to"] for one in each)])
         self.assertTrue(all(one["pending"] for one in each))
-        self.assertIn("what lies elsewhere is not shown", self.cluster.ctl("outbox", "list", *main).stderr)
+        self.cluster.ctl("outbox", "list", *main, says="what lies elsewhere is not shown")
 
         events = {}
         for name in self.urls:
@@ -311,20 +283,19 @@ class MovingShards(unittest.TestCase):
         listed = self.command(OK, "outbox", "list", "points", "--state", "dead", "--limit", "2")
         self.assertEqual([row["event"] for row in listed], refused[:2])
         one_each = (events["main"][0], events["b"][0])
-        self.assertIn("1 of 3 events were not refused", self.command(REFUSED, "outbox", "skip", "points", *one_each, 10**9))
+        self.command(REFUSED, "outbox", "skip", "points", *one_each, 10**9, says="1 of 3 events were not refused")
         self.assertEqual(self.command(OK, "outbox", "retry", "points", *one_each), {"retried": 2})
         self.assertEqual(self.command(OK, "outbox", "skip", "points", *one_each), {"skipped": 2})
         self.assertEqual(self.command(OK, "outbox", "skip", "points", "--all", "--yes", "--server", "b"), {"skipped": 2})
         self.assertEqual(self.command(OK, "outbox", "skip", "points", "--all", "--yes"), {"skipped": 2})
         replay = self.command(OK, "outbox", "replay", "points", "--from", "1", "--dry-run")
         self.assertEqual(replay, {"replayed": both["pending"], "from": 1})
-        self.assertIn("no PostgreSQL server 'c'", self.command(USAGE, "outbox", "list", "--server", "c"))
+        self.command(USAGE, "outbox", "list", "--server", "c", says="no PostgreSQL server 'c'")
 
         self.secrets()
         self.another_database()
         self.command(OK, "webhook", "remove", "points", "--yes", "--server", "b")
-        known = self.cluster.ctl("webhook", "list", *self.databases)
-        self.assertIn("1 of 2 PostgreSQL servers do not know the sink points", known.stderr)
+        self.cluster.ctl("webhook", "list", *self.databases, says="1 of 2 PostgreSQL servers do not know the sink points")
         self.command(OK, "webhook", "remove", "points", "--yes", "--server", "main")
 
     def adopt(self):
@@ -332,11 +303,10 @@ class MovingShards(unittest.TestCase):
         backup = self.cluster.path("backup")
         self.cluster.ctl("snapshot", "save", backup)
         adopt = ("persist", "adopt", backup, "--cluster-id", "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43")
-        alone = self.cluster.ctl(*adopt, "--dry-run", *self.databases[:2], check=False)
-        self.assertEqual(alone.returncode, REFUSED, alone.stderr)
+        self.cluster.ctl(*adopt, "--dry-run", *self.databases[:2], status=REFUSED)
         self.assertIs(self.command(OK, *adopt, "--dry-run")["adopted"], False)
         self.rows("b", "UPDATE holdfast.cluster SET cluster_id = gen_random_uuid()")
-        self.assertIn("server 'b' belongs to cluster", self.command(REFUSED, *adopt, "--yes"))
+        self.command(REFUSED, *adopt, "--yes", says="server 'b' belongs to cluster")
         self.assertEqual(self.rows("main", "SELECT cluster_id FROM holdfast.cluster"), [self.cluster.id])
 
     def test_one_server_is_down(self):
@@ -354,10 +324,10 @@ class MovingShards(unittest.TestCase):
             self.cluster.wait("orders go on", lambda: len(load.placed) > count, PATIENCE_S)
             placed = set(load.placed.values())
             self.assertEqual(placed - set(self.pages("&sale_id=launch")), set())  # it is complete: all are in memory
-            status = self.status()
+            status = persister(self.cluster)
             self.assertIn("server 'b': ", status["error"])
             self.assertEqual(status["postgres_url"], next(s["postgres_url"] for s in status["servers"] if s["name"] == "b"))
-            self.assertIn("'b' is needed", self.command(UNREACHABLE, "shard", "move", "2", "--to", "main"))
+            self.command(UNREACHABLE, "shard", "move", "2", "--to", "main", says="'b' is needed")
             self.say_what_is_there()
             self.servers["b"].run("start")
             self.wait_connected(main=True, b=True)
@@ -365,20 +335,14 @@ class MovingShards(unittest.TestCase):
 
     def say_what_is_there(self):
         """b is away: what main has is shown all the same."""
-        shards = self.cluster.ctl("shard", "list", *self.databases, "-o", "json", check=False)
-        self.assertEqual(shards.returncode, UNREACHABLE, shards.stderr)
-        self.assertEqual([(row["shard"], row["server"]) for row in json.loads(shards.stdout)], [(0, "main"), (1, "main")])
-        self.assertIn("while 'b' is away: 2-3", shards.stderr)
+        shards = self.command(UNREACHABLE, "shard", "list", says="while 'b' is away: 2-3")
+        self.assertEqual([(row["shard"], row["server"]) for row in shards], [(0, "main"), (1, "main")])
         sinks = self.cluster.stage.expect(200, "GET", "/v1/sinks", who="backend", listener="admin").json["items"]
         self.assertEqual([sink["name"] for sink in sinks], ["points"])
         self.assertIn("reason", sinks[0])
-        migrations = self.cluster.ctl("migrate", "status", *self.databases, "-o", "json", check=False)
-        self.assertEqual(migrations.returncode, UNREACHABLE, migrations.stderr)
-        self.assertEqual({row["server"] for row in json.loads(migrations.stdout)}, {"main"})
-        self.assertIn("this was the PostgreSQL server 'b'", migrations.stderr)
-        audit = self.cluster.ctl("audit", *self.databases, "-o", "json", check=False)
-        self.assertEqual(audit.returncode, FAILURE, audit.stderr)
-        verdicts = {(v["check"], v["subject"]): v["ok"] for v in json.loads(audit.stdout)}
+        migrations = self.command(UNREACHABLE, "migrate", "status", says="this was the PostgreSQL server 'b'")
+        self.assertEqual({row["server"] for row in migrations}, {"main"})
+        verdicts = {(v["check"], v["subject"]): v["ok"] for v in self.command(FAILURE, "audit")}
         self.assertIs(verdicts["PostgreSQL server", "b"], False)
         self.assertIs(verdicts["outbox = orders", "PostgreSQL"], True)
         self.assertIs(verdicts["digest", "node 1"], True)
@@ -406,8 +370,7 @@ class MovingShards(unittest.TestCase):
 
     def hold(self, server, statement):
         """A session that keeps a lock until its input ends."""
-        psql = (["psql"] + sorted(glob.glob("/usr/lib/postgresql/*/bin/psql")))[-1]
-        session = subprocess.Popen([psql, "-X", "-q", "-A", "-t", "-d", self.urls[server]],
+        session = subprocess.Popen([program("psql"), "-X", "-q", "-A", "-t", "-d", self.urls[server]],
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         session.stdin.write(f"BEGIN; {statement}; SELECT 'held';\n")
         session.stdin.flush()
@@ -483,8 +446,8 @@ class MovingShards(unittest.TestCase):
         self.wait_connected(main=True, b=True)
         with Load(self.cluster, "launch", "A", threads=8, pause_s=0.1) as load:
             for to in ("b", "main", "b"):
-                self.cluster.wait(f"shards moved to {to}", lambda to=to: self.cluster.ctl(
-                    "shard", "move", "1-2", "--to", to, *self.databases, check=False).returncode == OK, PATIENCE_S)
+                self.cluster.wait(f"shards moved to {to}", lambda to=to: self.cluster.ctl_succeeds(
+                    "shard", "move", "1-2", "--to", to, *self.databases), PATIENCE_S)
                 leader = self.cluster.wait("a leader", self.cluster.leader)
                 leader.kill()
                 load.wait_for(5)
@@ -507,8 +470,8 @@ class MovingShards(unittest.TestCase):
                 time.sleep(0.05 + 0.07 * attempt)
                 mover.send_signal(signal.SIGKILL)
                 mover.wait()
-            self.cluster.wait("the killed one's sessions are gone", lambda: self.cluster.ctl(
-                "shard", "move", "0-3", "--to", "b", *self.databases, check=False).returncode == OK, PATIENCE_S)
+            self.cluster.wait("the killed one's sessions are gone", lambda: self.cluster.ctl_succeeds(
+                "shard", "move", "0-3", "--to", "b", *self.databases), PATIENCE_S)
             load.wait_for(60)
         self.assertEqual(self.places(), dict.fromkeys(range(SHARDS), "b"))
         self.check(load)
@@ -516,6 +479,4 @@ class MovingShards(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
-    sys.argv[1:] = [f"MovingShards.{word}" if word.startswith("test_") else word for word in sys.argv[1:]]
-    unittest.main(verbosity=2)
+    harness.run_unittest(MovingShards)

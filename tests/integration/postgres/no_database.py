@@ -4,21 +4,17 @@
 Usage: no_database.py BUILD [TEST]
 """
 import datetime
-import json
-import pathlib
-import subprocess
-import sys
 import time
 import unittest
 
-import harness  # noqa: F401
+import harness
 import first_format
 from cluster import Cluster
+from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
-from skips import skip_part
 from time_jump import HOUR_MS, TimeJump
 
-BUILD = pathlib.Path(".")
+BUILD = harness.build()
 
 
 class NoDatabase(unittest.TestCase):
@@ -28,10 +24,8 @@ class NoDatabase(unittest.TestCase):
         cluster.holdfastd = program or cluster.holdfastd
         self.cluster = self.enterContext(cluster)
 
-    def database(self, *which, status=0):
-        done = self.cluster.ctl("cluster", "database", *which, "-o", "json", check=False)
-        self.assertEqual(done.returncode, status, done.stderr)
-        return json.loads(done.stdout)["database"] if status == 0 else done.stderr
+    def database(self, *which):
+        return self.cluster.ctl_json("cluster", "database", *which)["database"]
 
     def sinks(self, status):
         return self.cluster.stage.expect(status, "GET", "/v1/sinks", who="viewer", listener="admin").json
@@ -50,7 +44,7 @@ class NoDatabase(unittest.TestCase):
 
     def test_sells_on_and_forgets_the_oldest(self):
         self.start(program=first_format.program(BUILD))
-        self.assertIn("data format 2", self.database("none", "--yes", status=4))
+        self.cluster.ctl("cluster", "database", "none", "--yes", status=REFUSED, says="data format 2")
         self.cluster.ctl("cluster", "format", "raise", "--to", "3", "--yes")
         self.assertEqual(self.database(), "postgresql")
         end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
@@ -87,22 +81,17 @@ class NoDatabase(unittest.TestCase):
             changes = self.cluster.stage.call("GET", path, who="backend")
             self.assertEqual((changes.status, changes.code), (501, "UNSUPPORTED"), changes.body)
             self.assertIn("kept in PostgreSQL, and this cluster has none.", changes.json["detail"])
-        self.assertIn("cannot begin in the middle", self.database("postgresql", "--yes", status=4))
+        self.cluster.ctl("cluster", "database", "postgresql", "--yes", status=REFUSED, says="cannot begin in the middle")
         self.cluster.ctl("audit", "--no-postgres")
 
     def test_refused_where_one_is_configured(self):
         server = self.enterContext(PrivatePostgres())
         if server.url is None:
-            skip_part(self.id(), "PostgreSQL is not installed")
             self.skipTest("PostgreSQL is not installed")
-        url = server.database("shop")
-        subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", url], check=True,
-                       stdout=subprocess.DEVNULL)
-        self.start("--postgres-url", url, "--shards", "4")
-        self.assertIn("has a postgres-url", self.database("none", "--yes", status=4))
+        self.start("--postgres-url", server.migrated_database(BUILD), "--shards", "4")
+        self.cluster.ctl("cluster", "database", "none", "--yes", status=REFUSED, says="has a postgres-url")
         self.assertEqual(self.database(), "postgresql")
 
 
 if __name__ == "__main__":
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
-    unittest.main(argv=sys.argv[:1] + [f"NoDatabase.{name}" if "." not in name else name for name in sys.argv[2:]])
+    harness.run_unittest(NoDatabase)

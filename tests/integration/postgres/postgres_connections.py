@@ -5,52 +5,43 @@ nothing, a fail-over, a dead name server, a pooler, a database in another encodi
     postgres_connections.py BUILD [NAME …]        only the tests with these names
 """
 import collections
-import json
 import os
 import pathlib
 import select
 import shutil
-import signal
 import socket
 import struct
 import subprocess
 import sys
 import threading
 import time
-import traceback
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster
+from clusters.persisting import persister
+from holdfastctl import OK, REFUSED, UNREACHABLE, Holdfastctl
 from own_mounts import unshare_mounts
+from postgres_server import give_to_server
 from postgres_servers import PgBouncer, Silent, Standby
 from private_pg import PrivatePostgres
-from processes import PATIENCE_S, Process
+from processes import PATIENCE_S, Process, wait
 from relay_stage import Certificate
-from skips import skip_all, skip_part
+from skips import require_postgres, skip_part
 from time_jump import HOUR_MS, TimeJump
 
-ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
-BUILD = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "build").resolve()
+BUILD = harness.build()
 
 
-def eventually(what, check):
-    end = time.monotonic() + PATIENCE_S
-    while not check():
-        assert time.monotonic() < end, f"never: {what}"
-        time.sleep(0.05)
-
-
-def ctl(url, *arguments, status=0, timeout="30s"):
-    """What holdfastctl says, both streams."""
-    done = subprocess.run([BUILD / "tools/ctl/holdfastctl", *arguments, "--timeout", timeout], capture_output=True, text=True,
-                          env={**ENVIRONMENT, "HOLDFAST_POSTGRES_URL": url}, check=False, timeout=180)
-    assert done.returncode == status, f"{arguments}: {done.returncode} instead of {status}\n{done.stdout}\n{done.stderr}"
+def ctl_at(url, *arguments, status=OK, timeout="30s"):
+    """Runs a command that needs only the database. Returns both streams."""
+    cli = Holdfastctl(BUILD / "tools/ctl/holdfastctl", HOLDFAST_POSTGRES_URL=url)
+    done = cli.ctl(*arguments, "--timeout", timeout, status=status, timeout=180)
     return done.stdout + done.stderr
 
 
-def node(url):
+def node(url, *options):
     """A cluster of one node that writes to this database."""
-    return Cluster(BUILD, nodes=1, gateway=False, node_options=["--postgres-url", url])
+    return Cluster(BUILD, nodes=1, gateway=False, node_options=["--postgres-url", url, *options])
 
 
 def relay(url):
@@ -65,13 +56,8 @@ def open_shop(cluster):
 
 def order(cluster, user):
     def place():
-        return cluster.ctl("order", "place", "launch", "--user", user, "--line", "thing", "-o", "json", check=False).stdout
+        return cluster.ctl("order", "place", "launch", "--user", user, "--line", "thing", "-o", "json", status=None).stdout
     cluster.wait("the sale is open", place)
-
-
-def persister(cluster):
-    done = cluster.ctl("persist", "status", "-o", "json", check=False)
-    return json.loads(done.stdout)
 
 
 def wait_persisted(cluster):
@@ -79,6 +65,12 @@ def wait_persisted(cluster):
         state = persister(cluster)
         return state["connected"] and state["events_pending"] == 0 and state["events_total"] > 0
     cluster.wait("all events are in PostgreSQL", drained)
+
+
+def persist_first_order(cluster):
+    open_shop(cluster)
+    order(cluster, "ann")
+    wait_persisted(cluster)
 
 
 # ---- several hosts ----
@@ -89,16 +81,14 @@ def test_standby_first():
         first.database("shop")
         with Standby(first) as second:
             both = f"host={second.dir},{first.dir} user=postgres dbname=shop"
-            assert "applied_now" in ctl(both, "migrate", "up", "-o", "json")
-            alone = ctl(f"host={second.dir} user=postgres dbname=shop", "migrate", "up", status=3)
+            assert "applied_now" in ctl_at(both, "migrate", "up", "-o", "json")
+            alone = ctl_at(f"host={second.dir} user=postgres dbname=shop", "migrate", "up", status=UNREACHABLE)
             assert "a standby" in alone and second.dir in alone and "shop" in alone, alone
             with node(both) as cluster:
                 bus = relay(both)
-                open_shop(cluster)
-                order(cluster, "ann")
-                wait_persisted(cluster)
+                persist_first_order(cluster)
                 assert first.sql("SELECT count(*) FROM holdfast.orders", f"host={first.dir} user=postgres dbname=shop") == "1"
-                eventually("the standby has it all", lambda: first.sql(
+                wait("the standby has it all", lambda: first.sql(
                     "SELECT count(*) FROM pg_stat_replication WHERE replay_lsn = pg_current_wal_lsn()") == "1")
                 # The server that was written becomes one that only reads; sessions stay as they are.
                 first.sql("ALTER SYSTEM SET default_transaction_read_only = on")
@@ -108,9 +98,9 @@ def test_standby_first():
                 wait_persisted(cluster)
                 assert second.sql("SELECT count(*) FROM holdfast.orders",
                                   f"host={second.dir} user=postgres dbname=shop") == "2"
-                eventually("the relay is there, too", lambda: second.sql(
+                wait("the relay is there, too", lambda: second.sql(
                     "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'holdfast-relay'") != "0")
-                assert cluster.ctl("audit", "--postgres-url", both).returncode == 0
+                cluster.ctl("audit", "--postgres-url", both)
                 bus.stop()
 
 
@@ -119,17 +109,15 @@ def test_silent_first_host():
     with PrivatePostgres() as server, Silent() as silent:
         server.database("shop")
         url = f"host=127.0.0.1,{server.dir} port={silent.port},5432 user=postgres dbname=shop connect_timeout=1"
-        ctl(url, "migrate", "up")
-        alone = ctl(f"host=127.0.0.1 port={silent.port} user=ann password=s3cret dbname=shop connect_timeout=1", "migrate",
-                    "status", status=3)
+        ctl_at(url, "migrate", "up")
+        alone = ctl_at(f"host=127.0.0.1 port={silent.port} user=ann password=s3cret dbname=shop connect_timeout=1", "migrate",
+                       "status", status=UNREACHABLE)
         assert f"127.0.0.1 port {silent.port}: no answer within 2.0 s" in alone and "shop" in alone, alone
         assert "s3cret" not in alone
         with node(url) as cluster:
-            open_shop(cluster)
-            order(cluster, "ann")
-            wait_persisted(cluster)
+            persist_first_order(cluster)
             bus = relay(url)
-            eventually("the relay connects", lambda: server.sql(
+            wait("the relay connects", lambda: server.sql(
                 "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'holdfast-relay'") != "0")
             bus.stop()
 
@@ -167,11 +155,9 @@ def test_vanished_server():
     with PrivatePostgres("listen_addresses=127.0.0.1") as server:
         server.database("shop")
         url = "postgresql://postgres@127.0.0.1/shop?connect_timeout=2"
-        ctl(url, "migrate", "up")
+        ctl_at(url, "migrate", "up")
         with node(url) as cluster:
-            open_shop(cluster)
-            order(cluster, "ann")
-            wait_persisted(cluster)
+            persist_first_order(cluster)
             for rule in ("add table ip gone", "add chain ip gone out { type filter hook output priority 0; }",
                          "add rule ip gone out tcp dport 5432 drop", "add rule ip gone out tcp sport 5432 drop"):
                 subprocess.run(["nft", rule], check=True)
@@ -197,12 +183,10 @@ def test_dead_name_server():
         server.database("shop")
         url = "postgresql://postgres@db.test/shop?connect_timeout=2"
         begun = time.monotonic()
-        ctl(url, "migrate", "up", timeout="2s")
+        ctl_at(url, "migrate", "up", timeout="2s")
         assert time.monotonic() - begun > 4, "the dead name server was not asked"
         with node(url) as cluster:
-            open_shop(cluster)
-            order(cluster, "ann")
-            wait_persisted(cluster)
+            persist_first_order(cluster)
             # A node that is told to stop does not wait for its resolver, which now takes longer than stop() waits.
             cluster.node(1).kill()
             resolver.write_text("nameserver 127.0.0.2\noptions timeout:30 attempts:5\n", encoding="ascii")
@@ -229,8 +213,7 @@ class Encrypted(PrivatePostgres):
         for file, setting in zip(self.files, ("ssl_cert_file", "ssl_key_file")):
             copy = shutil.copy(file, self.dir)
             os.chmod(copy, 0o600)
-            if os.geteuid() == 0:
-                shutil.chown(copy, "postgres")
+            give_to_server(copy)
             self.settings += (f"{setting}={copy}",)
 
 
@@ -239,13 +222,11 @@ def test_encrypted():
     with Certificate() as files, Certificate() as others, Encrypted(files) as server:
         server.sql("CREATE DATABASE shop", f"{server.url} port={server.port}")
         url = f"postgresql://postgres@localhost:{server.port}/shop?sslmode=verify-full&sslrootcert="
-        ctl(url + files[0], "migrate", "up")
-        assert "certificate" in ctl(url + others[0], "migrate", "status", status=3)
-        assert "127.0.0.1" in ctl(url.replace("localhost", "127.0.0.1") + files[0], "migrate", "status", status=3)
+        ctl_at(url + files[0], "migrate", "up")
+        assert "certificate" in ctl_at(url + others[0], "migrate", "status", status=UNREACHABLE)
+        assert "127.0.0.1" in ctl_at(url.replace("localhost", "127.0.0.1") + files[0], "migrate", "status", status=UNREACHABLE)
         with node(url + files[0]) as cluster:
-            open_shop(cluster)
-            order(cluster, "ann")
-            wait_persisted(cluster)
+            persist_first_order(cluster)
 
 
 # ---- settings of the server ----
@@ -253,8 +234,7 @@ def test_encrypted():
 def test_idle_sessions():
     """Somebody has PostgreSQL end them: a node with nothing to write keeps its own, and so does a relay."""
     with PrivatePostgres("idle_session_timeout=1s", "idle_in_transaction_session_timeout=1s") as server:
-        url = server.database("shop")
-        ctl(url, "migrate", "up")
+        url = server.migrated_database(BUILD)
 
         def sessions():
             return set(server.sql("SELECT application_name, pid FROM pg_stat_activity WHERE application_name LIKE 'holdfast%'")
@@ -262,15 +242,13 @@ def test_idle_sessions():
         with node(url) as cluster:
             bus = relay(url)
             bus.wait_for("listening")
-            open_shop(cluster)
-            order(cluster, "ann")
-            wait_persisted(cluster)
+            persist_first_order(cluster)
             before = sessions()
             assert {name.split("|")[0] for name in before} == {"holdfast persister", "holdfast-relay"}, before
             time.sleep(3)
             assert before <= sessions(), "a session was ended"
             bus.stop()
-            assert cluster.ctl("audit", "--postgres-url", url).returncode == 0
+            cluster.ctl("audit", "--postgres-url", url)
             order(cluster, "bob")
             wait_persisted(cluster)
             lines = [line for line in cluster.node(1).process.lines if "trying again" in line]
@@ -283,12 +261,10 @@ def test_reload_of_the_servers():
         url = server.database("shop")
         file = pathlib.Path(server.dir, "servers")
         file.write_text("# none yet\n", encoding="utf-8")
-        with Cluster(BUILD, nodes=1, gateway=False,
-                     node_options=["--postgres-url", url, "--postgres-servers-file", str(file)]) as cluster:
+        with node(url, "--postgres-servers-file", str(file)) as cluster:
             process = cluster.node(1).process
             file.write_text("b postgresql://holdfast@127.0.0.1:1/shop\n", encoding="utf-8")
-            process.child.send_signal(signal.SIGHUP)
-            process.wait_for("reloaded")
+            process.reload()
             lines = [line for line in process.lines if "restart to apply it" in line]
             assert len(lines) == 1 and "the PostgreSQL servers have changed" in lines[0], lines
 
@@ -296,9 +272,8 @@ def test_reload_of_the_servers():
 def test_many_shards():
     """The audit reads them all, and PostgreSQL's table of locks has its usual size."""
     with PrivatePostgres("max_connections=100") as server:
-        url = server.database("shop")
-        ctl(url, "migrate", "up")
-        with Cluster(BUILD, nodes=1, gateway=False, node_options=["--postgres-url", url, "--shards", "1024"]) as cluster:
+        url = server.migrated_database(BUILD)
+        with node(url, "--shards", "1024") as cluster:
             open_shop(cluster)
             order(cluster, "ann")
 
@@ -308,7 +283,7 @@ def test_many_shards():
             while (created := shards()) < 1024:
                 cluster.wait(f"more than {created} shards have their tables", lambda: shards() > created)
             wait_persisted(cluster)
-            assert cluster.ctl("audit", "--postgres-url", url, "--timeout", "60s", timeout=600).returncode == 0
+            cluster.ctl("audit", "--postgres-url", url, "--timeout", "60s", timeout=600)
 
 
 # ---- poolers ----
@@ -324,11 +299,11 @@ def test_poolers():
                                ("transaction", {"default_pool_size": 1}), ("statement", {})):
             with PgBouncer(server, mode, **settings) as pooler:
                 for _ in range(3):
-                    said = ctl(pooler.url("shop"), "migrate", "up", status=3)
+                    said = ctl_at(pooler.url("shop"), "migrate", "up", status=UNREACHABLE)
                     assert "pool_mode = session" in said, (mode, settings, said)
         for settings in ({}, {"server_round_robin": 1}, {"default_pool_size": 1}):
             with PgBouncer(server, "session", **settings) as pooler:
-                ctl(pooler.url("shop"), "migrate", "up")
+                ctl_at(pooler.url("shop"), "migrate", "up")
         with PgBouncer(server, "transaction") as pooler:
             with node(pooler.url("shop")) as cluster:
                 cluster.wait("the node refuses", lambda: "pool_mode = session" in persister(cluster)["error"])
@@ -336,15 +311,13 @@ def test_poolers():
             bus.wait_for("pool_mode = session")
             bus.stop()
             # What needs no session works, and leaves nothing behind in those of others.
-            ctl(pooler.url("shop"), "migrate", "status")
-            ctl(pooler.url("shop"), "webhook", "add", "points", "https://points.example/events")
-            assert "points" in ctl(pooler.url("shop"), "webhook", "list")
+            ctl_at(pooler.url("shop"), "migrate", "status")
+            ctl_at(pooler.url("shop"), "webhook", "add", "points", "https://points.example/events")
+            assert "points" in ctl_at(pooler.url("shop"), "webhook", "list")
             assert server.sql("SHOW statement_timeout", pooler.url("shop")) == "0"
         with PgBouncer(server, "session") as pooler:
             with node(pooler.url("shop")) as cluster:
-                open_shop(cluster)
-                order(cluster, "ann")
-                wait_persisted(cluster)
+                persist_first_order(cluster)
 
 
 # ---- encodings ----
@@ -352,26 +325,23 @@ def test_poolers():
 def test_other_encodings():
     """A new database must be UTF8. One that is in use already goes on, and no text stops it."""
     with PrivatePostgres() as server:
-        utf8 = server.database("utf8")
-        ctl(utf8, "migrate", "up")
+        utf8 = server.migrated_database(BUILD, "utf8")
         for encoding in ("LATIN1", "SQL_ASCII"):
             name = encoding.lower()
             server.sql(f"CREATE DATABASE {name} ENCODING '{encoding}' TEMPLATE template0 LC_COLLATE 'C' LC_CTYPE 'C'")
             url = utf8.replace("dbname=utf8", f"dbname={name}")
             for command in ("up", "status"):
-                said = ctl(url, "migrate", command, status=4)
+                said = ctl_at(url, "migrate", command, status=REFUSED)
                 assert f"database {name} has encoding {encoding}" in said and "ENCODING 'UTF8' TEMPLATE template0" in said, said
             assert server.sql("SELECT count(*) FROM pg_namespace WHERE nspname = 'holdfast'", url) == "0"
             # As an earlier release made it.
-            dump = subprocess.run(["pg_dump", "-d", utf8], capture_output=True, check=True, env=ENVIRONMENT)
-            subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", "-d", url], input=dump.stdout, check=True,
-                           capture_output=True, env=ENVIRONMENT)
-            assert "warning: " in ctl(url, "migrate", "up")
+            server.load(url, server.dump(utf8))
+            assert "warning: " in ctl_at(url, "migrate", "up")
             with Cluster(BUILD, nodes=1, node_options=["--postgres-url", url, "--idempotency-retention", "2s"]) as cluster:
                 open_shop(cluster)
                 for user, reason in (("ann", "Größe"), ("bob", "za mały 😀 \\ \""), ("eve", "too small")):
                     order(cluster, user)
-                    orders = json.loads(cluster.ctl("order", "list", "--user", user, "-o", "json").stdout)
+                    orders = cluster.ctl_json("order", "list", "--user", user)
                     cluster.ctl("order", "pay", orders[0]["id"])
                     cluster.ctl("order", "refund", orders[0]["id"], "--reason", reason)
                 wait_persisted(cluster)
@@ -382,14 +352,14 @@ def test_other_encodings():
                 bob = r'za ma\u0142y \ud83d\ude00 \ "' if encoding == "LATIN1" else 'za mały 😀 \\ "'
                 assert f"bob|{bob}|{bob}" in rows and "eve|too small|too small" in rows, rows
                 order(cluster, "zoe")
-                zoe = json.loads(cluster.ctl("order", "list", "--user", "zoe", "-o", "json").stdout)[0]["id"]
+                zoe = cluster.ctl_json("order", "list", "--user", "zoe")[0]["id"]
                 texts = {"note": "ł", "extras": [{"label": "Доставка", "amount": 490}, {"label": "ż 😀", "amount": 1}]}
                 cluster.ctl("order", "set", zoe, "--note=ł", "--extra=Доставка=490", "--extra=ż 😀=1")
                 wait_persisted(cluster)
-                assert cluster.ctl("audit", "--postgres-url", url).returncode == 0
+                cluster.ctl("audit", "--postgres-url", url)
                 TimeJump(BUILD, cluster).forward(2 * HOUR_MS)  # past the end of the sale
                 cluster.wait("the orders have left memory", lambda: cluster.leader().status()["orders"] == 0)
-                read = json.loads(cluster.ctl("order", "get", zoe, "-o", "json").stdout)
+                read = cluster.ctl_json("order", "get", zoe)
                 assert {name: read[name] for name in texts} == texts, read
 
 
@@ -415,8 +385,7 @@ def test_logical_replication():
     page = (harness.ROOT / "docs/guides/events.md").read_text(encoding="utf-8")
     statements = page.partition("## Read events by logical replication")[2].partition("```sql\n")[2].partition("```")[0]
     with PrivatePostgres("wal_level=logical") as server:
-        url = server.database("shop")
-        ctl(url, "migrate", "up")
+        url = server.migrated_database(BUILD)
         server.sql(statements, url)
         server.sql("CREATE PUBLICATION plain FOR TABLE holdfast.outbox", url)
         reader = url.replace("user=postgres", "user=debezium")
@@ -439,25 +408,6 @@ def test_logical_replication():
         assert set(inserted) - {"holdfast.outbox"} and b"D" in kinds, (inserted, kinds)
 
 
-def main(names=None):
-    """names: what a module has, with its tests; this one's by default."""
-    wanted = sys.argv[2:]
-    tests = {n: f for n, f in (names or globals()).items() if n.startswith("test_") and (not wanted or n in wanted)}
-    assert len(tests) >= max(len(wanted), 1), f"no such test: {wanted}"
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that everything is ended
-    if not shutil.which("psql"):
-        skip_all("psql is not installed")
-    failed = []
-    for name, test in tests.items():
-        begun = time.monotonic()
-        try:
-            test()
-        except Exception:  # pylint: disable=broad-exception-caught
-            traceback.print_exc()
-            failed.append(name)
-        print(f"{'FAILED' if name in failed else 'ok':6} {name} {time.monotonic() - begun:.1f} s", flush=True)
-    return 1 if failed else 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    require_postgres()
+    harness.run_tests(globals())

@@ -5,24 +5,25 @@
 """
 import json
 import pathlib
-import sys
 import tempfile
 
-import harness  # noqa: F401
-import postgres_connections as connections
-from cluster import Cluster
-from postgres_connections import BUILD, ctl, eventually, node, open_shop, persister, wait_persisted
+import harness
+from clients.metrics import metric
+from clusters.persisting import persister
+from holdfastctl import USAGE
+from postgres_connections import BUILD, ctl_at, node, open_shop, order, persist_first_order, wait_persisted
 from postgres_servers import Standby
 from private_pg import PrivatePostgres
+from processes import wait
+from skips import require_postgres
 
 
 def place(cluster, user):
-    done = cluster.ctl("order", "place", "launch", "--user", user, "--line", "thing", "-o", "json")
-    return json.loads(done.stdout)["order_id"]
+    return cluster.ctl_json("order", "place", "launch", "--user", user, "--line", "thing")["order_id"]
 
 
-def pay(cluster, order):
-    cluster.ctl("order", "pay", order, "--idempotency-key", f"pay-{order}")
+def pay(cluster, order_id):
+    cluster.ctl("order", "pay", order_id, "--idempotency-key", f"pay-{order_id}")
 
 
 def outbox(server, url):
@@ -36,17 +37,15 @@ def test_standby_lacks_the_newest_orders():
         with Standby(first) as second:
             both = f"host={first.dir},{second.dir} user=postgres dbname=shop"
             alone = f"host={second.dir} user=postgres dbname=shop"
-            ctl(both, "migrate", "up")
+            ctl_at(both, "migrate", "up")
             with node(both) as cluster:
-                open_shop(cluster)
-                connections.order(cluster, "ann")
-                wait_persisted(cluster)
-                eventually("the standby has it all", lambda: first.sql(
+                persist_first_order(cluster)
+                wait("the standby has it all", lambda: first.sql(
                     "SELECT count(*) FROM pg_stat_replication WHERE replay_lsn = pg_current_wal_lsn()") == "1")
                 # From here on nothing reaches it, and nobody waits for it.
                 second.sql("ALTER SYSTEM SET primary_conninfo = ''")
                 second.sql("SELECT pg_reload_conf()")
-                eventually("it is cut off", lambda: first.sql("SELECT count(*) FROM pg_stat_replication") == "0")
+                wait("it is cut off", lambda: first.sql("SELECT count(*) FROM pg_stat_replication") == "0")
                 lost = [place(cluster, f"lost-{i}") for i in range(30)]
                 pay(cluster, lost[0])
                 cluster.wait("the only event that comes by itself", lambda: "stock.available" in outbox(first, both))
@@ -62,9 +61,8 @@ def test_standby_lacks_the_newest_orders():
                 assert second.sql("SELECT count(*) FROM holdfast.orders", alone) == "32"
                 assert outbox(second, alone).startswith(before), "another event than before"
                 assert (counted := persister(cluster)["events_rewritten"]) == events, (counted, events)
-                assert f"{events} events that PostgreSQL had lost" in cluster.ctl("persist", "status").stderr
-                said = cluster.ctl("status").stderr
-                assert f"had lost {events} events" in said, said
+                cluster.ctl("persist", "status", says=f"{events} events that PostgreSQL had lost")
+                cluster.ctl("status", says=f"had lost {events} events")
                 cluster.ctl("audit", "--postgres-url", alone)
 
 
@@ -72,31 +70,29 @@ SUSPECT = "webhooks may be missing"
 
 
 def warns_of_webhooks(cluster):
-    return SUSPECT in cluster.ctl("status", check=False).stderr
+    return SUSPECT in cluster.ctl("status", status=None).stderr
 
 
 def test_webhooks_are_lost_with_the_database():
     """The orders come back, but the webhook does not. The warning outlasts the leader, until it is cleared."""
     with PrivatePostgres() as server:
-        url = server.database("shop")
+        url = server.migrated_database(BUILD)
         databases = ["--postgres-url", url]
-        ctl(url, "migrate", "up")
-        with Cluster(BUILD, nodes=1, gateway=False, node_options=[*databases, "--shards", "2"]) as cluster:
+        with node(url, "--shards", "2") as cluster:
             open_shop(cluster)
             cluster.ctl("webhook", "add", "points", "http://127.0.0.1:9/events", *databases)
-            connections.order(cluster, "ann")
+            order(cluster, "ann")
             wait_persisted(cluster)
             assert not warns_of_webhooks(cluster) and SUSPECT not in cluster.ctl("webhook", "list", *databases).stderr
 
             server.sql("DROP DATABASE shop WITH (FORCE)")
-            server.database("shop")
-            ctl(url, "migrate", "up")
-            eventually("the order is back", lambda: server.sql("SELECT count(*) FROM holdfast.orders", url) == "1")
+            server.migrated_database(BUILD)
+            wait("the order is back", lambda: server.sql("SELECT count(*) FROM holdfast.orders", url) == "1")
             cluster.wait("the warning", lambda: warns_of_webhooks(cluster))
-            listed = cluster.ctl("webhook", "list", *databases)
-            assert "points" not in listed.stdout and SUSPECT in listed.stderr, listed
-            assert SUSPECT in cluster.ctl("persist", "status").stderr
-            assert "holdfast_persist_sinks_suspect 1\n" in cluster.ctl("node", "metrics", 1).stdout
+            listed = cluster.ctl("webhook", "list", *databases, says=SUSPECT)
+            assert "points" not in listed.stdout, listed
+            cluster.ctl("persist", "status", says=SUSPECT)
+            assert metric(cluster.node(1), "holdfast_persist_sinks_suspect") == 1
 
             wait_persisted(cluster)
             cluster.node(1).stop()
@@ -142,16 +138,13 @@ class Backup:
         self.server.sql("DROP DATABASE lost")
 
 
-def accept(cluster, databases, *words, status=0):
-    """(what it printed as a record, what it said)."""
-    done = cluster.ctl("persist", "accept-loss", *databases, "-o", "json", *words, check=False)
-    assert done.returncode == status, f"{words}: {done.returncode}\n{done.stdout}\n{done.stderr}"
-    return json.loads(done.stdout) if status == 0 else None, done.stderr
+def accept(cluster, databases, *words, **expected):
+    return cluster.ctl_json("persist", "accept-loss", *databases, *words, **expected)
 
 
 def check_rows(cluster, databases):
     """Orders and eligibilities are in PostgreSQL as they are in memory."""
-    rows = json.loads(cluster.ctl("audit", *databases, "-o", "json", check=False).stdout)
+    rows = cluster.ctl_json("audit", *databases, status=None)
     found = {row["check"]: row["ok"] for row in rows if row["check"] in ("orders row by row", "eligibilities", "watermarks")}
     assert found == {"orders row by row": True, "eligibilities": True, "watermarks": True}, rows
 
@@ -159,40 +152,33 @@ def check_rows(cluster, databases):
 def test_more_is_lost_than_memory_has():
     """A command gives up the events, and writes what the nodes still know."""
     with PrivatePostgres() as server:
-        url = server.database("shop")
+        url = server.migrated_database(BUILD)
         databases = ["--postgres-url", url]
-        ctl(url, "migrate", "up")
-        with Cluster(BUILD, nodes=1, gateway=False,
-                     node_options=[*databases, "--events-max", str(EVENTS_MAX)]) as cluster:
-            open_shop(cluster)
-            connections.order(cluster, "ann")
-            wait_persisted(cluster)
+        with node(url, "--events-max", str(EVENTS_MAX)) as cluster:
+            persist_first_order(cluster)
             backup = Backup(server, "shop", "saved")
             lost = [place(cluster, f"lost-{i}") for i in range(6)]
             pay(cluster, lost[0])
             cluster.ctl("order", "exchange", lost[0], "--user", "lost-friend")
             cluster.ctl("order", "set", lost[3], "--extra", "Delivery=490")
             cluster.ctl("order", "cancel", lost[1])
-            cluster.ctl("order", "pay", lost[1], "--idempotency-key", "too-late", check=False)
+            cluster.ctl("order", "pay", lost[1], "--idempotency-key", "too-late", status=None)
             cluster.ctl("eligibility", "grant", "launch", "lost-0")
             assert "too-late" in cluster.ctl("payment", "list").stdout
             make_events(cluster)
             backup.restore()
-            eventually("it sees the gap", lambda: "lacks events that were acknowledged" in persister(cluster)["error"])
-            assert "persist accept-loss --dry-run" in cluster.ctl("persist", "status", check=False).stderr
+            wait("it sees the gap", lambda: "lacks events that were acknowledged" in persister(cluster)["error"])
+            cluster.ctl("persist", "status", status=None, says="persist accept-loss --dry-run")
             lost.append(place(cluster, "meanwhile"))
             assert server.sql("SELECT count(*) FROM holdfast.orders", url) == "1"
 
-            said = accept(cluster, databases, "--dry-run")[1]
-            assert "no node has them any more" in said, said
-            said = accept(cluster, databases, status=2)[1]
-            assert "--confirm loss" in said, said
+            accept(cluster, databases, "--dry-run", says="no node has them any more")
+            accept(cluster, databases, status=USAGE, says="--confirm loss")
             assert not persister(cluster)["connected"]
-            done, said = accept(cluster, databases, "--confirm", "loss")
+            done = accept(cluster, databases, "--confirm", "loss",
+                          says=("1 of these orders were paid, and their payments are lost", SUSPECT))
             assert done["accepted"] and 0 < done["lost_from"] < done["lost_to"], done
             assert (done["orders"], done["eligibilities"], done["payments"]) == (7, 1, 1), done
-            assert "1 of these orders were paid, and their payments are lost" in said, said
-            assert SUSPECT in said, said
             cluster.wait("the warning about webhooks", lambda: warns_of_webhooks(cluster))
             assert server.sql("SELECT count(*) FROM holdfast.orders", url) == "9"
             check_rows(cluster, databases)
@@ -203,7 +189,7 @@ def test_more_is_lost_than_memory_has():
             cluster.ctl("order", "refund", lost[0])
             wait_persisted(cluster)
             check_rows(cluster, databases)
-            done, said = accept(cluster, databases)  # nothing is lost, so nothing is asked
+            done = accept(cluster, databases)  # nothing is lost, so nothing is asked
             assert (done["lost_to"], done["orders"], done["eligibilities"], done["payments"]) == (0, 0, 0, 0), done
 
 
@@ -214,38 +200,35 @@ def test_one_of_several_servers():
         file = pathlib.Path(folder, "postgres.servers")
         file.write_text(f"b {further}\n", encoding="utf-8")
         databases = ["--postgres-url", main, "--postgres-servers-file", str(file)]
-        ctl(main, "migrate", "up", "--postgres-servers-file", str(file))
-        with Cluster(BUILD, nodes=1, gateway=False,
-                     node_options=[*databases, "--shards", "4", "--events-max", str(EVENTS_MAX)]) as cluster:
+        ctl_at(main, "migrate", "up", "--postgres-servers-file", str(file))
+        with node(main, "--postgres-servers-file", str(file), "--shards", "4", "--events-max", str(EVENTS_MAX)) as cluster:
             def lose(backup, error):
                 orders = [place(cluster, f"{backup.saved}-{i}") for i in range(12)]
                 pay(cluster, orders[0])
                 make_events(cluster)
                 backup.restore()
-                cluster.wait(error, lambda: error in cluster.ctl("persist", "status", check=False).stderr)
+                cluster.wait(error, lambda: error in cluster.ctl("persist", "status", status=None).stderr)
                 place(cluster, f"{backup.saved}-meanwhile")
 
             def count(url):
                 return int(server.sql("SELECT count(*) FROM holdfast.orders", url))
-            open_shop(cluster)
-            connections.order(cluster, "ann")
-            wait_persisted(cluster)
+            persist_first_order(cluster)
             before = Backup(server, "further", "before")
             cluster.ctl("shard", "move", "2-3", "--to", "b", *databases)
             after = Backup(server, "further", "after")
             lose(after, "lacks events that were acknowledged")
-            done, said = accept(cluster, databases, "--yes")
-            assert "server 'b' lacks events" in said and "'main'" not in said and done["orders"] > 0, said
+            done = cluster.ctl("persist", "accept-loss", *databases, "--yes", "-o", "json", says="server 'b' lacks events")
+            assert "'main'" not in done.stderr and json.loads(done.stdout)["orders"] > 0, done
             assert count(main) + count(further) == 14
             check_rows(cluster, databases)
 
             lose(before, "2 of 4 shards, the first of them 2, lie on none")
-            said = accept(cluster, databases, "--dry-run")[1]
-            assert "server 'b' has lost 2 shards that were moved there, the first of them 2" in said, said
+            accept(cluster, databases, "--dry-run",
+                   says="server 'b' has lost 2 shards that were moved there, the first of them 2")
             assert count(further) == 0
-            accept(cluster, databases, status=2)
-            done, said = accept(cluster, databases, "--yes")
-            assert done["lost_from"] == 1 and done["orders"] > 0, (done, said)
+            accept(cluster, databases, status=USAGE)
+            done = accept(cluster, databases, "--yes")
+            assert done["lost_from"] == 1 and done["orders"] > 0, done
             assert count(main) + count(further) == 27
             check_rows(cluster, databases)
 
@@ -253,14 +236,13 @@ def test_one_of_several_servers():
 def test_lost_payment_is_returned():
     """Without its row, and without anybody who wrote it again: writing goes on."""
     with PrivatePostgres() as server:
-        url = server.database("shop")
-        ctl(url, "migrate", "up")
+        url = server.migrated_database(BUILD)
         with node(url) as cluster:
             open_shop(cluster)
-            connections.order(cluster, "ann")
-            order = place(cluster, "bob")
-            cluster.ctl("order", "cancel", order)
-            cluster.ctl("order", "pay", order, "--idempotency-key", "too-late", check=False)
+            order(cluster, "ann")
+            late = place(cluster, "bob")
+            cluster.ctl("order", "cancel", late)
+            cluster.ctl("order", "pay", late, "--idempotency-key", "too-late", status=None)
             wait_persisted(cluster)
             assert server.sql("DELETE FROM holdfast.payments RETURNING outcome, reason", url) == "rejected|ORDER_NOT_PAYABLE"
             cluster.ctl("payment", "returned", "too-late")
@@ -270,4 +252,5 @@ def test_lost_payment_is_returned():
 
 
 if __name__ == "__main__":
-    sys.exit(connections.main(globals()))
+    require_postgres()
+    harness.run_tests(globals())

@@ -7,11 +7,11 @@ import json
 import os
 import shutil
 import signal
-import sys
 
 import harness  # noqa: F401
 from nats_server import NatsServer
-from relay_stage import Certificate, Receiver, eventually, run_tests
+from processes import wait
+from relay_stage import Certificate, Receiver, run_relay_tests
 
 
 def check(messages, count):
@@ -36,10 +36,10 @@ def test_events_are_stored_once(outbox):
         outbox.add_sink("bus", server.url, secret=None)
         relay = outbox.relay()
         outbox.emit(3000)
-        eventually("some are there", lambda: server.count() > 500)
+        wait("some are there", lambda: server.count() > 500)
         relay.stop(signal.SIGKILL)
         relay = outbox.relay("--timeout", "1s")
-        eventually("more are there", lambda: server.count() > 1500)
+        wait("more are there", lambda: server.count() > 1500)
         server.process.stop(signal.SIGKILL)
         outbox.emit(100)  # the others may all be stored by now, and a relay without events does not notice the outage
         relay.wait_for("sink=bus is unavailable, events wait")
@@ -97,7 +97,7 @@ def test_a_subject_without_a_stream(outbox):
         def refused():
             outbox.emit(10, orders=10**6)
             return outbox.undelivered("bus", "retry") == 1
-        eventually("it is refused", refused)
+        wait("it is refused", refused)
         assert outbox.sql("SELECT sequence, error FROM holdfast.undelivered") == "5|no stream takes this subject"
 
 
@@ -110,11 +110,11 @@ def test_one_is_too_large(outbox):
         outbox.sql("UPDATE holdfast.outbox SET payload = payload || jsonb_build_object('x', repeat('x', 3000)) "
                    "WHERE sequence = 5")
         outbox.relay("--retries", "10ms")
-        eventually("it is dead", lambda: outbox.undelivered("bus", "dead") == 1)
+        wait("it is dead", lambda: outbox.undelivered("bus", "dead") == 1)
         assert "maximum allowed" in outbox.sql("SELECT error FROM holdfast.undelivered WHERE state = 'dead'")
-        eventually("all but its order are there", lambda: server.count() == 297)
+        wait("all but its order are there", lambda: server.count() == 297)
         outbox.sql("SELECT holdfast.skip_events('bus', NULL)")
-        eventually("and those behind it", lambda: server.count() == 299)
+        wait("and those behind it", lambda: server.count() == 299)
 
 
 def test_rights(outbox):
@@ -184,7 +184,7 @@ def test_credentials_and_certificates(outbox):
             relay = outbox.relay("--ca-file", files[0])
             relay.wait_for("sink=good cannot be served: NATS: ")
             os.rename(hidden, files[0])
-            eventually("it is served", lambda: relay.metric("holdfast_outbox_serving", sink="good") == 1)
+            wait("it is served", lambda: relay.metric("holdfast_outbox_serving", sink="good") == 1)
 
 
 def test_each_connection_has_new_options(outbox):
@@ -206,4 +206,4 @@ def test_each_connection_has_new_options(outbox):
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(__file__, globals(), sys.argv[1:]))
+    run_relay_tests(globals())

@@ -8,13 +8,13 @@ In every test: each event comes at least once, under the same id, and the first 
 import random
 import re
 import signal
-import sys
 import threading
 import time
 
 import harness
-from processes import wait_until
-from relay_stage import CUT, HANG, SECRET, SHARDS, Answer, Certificate, Receiver, eventually, run_tests
+from clients.webhooks import CUT, HANG, Response
+from processes import wait, wait_until
+from relay_stage import SECRET, SHARDS, Certificate, Receiver, run_relay_tests
 from timing import attempts, in_time
 
 OTHER_SECRET = "whsec_" + "QUJDREVGR0hJSktMTU5PUFFSU1RVVldY"
@@ -33,7 +33,7 @@ def change_sink(outbox, statement):
     """Runs the statement, and waits until the relay has restarted the sink that it changes."""
     before = serving_sessions(outbox)
     outbox.sql(statement)
-    eventually("the relay has read the change", lambda: serving_sessions(outbox) - before)
+    wait("the relay has read the change", lambda: serving_sessions(outbox) - before)
 
 
 def test_events_arrive(outbox):
@@ -49,10 +49,10 @@ def test_events_arrive(outbox):
     assert len(everything.seen) == 2050, "nothing fails, so nothing comes twice"
     expected = outbox.number("SELECT count(*) FROM holdfast.outbox WHERE type = 'order.paid' AND sequence > 50")
     assert {s.type for s in paid.seen} == {"holdfast.order.paid"} and len(paid.seen) == expected
-    assert relay.get("/readyz")[0] == relay.get("/livez")[0] == 200 and relay.get("/")[0] == 404
+    assert relay.get("/readyz").status == relay.get("/livez").status == 200 and relay.get("/").status == 404
     assert relay.metric("holdfast_outbox_deliveries_total", sink="everything", result="delivered") == 2050
-    eventually("the figures say so", lambda: relay.metric("holdfast_outbox_pending", sink="everything") == 0
-               and relay.metric("holdfast_outbox_serving", sink="everything") == 1)
+    wait("the figures say so", lambda: relay.metric("holdfast_outbox_pending", sink="everything") == 0
+         and relay.metric("holdfast_outbox_serving", sink="everything") == 1)
 
 
 def test_one_order_is_refused(outbox):
@@ -64,7 +64,7 @@ def test_one_order_is_refused(outbox):
     outbox.relay(*PATIENT)
     outbox.emit(400)
     receiver.wait_for(396)
-    eventually("the rest waits", lambda: outbox.undelivered("points", "waiting") == 3)
+    wait("the rest waits", lambda: outbox.undelivered("points", "waiting") == 3)
     assert outbox.undelivered("points", "retry") == 1
     assert {s.sequence for s in receiver.seen if s.order == "order-7"} == {7}, "only the first was tried"
     broken.clear()
@@ -75,17 +75,16 @@ def test_one_order_is_refused(outbox):
 def test_dead_events(outbox):
     """The ladder ends; then people decide."""
     refusing = {"order-1", "order-2"}
-    receiver = Receiver(behave=lambda _, e: Answer(422, {}, b"no \xff such \"thing\"") if e["order"] in refusing else 200)
+    receiver = Receiver(behave=lambda _, e: Response(422, {}, b"no \xff such \"thing\"") if e["order"] in refusing else 200)
     outbox.add_sink("points", receiver.url)
     relay = outbox.relay(*FAST)
     outbox.emit(300)
     receiver.wait_for(294)
-    eventually("two are dead", lambda: outbox.undelivered("points", "dead") == 2)
+    wait("two are dead", lambda: outbox.undelivered("points", "dead") == 2)
     row = outbox.sql("SELECT sequence, attempts, error FROM holdfast.undelivered WHERE state = 'dead' ORDER BY 1")
     assert row.splitlines()[0] == '1|5|HTTP 422: no   such "thing"', row
     assert outbox.undelivered("points", "waiting") == 4
-    eventually("monitoring sees them", lambda: relay.metric("holdfast_outbox_undelivered", sink="points",
-                                                            state="dead") == 2)
+    wait("monitoring sees them", lambda: relay.metric("holdfast_outbox_undelivered", sink="points", state="dead") == 2)
     said = [line for line in relay.lines if "gave up an event" in line]
     assert len(said) == 1, said  # a receiver that refuses everything must not fill the log
     refusing.clear()
@@ -110,24 +109,24 @@ def test_a_sink_that_is_away(outbox):
     outbox.add_sink("away", away.url)
     relay = outbox.relay("--timeout", "2s", *FAST)
     total = 0
-    for answer in (503, Answer(429, {"Retry-After": "1"}), HANG, CUT, 502, 504):
+    for answer in (503, Response(429, {"Retry-After": "1"}), HANG, CUT, 502, 504):
         how["answer"] = answer
         total += 200
         outbox.emit(200)
         healthy.wait_for(total)  # the other one is away until this has come
-        eventually(f"{answer} came", lambda: any(s.status == getattr(answer, "status", answer) for s in away.seen))
-        eventually("monitoring sees it", lambda: relay.metric("holdfast_outbox_away", sink="away") == 1)
+        wait(f"{answer} came", lambda: any(s.status == getattr(answer, "status", answer) for s in away.seen))
+        wait("monitoring sees it", lambda: relay.metric("holdfast_outbox_away", sink="away") == 1)
         assert outbox.undelivered("away") == 0
-        eventually("the database tells why", lambda: away_for(outbox) == 1)
+        wait("the database tells why", lambda: away_for(outbox) == 1)
         how["answer"] = 200
         away.wait_for(total)
     outbox.wait_until_noted("away")
-    eventually("it is away no more", lambda: away_for(outbox) == 0)
+    wait("it is away no more", lambda: away_for(outbox) == 0)
     outbox.sql("DROP FUNCTION holdfast.note_trouble(text, text)")  # the schema of an older release
     how["answer"] = 503
     outbox.emit(200)
     healthy.wait_for(total + 200)
-    eventually("it is away again", lambda: relay.metric("holdfast_outbox_away", sink="away") == 1)
+    wait("it is away again", lambda: relay.metric("holdfast_outbox_away", sink="away") == 1)
     how["answer"] = 200
     away.wait_for(total + 200)
 
@@ -145,7 +144,7 @@ def check_retry_after(outbox, sink):
     def behave(headers, _):
         arrived.append(time.monotonic())
         signed.append(int(headers["webhook-timestamp"]))
-        return Answer(429, {"Retry-After": "3"}) if len(arrived) == 1 else 200
+        return Response(429, {"Retry-After": "3"}) if len(arrived) == 1 else 200
     receiver = Receiver(behave=behave)
     outbox.add_sink(sink, receiver.url)
     outbox.emit(10)
@@ -164,7 +163,7 @@ def test_nobody_is_there_yet(outbox):
     relay = outbox.relay()
     outbox.emit(100)
     relay.wait_for("sink=late is unavailable, events wait")
-    receiver = Receiver(port=port.port)
+    receiver = Receiver(port=port.server_port)
     receiver.wait_for(100)
     outbox.wait_until_noted("late")
 
@@ -182,7 +181,7 @@ def test_one_event_gets_no_answer(outbox):
     def refused():
         outbox.emit(1, orders=1000)  # of an order of its own: somebody else is answered meanwhile
         return outbox.undelivered("points", "retry") == 1
-    eventually("it is refused", refused)
+    wait("it is refused", refused)
     assert outbox.undelivered("points", "waiting") == 1
     stuck.clear()
     receiver.wait_for(outbox.last)
@@ -199,7 +198,7 @@ def test_one_event_gets_502(outbox):
     def refused():
         outbox.emit(10, orders=10**6)
         return outbox.undelivered("points", "retry") == 1
-    eventually("it is refused", refused)
+    wait("it is refused", refused)
     assert outbox.sql("SELECT sequence, error FROM holdfast.undelivered") == "5|HTTP 502"
     receiver.wait_for(outbox.last - 1)
     crashing.clear()
@@ -222,7 +221,7 @@ def test_failing_orders_do_not_block_others(outbox):
     outbox.add_sink("points", receiver.url)
     outbox.emit(3)
     outbox.relay()
-    eventually("the fourth request", lambda: len(tried) >= 4)
+    wait("the fourth request", lambda: len(tried) >= 4)
     assert sorted(tried[:4]) == [1, 2, 3, 104], tried
     receiver.wait_for(1)
 
@@ -237,9 +236,9 @@ def test_gone(outbox):
     receiver.wait_for(100)
     gone.set()
     outbox.emit(100)
-    eventually("it is disabled", lambda: outbox.sql("SELECT enabled, reason FROM holdfast.sinks") == "f|HTTP 410")
-    eventually("monitoring sees it", lambda: relay.metric("holdfast_outbox_enabled", sink="fickle") == 0)
-    eventually("nothing is under way", lambda: not serving_sessions(outbox))
+    wait("it is disabled", lambda: outbox.sql("SELECT enabled, reason FROM holdfast.sinks") == "f|HTTP 410")
+    wait("monitoring sees it", lambda: relay.metric("holdfast_outbox_enabled", sink="fickle") == 0)
+    wait("nothing is under way", lambda: not serving_sessions(outbox))
     tries = len(receiver.seen)
     gone.clear()
     outbox.emit(100)
@@ -269,7 +268,7 @@ def test_killed_relays(outbox):
         victims[total + chance.randint(1, 1000)] = serving
         total += 1000
         outbox.emit(1000)
-        eventually("the relay is killed", lambda: not serving.running())
+        wait("the relay is killed", lambda: not serving.running())
         serving.stop(signal.SIGKILL)
         relays.remove(serving)
         relays.append(outbox.relay())
@@ -323,7 +322,7 @@ def test_postgres_restarts(outbox):
         outbox.server.run("start")
     receiver.wait_for(3000)
     outbox.wait_until_noted("points")
-    eventually("it is ready", lambda: relay.get("/readyz")[0] == 200)
+    wait("it is ready", lambda: relay.get("/readyz").status == 200)
 
 
 def test_sinks_come_and_go(outbox):
@@ -337,7 +336,7 @@ def test_sinks_come_and_go(outbox):
     outbox.add_sink("two", two.url)
     outbox.wait_until_noted("one")
     one.secrets = (OTHER_SECRET, SECRET)
-    eventually("both are served", lambda: len(serving_sessions(outbox)) == 2)
+    wait("both are served", lambda: len(serving_sessions(outbox)) == 2)
     change_sink(outbox, f"SELECT holdfast.rotate_secret('one', '{OTHER_SECRET}', false)")
     outbox.emit(100)
     one.wait_for(200)
@@ -345,16 +344,16 @@ def test_sinks_come_and_go(outbox):
     outbox.wait_until_noted("one")
     one.secrets = (OTHER_SECRET,)
     outbox.sql("UPDATE holdfast.sinks SET rotated_at = now() - interval '24 hours' + interval '2 s' WHERE name = 'one'")
-    eventually("the old secret has expired", lambda: outbox.number(
+    wait("the old secret has expired", lambda: outbox.number(
         "SELECT cardinality(holdfast.valid_secrets(secrets, rotated_at)) FROM holdfast.sinks WHERE name = 'one'") == 1)
     # In its pass over the list of sinks the relay stops sink one, whose secrets have changed, before it stops sink two.
     outbox.sql("UPDATE holdfast.sinks SET enabled = false WHERE name = 'two'")
-    eventually("two is not served", lambda: relay.metric("holdfast_outbox_serving", sink="two") == 0)
+    wait("two is not served", lambda: relay.metric("holdfast_outbox_serving", sink="two") == 0)
     outbox.emit(100)
     one.wait_for(300)
     assert len(two.taken()) == 100
     outbox.sql("DELETE FROM holdfast.sinks WHERE name = 'one'")
-    eventually("one is gone", lambda: relay.metric("holdfast_outbox_serving", sink="one") is None)
+    wait("one is gone", lambda: relay.metric("holdfast_outbox_serving", sink="one") is None)
     outbox.sql("INSERT INTO holdfast.sinks (name, url, secrets) VALUES ('odd', 'http://h', '{whsec_short}')")
     relay.wait_for("sink=odd cannot be served: a secret must be")
 
@@ -368,7 +367,7 @@ def test_replay(outbox):
     outbox.wait_until_noted("points")
     assert outbox.number("SELECT holdfast.replay('points', 401)") == 100
     relay.wait_for("sink=points cursor was changed in PostgreSQL")
-    eventually("the last hundred come again", lambda: len(receiver.seen) == 600)
+    wait("the last hundred come again", lambda: len(receiver.seen) == 600)
     outbox.wait_until_noted("points")
     assert sorted(s.sequence for s in receiver.seen[500:]) == list(range(401, 501))
 
@@ -385,7 +384,7 @@ def test_a_database_that_cannot_be_written(outbox):
     def sessions():
         return int(outbox.server.sql("SELECT sessions FROM pg_stat_database WHERE datname LIKE '%cannot_be_written'"))
     before = sessions()
-    eventually("the relay has tried again several times", lambda: sessions() >= before + 3)
+    wait("the relay has tried again several times", lambda: sessions() >= before + 3)
     assert not receiver.seen
     outbox.server.sql("ALTER DATABASE test_a_database_that_cannot_be_written RESET ALL")
     receiver.wait_for(100)
@@ -398,7 +397,7 @@ def test_new_shards(outbox):
     outbox.sql("DELETE FROM holdfast.watermark")
     outbox.add_sink("points", receiver.url)
     relay = outbox.relay()
-    eventually("it is served", lambda: relay.metric("holdfast_outbox_serving", sink="points") == 1)
+    wait("it is served", lambda: relay.metric("holdfast_outbox_serving", sink="points") == 1)
     outbox.sql(f"INSERT INTO holdfast.watermark SELECT s, 0, 0, 0 FROM generate_series(0, {SHARDS - 1}) AS s")
     outbox.emit(100)
     receiver.wait_for(100)
@@ -418,7 +417,7 @@ def test_a_restored_cluster(outbox):
     outbox.last = 200
     relay.wait_for("sink=points cursor was changed in PostgreSQL")
     outbox.emit(100)
-    eventually("the new ones came, too", lambda: len({s.id for s in receiver.seen}) == 400)
+    wait("the new ones came, too", lambda: len({s.id for s in receiver.seen}) == 400)
     outbox.wait_until_noted("points")
     assert not receiver.faults, receiver.faults
 
@@ -436,12 +435,12 @@ def test_rights_as_documented(outbox):
     relay = outbox.relay(*PATIENT)
     outbox.url = outbox.url.replace("user=relay", "user=postgres")
     outbox.emit(200)
-    eventually("one is refused", lambda: outbox.undelivered("points") == 2)
+    wait("one is refused", lambda: outbox.undelivered("points") == 2)
     refused.set()
     receiver.wait_for(200)
     outbox.wait_until_noted("points")
     relay.wait_for("sink=gone answered 410 Gone and is disabled")
-    eventually("it is disabled", lambda: outbox.sql("SELECT enabled FROM holdfast.sinks WHERE name = 'gone'") == "f")
+    wait("it is disabled", lambda: outbox.sql("SELECT enabled FROM holdfast.sinks WHERE name = 'gone'") == "f")
     outbox.close()
     outbox.sql("DROP OWNED BY relay; DROP ROLE relay")
 
@@ -454,11 +453,11 @@ def test_too_many_refusals(outbox):
     outbox.add_sink("points", receiver.url)
     outbox.relay("--undelivered-max", "100", "--retries", "1h")
     outbox.emit(400)
-    eventually("all of these are refused or wait", lambda: outbox.undelivered("points") == 400)
+    wait("all of these are refused or wait", lambda: outbox.undelivered("points") == 400)
     outbox.emit(400)
     for sequence in (1, 2):  # markers: the loop that would fetch new events retries these, one after the other
         outbox.sql(f"SELECT holdfast.retry_events('points', '{{{sequence}}}')")
-        eventually("the marker is retried", lambda: len(receiver.seen) >= 100 + sequence)
+        wait("the marker is retried", lambda: len(receiver.seen) >= 100 + sequence)
     assert outbox.undelivered("points") == 400 and len(receiver.seen) == 102
     refusing.clear()
     outbox.sql("SELECT holdfast.retry_events('points', NULL)")
@@ -472,10 +471,10 @@ def test_an_event_that_was_deleted(outbox):
     outbox.add_sink("points", receiver.url)
     outbox.relay("--retries", "1h")
     outbox.emit(10)
-    eventually("it is refused", lambda: outbox.undelivered("points") == 1)
+    wait("it is refused", lambda: outbox.undelivered("points") == 1)
     outbox.sql("DELETE FROM holdfast.outbox; SELECT holdfast.retry_events('points', NULL)")
-    eventually("it is dead", lambda: outbox.sql("SELECT state, error FROM holdfast.undelivered") ==
-               "dead|the event is gone from the outbox")
+    wait("it is dead", lambda: outbox.sql("SELECT state, error FROM holdfast.undelivered") ==
+         "dead|the event is gone from the outbox")
 
 
 def test_certificates_are_verified(outbox):
@@ -512,11 +511,11 @@ def test_ends_when_asked(outbox):
     while len(receiver.taken()) < 3000:
         relay = outbox.relay()
         before = len(receiver.taken())
-        eventually("it works", lambda n=before: len(receiver.taken()) > min(n + 300, 2999))
+        wait("it works", lambda n=before: len(receiver.taken()) > min(n + 300, 2999))
         assert relay.stop() == 0
     receiver.wait_for(3000)
     assert len(receiver.seen) == 3000
 
 
 if __name__ == "__main__":
-    sys.exit(run_tests(__file__, globals(), sys.argv[1:]))
+    run_relay_tests(globals())

@@ -7,18 +7,16 @@ Usage: schema_equal.py BUILD
 import difflib
 import hashlib
 import lzma
-import pathlib
 import subprocess
-import sys
 
-import harness  # noqa: F401
+import harness
+from holdfastctl import Holdfastctl
 from private_pg import PrivatePostgres, program
+from skips import require_postgres
 
-SOURCE = pathlib.Path(__file__).resolve().parents[3]
-MIGRATIONS = sorted((SOURCE / "tests/golden/migrations").glob("*.sql"))
+MIGRATIONS = sorted((harness.ROOT / "tests/golden/migrations").glob("*.sql"))
 STAGES = (1, 4, 8, 12, 14, 22, 25, 29)
 SHARDS = 256  # as many for so few locks as 1,024 for those of an ordinary server
-SKIPPED = 77
 FUNCTIONS = """SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'holdfast'::regnamespace
     ORDER BY oid::regprocedure::text"""
 UNLIMITED = """SELECT count(*) FROM pg_inherits JOIN pg_attribute ON attrelid = inhrelid
@@ -45,14 +43,11 @@ def apply_first(server: PrivatePostgres, url: str, count: int) -> None:
 
 def main() -> None:
     def migrate(url: str) -> list[str]:
-        subprocess.run([f"{sys.argv[1]}/tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
-                       stdout=subprocess.DEVNULL, timeout=120)
+        Holdfastctl(harness.build() / "tools/ctl/holdfastctl").ctl("migrate", "up", "--postgres-url", url)
         return schema(url)
 
+    require_postgres()
     with PrivatePostgres("max_locks_per_transaction=10") as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            raise SystemExit(SKIPPED)
         new = server.database("new")
         expected = migrate(new)
         assert "CREATE TABLE holdfast.orders (" in expected
@@ -64,7 +59,7 @@ def main() -> None:
             apply_first(server, url, stage)
         for first in range(0, SHARDS, 32):
             server.sql(f"SELECT holdfast.create_shards({first}, {first + 31})", url)
-        for dump in sorted((SOURCE / "tests/golden").glob("v*/database.sql.xz")):
+        for dump in sorted((harness.ROOT / "tests/golden").glob("v*/database.sql.xz")):
             others[dump.parent.name] = url = server.database(dump.parent.name)
             server.load(url, lzma.decompress(dump.read_bytes()))
             if server.sql("SELECT max(version) FROM holdfast.schema_migrations", url) == newest:

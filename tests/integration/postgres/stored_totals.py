@@ -5,20 +5,15 @@ Usage: stored_totals.py BUILD
 """
 import itertools
 import json
-import pathlib
 import re
-import subprocess
-import sys
 import unittest
 
-import harness  # noqa: F401
-from cluster import Cluster
-from private_pg import PrivatePostgres
+import harness
+from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
 from time_jump import HOUR_MS, TimeJump
 
-BUILD = pathlib.Path(".")
-SOURCE = pathlib.Path(__file__).resolve().parents[3]
+BUILD = harness.build()
 PATIENCE_S = 90  # on a busy machine
 DELIVERY = {"label": "To Kim's \"flat\" \\ 5 €; 2nd floor", "amount": 490}
 VOUCHER = {"label": "Voucher of Kim", "amount": -200}
@@ -31,12 +26,8 @@ class StoredTotals(unittest.TestCase):
     """S and M cost 1000, XS 800, and the kit of two M 1500."""
 
     def setUp(self):
-        self.server = self.enterContext(PrivatePostgres())
-        self.url = self.server.database("shop")
-        subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
-                       stdout=subprocess.DEVNULL)
-        self.cluster = self.enterContext(Cluster(BUILD, nodes=1, node_options=[
-            "--postgres-url", self.url, "--shards", "4", "--idempotency-retention", "2s"]))
+        self.cluster, self.server, self.url = self.enterContext(
+            cluster_with_postgres(BUILD, "--shards", "4", "--idempotency-retention", "2s"))
         self.stage, self.keys, self.history = self.cluster.stage, itertools.count(1), []
         for sku in ("XS", "S", "M"):
             self.stage.put_sku(sku, 10)
@@ -50,8 +41,7 @@ class StoredTotals(unittest.TestCase):
 
     def persisted(self):
         """Waits for the persister, and notes the rows for the rewind."""
-        self.cluster.wait("all events are in PostgreSQL", lambda: '"events_pending": 0' in self.cluster.ctl(
-            "persist", "status", "-o", "json", check=False).stdout, PATIENCE_S)
+        wait_persisted(self.cluster, PATIENCE_S)
         end, *rows = self.sql("BEGIN ISOLATION LEVEL REPEATABLE READ;"
                               f"SELECT max(sequence) || ', ' || max(log_index) FROM holdfast.outbox; {ROWS}; COMMIT")
         self.history.append((end, rows))
@@ -167,8 +157,8 @@ class StoredTotals(unittest.TestCase):
     def erase_user(self, user):
         self.forgotten()
         self.assertNotEqual(self.traces(user), [])
-        self.cluster.wait("the cluster has forgotten the user", lambda: self.cluster.ctl(
-            "user", "erase", user, "--yes", "--postgres-url", self.url, check=False).returncode == 0, PATIENCE_S)
+        self.cluster.wait("the cluster has forgotten the user", lambda: self.cluster.ctl_succeeds(
+            "user", "erase", user, "--yes", "--postgres-url", self.url), PATIENCE_S)
         self.assertEqual(self.traces(user), [])
         self.assertNotRegex(self.cluster.ctl("audit-log", "-o", "json").stdout, rf"(?i)\b{user}\b")
 
@@ -183,7 +173,7 @@ class StoredTotals(unittest.TestCase):
         self.erase_user("lee")
 
     def prune(self):
-        page = (SOURCE / "docs/reference/sql-schema.md").read_text(encoding="utf-8")
+        page = (harness.ROOT / "docs/reference/sql-schema.md").read_text(encoding="utf-8")
         extras, revenue = (q for q in re.findall(r"^```sql\n(.*?)^```$", page, re.M | re.S) if "sale_id = 'spring'" in q
                            and "to_ship" not in q)
         self.assertEqual((self.sql(extras), self.sql(revenue)), (["erased|EUR|290"], ["EUR|2700"]))
@@ -212,7 +202,7 @@ class StoredTotals(unittest.TestCase):
         self.assertEqual([self.get(f"orders/{o}") for o in (kit, second, first)], in_memory)
         self.assertEqual(self.get("orders?sale_id=spring")["items"], in_memory)
         self.assertEqual(self.get(f"orders/{second}/payments")["paid_with"], first)
-        self.assertIn(f"are on order {first}", self.cluster.ctl("order", "payments", second).stderr)
+        self.cluster.ctl("order", "payments", second, says=f"are on order {first}")
         self.missing_units(kit, second)
 
         newest = self.exchange(second, "XS", 2, user_id="lee")  # 400 cheaper, less a tenth for the voucher
@@ -228,5 +218,4 @@ class StoredTotals(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
-    unittest.main(argv=sys.argv[:1])
+    harness.run_unittest(StoredTotals)

@@ -10,7 +10,6 @@ audit log has to know who did what. Exit status 77: this machine cannot do it.
 import base64
 import contextlib
 import hmac
-import http.server
 import itertools
 import json
 import os
@@ -22,16 +21,17 @@ import sys
 import threading
 import time
 
-import harness  # noqa: F401
+import harness
 import hosts
 import programs
+from clients.webhooks import WebhookServer
 from cluster import Cluster, Load
 from gateway_harness import Stage, Wire, base64url
 from overheard import overheard
 from private_pg import PrivatePostgres
 from processes import complaints
-from relay_stage import sign
-from earlier_build import SKIPPED, SOURCE, build_of
+from earlier_build import SOURCE, build_of
+from skips import require_postgres
 
 OLD = "6223a82"
 OUTSIDE = "10.0.0.9"  # callers and PostgreSQL
@@ -89,30 +89,21 @@ class Shop(Stage):
         return self.call("POST", "/v1/orders", order, who=f"user:{user}", key=key, reset=reset)  # a buyer with a token
 
 
-class Receiver(http.server.ThreadingHTTPServer):
+class Receiver(WebhookServer):
     """The shop's webhook. It knows one secret at a time, and refuses an event that has no signature of it."""
-    daemon_threads = True
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            body, shop = self.rfile.read(int(self.headers["content-length"])), self.server
-            signatures = self.headers["webhook-signature"].split()
-            shop.has_secret.wait()
-            good = sign(shop.secret, self.headers["webhook-id"], self.headers["webhook-timestamp"], body) in signatures
-            (shop.orders if good else shop.refused).add(json.loads(body)["order"])
-            shop.signatures = len(signatures)
-            self.send_response(204 if good else 401)
-            self.end_headers()
-
-        def log_message(self, *_):
-            pass
 
     def __init__(self):
-        super().__init__((OUTSIDE, 0), self.Handler)
         self.secret, self.has_secret = "", threading.Event()
         self.orders, self.refused = set(), set()
         self.signatures = 0  # of the last event
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        super().__init__(self.receive, OUTSIDE)
+
+    def receive(self, request):
+        self.has_secret.wait()
+        good = request.signature_by(self.secret) in request.signatures()
+        (self.orders if good else self.refused).add(json.loads(request.body)["order"])
+        self.signatures = len(request.signatures())
+        return 204 if good else 401
 
 
 class Week:
@@ -336,7 +327,7 @@ def start_relay(week):
     shutil.copy(programs.path(week.new, "holdfast-relay"), week.one.root / "usr/bin")
     week.one.write("/etc/holdfast/relay.ini", RELAY_INI)
     week.run(week.one, "install -m 600 -o holdfast-relay pgpass relay.pgpass; systemctl enable --now holdfast-relay")
-    receiver.secret = week.ctl_json(f"webhook add shop http://{OUTSIDE}:{receiver.server_port}/ --type order.placed")["secret"]
+    receiver.secret = week.ctl_json(f"webhook add shop {receiver.url}/ --type order.placed")["secret"]
     receiver.has_secret.set()
     week.wait("the first event comes", lambda: receiver.orders, PATIENCE_S)
     return receiver
@@ -497,28 +488,24 @@ def live(week):
 def database():
     """For all hosts."""
     with PrivatePostgres(f"listen_addresses={OUTSIDE}") as server:
-        if server.url is not None:
-            with open(f"{server.dir}/data/pg_hba.conf", "a", encoding="ascii") as rules:
-                rules.write("host all all 10.0.0.0/24 scram-sha-256\n")
-            server.sql("SELECT pg_reload_conf()")
-            server.sql(f"CREATE ROLE holdfast LOGIN PASSWORD '{PASSWORD}'")
-            server.sql("CREATE DATABASE shop OWNER holdfast")
+        with open(f"{server.dir}/data/pg_hba.conf", "a", encoding="ascii") as rules:
+            rules.write("host all all 10.0.0.0/24 scram-sha-256\n")
+        server.sql("SELECT pg_reload_conf()")
+        server.sql(f"CREATE ROLE holdfast LOGIN PASSWORD '{PASSWORD}'")
+        server.sql("CREATE DATABASE shop OWNER holdfast")
         yield server
 
 
 def main():
     hosts.skip_unless_bootable()
-    build = pathlib.Path(sys.argv[1]).resolve()
+    require_postgres()
+    build = harness.build()
     old = build_of(OLD, build)
     folder = hosts.enter()
     subprocess.run(["ip", "address", "add", f"{OUTSIDE}/24", "dev", "hosts"], check=True)
     with database() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            return SKIPPED
         live(Week(folder, old, build, server))
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -3,40 +3,35 @@
 
 Usage: data_format.py BUILD [NAME ...]     NAME: a test function below
 """
+import concurrent.futures
+import functools
 import json
 import pathlib
 import sys
-import threading
 import uuid
 from typing import Any
 
-import harness  # noqa: F401
+import harness
 import first_format
 from cluster import Cluster
+from clusters.unstarted import nodes
+from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
-from earlier_build import build_of
-from skips import skip_part
+from earlier_build import SKIPPED, build_of
+from skips import require_postgres, skip_part
 
-OK, REFUSED = 0, 4
+BUILD = harness.build()
 NEWEST, NEEDED = 5, 32  # the newest format, and the last migration that it needs
 RAISE = ("cluster", "format", "raise", "--to", str(NEWEST), "--yes")
-SKIPPED = 77
 
 
-def cluster(build: pathlib.Path, *options: str, **more: Any) -> Cluster:
+def cluster(*options: str, **more: Any) -> Cluster:
     """Begun by --new-cluster where it is entered."""
-    return Cluster(build, **{"nodes": 1, "gateway": False, **more}, node_options=["--shards", "4", *options])
+    return Cluster(BUILD, **{"nodes": 1, "gateway": False, **more}, node_options=["--shards", "4", *options])
 
 
 def in_force(c: Cluster) -> int:
-    return json.loads(c.ctl("cluster", "format", "-o", "json").stdout)["format"]
-
-
-def ctl(c: Cluster, status: int, *arguments: object) -> str:
-    """What it says on standard error."""
-    done = c.ctl(*arguments, check=False, timeout=120)
-    assert done.returncode == status, (arguments, done.returncode, done.stdout, done.stderr)
-    return done.stderr
+    return c.ctl_json("cluster", "format")["format"]
 
 
 def forget_migrations(server: PrivatePostgres, url: str, last: int) -> None:
@@ -50,58 +45,53 @@ def remember_migrations(server: PrivatePostgres, url: str) -> None:
 
 
 def migrate(c: Cluster, url: str) -> None:
-    ctl(c, OK, "migrate", "up", "--postgres-url", url)
+    c.ctl("migrate", "up", "--postgres-url", url)
 
 
-def test_without_a_schema(build: pathlib.Path, server: PrivatePostgres) -> None:
+def test_without_a_schema(server: PrivatePostgres) -> None:
     """It begins all the same, in format 1, and says what to do; the raise is refused until that is done."""
     url = server.database("empty")
-    with cluster(build, "--postgres-url", url) as c:
+    with cluster("--postgres-url", url) as c:
         c.node(1).process.wait_for(rf"begins in data format 1, not {NEWEST}: PostgreSQL has migrations up to 0, "
                                    rf"and format {NEWEST} needs {NEEDED}: run holdfastctl migrate up. "
                                    rf"Then run holdfastctl cluster format raise --to {NEWEST}")
-        shown = c.ctl("cluster", "format", "-o", "json")
-        assert (json.loads(shown.stdout)["format"], json.loads(shown.stdout)["raise_to"]) == (1, NEWEST), shown.stdout
-        assert f"cluster format raise --to {NEWEST}" in shown.stderr, shown.stderr
-        assert "run holdfastctl migrate up" in ctl(c, REFUSED, *RAISE)
+        shown = c.ctl_json("cluster", "format", says=f"cluster format raise --to {NEWEST}")
+        assert (shown["format"], shown["raise_to"]) == (1, NEWEST), shown
+        c.ctl(*RAISE, status=REFUSED, says="run holdfastctl migrate up")
         migrate(c, url)
         forget_migrations(server, url, NEEDED - 1)
-        assert f"up to {NEEDED - 1}, and format {NEWEST} needs {NEEDED}" in ctl(c, REFUSED, *RAISE)
+        c.ctl(*RAISE, status=REFUSED, says=f"up to {NEEDED - 1}, and format {NEWEST} needs {NEEDED}")
         assert in_force(c) == 1
         remember_migrations(server, url)
-        ctl(c, OK, *RAISE)
+        c.ctl(*RAISE)
         assert in_force(c) == NEWEST
 
 
-def test_migrated_meanwhile(build: pathlib.Path, server: PrivatePostgres) -> None:
+def test_migrated_meanwhile(server: PrivatePostgres) -> None:
     """Nodes and migrations are started together: the nodes wait for them."""
     url = server.database("meanwhile")
-    c = cluster(build, "--postgres-url", url)
-    c.node(1).start("--new-cluster")
-    try:
+    with nodes(BUILD, 1, node_options=["--shards", "4", "--postgres-url", url]) as c:
+        c.node(1).start("--new-cluster")
         c.node(1).process.wait_for("a new cluster begins when its database is ready")
         assert not c.node(1).status()["ready"]
         migrate(c, url)
         c.wait_ready()
         assert in_force(c) == NEWEST
-    finally:
-        wrong = c.close()
-    assert not wrong, wrong
 
 
-def test_postgres_is_away(build: pathlib.Path, server: PrivatePostgres) -> None:
+def test_postgres_is_away(server: PrivatePostgres) -> None:
     url = server.database("away")
     nowhere = url.replace(server.dir, server.dir + "/nowhere")
     assert nowhere != url
-    with cluster(build, "--postgres-url", nowhere) as c:
+    with cluster("--postgres-url", nowhere) as c:
         c.node(1).process.wait_for(f"begins in data format 1, not {NEWEST}: PostgreSQL does not say whether it has the")
-        assert "PostgreSQL does not say" in ctl(c, REFUSED, *RAISE)
+        c.ctl(*RAISE, status=REFUSED, says="PostgreSQL does not say")
         assert in_force(c) == 1
 
 
-def test_one_of_two_servers(build: pathlib.Path, server: PrivatePostgres) -> None:
+def test_one_of_two_servers(server: PrivatePostgres) -> None:
     first, second = server.database("first"), server.database("second")
-    c = cluster(build)
+    c = cluster()
     migrate(c, first)
     migrate(c, second)
     forget_migrations(server, second, 15)
@@ -110,9 +100,9 @@ def test_one_of_two_servers(build: pathlib.Path, server: PrivatePostgres) -> Non
     c.node_options += ["--postgres-url", first, "--postgres-servers-file", str(servers)]
     with c:
         c.node(1).process.wait_for(f"begins in data format 1, not {NEWEST}: PostgreSQL server 'b' has migrations up to 15")
-        assert "PostgreSQL server 'b'" in ctl(c, REFUSED, *RAISE)
+        c.ctl(*RAISE, status=REFUSED, says="PostgreSQL server 'b'")
         remember_migrations(server, second)
-        ctl(c, OK, *RAISE)
+        c.ctl(*RAISE)
 
 
 def refunded(c: Cluster, total: int, **more: object) -> dict[str, Any]:
@@ -123,10 +113,10 @@ def refunded(c: Cluster, total: int, **more: object) -> dict[str, Any]:
     return c.stage.call("POST", "/v1/payments/events", body, headers=c.stage.signature(event, body)).json
 
 
-def test_parts_of_a_payment(build: pathlib.Path, server: PrivatePostgres) -> None:
+def test_parts_of_a_payment(server: PrivatePostgres) -> None:
     """Only the list knows them in format 2; once the format is raised, PostgreSQL does, too."""
     url = server.database("parts")
-    c = cluster(build, gateway=True)
+    c = cluster(gateway=True)
     migrate(c, url)
     forget_migrations(server, url, 29)
     c.node_options += ["--postgres-url", url]
@@ -139,15 +129,15 @@ def test_parts_of_a_payment(build: pathlib.Path, server: PrivatePostgres) -> Non
         nothing = refunded(c, 0, as_of=1795363200)
         assert nothing["outcome"] == "ignored" and "what was recorded as refunded before stays so" in nothing["detail"], nothing
         remember_migrations(server, url)
-        ctl(c, OK, *RAISE)
-        ctl(c, OK, "audit", "--postgres-url", url, "--wait", "60s")
+        c.ctl(*RAISE)
+        c.ctl("audit", "--postgres-url", url, "--wait", "60s")
         row, = server.sql("SELECT amount, refunded_amount, returned_at FROM holdfast.payments", url=url).splitlines()
         assert row == "1000|300|", row
         assert refunded(c, 0, as_of=1795363200)["refunded_amount"] == 300
         assert refunded(c, 1000)["state"] == "returned"
 
 
-def test_cluster_init_migrates(build: pathlib.Path, server: PrivatePostgres) -> None:
+def test_cluster_init_migrates(server: PrivatePostgres) -> None:
     """With the rights of who runs it. Who may not is told, and the cluster begins without."""
     server.sql("CREATE ROLE guest LOGIN")
     for name, user, begins_in, says in (
@@ -155,29 +145,23 @@ def test_cluster_init_migrates(build: pathlib.Path, server: PrivatePostgres) -> 
             ("theirs", "guest", 1,
              f"holdfastctl migrate up && holdfastctl cluster format raise --to {NEWEST} --confirm {NEWEST}")):
         url = server.database(name)
-        c = cluster(build, "--postgres-url", url, nodes=2)
-        try:
+        with nodes(BUILD, 2, node_options=["--shards", "4", "--postgres-url", url]) as c:
             for node in c.nodes:
                 node.start()
             for node in c.nodes:
                 node.process.wait_for("waits for 'holdfastctl cluster init'")
-            done = c.ctl("cluster", "init", "--yes", "-o", "json", "--postgres-url", url.replace("user=postgres", f"user={user}"),
-                         timeout=120)
-            assert json.loads(done.stdout)["format"] == begins_in == in_force(c), done
-            assert says in done.stderr, done.stderr
-        finally:
-            wrong = c.close()
-        assert not wrong, wrong
+            begun = c.ctl_json("cluster", "init", "--yes", "--postgres-url", url.replace("user=postgres", f"user={user}"),
+                               says=says)
+            assert begun["format"] == begins_in == in_force(c), begun
 
 
-def test_an_older_member(build: pathlib.Path, _server: PrivatePostgres) -> None:
+def test_an_older_member(_server: PrivatePostgres) -> None:
     """One node of three runs the first release: the cluster begins in its format, and can be raised when it is upgraded."""
-    c = cluster(build, nodes=3, cluster_key=True)
-    new, old = c.holdfastd, build_of("4bd068a", build) / "server/holdfastd"
-    c.holdfastd = old
-    c.node(3).start()
-    c.holdfastd = new
-    try:
+    old = build_of("4bd068a", BUILD) / "server/holdfastd"
+    with nodes(BUILD, 3, node_options=["--shards", "4"], cluster_key=True) as c:
+        new, c.holdfastd = c.holdfastd, old
+        c.node(3).start()
+        c.holdfastd = new
         for node in c.nodes[:2]:
             node.start("--new-cluster")
         c.wait_ready()
@@ -185,73 +169,56 @@ def test_an_older_member(build: pathlib.Path, _server: PrivatePostgres) -> None:
         said = [line for node in c.nodes[:2] for line in node.process.lines if "begins in data format" in line]
         assert len(said) == 1, said
         assert f"1, not {NEWEST}: node 3 reads formats up to 1: upgrade its program" in said[0], said
-        assert "node 3 reads formats up to 1" in ctl(c, REFUSED, *RAISE)
+        c.ctl(*RAISE, status=REFUSED, says="node 3 reads formats up to 1")
         c.node(3).stop()
         c.node(3).start()
         c.wait_ready()
-        ctl(c, OK, *RAISE)
-    finally:
-        wrong = c.close()
-    assert not wrong, wrong
+        c.ctl(*RAISE)
 
 
-def test_restored(build: pathlib.Path, _server: PrivatePostgres) -> None:
+def test_restored(_server: PrivatePostgres) -> None:
     """It has the format of its backup, and a gateway that runs finds it where the old cluster was."""
-    c = cluster(build, nodes=3, gateway=True)
-    program, c.holdfastd = c.holdfastd, first_format.program(build)
+    c = cluster(nodes=3, gateway=True)
+    program, c.holdfastd = c.holdfastd, first_format.program(BUILD)
     with c:
         c.shop("S", "A", units=10)
         assert c.stage.place("S", "ann", "before").status == 201
         backup = c.path("backup")
-        ctl(c, OK, "snapshot", "save", backup)
+        c.ctl("snapshot", "save", backup)
         for node in c.nodes:
             node.stop()
         c.holdfastd = program
         c.id = str(uuid.uuid4())
-        members = [word for node in c.nodes for word in ("--member", node.member())]
         for node in c.nodes:
             node.dir += "-restored"
-            ctl(c, OK, "snapshot", "restore", backup, "--data-dir", node.dir, "--id", node.id, "--cluster-id", c.id, *members)
+        c.restore(backup)
+        for node in c.nodes:
             node.start()
         c.wait_ready()
         assert in_force(c) == 1
         c.stage.gateway.wait_for(f"cluster {c.id} has taken the place of cluster")
         c.wait("the hold, in this format too", lambda: c.stage.place("S", "ann", "after").code == "ON_HOLD")
-        ctl(c, OK, "cluster", "resume", "--yes")
+        c.ctl("cluster", "resume", "--yes")
         c.wait("an order by the same gateway", lambda: c.stage.place("S", "ann", "after").status == 201)
         assert c.stage.expect(200, "GET", "/v1/skus/A", who="backend").json["reserved"] == 2
 
 
-def main() -> int:
-    build = pathlib.Path(sys.argv[1]).resolve()
-    tests = {name: test for name, test in globals().items() if name.startswith("test_")}
-    chosen = sys.argv[2:] or list(tests)
-    failed: list[str] = []
+def outcome(name: str, running: concurrent.futures.Future) -> None:
+    try:
+        running.result()
+    except SystemExit as end:
+        assert end.code == SKIPPED, end
+        skip_part(name, "the older release is not in the history of this clone")
 
-    def run(name: str, server: PrivatePostgres) -> None:
-        try:
-            tests[name](build, server)
-            print("ok", name, flush=True)
-        except SystemExit as end:  # there is no older release here
-            if end.code == SKIPPED:
-                skip_part(name, "the older release is not in the history of this clone")
-            else:
-                failed.append(name)
-        except BaseException as wrong:  # the others go on
-            failed.append(name)
-            print(f"FAILED {name}: {type(wrong).__name__} {wrong}", flush=True)
 
-    with PrivatePostgres() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            return SKIPPED
-        threads = [threading.Thread(target=run, args=(name, server)) for name in chosen]  # they wait most of the time
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
-    return 1 if failed else 0
+def main() -> None:
+    """The tests wait most of the time, so they run side by side."""
+    require_postgres()
+    tests = harness.tests_of(globals())
+    with PrivatePostgres() as server, concurrent.futures.ThreadPoolExecutor(len(tests)) as pool:
+        harness.run_cases({name: functools.partial(outcome, name, pool.submit(tests[name], server))
+                           for name in sys.argv[2:] or tests})
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -15,6 +15,7 @@ import harness  # noqa: F401
 from cluster import Cluster, Load
 from earlier_build import PROGRAMS, build_of
 from clusters.earlier import earlier_cluster, replace_gateway
+from holdfastctl import REFUSED
 from upgrade_postgres import Shop, format_2, format_3
 from upgrade_rolling import mixture, replace
 
@@ -23,7 +24,6 @@ import format_5
 
 DELIVERY = format_5.DELIVERY
 LARGE = {"lines": [{"sku": "large", "quantity": 1}]}
-REFUSED = 4
 DISPUTED = 1700000000  # when the chargebacks happened
 
 
@@ -66,7 +66,7 @@ class Orders(Shop):
         return self.get("/v1/skus/small")["sold"], self.get("/v1/skus/large")["sold"]
 
     def audit(self) -> None:
-        self.cluster.ctl("audit", "--postgres-url", self.url, "--wait", "60s", timeout=120)
+        self.cluster.ctl("audit", "--postgres-url", self.url, "--wait", "60s")
 
 
 def write_paid_orders(shop: Orders, sale: str) -> None:
@@ -75,8 +75,7 @@ def write_paid_orders(shop: Orders, sale: str) -> None:
     for name in names:
         shop.place(name, sale)
     if sale == "past":  # before the payments, which decide when the orders leave memory
-        shop.cluster.wait("the sale's end is accepted", lambda: shop.cluster.ctl(  # it is refused once it has passed
-            "sale", "put", sale, "--closes", "+1s", check=False).returncode == 0)
+        shop.cluster.wait("the sale's end is accepted", lambda: shop.cluster.ctl_succeeds("sale", "put", sale, "--closes", "+1s"))
     assert [shop.report(name)["outcome"] for name in names] == ["paid"] * 3
     assert shop.report(f"{sale}-disputed", type="payment.refunded", refunded_amount=250, as_of=DISPUTED)["status"] == "refunded"
 
@@ -121,15 +120,13 @@ def expect_refusals(shop: Orders) -> None:
         answer = shop.admin(method, path, body)
         assert (answer.status, answer.code) == (501, "UNSUPPORTED"), (path, answer.body)
         assert "data format" in answer.json["detail"], answer.body
-    done = shop.cluster.ctl("order", "exchange", shop.ids["running-exchanged"], "--user", "friend", check=False)
-    assert done.returncode == REFUSED and "format" in done.stderr, (done.returncode, done.stderr)
+    shop.cluster.ctl("order", "exchange", shop.ids["running-exchanged"], "--user", "friend", status=REFUSED, says="format")
 
 
 def raise_format(shop: Orders) -> None:
     c, words = shop.cluster, ("cluster", "format", "raise", "--to", 5, "--yes")
-    done = c.ctl(*words, check=False)
-    assert done.returncode == REFUSED and "migrate up" in done.stderr, done.stderr
-    c.ctl("migrate", "up", "--postgres-url", shop.url, timeout=120)
+    c.ctl(*words, status=REFUSED, says="migrate up")
+    c.ctl("migrate", "up", "--postgres-url", shop.url)
     c.ctl(*words)
     options = {"pending_payment_timeout_ms": 2 * format_2.MONTH_MS}
     c.wait("the gateway knows the format", lambda: shop.admin("PATCH", "/v1/sales/running", options).status == 200)
@@ -191,7 +188,7 @@ def main() -> None:
             change_paid_orders(shop, sale)
         format_5.write(c, next(shop.parts), shop.post, 5)
         shop.audit()
-        assert len(set(c.digests().values())) == 1, c.digests()
+        c.check_digests()
     print(f"ok, {time.monotonic() - begun:.0f} s")
 
 

@@ -41,7 +41,7 @@ class Shop:
         self.cluster.wait("the order expires", lambda: self.status(order) == "expired")
 
     def audit(self, what):
-        self.cluster.ctl("audit", "--postgres-url", self.url, "--wait", "60s", timeout=120)
+        self.cluster.ctl("audit", "--postgres-url", self.url, "--wait", "60s")
         print(what, "audit green", flush=True)
 
 
@@ -95,7 +95,7 @@ def main():
         orders = old_payments(shop)
         shop.audit("the first release:")
         c.holdfastctl = new / PROGRAMS[2]
-        c.ctl("migrate", "up", "--postgres-url", url, timeout=120)
+        c.ctl("migrate", "up", "--postgres-url", url)
         leader = c.wait("a leader", c.leader)
         for node in [n for n in c.nodes if n is not leader] + [leader]:
             replace(c, node, new)

@@ -32,7 +32,7 @@ class Shop:
         format_2.write(self.cluster, part, self.post, data_format)
         if data_format > 2:
             format_3.write(self.cluster, part, self.post, data_format)
-        self.cluster.ctl("audit", "--postgres-url", self.url, "--wait", "60s", timeout=120)
+        self.cluster.ctl("audit", "--postgres-url", self.url, "--wait", "60s")
         print(f"{what}: audit green", flush=True)
 
     def write_with_each(self, what: str) -> None:
@@ -53,7 +53,7 @@ def main() -> None:
         replace(c, nodes[0], new)
         shop.write_with_each("one node is new")
         c.holdfastctl = new / PROGRAMS[2]
-        c.ctl("migrate", "up", "--postgres-url", url, timeout=120)
+        c.ctl("migrate", "up", "--postgres-url", url)
         shop.write_with_each("migrated")
         for node in nodes[1:]:
             replace(c, node, new)

@@ -17,17 +17,17 @@ old one is refused, and says why.
 """
 import argparse
 import itertools
-import json
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
 import time
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
+from clusters.earlier import replace_gateway
 from earlier_build import PROGRAMS, SOURCE, build_of
+from holdfastctl import REFUSED, Holdfastctl
 
 sys.path.append(str(harness.ROOT / "tests/golden"))
 import format_2  # noqa: E402
@@ -40,7 +40,7 @@ def move(cluster, wanted):
     def there():
         leader = cluster.leader()
         if leader is not None and leader not in wanted:
-            done = cluster.ctl("member", "move-leader", wanted[0].id, "--confirm", wanted[0].id, check=False)
+            done = cluster.ctl("member", "move-leader", wanted[0].id, "--confirm", wanted[0].id, status=None)
             if done.returncode != 0:
                 print(done.stderr.strip(), flush=True)
         return leader in wanted
@@ -66,7 +66,7 @@ def mixture(cluster, load, seconds, in_turn=True):
             move(cluster, [n for n in cluster.nodes if n.build == build])
         load.wait_for(20)
         time.sleep(seconds)
-    assert len(set(cluster.digests().values())) == 1, cluster.digests()
+    cluster.check_digests()
     print("load on", *(f"{n.id}:{n.build.parent.name}" for n in cluster.nodes), f"{len(load.placed)} orders", flush=True)
 
 
@@ -78,7 +78,7 @@ def use_format_2(cluster, parts=itertools.count(1)):
         move(cluster, [n for n in cluster.nodes if n.build == build])
         cluster.wait("the gateway to follow", lambda: cluster.stage.call("GET", "/readyz").status == 200)
         format_2.write(cluster, next(parts), post, 2)
-    assert len(set(cluster.digests().values())) == 1, cluster.digests()
+    cluster.check_digests()
 
 
 def expect_no_raise(cluster, old):
@@ -87,20 +87,20 @@ def expect_no_raise(cluster, old):
     for leaders, words in (([behind], "leads runs an older release|this program reads formats"),
                            ([n for n in cluster.nodes if n.build != old], rf"node {behind.id} reads formats up to \d")):
         move(cluster, leaders)
-        done = cluster.ctl("cluster", "format", "raise", "--to", FORMAT_NEWEST, "--yes", check=False)
-        assert done.returncode == 4 and re.search(words, done.stderr), done.stderr
+        done = cluster.ctl("cluster", "format", "raise", "--to", FORMAT_NEWEST, "--yes", status=REFUSED)
+        assert re.search(words, done.stderr), done.stderr
 
 
 def expect_old_snapshot(cluster, old):
     """What the new programs write under the old format, the old ones read: backups, too."""
     path = cluster.path("snapshot")
     cluster.ctl("snapshot", "save", path)
-    subprocess.run([old / PROGRAMS[2], "snapshot", "verify", path], check=True, stdout=subprocess.DEVNULL)
+    Holdfastctl(old / PROGRAMS[2]).ctl("snapshot", "verify", path)
 
 
 def raise_format(cluster, load, old, new):
     """From here on there is no way back for a node, and the others go on without it."""
-    raised = json.loads(cluster.ctl("cluster", "format", "raise", "--to", FORMAT_NEWEST, "--yes", "-o", "json").stdout)
+    raised = cluster.ctl_json("cluster", "format", "raise", "--to", FORMAT_NEWEST, "--yes")
     assert raised["format"] == FORMAT_NEWEST, raised
     load.wait_for(20)
     leader = cluster.wait("a leader", cluster.leader)
@@ -182,9 +182,7 @@ def main():
             mixture(c, load, options.seconds)
             c.holdfastctl = new / PROGRAMS[2]
             travel(c, load, old, new, options)
-            c.stage.gateway_path = str(new / PROGRAMS[1])
-            c.stage.gateway.stop()
-            c.start_gateway()
+            replace_gateway(c, new)
             mixture(c, load, options.seconds)
             if options.raising:
                 raise_format(c, load, old, new)

@@ -10,7 +10,9 @@ import hmac
 import http.server
 import socket
 import ssl
+import sys
 import threading
+import traceback
 from collections.abc import Callable, Sequence
 from email.message import Message
 from typing import NamedTuple
@@ -98,6 +100,8 @@ class WebhookServer(http.server.ThreadingHTTPServer):
 
     def handle_error(self, request: object, client_address: object) -> None:
         """Tests kill relays, so a broken connection is not worth a traceback."""
+        if not isinstance(sys.exc_info()[1], OSError):
+            traceback.print_exc()
 
     def close(self) -> None:
         """Cuts off all clients, as if the server had been killed."""

@@ -1,12 +1,12 @@
 """A cluster of an earlier release with its own PostgreSQL, as the upgrade tests begin."""
 import contextlib
 import pathlib
-import subprocess
 from collections.abc import Iterator, Sequence
 
 from cluster import Cluster
-from earlier_build import PROGRAMS, SKIPPED
+from earlier_build import PROGRAMS
 from private_pg import PrivatePostgres
+from skips import require_postgres
 
 
 @contextlib.contextmanager
@@ -14,12 +14,9 @@ def earlier_cluster(old: pathlib.Path, *node_options: str, unknown_roles: Sequen
     """Yields the running cluster of the build `old`, and the URL of its database, which has that release's schema.
 
     unknown_roles are left out of the file of API keys, which the old gateway would otherwise refuse."""
+    require_postgres()
     with PrivatePostgres() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            raise SystemExit(SKIPPED)
-        url = server.database("shop")
-        subprocess.run([old / PROGRAMS[2], "migrate", "up", "--postgres-url", url], check=True, stdout=subprocess.DEVNULL)
+        url = server.migrated_database(old)
         options = ["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s", *node_options]
         cluster = Cluster(old, node_options=options, cluster_key=True)
         for role in unknown_roles:

@@ -1,9 +1,6 @@
 """The shop of an installation on hosts (hosts.py). It runs in the test's process, so it outlives the hosts."""
-import base64
 import contextlib
-import hmac
 import http.client
-import http.server
 import itertools
 import json
 import operator
@@ -14,6 +11,7 @@ import subprocess
 import threading
 
 from built_package import Failure
+from clients.webhooks import WebhookServer
 from page_reader import DOMAIN
 from processes import wait_until
 
@@ -26,27 +24,17 @@ def expect(condition, message):
         raise Failure(message)
 
 
-class Shop(http.server.ThreadingHTTPServer):
+class Shop(WebhookServer):
     """The back end: it orders with its API key, and receives webhooks."""
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            self.server.receive(self.headers, self.rfile.read(int(self.headers["content-length"])))
-            self.send_response(204)
-            self.end_headers()
-
-        def log_message(self, *_):
-            pass
 
     def __init__(self, api_key, domain="", certificate=""):
         """With a domain it uses HTTPS and trusts only that certificate, and otherwise HTTP at port 8080."""
         subprocess.run(["ip", "address", "add", f"{ADDRESS}/24", "dev", "hosts"], check=True)
-        super().__init__((ADDRESS, 80), self.Handler)
-        self.api_key, self.secret, self.domain = api_key, b"", domain
+        self.api_key, self.secret, self.domain = api_key, "", domain
         self.tls = ssl.create_default_context(cadata=certificate) if domain else None
         self.events = {}  # (type, order): the IDs with which it arrived, correctly signed
         self.orders = {}  # by user
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        super().__init__(self.receive, ADDRESS, 80)
 
     @classmethod
     def after_setup(cls, reader):
@@ -64,13 +52,13 @@ class Shop(http.server.ThreadingHTTPServer):
             holdfastctl sku adjust {SKU} +1000000
             holdfastctl sale put {SALE} --currency EUR --offer {SKU}=250 --opens now --closes +24h --orders-per-user 10 \\
                 --payment-timeout 2h""")
-        self.secret = base64.b64decode(re.search(r"whsec_(\S+)", added)[1])
+        self.secret = re.search(r"whsec_\S+", added)[0]
 
-    def receive(self, headers, body):
-        signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
-        if base64.b64encode(hmac.digest(self.secret, signed, "sha256")).decode() in headers["webhook-signature"]:
-            event = json.loads(body)
-            self.events.setdefault((event["type"], event["order"]), []).append(headers["webhook-id"])
+    def receive(self, request):
+        if request.signature_by(self.secret) in request.signatures():
+            event = json.loads(request.body)
+            self.events.setdefault((event["type"], event["order"]), []).append(request.headers["webhook-id"])
+        return 204
 
     def wait_for_event(self, kind, order, times=1):
         expect(wait_until(lambda: len(self.events.get((kind, order), [])) >= times),

@@ -95,7 +95,7 @@ class BitFlip(Fault):
             node.stop()
         if not os.path.isdir(node.dir):
             return
-        if self.stand.ctl("node", "verify", node.dir, check=False).returncode != 0:
+        if self.stand.ctl("node", "verify", node.dir, status=None).returncode != 0:
             self.stand.ctl("node", "rebuild", node.dir, "--yes")
             for aside in glob.glob(node.dir + ".damaged-*"):
                 shutil.rmtree(aside)
