@@ -29,15 +29,15 @@ def nearest(word, words):
 def _value(parameter, text):
     """ValueError says what is wrong."""
     if parameter.choices and text not in parameter.choices:
-        raise ValueError(f"{text!r}: it is one of {', '.join(parameter.choices)}")
+        raise ValueError(f"{text!r} is not one of {', '.join(parameter.choices)}")
     if parameter.kind in ("int", "count"):
         if not text.isdigit() or len(text) > 18 or parameter.kind == "count" and int(text) < 1:
-            raise ValueError(f"{text!r} is not a number{' from 1' if parameter.kind == 'count' else ''}")
+            raise ValueError(f"{text!r} is not a {'positive ' if parameter.kind == 'count' else ''}number")
         return int(text)
     if parameter.kind == "duration":
         value = duration(text)
         if value <= 0:
-            raise ValueError("a time above 0")
+            raise ValueError("the duration must be greater than 0")
         return value
     if parameter.kind == "dir":
         return pathlib.Path(text)
@@ -59,7 +59,7 @@ def parse(words):
 
 def _find(name):
     if (command := commands.find(name)) is None:
-        raise UsageError(f"no command {name}{nearest(name, [c.name for c in commands.COMMANDS])}")
+        raise UsageError(f"unknown command {name}{nearest(name, [c.name for c in commands.COMMANDS])}")
     return command
 
 
@@ -96,7 +96,7 @@ class _Values:
         except getopt.GetoptError as e:
             name = "--" + e.opt
             if name not in self.options:
-                self.fail(f"no option {name}{nearest(name, list(self.options))}")
+                self.fail(f"unknown option {name}{nearest(name, list(self.options))}")
             argument = self.options[name].argument
             self.fail(f"{name} needs {argument}" if argument else f"{name} takes no value")
         for name, text in given:
@@ -114,4 +114,4 @@ class _Values:
                 self.take(p, text)
             operands = operands[count:]
         if operands:
-            self.fail(f"{operands[0]!r} is one too many; usage: holdfast-chaos {self.command.usage()}")
+            self.fail(f"unexpected argument {operands[0]!r}; usage: holdfast-chaos {self.command.usage()}")

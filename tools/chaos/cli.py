@@ -87,7 +87,7 @@ def show(values, result, lines):
 
 def need_build(values):
     for name in programs.missing(values.build):
-        raise Stop(ENVIRONMENT, f"{programs.path(values.build, name)} is not there",
+        raise Stop(ENVIRONMENT, f"{programs.path(values.build, name)} does not exist",
                    f"meson setup {values.build} && ninja -C {values.build}, or give --build DIR")
 
 
@@ -96,10 +96,10 @@ def new_directory(values, what):
     if values.out is None:
         values.out = pathlib.Path(tempfile.mkdtemp(prefix=f"holdfast-{what}-"))
         values.out.chmod(0o755)
-        print(f"the run is left in {values.out}", file=sys.stderr)
+        print(f"the files of the run are in {values.out}", file=sys.stderr)
         return values.out
     if values.out.exists() and (not values.out.is_dir() or any(values.out.iterdir())):
-        raise Stop(USAGE, f"{values.out} is not empty", "another --out, or remove it")
+        raise Stop(USAGE, f"{values.out} is not empty", "choose another --out, or remove the directory")
     return values.out
 
 
@@ -159,14 +159,14 @@ def do_up(values):
         stand = Stand(values.build, directory, nodes=values.nodes, gateways=values.gateways, keep=True,
                       postgres=database, standby=database, relays=int(database), network="auto", own_disks="auto",
                       node_options=values.node_option)
-    with stop_at(Exception, ENVIRONMENT, what="the cluster does not come up"):
+    with stop_at(Exception, ENVIRONMENT, what="the cluster did not start"):
         stand.up()
     return do_status(values)
 
 
 def do_down(values):
     for directory, removed in leftovers.sweep_abandoned():
-        print(f"holdfast-chaos: removed what was left in {directory}: {removed}", file=sys.stderr)
+        print(f"holdfast-chaos: removed the leftovers in {directory}: {removed}", file=sys.stderr)
     try:
         stand = open_stand(values)
     except Stop:  # it never came up whole, or parts of it are gone
@@ -232,7 +232,7 @@ def do_inject(values):
 def do_heal(values):
     stand = open_stand(values)
     if len(values.TARGET) > 1:
-        raise Stop(USAGE, f"heal: {values.TARGET[1]!r} is one too many")
+        raise Stop(USAGE, f"heal: unexpected argument {values.TARGET[1]!r}")
     target = values.TARGET[0] if values.TARGET else None
     if values.KIND != "all" and values.KIND not in faults.KINDS:
         check_fault(values.KIND, None, [])
@@ -276,7 +276,7 @@ def do_kinds(values):
                                     for p in (cls.params if cls else ())]})
     show(values, rows, [line for row in rows for line in kind_lines(row)])
     if values.output != "json":
-        print(f"\n{sum(r['available'] for r in rows)} of {len(rows)} kinds can be done here", file=sys.stderr)
+        print(f"\n{sum(r['available'] for r in rows)} of {len(rows)} kinds are available on this machine", file=sys.stderr)
     return OK
 
 
@@ -326,7 +326,7 @@ def do_run(values):
 
 def check_workload(name, options=()):
     if name not in workload.KINDS:
-        raise Stop(USAGE, f"no workload {name}; there are: {', '.join(workload.KINDS)}")
+        raise Stop(USAGE, f"unknown workload {name}; the workloads are: {', '.join(workload.KINDS)}")
     try:
         workload.Options(kind=name, **dict(options))
     except TypeError as e:
@@ -349,7 +349,7 @@ def do_replay(values):
 
 
 def read_run(directory, with_history=False):
-    with stop_at(conductor.NotARun, USAGE, "holdfast-chaos run SCENARIO --out DIR, which makes one"):
+    with stop_at(conductor.NotARun, USAGE, "holdfast-chaos run SCENARIO --out DIR creates a run"):
         run = conductor.read_run(directory)
     if with_history and not (directory / "history.jsonl").exists():
         raise Stop(UNKNOWN, f"{directory} has no history: {run.get('ended')}")
@@ -391,7 +391,7 @@ def do_shrink(values):
             raise Interrupted
         return set(result.failed)
 
-    with stop_at(Interrupted, UNKNOWN, what=f"interrupted: what was tried is in {folder}"):
+    with stop_at(Interrupted, UNKNOWN, what=f"interrupted: the attempts so far are in {folder}"):
         plan, failed, runs = shrink(run["plan"], try_plan, wanted, values.runs, values.attempts,
                                     lambda text: print(text, file=sys.stderr))
     print(f"{len(run['plan'].schedule)} faults in {duration_text(run['plan'].time_s)} → {len(plan.schedule)} in "
@@ -483,10 +483,10 @@ def slim(result):
 
 
 def do_soak(values):
-    with stop_at(ValueError, USAGE, what="--hours and --minutes are numbers"):
+    with stop_at(ValueError, USAGE, what="--hours and --minutes must be numbers"):
         hours = float(values.hours or 0) + float(values.minutes or 0) / 60
     if hours <= 0:
-        raise Stop(USAGE, "soak: say how long: --hours H or --minutes M")
+        raise Stop(USAGE, "soak: give the duration with --hours H or --minutes M")
     check_workload(values.workload)
     kinds = values.kinds.split(",") if values.kinds else None
     for kind in kinds or []:
@@ -509,10 +509,10 @@ def do_soak(values):
 
 def do_pages(values):
     if not pages.MARKDOWN.exists():
-        raise Stop(ENVIRONMENT, f"{pages.MARKDOWN} is not there: this is no checkout")
+        raise Stop(ENVIRONMENT, f"{pages.MARKDOWN} does not exist: this command needs a source checkout")
     if pages.MARKDOWN.read_text(encoding="utf-8") == pages.markdown():
         return OK
     if not values.check:
         pages.MARKDOWN.write_text(pages.markdown(), encoding="utf-8")
-    print(f"{pages.MARKDOWN} {'is not what the command table says: holdfast-chaos pages' if values.check else 'written'}")
+    print(f"{pages.MARKDOWN} {'is out of date: run holdfast-chaos pages' if values.check else 'written'}")
     return VIOLATION if values.check else OK

@@ -112,7 +112,7 @@ class Conductor:
         except Interrupted:
             self.interrupted = True
         except Exception:
-            self.problem("the run broke: " + traceback.format_exc())
+            self.problem("the run failed with an error: " + traceback.format_exc())
         self.end(watcher)
         return self.judge()
 
@@ -122,14 +122,14 @@ class Conductor:
         self.stand = make_stand(plan, self.build, (self.out / "nodes").resolve())
         kinds, missing = faults.available(self.stand)
         wanted = {e.kind for e in plan.schedule}
-        gone = [f"{k}: {missing.get(k, 'not known here')}" for k in sorted(wanted - set(kinds))]
+        gone = [f"{k}: {missing.get(k, 'unknown fault kind')}" for k in sorted(wanted - set(kinds))]
         self.left_out += gone
         self.schedule = [e for e in plan.schedule if e.kind in kinds]
         self.write_run()
         for text in gone:
             self.progress.say(f"left out: {text}")
         if wanted and not self.schedule:
-            raise RuntimeError("none of its faults can be done here: " + "; ".join(gone))
+            raise RuntimeError("none of its faults is available on this machine: " + "; ".join(gone))
         self.bring_up()
         self.history = history.Writer(self.out / "history.jsonl")
         self.load = self.make_load()
@@ -148,7 +148,7 @@ class Conductor:
             except (AssertionError, OSError) as e:
                 if not left:
                     raise
-                self.progress.say(f"the cluster did not come up ({str(e).splitlines()[0]}): once more")
+                self.progress.say(f"the cluster did not start ({str(e).splitlines()[0]}); retrying")
                 shutil.rmtree(self.out / "nodes", ignore_errors=True)
                 self.stand = make_stand(self.plan, self.build, (self.out / "nodes").resolve())
 
@@ -162,7 +162,7 @@ class Conductor:
         for number, (at_s, begins, _, event) in enumerate(actions):
             if max(at_s, self.elapsed()) > self.plan.time_s:  # a slow fault may have taken the time of those after it
                 late = [e.text() for _, starts, _, e in actions[number:] if starts]
-                self.note("left out, the time is over: " + ("; ".join(late) or "nothing"))
+                self.note("left out because the run's time is up: " + ("; ".join(late) or "nothing"))
                 break
             self.wait_until(at_s)
             self.guarded("revive", self.revive)
@@ -200,7 +200,7 @@ class Conductor:
             return result
         self.ended("interrupted" if self.interrupted else "finished")
         if self.history is None:
-            result.status, result.why = commands.UNKNOWN, "interrupted before there was a cluster"
+            result.status, result.why = commands.UNKNOWN, "interrupted before the cluster had started"
             return result
         self.enter("check")
         result.verdict = judge_directory(self.out, self.problems)
@@ -223,7 +223,7 @@ class Conductor:
         if not result.verdict["ok"]:
             return commands.UNKNOWN, "; ".join(n for c in result.verdict["checkers"] if c["ok"] is None for n in c["notes"])
         if self.schedule and not self.count:
-            return commands.UNKNOWN, "none of its faults came about"
+            return commands.UNKNOWN, "none of its faults was injected"
         return commands.OK, ""
 
     # ---- faults ----
@@ -285,9 +285,9 @@ class Conductor:
             if part.name in held or part.running():
                 continue
             status, since = part.process.child.returncode, time.monotonic() - self.healed.get(part.name, -AFTERMATH_S)
-            self.note(f"{part.name} ended with status {status}: started again")
+            self.note(f"{part.name} exited with status {status} and was restarted")
             if since >= AFTERMATH_S:
-                self.problem(f"{part.name} ended by itself, with status {status}")
+                self.problem(f"{part.name} exited unexpectedly with status {status}")
             part.start()
 
     def mend(self):
@@ -374,7 +374,7 @@ class Conductor:
         while not self.stopping.wait(1.0):
             if (waited_ms := waits.look()) >= WAITED_MS:
                 self.waited_s += waited_ms / 1000
-                self.note(f"waited {waited_ms} ms for a processor", waited_ms=waited_ms)
+                self.note(f"waited {waited_ms} ms for CPU time", waited_ms=waited_ms)
             try:
                 node = self.stand.leader()
             except Exception:
@@ -475,7 +475,7 @@ def versions(build):
             out[name] = subprocess.run([str(programs.path(build, program)), "--version"], capture_output=True, text=True,
                                        timeout=20).stdout.strip()
         except OSError as e:
-            out[name] = f"not there: {e.strerror}"
+            out[name] = f"not available: {e.strerror}"
     try:
         out["commit"] = subprocess.run(["git", "-C", str(pathlib.Path(__file__).parent), "describe", "--always", "--dirty"],
                                        capture_output=True, text=True, timeout=20).stdout.strip()

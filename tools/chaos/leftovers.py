@@ -37,7 +37,7 @@ def home():
     path.mkdir(mode=0o711, exist_ok=True)
     found = path.lstat()
     if not path.is_dir() or path.is_symlink() or found.st_uid != os.getuid():
-        raise PermissionError(f"{path} is not a directory of this user")
+        raise PermissionError(f"{path} is not a directory that this user owns")
     return path
 
 
@@ -170,7 +170,7 @@ def end_processes(token, directory, patience_s=30):
             except (ProcessLookupError, ChildProcessError):
                 pass
         if time.monotonic() > end:
-            raise OSError(f"these processes do not end: {pids}")
+            raise OSError(f"these processes did not exit: {pids}")
         time.sleep(0.02)
 
 

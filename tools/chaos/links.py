@@ -88,7 +88,7 @@ class Links:
             process = self.stand.proxies[number - 1]
             while process.running() and int(ack.read_text() or 0 if ack.exists() else 0) < generation:
                 if time.monotonic() > end:
-                    raise AssertionError(f"{process.name} does not take its rules")
+                    raise AssertionError(f"{process.name} did not load its rules")
                 time.sleep(0.005)
 
 

@@ -64,20 +64,20 @@ def in_turn(every_s, *faults_):
 
 FAST_CHECKPOINTS = ("--checkpoint-interval", "500ms", "--checkpoint-entries", "300")
 CASES = (
-    Case("kill-leader", "the leader is killed again and again", **often("kill", "leader", 1.5, 5.0)),
+    Case("kill-leader", "the leader is killed repeatedly", **often("kill", "leader", 1.5, 5.0)),
     Case("kill-all", "all nodes are killed at once while checkpoints are written", node_options=FAST_CHECKPOINTS,
          **often("kill", "all", 0.5, 7.0)),
-    Case("pause-leader", "the leader stands still and wakes up", **often("pause", "leader", 2.0)),
+    Case("pause-leader", "the leader is paused and resumed", **often("pause", "leader", 2.0)),
     Case("rolling-restart", "all nodes are restarted, one after the other", **often("restart", "all", 0.5, 8.0)),
-    Case("partition", "parts of the cluster do not hear each other", **in_turn(
+    Case("partition", "parts of the cluster cannot reach each other", **in_turn(
         5.0, ("partition", "leader", 3.0, {"shape": "isolate", "clients": "yes"}), ("partition", "leader", 2.5, {"shape": "deaf"}),
         ("partition", "all", 3.0, {"shape": "majority-ring"}), ("partition", "leader", 2.5, {"shape": "mute"}))),
-    Case("late-messages", "what the leader sends arrives late, all at once", **often("stall", "leader", 2.5)),
-    Case("bad-network", "packets are lost, doubled, late, connections break", **in_turn(
+    Case("late-messages", "the leader's messages are held back and then delivered together", **often("stall", "leader", 2.5)),
+    Case("bad-network", "packets are lost, duplicated or delayed, and connections break", **in_turn(
         3.0, ("reset", "network", 3.0, {"every_ms": 300}), ("loss", "network", 3.0, {"percent": 8.0}),
         ("delay", "network", 3.0, {"delay_ms": 30, "jitter_ms": 30}), ("duplicate", "network", 3.0, {"percent": 20.0}))),
     Case("disk-full", "the leader's disk is full", **often("disk-full", "leader", 3.0, 8.0)),
-    Case("disk-hangs", "the leader's disk hangs or crawls", **in_turn(
+    Case("disk-hangs", "the leader's disk hangs or is very slow", **in_turn(
         7.0, ("stuck-disk", "leader", 3.0, {}), ("slow-disk", "leader", 3.0, {"delay_ms": 100}))),
     Case("disk-errors", "writes fail, or are torn", **in_turn(
         5.0, ("torn-write", "leader", 1.5, {"piece": "first"}), ("write-error", "any", 1.5, {}),
@@ -89,18 +89,18 @@ CASES = (
     Case("clocks", "clocks jump by an hour and run at a wrong rate", **in_turn(
         4.0, ("clock-jump", "leader", 3.0, {"wall_ms": 3600000}), ("clock-jump", "any", 3.0, {"wall_ms": -3600000}),
         ("clock-skew", "any", 3.0, {"wall_ppm": 1000, "monotonic_ppm": 1000}))),
-    Case("database", "PostgreSQL freezes, is locked, refuses, dies", **in_turn(
+    Case("database", "PostgreSQL freezes, has a locked table, refuses connections and is killed", **in_turn(
         4.0, ("pg-freeze", "pg", 3.0, {}), ("pg-kill", "pg", 2.0, {}), ("pg-lock", "pg", 3.0, {"table": "outbox"}),
         ("pg-refuse", "pg", 2.0, {}))),
     Case("stale-standby", "a standby that lacks the last second takes over", **often(
         "pg-failover", "pg", 3.0, 10.0, behind_ms=1000)),
-    Case("failpoints", "one bad moment between two lines, any (a build with -Dfailpoints=true)", **in_turn(
+    Case("failpoints", "a random failpoint triggers (needs a build with -Dfailpoints=true)", **in_turn(
         3.0, ("failpoint", "leader", 2.5, {}), ("failpoint", "follower", 2.5, {}), ("failpoint", "gateway", 2.5, {}))),
-    Case("gateway-kill", "the gateway dies with requests in its hands", **often("kill", "gateway", 0.5, 4.0)),
+    Case("gateway-kill", "the gateway is killed with requests in flight", **often("kill", "gateway", 0.5, 4.0)),
     Case("https-workers", "the gateway serves HTTPS with two workers, and workers and the leader are killed", https=True,
          gateway_options=("--workers", "2"), **in_turn(
              1.5, ("worker-kill", "gateway", 0.5, {}), ("kill", "leader", 1.0, {}), ("worker-kill", "gateway", 0.5, {}))),
-    Case("events", "the relay of events dies, their receiver fails in every way", **in_turn(
+    Case("events", "the relay is killed, and the webhook receiver fails in several ways", **in_turn(
         2.2, ("relay-kill", "relay", 1.0, {}), ("receiver-failing", "receiver", 2.0, {"shape": "500"}),
         ("receiver-failing", "receiver", 2.0, {"shape": "hang"}), ("relay-kill", "relay", 1.0, {}),
         *(("receiver-failing", "receiver", 1.5, {"shape": s}) for s in ("refuse", "503", "cut")))),
@@ -122,7 +122,7 @@ def only(combos, patterns):
         return any(fnmatch.fnmatch(name, pattern) for name in (c[0], *(f"{c[0]}{sign}{c[1].name}" for sign in "+×x")))
     for pattern in patterns:
         if not any(is_named(c, pattern) for c in combos):
-            raise ValueError(f"{pattern!r} names no combination; workloads: {', '.join(WORKLOADS)}; faults: "
+            raise ValueError(f"{pattern!r} matches no combination; workloads: {', '.join(WORKLOADS)}; faults: "
                              f"{', '.join(c.name for c in CASES)}")
     return [c for c in combos if any(is_named(c, pattern) for pattern in patterns)]
 
@@ -230,7 +230,7 @@ class Summary:
         for w in WORKLOADS:
             if any(r["workload"] == w for r in self.rows):
                 lines.append(f"| {w} | " + " | ".join(cell.get((w, n), "") for n in names) + " |")
-        return lines + ["", "ok: good; **X**: violation; ?: no verdict; !: could not run; –: cannot be done on this machine.", ""]
+        return lines + ["", "ok: good; **X**: violation; ?: no verdict; !: could not run; –: not available on this machine.", ""]
 
 
 def read_rows(out, title):

@@ -47,10 +47,10 @@ class Options:
             options.shortest_s, options.longest_s = duration(low), duration(high if dots else low)
         if "overlap" in words:
             if not words["overlap"].isdigit() or int(words["overlap"]) < 1:
-                raise ValueError(f"overlap is a number from 1, not {words['overlap']}")
+                raise ValueError(f"overlap must be a positive number, not {words['overlap']}")
             options.overlap = int(words["overlap"])
         if options.mean_s <= 0 or not 0 < options.shortest_s <= options.longest_s:
-            raise ValueError("mean is a time above 0, duration is SHORTEST..LONGEST")
+            raise ValueError("mean must be greater than 0, and duration must have the form SHORTEST..LONGEST")
         return options
 
 
@@ -62,7 +62,7 @@ def complain(kind, target=None, parameters=None):
         absent = faults.ABSENT.get(kind)
         return f"{kind}: {absent}" if absent else str(e)
     if target is not None and not fits(target, faults.KINDS[kind].targets):
-        return f"{kind} cannot be done to {target}; targets: {', '.join(faults.KINDS[kind].targets)}"
+        return f"{kind} does not support the target {target}; its targets are: {', '.join(faults.KINDS[kind].targets)}"
     return None
 
 

@@ -18,7 +18,7 @@ def duration(text):
     """"3", "3s", "200ms", "5m", "1h" → seconds. ValueError says what is taken."""
     found = re.fullmatch(r"(\d+(?:\.\d+)?)(ms|s|m|h)?", str(text).strip())
     if not found:
-        raise ValueError(f"{text!r} is not a time: write 200ms, 3s, 5m or 1h")
+        raise ValueError(f"{text!r} is not a duration, such as 200ms, 3s, 5m or 1h")
     return float(found[1]) * UNITS[found[2] or "s"]
 
 

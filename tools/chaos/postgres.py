@@ -139,7 +139,7 @@ class Server(PostgresServer):
             self.signal(signal.SIGKILL)
             return not self.pids()
         if not wait_until(ended):
-            raise AssertionError(f"server {self.name} does not end")
+            raise AssertionError(f"server {self.name} did not exit")
         self.forget_the_dead()
 
     def stop(self):
@@ -232,7 +232,7 @@ class Postgres:
             self.primary.signal(signal.SIGSTOP)
             return all(is_stopped(p) for p in self.primary.pids())
         if not wait_until(stand_still):
-            raise AssertionError("PostgreSQL does not stand still")
+            raise AssertionError("PostgreSQL could not be paused")
 
     def resume(self):
         self.primary.signal(signal.SIGCONT)

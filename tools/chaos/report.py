@@ -89,8 +89,8 @@ def markdown(r):
                     *k["problems"], "```"]
     out += ["", "## Faults", ""]
     if r["faults"]:
-        out += ["Latency of writes, p50 / p99 in ms: in the 5 s before, during, in the 5 s after. Gap: the longest time "
-                "without an acknowledgement from its start until 5 s after its end.", "",
+        out += ["Write latency is p50 / p99 in ms, for the 5 s before a fault, during it, and the 5 s after it. The gap is the "
+                "longest time without an acknowledgement between the start of the fault and 5 s after its end.", "",
                 "| at, s | fault | target | for, s | before | during | after | gap, s | first answer after heal, s |",
                 "|---:|---|---|---:|---:|---:|---:|---:|---:|"]
         for f in r["faults"][:FAULTS_SHOWN]:
@@ -102,10 +102,9 @@ def markdown(r):
     else:
         out.append("None.")
     out += ["", "## Calls", "",
-            f"{c['asked']} asked in {c['attempts']} attempts ({c['reads']} reads): {c['ok']} ok, {c['refused']} refused, "
-            f"{c['unknown']} unknown, {c['open']} never returned. In doubt once and settled under their key: "
-            f"{c['in_doubt_then_settled']}; asked more than once: {c['asked_again']}; answered from memory: "
-            f"{c['replayed']}.", ""]
+            f"{c['asked']} calls in {c['attempts']} attempts ({c['reads']} reads): {c['ok']} ok, {c['refused']} refused, "
+            f"{c['unknown']} unknown, {c['open']} never returned. Unknown at first and resolved by a retry: "
+            f"{c['in_doubt_then_settled']}; retried: {c['asked_again']}; replayed responses: {c['replayed']}.", ""]
     if c["refused_by_reason"]:
         out += ["| refused | calls |", "|---|---:|", *(f"| {k} | {v} |" for k, v in c["refused_by_reason"].items()), ""]
     out += ["| operation | calls |", "|---|---:|", *(f"| {k} | {v} |" for k, v in c["by_operation"].items()), "",
@@ -115,7 +114,7 @@ def markdown(r):
     out += ["", "## Left out", ""]
     out += [f"- {text}" for text in r["left_out"]] or ["Nothing."]
     out += ["", "## Again", "", "```", run.get("replay") or run.get("command") or "the command was not recorded", "```",
-            "", f"Begun with `{run.get('command', '?')}`, seed {run.get('seed', '?')}"
+            "", f"Started with `{run.get('command', '?')}`, seed {run.get('seed', '?')}"
             + (f", at {run['started']}" if run.get("started") else "") + "."]
     for name in ("versions", "machine"):
         if run.get(name):

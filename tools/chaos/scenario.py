@@ -92,7 +92,7 @@ def find(word):
     path = pathlib.Path(word)
     if path.is_file():
         return path
-    raise FileNotFoundError(f"no scenario {word}; there are: {', '.join(names())} (or give the path of a file)")
+    raise FileNotFoundError(f"unknown scenario {word}; the scenarios are: {', '.join(names())} (or give the path of a file)")
 
 
 def load(word, complain=None):
@@ -133,13 +133,13 @@ class _Reader:
         if found := re.fullmatch(r"\[([a-z]+)\]", text):
             self.section = found[1]
             if self.section not in SECTIONS:
-                self.fail(f"no section [{self.section}]; there are {', '.join(f'[{name}]' for name in SECTIONS)}")
+                self.fail(f"unknown section [{self.section}]; the sections are {', '.join(f'[{name}]' for name in SECTIONS)}")
             if self.section in self.seen:
-                self.fail(f"[{self.section}] is here twice, first in line {self.seen[self.section]}")
+                self.fail(f"[{self.section}] appears twice, first in line {self.seen[self.section]}")
             self.seen[self.section] = number
             return
         if self.section is None:
-            self.fail("a line before the first section; begin with [scenario]")
+            self.fail("this line is outside any section; begin with [scenario]")
         if self.section == "faults":
             self.fault(text)
             return
@@ -147,10 +147,10 @@ class _Reader:
         if not equals or not key or not value:
             self.fail(f"{text!r} is not NAME = VALUE")
         if (self.section, key) in self.seen:
-            self.fail(f"{key} is here twice, first in line {self.seen[self.section, key]}")
+            self.fail(f"{key} appears twice, first in line {self.seen[self.section, key]}")
         self.seen[self.section, key] = number
         if self.section in KEYS and key not in KEYS[self.section]:
-            self.fail(f"[{self.section}] has no {key}; it has {', '.join(sorted(KEYS[self.section]))}")
+            self.fail(f"[{self.section}] has no setting {key}; its settings are {', '.join(sorted(KEYS[self.section]))}")
         try:
             getattr(self, "take_" + self.section)(key, value)
         except ValueError as e:
@@ -167,16 +167,16 @@ class _Reader:
             setattr(self.plan, key.replace("-", "_"), shlex.split(value))
         elif key == "network":
             if value not in ("auto", "proxy", "namespaces"):
-                raise ValueError(f"network is auto, proxy or namespaces, not {value}")
+                raise ValueError(f"network must be auto, proxy or namespaces, not {value}")
             self.plan.network = value
         elif key in ("postgres", "https"):
             if value not in ("yes", "no"):
-                raise ValueError(f"{key} is yes or no, not {value}")
+                raise ValueError(f"{key} must be yes or no, not {value}")
             setattr(self.plan, key, value == "yes")
         else:
             least = 0 if key == "relays" else 1
             if not value.isdigit() or not least <= int(value) <= NODES_MAX:
-                raise ValueError(f"{key} is a number from {least} to {NODES_MAX}, not {value}")
+                raise ValueError(f"{key} must be a number from {least} to {NODES_MAX}, not {value}")
             setattr(self.plan, key, int(value))
 
     def take_workload(self, key, value):
@@ -194,7 +194,7 @@ class _Reader:
 
     def take_disaster(self, _key, value):
         if value not in (*SURVIVES, "by-seed"):
-            raise ValueError(f"survives is {', '.join(SURVIVES)} or by-seed, not {value}")
+            raise ValueError(f"survives must be {', '.join(SURVIVES)} or by-seed, not {value}")
         self.plan.survives = value
 
     def finish_disaster(self):
@@ -224,7 +224,7 @@ class _Reader:
         if "for" in rest:
             at = rest.index("for")
             if len(rest) != at + 2:
-                raise ValueError("`for TIME` ends the line")
+                raise ValueError("`for TIME` must be at the end of the line")
             event.for_s = duration(rest[at + 1])
             rest = rest[:at]
         event.parameters = parameters(rest)
@@ -237,8 +237,8 @@ class _Reader:
         open_ = [e for e, _ in self.faults if e.for_s is None and e.at_s <= at_s and
                  (kind == "all" or e.kind == kind) and target in (None, e.target)]
         if not open_:
-            raise ValueError(f"nothing to heal: no {kind}{' of ' + target if target else ''} was injected before "
-                             "that is not healed by `for TIME`")
+            raise ValueError(f"nothing to heal: no {kind}{' of ' + target if target else ''} was injected earlier without `for "
+                             "TIME`")
         for e in open_:
             e.for_s = at_s - e.at_s
 

@@ -345,7 +345,8 @@ class Stand(Cluster):
 
     def _make_directory(self):
         if len(str(self.directory)) > DIRECTORY_MAX:
-            raise ValueError(f"{self.directory} is too long: Unix sockets live in it; at most {DIRECTORY_MAX} bytes")
+            raise ValueError(f"the path {self.directory} is too long for the Unix sockets in it; the limit is {DIRECTORY_MAX} "
+                             "bytes")
         self.directory.mkdir(mode=0o711, parents=True, exist_ok=True)
         if any(self.directory.iterdir()):
             raise ValueError(f"{self.directory} is not empty")
@@ -399,7 +400,7 @@ class Stand(Cluster):
     def up(self):
         """Everything runs and is ready when this returns; otherwise it is taken down, and the error raised."""
         for directory, done in leftovers.sweep_abandoned():
-            print(f"holdfast-chaos: removed what was left in {directory}: {done}", file=sys.stderr)
+            print(f"holdfast-chaos: removed the leftovers in {directory}: {done}", file=sys.stderr)
         self._catch_signals()
         try:
             self.links.make()
@@ -516,7 +517,7 @@ class Stand(Cluster):
         """Names of what a target means now. ValueError when it means nothing here."""
         pattern = {"n": "nID", "g": "gID", "r": "rID"}.get(target[:1]) if target[1:].isdigit() else target
         if pattern not in allowed:
-            raise ValueError(f"no target {target!r} for this fault: {', '.join(allowed)}")
+            raise ValueError(f"this fault does not support the target {target!r}; its targets are: {', '.join(allowed)}")
         nodes = [n for n in self.nodes if n.running()] or self.nodes
         half = len(self.nodes) // 2
         if target == "pg":
@@ -536,7 +537,7 @@ class Stand(Cluster):
             pool = nodes if count <= len(nodes) else self.nodes
             names = sorted(n.name for n in self.random.sample(pool, count))
         if not names:
-            raise ValueError(f"there is no {target!r} here")
+            raise ValueError(f"this cluster has no {target!r}")
         return names
 
     def wait_leader(self):
@@ -544,7 +545,7 @@ class Stand(Cluster):
         try:
             return self.wait("a leader", self.leader, LEADER_S)
         except AssertionError:
-            raise ValueError(f"nobody leads within {LEADER_S} s") from None
+            raise ValueError(f"no leader was elected within {LEADER_S} s") from None
 
     def endpoints(self):
         """Past the proxies."""
@@ -573,7 +574,7 @@ class Stand(Cluster):
             had.extend(r["applied_index"] for r in rows.values() if r["role"] == "leader" and r["ready"])
             return had and any(r["role"] == "leader" and r["ready"] for r in rows.values()) and \
                 all(n in rows and rows[n]["ready"] and rows[n]["applied_index"] >= had[0] for n in wanted)
-        self.wait("a leader, and all nodes with it", ready, patience)
+        self.wait("there is a leader, and all nodes have caught up", ready, patience)
 
     # ---- faults ----
 

@@ -67,7 +67,7 @@ class Options:
 
     def __post_init__(self):
         if self.kind not in MIXES:
-            raise ValueError(f"no workload {self.kind!r}: {', '.join(KINDS)}")
+            raise ValueError(f"unknown workload {self.kind!r}; the workloads are: {', '.join(KINDS)}")
 
 
 class Workload:

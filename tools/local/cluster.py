@@ -191,7 +191,7 @@ class Cluster(Holdfastctl):
                 return False
             others = (n.status() for n in wanted if n is not leader)
             return all(s and s["ready"] and s["applied_index"] >= first["applied_index"] for s in others)
-        self.wait("a leader, and all nodes with it", ready)
+        self.wait("there is a leader, and all nodes have caught up", ready)
 
     def digests(self):
         """{node id: digest} at one log index; they must be equal."""

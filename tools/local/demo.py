@@ -120,7 +120,7 @@ class Demo(Directory):
                     killed += 1
             stopped += len(children)
         if killed:
-            say(f"{killed} processes did not end within {GRACE_S} s and were killed")
+            say(f"{killed} processes did not exit within {GRACE_S} s and were killed")
         return stopped
 
     def wanted(self) -> list[str]:
@@ -140,7 +140,8 @@ class Demo(Directory):
         for place in places:
             if os.access(place, os.X_OK):
                 return str(place.resolve())
-        raise Failed(f"no {name}: not at {', '.join(map(str, places))}", "ninja -C build, or holdfastctl demo up --bin DIR")
+        raise Failed(f"{name} was not found; looked in "
+                     f"{', '.join(map(str, places))}", "ninja -C build, or holdfastctl demo up --bin DIR")
 
     def choose_keys(self) -> None:
         """Changes to the cluster key if --bin or --node-config requires it."""
@@ -192,7 +193,7 @@ class Demo(Directory):
         """A moment; Failed when a process has ended, or (name, why) when the time is over. The shop begins last."""
         dead = next((n for n in self.state["processes"] if (n != "shop" or name == n) and not self.is_up(n)), None)
         if dead is not None:
-            raise Failed(f"{dead} has ended", log=self.log(dead))
+            raise Failed(f"{dead} has exited", log=self.log(dead))
         if time.monotonic() > self.deadline:
             raise Failed(f"{name} {why}", log=self.log(name))
         time.sleep(POLL_S)
@@ -204,16 +205,16 @@ class Demo(Directory):
             silent = next((n["id"] for n in nodes if not (n.get("ready") and n["leader_id"])), None)
             if silent is None:
                 break
-            self.pause(f"node-{silent}", "is not ready in time")
+            self.pause(f"node-{silent}", "did not become ready in time")
         while self.databases() and not (self.ctl("persist", "status", "--timeout", "1s") or {}).get("connected"):
-            self.pause("node-1", "answers, but no persister reaches PostgreSQL")
+            self.pause("node-1", "is running, but the cluster cannot connect to PostgreSQL")
         self.wait_http_ready([n for n in self.wanted() if n.startswith(("gateway", "relay"))])
 
     def wait_http_ready(self, names: list[str]) -> None:
         """A gateway's administration listener accepts plain HTTP from this host, also if it has a certificate."""
         for name in names:
             while not is_ready(self.state[name].get("admin_port", self.state[name]["port"])):
-                self.pause(name, "is not ready in time")
+                self.pause(name, "did not become ready in time")
 
     def settle(self) -> None:
         """What is said once to a cluster that is ready."""
@@ -240,7 +241,7 @@ class Demo(Directory):
             "postgres-servers": (self.options["postgres-servers"] == 2) == (SECOND in self.state),
         }.items() if name in self.typed and not same), None)
         if other:
-            raise Failed(f"the cluster in {self.dir} was made with another --{other}",
+            raise Failed(f"the cluster in {self.dir} was created with a different --{other}",
                          f"holdfastctl demo down --wipe --dir {self.dir}, or another --dir", REFUSED)
 
     def up(self) -> dict[str, typing.Any]:
@@ -272,10 +273,10 @@ class Demo(Directory):
             (e if isinstance(e, Failed) else Failed(str(e))).tell()
             if self.started:
                 self.stop(self.started)
-                say(f"what was started is stopped again; data and logs are in {self.dir}")
+                say(f"the processes that this command started were stopped again; data and logs are in {self.dir}")
             demo_shop.forget_if_never_started(self, was_running)
             raise Failed("", status=e.status if isinstance(e, Failed) else FAILURE) from None
-        say("it is up already" if already else "it is up")
+        say("the demo is already running" if already else "the demo is running")
         if self.link_keys().cluster_key:
             say("this demo uses the old cluster key, and links that use it are not encrypted; the default is credentials")
         hint(f". {self.dir}/env, then: holdfastctl status")
@@ -320,7 +321,7 @@ class Demo(Directory):
         rows = [{"name": name, "pid": p["pid"], "alive": self.is_up(name), "address": addresses.get(name, ""), "log": p["log"],
                  "monitoring": monitoring.get(name, "")} for name, p in s["processes"].items()]
         if not all(map(self.is_up, self.wanted())):
-            say("not everything of it runs" if rows else "it is stopped")
+            say("some of the demo's processes are not running" if rows else "the demo is stopped")
             hint(f"holdfastctl demo up --dir {self.dir}")
             self.exit_status = FAILURE
         return rows

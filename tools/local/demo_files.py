@@ -79,7 +79,7 @@ class Directory:
             raise Failed(f"no demo in {self.options['dir']}",
                          "--dir DIR with the directory of your demo; holdfastctl demo up starts a new one", REFUSED)
         if not self.dir.isprintable():
-            raise Failed(f"cannot use {self.dir}: not a usable path")
+            raise Failed(f"cannot use {self.dir}: the path contains unprintable characters")
         if create and not os.path.isdir(self.dir):
             os.mkdir(self.dir, 0o711)  # others may pass through, for PostgreSQL's own user
         self.lock()
@@ -103,19 +103,19 @@ class Directory:
                 return fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:
                 if time.monotonic() > give_up:
-                    raise Failed(f"another demo command works in {self.dir}",
-                                 "the same command again, when that one is done") from None
+                    raise Failed(f"another demo command is running in {self.dir}",
+                                 "run the command again when the other one has finished") from None
             time.sleep(POLL_S)
 
     def read_state(self) -> None:
         try:
             with open(self.path("demo.json"), encoding="utf-8") as f:
                 self.state = json.load(f)
-            why = "" if self.state.get("format") == FORMAT else "its format is another"
+            why = "" if self.state.get("format") == FORMAT else "it has a different format"
         except ValueError as e:
             why = str(e)
         if why:
-            raise Failed(f"{self.path('demo.json')} is not the state of a demo of this version: {why}")
+            raise Failed(f"{self.path('demo.json')} is not a demo state file that this version can read: {why}")
 
     def new_state(self) -> None:
         """Ports and names, chosen once: a node's address is part of what the cluster remembers."""
@@ -135,7 +135,7 @@ class Directory:
         """What is given counts from now on, also when the cluster is started again without it."""
         given = {key: os.path.realpath(self.options[name]) for name, key in KEPT.items() if name in self.options}
         if self.state["processes"] and not given.items() <= self.state.items():
-            say("nodes and gateways that run already keep their programs and configuration until they are started again")
+            say("running nodes and gateways keep their current programs and configuration until they are restarted")
         self.state.update(given)
         if "monitoring" not in self.state["addresses"]:  # new, or of an earlier version
             for node in self.state["nodes"]:

@@ -94,7 +94,7 @@ def start(demo: "Demo") -> None:
         if not demo.is_up("shop"):
             demo.start("shop", command(demo.state["shop"]), environment)
         while not listens(demo.port("shop-server")):
-            demo.pause("shop", "does not listen in time")
+            demo.pause("shop", "did not start listening in time")
     if "shop" in demo.state:
         demo.state["shop_started"] = demo.state["shop"]
         demo.save()

@@ -106,7 +106,7 @@ class ByHand(Tool):
             self.assertEqual(rows["faults"], [f"pause {paused[0]}"])
             self.assertIn("active: pause " + paused[0], self.run_tool("heal", "kill", *at, status=4).stderr)
             self.run_tool("heal", "pause", paused[0], *at, status=0)
-            self.assertIn("there is no 'n9' here", self.run_tool("inject", "kill", "n9", *at, status=4).stderr)
+            self.assertIn("this cluster has no 'n9'", self.run_tool("inject", "kill", "n9", *at, status=4).stderr)
             self.run_tool("inject", "kill", "any", "--for", "500ms", *at, status=0)
             self.run_tool("inject", "kill", "n1", *at, status=0)
             self.run_tool("heal", "all", *at, status=0)
@@ -120,24 +120,25 @@ class ByHand(Tool):
 
     def test_what_is_wrong_is_said(self):
         for words, status, expected in (
-                (["inject", "quake", "n1"], 2, "no fault kind 'quake'; there are: "),
-                (["inject", "kill", "n1", "how=hard"], 2, "no parameter 'how'"),
-                (["inject", "kill", "pg"], 2, "kill cannot be done to pg; targets: leader"),
+                (["inject", "quake", "n1"], 2, "unknown fault kind 'quake'; the kinds are: "),
+                (["inject", "kill", "n1", "how=hard"], 2, "unknown parameter 'how'"),
+                (["inject", "kill", "pg"], 2, "kill does not support the target pg; its targets are: leader"),
                 (["inject", "kill", "n1", "hard"], 2, "'hard' is not NAME=VALUE"),
                 (["inject", "kill", "n1", "--dir", self.folder / "no"], 3, "try: holdfast-chaos up"),
-                (["kinds", "quake"], 2, "no fault kind 'quake'"),
-                (["run", "no-such"], 2, "no scenario no-such; there are: "),
-                (["run", self.scenario, "--workload", "nothing"], 2, "no workload nothing; there are: "),
+                (["kinds", "quake"], 2, "unknown fault kind 'quake'"),
+                (["run", "no-such"], 2, "unknown scenario no-such; the scenarios are: "),
+                (["run", self.scenario, "--workload", "nothing"], 2, "unknown workload nothing; the workloads are: "),
                 (["check", self.folder], 2, "is not a run: no run.json"),
                 (["report", self.folder / "no"], 2, "is not a run"),
                 (["replay", self.folder], 2, "is not a run"),
                 (["shrink", self.folder], 2, "is not a run"),
-                (["matrix", "--only", "nothing+none"], 2, "names no combination; workloads: "),
-                (["soak"], 2, "say how long"),
+                (["matrix", "--only", "nothing+none"], 2, "matches no combination; workloads: "),
+                (["soak"], 2, "give the duration"),
                 (["run", self.scenario, "--out", self.folder], 2, "is not empty")):
             self.assertIn(expected, self.run_tool(*words, status=status).stderr, words)
         self.scenario.write_text(SHORT.replace("pause any", "pause every"))
-        self.assertIn(f"{self.scenario}:14: pause cannot be done to every", self.run_tool("run", self.scenario, status=2).stderr)
+        self.assertIn(f"{self.scenario}:14: pause does not support the target every",
+                      self.run_tool("run", self.scenario, status=2).stderr)
         self.scenario.write_text(SHORT.replace("clients = 3", "customers = 3"))
         self.assertIn("customers", self.run_tool("run", self.scenario, status=2).stderr)
         done = subprocess.run([TOOL, "run", str(self.scenario), "--build", "/nowhere"], capture_output=True, text=True,

@@ -62,7 +62,7 @@ def kill(stand, load):
             faults.make(stand, "pause").inject("leader")
             raise AssertionError("nobody leads, and somebody was hurt as leader")
         except ValueError as e:
-            assert "nobody leads" in str(e), e
+            assert "no leader was elected" in str(e), e
     stand.wait_ready()
     load.wait_for(10)
     with faults.make(stand, "kill").on("gateway") as f:

@@ -40,7 +40,7 @@ def expect(host, script, text):
 
 def expect_libraries(host):
     expect(host, f"ls {LIBRARIES} >/dev/null; dpkg --search {LIBRARIES} | cut -d: -f1 | xargs", "holdfast-faults holdfast-faults")
-    expect(host, "holdfast-chaos kinds clock-jump slow-disk", "2 of 2 kinds can be done here")
+    expect(host, "holdfast-chaos kinds clock-jump slow-disk", "2 of 2 kinds are available on this machine")
 
 
 def upgrade(folder: pathlib.Path, package: pathlib.Path) -> None:

@@ -100,7 +100,7 @@ class GoodHistories(unittest.TestCase):
         for reply_index, expected in ((ret["index"], []), (ret["index"] - 1, [ret["id"]])):
             ret["reply_index"], told = reply_index, []
             effects.gather(history.parse(lines), told.append)
-            self.assertEqual([ret["id"] for text in told if "repeated before it happened" in text], expected)
+            self.assertEqual([ret["id"] for text in told if "replayed before the original request" in text], expected)
 
     def test_a_call_in_doubt_may_have_happened_or_not(self):
         """Whatever one write would have answered: without its answer the witness still fits."""

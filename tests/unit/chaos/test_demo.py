@@ -64,9 +64,9 @@ class Processes(unittest.TestCase):
     def test_a_missing_program_has_ended(self) -> None:
         self.demo.start("shop", ["/nonexistent/program"])
         self.demo.deadline = time.monotonic() + 60
-        with self.assertRaisesRegex(demos.Failed, "shop has ended"):
+        with self.assertRaisesRegex(demos.Failed, "shop has exited"):
             while True:
-                self.demo.pause("shop", "does not listen")
+                self.demo.pause("shop", "did not start listening")
 
 
 if __name__ == "__main__":

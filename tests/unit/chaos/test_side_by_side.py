@@ -120,7 +120,7 @@ class Reviving(unittest.TestCase):
 
     def test_an_end_without_a_fault_is_a_finding(self):
         for ago in (None, 60):
-            self.assertEqual(self.revive(ago), (["n1"], ["n1 ended by itself, with status 74"]))
+            self.assertEqual(self.revive(ago), (["n1"], ["n1 exited unexpectedly with status 74"]))
 
     def test_an_end_soon_after_a_heal_is_the_faults(self):
         self.assertEqual(self.revive(1), (["n1"], []))

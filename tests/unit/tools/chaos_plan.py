@@ -76,16 +76,16 @@ class CommandLine(unittest.TestCase):
         self.assertIn(expected, str(caught.exception))
 
     def test_what_is_wrong_is_said(self):
-        self.refused("rnu x", "no command rnu, did you mean run?")
+        self.refused("rnu x", "unknown command rnu, did you mean run?")
         self.refused("run", "SCENARIO is missing")
-        self.refused("run a b", "'b' is one too many")
-        self.refused("run a --sede 3", "no option --sede, did you mean --seed?")
+        self.refused("run a b", "unexpected argument 'b'")
+        self.refused("run a --sede 3", "unknown option --sede, did you mean --seed?")
         self.refused("run a --seed", "--seed needs N")
         self.refused("run a --seed x", "'x' is not a number")
         self.refused("run a --seed 1 --seed 2", "--seed is given twice")
-        self.refused("run a --time fast", "'fast' is not a time: write 200ms, 3s, 5m or 1h")
-        self.refused("run a --time 0", "a time above 0")
-        self.refused("up --nodes 0", "'0' is not a number from 1")
+        self.refused("run a --time fast", "'fast' is not a duration, such as 200ms, 3s, 5m or 1h")
+        self.refused("run a --time 0", "the duration must be greater than 0")
+        self.refused("up --nodes 0", "'0' is not a positive number")
         self.refused("kinds --output yaml", "one of table, json")
         self.refused("matrix --list=1", "--list takes no value")
 
@@ -152,24 +152,24 @@ class Scenarios(unittest.TestCase):
 
     def test_bad_lines_are_named(self):
         for change, line, expected in (
-                (("[cluster]", "[clutser]"), 6, "no section [clutser]"),
-                (("nodes = 5", "nodes = 50"), 7, "nodes is a number from 1 to 9"),
-                (("nodes = 5", "noeds = 5"), 7, "[cluster] has no noeds"),
+                (("[cluster]", "[clutser]"), 6, "unknown section [clutser]"),
+                (("nodes = 5", "nodes = 50"), 7, "nodes must be a number from 1 to 9"),
+                (("nodes = 5", "noeds = 5"), 7, "[cluster] has no setting noeds"),
                 (("nodes = 5", "nodes = 3"), 18, "there is no node n5: the cluster has 3"),
-                (("postgres = no", "postgres = maybe"), 8, "postgres is yes or no"),
+                (("postgres = no", "postgres = maybe"), 8, "postgres must be yes or no"),
                 (("time = 20s", "time = 8s"), 18, "10 s is after the end of the run"),
                 (("time = 20s", "time"), 5, "'time' is not NAME = VALUE"),
-                (("postgres = no", "nodes = 4"), 8, "nodes is here twice, first in line 7"),
-                (("kill leader for 3s", "kil leader"), 15, "no fault kind 'kil'"),
-                (("kill leader for 3s", "kill leader how=hard"), 15, "no parameter 'how'"),
-                (("kill leader for 3s", "kill pg"), 15, "kill cannot be done to pg"),
-                (("kill leader for 3s", "kill leader for soon"), 15, "'soon' is not a time"),
-                (("kill leader for 3s", "kill leader for 3s 4s"), 15, "ends the line"),
+                (("postgres = no", "nodes = 4"), 8, "nodes appears twice, first in line 7"),
+                (("kill leader for 3s", "kil leader"), 15, "unknown fault kind 'kil'"),
+                (("kill leader for 3s", "kill leader how=hard"), 15, "unknown parameter 'how'"),
+                (("kill leader for 3s", "kill pg"), 15, "kill does not support the target pg"),
+                (("kill leader for 3s", "kill leader for soon"), 15, "'soon' is not a duration"),
+                (("kill leader for 3s", "kill leader for 3s 4s"), 15, "must be at the end of the line"),
                 (("at 5s inject kill", "in 5s inject kill"), 15, "is not `at TIME inject"),
                 (("at 9s heal pause", "at 9s heal kill"), 17, "nothing to heal"),
-                (("[scenario]", "nodes = 3\n[scenario]"), 3, "before the first section"),
-                (("[faults]", "[nemesis]\nkinds = kill quake\n[faults]"), 15, "no fault kind 'quake'"),
-                (("[faults]", "[nemesis]\nmean = 0\n[faults]"), 14, "mean is a time above 0")):
+                (("[scenario]", "nodes = 3\n[scenario]"), 3, "outside any section"),
+                (("[faults]", "[nemesis]\nkinds = kill quake\n[faults]"), 15, "unknown fault kind 'quake'"),
+                (("[faults]", "[nemesis]\nmean = 0\n[faults]"), 14, "mean must be greater than 0")):
             self.assertIn(change[0], GOOD)
             with self.assertRaises(scenario.ScenarioError) as caught:
                 scenario.parse(GOOD.replace(*change, 1), "test", "f.scenario", nemesis.complain)
@@ -188,7 +188,7 @@ class Scenarios(unittest.TestCase):
         plans = [scenario.load("all-nodes-lost").plan(seed) for seed in range(1, 6)]
         self.assertEqual([plan.survives for plan in plans], ["both", "log", "postgres", "neither", "both"])
         self.assertEqual(scenario.parse(plans[1].scenario_text(), plans[1].name, "again").plan(2), plans[1])
-        for text, message in (("[disaster]\nsurvives = all", "t:2: survives is"), ("[disaster]\n[faults]", "t:2: .* excludes"),
+        for text, message in (("[disaster]\nsurvives = all", "t:2: survives must be"), ("[disaster]\n[faults]", "t:2: .* excludes"),
                               ("[cluster]\npostgres = no\n[disaster]", "t:3: .* needs postgres")):
             with self.assertRaisesRegex(scenario.ScenarioError, message):
                 scenario.parse(text, "t", "t")

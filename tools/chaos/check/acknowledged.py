@@ -11,7 +11,7 @@ BY_TIME = {"pending_payment": ("expired",)}
 
 def check(case, result):
     if case.final.get("orders") is None:
-        result.wrong("the orders could not be read in the end")
+        result.wrong("the orders could not be read at the end of the run")
         return
     effects, _, doubtful = case.gathered()
     effects.sort(key=lambda e: e.index)
@@ -39,7 +39,7 @@ def _orders(effects, doubtful, orders, result):
         if e.op in ("place", "exchange"):
             number = e.said["order"]
             if number in placed:
-                result.wrong(f"two calls were told of one order: {placed[number]} and {e}")
+                result.wrong(f"two calls received the same order: {placed[number]} and {e}")
             placed[number] = e
             if "paid_with" in e.said:
                 first[number] = first[e.said["paid_with"]] = e.said["paid_with"]
@@ -70,9 +70,9 @@ def _orders(effects, doubtful, orders, result):
             result.wrong(f"order {number} costs {end['amount']} in the end; last acknowledged: {amounts[number][0]}")
     if not any(c.op in ("place", "exchange") for c in doubtful):
         for number in orders.keys() - placed.keys():
-            result.wrong(f"order {number} is there in the end, and nobody was told of it")
+            result.wrong(f"order {number} exists at the end, but was never acknowledged")
         for number in states.keys() - placed.keys():
-            result.wrong(f"{states[number][0]}: of an order that nobody placed")
+            result.wrong(f"{states[number][0]}: concerns an order that was never placed")
 
 
 def _same(e, end, orders, result):
@@ -85,7 +85,7 @@ def _same(e, end, orders, result):
               e.fields.get("order"), e.said.get("paid_with"))
     if wanted != (end["sale_id"], end["user_id"], has, end["created_index"], end.get("replaces"), end.get("paid_with")) \
             or len(has) != len(end["lines"]):
-        result.wrong(f"an order is there otherwise than it was acknowledged: {e}; now {end}")
+        result.wrong(f"an order differs from its acknowledgement: {e}; now {end}")
 
 
 def _rights(effects, doubtful, rights, result):
@@ -105,4 +105,4 @@ def _rights(effects, doubtful, rights, result):
             result.wrong(f"{name} is {'' if rights.get(name) else 'not '}granted in the end; last: {e}")
     for name, granted in rights.items():
         if granted and name not in last and name not in unsure:
-            result.wrong(f"{name} is granted in the end, and nobody was told of it")
+            result.wrong(f"{name} is granted at the end, but the grant was never acknowledged")

@@ -58,11 +58,11 @@ class Echo:
 def order_number(text):
     """The id as a number; ValueError when it is none."""
     if len(text) != 13:
-        raise ValueError(f"{text!r} is no order id")
+        raise ValueError(f"{text!r} is not an order ID")
     number = 0
     for c in text:
         if c not in ALPHABET:
-            raise ValueError(f"{text!r} is no order id")
+            raise ValueError(f"{text!r} is not an order ID")
         number = number * 32 + ALPHABET[c]
     return number
 
@@ -102,7 +102,7 @@ def gather(past, wrong):
         if replayed:
             echoes.append(Echo(call, text, False))
             if call.said("reply_index", 0) < call.index:  # equal: both attempts waited for one batch
-                wrong(f"repeated before it happened first: {call}")
+                wrong(f"replayed before the original request was made: {call}")
         name = (call.key, text)
         there = effects.get(name)
         if there is None:
@@ -113,7 +113,7 @@ def gather(past, wrong):
         if answer_of(call) != answer_of(there.calls[0]):
             wrong(f"two answers under one key: {there} and {call}")
         if call.index != there.index:
-            wrong(f"one key happened at two indexes: {there} and {call}")
+            wrong(f"one key took effect at two indexes: {there} and {call}")
         if not replayed:
             if any(not c.said("replayed") for c in there.calls):
                 wrong(f"done twice under one key: {there} and {call}")

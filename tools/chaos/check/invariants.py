@@ -16,7 +16,7 @@ NODE_CHECKS = ("digest", "invariants", "conservation", "stock equal")
 def check(case, result):
     final = case.final
     for text in final.get("errors", ()):
-        result.wrong(f"the end could not be read: {text}")
+        result.wrong(f"the final state could not be read: {text}")
     skus, orders = final.get("skus", {}), final.get("orders", {})
     parts = totals.parts_of(skus)
     pools = {sku: s for sku, s in skus.items() if sku not in parts}
@@ -36,14 +36,14 @@ def _conservation(skus, parts, orders, result):
             if sku in held:
                 held[sku][part] += units
             else:
-                result.wrong(f"order {number} holds units of {sku}, which is not there")
+                result.wrong(f"order {number} holds units of {sku}, which does not exist")
     for sku, s in skus.items():
         result.looked_at += 1
         if s["available"] + s["reserved"] + s["sold"] != s["received"]:
             result.wrong(f"{sku}: {s['available']} available + {s['reserved']} reserved + {s['sold']} sold is not "
                          f"{s['received']} received")
         if s["reserved"] < 0 or s["sold"] < 0 or s["available"] < -s.get("oversell_allowance", 0):
-            result.wrong(f"{sku}: {s['available']}/{s['reserved']}/{s['sold']}: less than there can be")
+            result.wrong(f"{sku}: {s['available']}/{s['reserved']}/{s['sold']}: a count is below its lower limit")
         for part in ("reserved", "sold"):
             if s[part] != held[sku][part]:
                 result.wrong(f"{sku}: {s[part]} {part}, its orders say {held[sku][part]}")
@@ -65,7 +65,7 @@ def _received(case, skus, parts, orders, result):
     changed = {c.get("order") for c in case.history.calls if c.op in ("exchange", "dispute") or (c.op == "refund" and c.get("lines"))}
     untold = in_parts([x for n, o in orders.items() if n in changed or "paid_with" in o for x in totals.units(o)], parts)
     if any(c.op in ("adjust", "refund") for c in doubtful):
-        result.note("received is not recounted: adjustments or refunds are in doubt")
+        result.note("the received units were not checked: some adjustments or refunds have an unknown outcome")
         return
     expected = {}
     refunds = []

@@ -58,7 +58,7 @@ def _one(name, effects, in_doubt, given, result):
             token = e.said["token"]
             if holder is not None and (holder.owner, holder.token) == (e.fields["owner"], token):
                 if now >= holder.latest and not in_doubt:
-                    result.wrong(f"{name}: token {token} came back to life at {now} ms, expired at {holder.latest} ms: {e}")
+                    result.wrong(f"{name}: token {token} was valid again at {now} ms, but expired at {holder.latest} ms: {e}")
                 holder.extend(e)
                 continue
             if token in given:
@@ -78,7 +78,7 @@ def _one(name, effects, in_doubt, given, result):
             holder = None
         else:
             if e.said["token"] != holder.token:
-                result.wrong(f"{name}: renewed with another token than {holder.token}: {e}")
+                result.wrong(f"{name}: renewed with a token other than {holder.token}: {e}")
             if now >= holder.latest:
                 result.wrong(f"{name}: renewed at {now} ms, expired at {holder.latest} ms: {e}")
             holder.extend(e)

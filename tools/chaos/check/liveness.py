@@ -56,7 +56,7 @@ def check(case, result):
     if past.torn:
         result.wrong("the history is cut off")
     if not past.calls:
-        result.wrong("nobody asked anything")
+        result.wrong("the history contains no calls")
         return
     open_calls = [c for c in past.calls if c.t_ret is None]
     unknown = [c for c in past.calls if c.status == "unknown"]
@@ -98,7 +98,7 @@ def too_long(past, start, lasted, excess, result, text):
     if kept < excess:
         result.wrong(text)
     else:
-        result.skip(f"not judged: {text}; for {kept / 1e9:.1f} s of it the machine had no processor for the cluster")
+        result.skip(f"not evaluated: {text}; the cluster waited for CPU time during {kept / 1e9:.1f} s of it")
 
 
 def merge(spans):

@@ -48,7 +48,7 @@ class Sale:
             if d.get(name):
                 raise ValueError(f"the model of the witness check does not know {name}")
         if year(d["opens_at"]) > 2025 or year(d["closes_at"]) < 2100:
-            raise ValueError("the model of the witness check wants sales that are open all the time")
+            raise ValueError("the model of the witness check needs sales that are always open")
         self.currency = d["currency"]
         self.timeout_ms = d.get("payment_timeout_ms", 900_000)
         self.pending_timeout_ms = d.get("pending_payment_timeout_ms", 0)
@@ -255,7 +255,7 @@ class Model:
         number = said.get("order") or ("nobody knows", call["id"])
         changes = self._moved(items, -1, 1, 0) + self._counted(order, 1) + [(self.orders, number, order)]
         if number in self.orders:
-            return self._answer("OK", order="a new one, not one that is there")
+            return self._answer("OK", order="a new ID, not an existing one")
         return self._answer("OK", changes, first, order=number, amount=amount, state=PENDING, pay_by_ms=order.pay_by)
 
     def _known(self, call, earliest):

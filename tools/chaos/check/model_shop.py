@@ -75,7 +75,7 @@ class Shop(Model):
             return refusal
         number, sale = said.get("order") or ("nobody knows", call["id"]), self.sales[old.sale]
         if number in self.orders:
-            return self._answer("OK", order="a new one, not one that is there")
+            return self._answer("OK", order="a new ID, not an existing one")
         goods, held = sale.price(items), sale.price(old.left)
         new = Order(old.sale, user, items, 0, old.status, old.pay_by, 1, index, old.pay_by, items, replaces=call["order"])
         if old.status == PENDING:

@@ -52,7 +52,7 @@ def check(case, result):
     if case.final.get("deliveries") is not None:
         _deliveries(case.final["deliveries"], events, result)
     elif any(e.startswith("deliveries:") for e in case.final.get("errors", ())):
-        result.wrong("what the receiver got could not be read in the end")
+        result.wrong("the receiver's events could not be read at the end of the run")
     else:
         result.note("no relay in this run: nothing was delivered")
 
@@ -75,7 +75,7 @@ def _deliveries(deliveries, events, result):
         if "wrong" in d:
             result.wrong(f"event {d['id']} came, but {d['wrong']}")
         if event is None:
-            result.wrong(f"an event came that is not in the outbox: {same}")
+            result.wrong(f"a delivered event is not in the outbox: {same}")
             continue
         if first.setdefault(d["id"], same) != same:
             result.wrong(f"event {event['sequence']} came as {first[d['id']]}, then as {same}")
@@ -113,7 +113,7 @@ def _ids(events, cluster_id, result):
     for e in events:
         result.looked_at += 1
         if e["id"] in ids:
-            result.wrong(f"the event id {e['id']} is there twice")
+            result.wrong(f"the event ID {e['id']} appears twice")
         ids.add(e["id"])
         if e["sequence"] != before + 1:
             result.wrong(f"event {before} is followed by event {e['sequence']}")
@@ -123,7 +123,7 @@ def _ids(events, cluster_id, result):
             result.wrong(f"event {e['sequence']} has the id {e['id']}, not {event_id(cluster_id, e['sequence'])}")
         p = e["payload"]
         if (p.get("sequence"), p.get("log_index")) != (e["sequence"], e["log_index"]):
-            result.wrong(f"event {e['sequence']}: its payload speaks of another: {p}")
+            result.wrong(f"event {e['sequence']}: its payload does not match it: {p}")
         before, index = e["sequence"], e["log_index"]
 
 
@@ -135,7 +135,7 @@ def _chains(events, orders, result):
             _right(e, last, result)
             continue
         if p.get("order") != name:
-            result.wrong(f"event {e['sequence']} of order {name} tells of {p.get('order')}")
+            result.wrong(f"event {e['sequence']} of order {name} names order {p.get('order')}")
         before, version = last.get(name, (None, 0))
         if kind == "payment.rejected":  # changes nothing
             if p["version"] != version:
@@ -211,9 +211,9 @@ def _causes(case, events, result):
             cause = wanted[name].pop()
             if cause.op == "place" and (p["amount"], p["user"], p["sale"]) != \
                     (cause.said["amount"], cause.fields["user"], cause.fields["sale"]):
-                result.wrong(f"event {event['sequence']} tells of another order: {p}; {cause}")
+                result.wrong(f"event {event['sequence']} describes a different order: {p}; {cause}")
         elif event["type"] not in allowed and (name[0], first.get(name[1], name[1]), name[2]) not in possible:
-            result.wrong(f"an event that no answer tells of: {event['sequence']}, {name}")
+            result.wrong(f"no response explains event {event['sequence']}, {name}")
     for name, left in wanted.items():
         for e in left:
             result.wrong(f"no event {name} for {e}")

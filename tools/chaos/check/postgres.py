@@ -39,7 +39,7 @@ def check(case, result):
         if row["check"] not in NODE_CHECKS and row["ok"] is False:
             result.wrong(f"audit: {row['check']} of {row['subject']}: {row['detail']}")
         if row["subject"] == "-" or "not looked at" in row["detail"]:
-            result.wrong(f"audit did not look at PostgreSQL: {row['detail']}")
+            result.wrong(f"the audit did not check PostgreSQL: {row['detail']}")
 
 
 def _told(order, lines, shard):
@@ -88,13 +88,13 @@ def _rights(rights, rows, shards, result):
         name = f"{row['sale_id']}/{row['user_id']}"
         result.looked_at += 1
         if name in there:
-            result.wrong(f"the right {name} has two rows")
+            result.wrong(f"the eligibility {name} has two rows")
         there[name] = row["granted"]
         if row["shard"] != shard_of(row["user_id"], shards):
-            result.wrong(f"the right {name} is in shard {row['shard']}")
+            result.wrong(f"the eligibility {name} is in shard {row['shard']}")
     for name in rights.keys() | there.keys():
         if bool(rights.get(name)) != bool(there.get(name)):
-            result.wrong(f"the right {name}: {there.get(name)} in PostgreSQL, {rights.get(name)} in the engine")
+            result.wrong(f"the eligibility {name}: {there.get(name)} in PostgreSQL, {rights.get(name)} in the engine")
 
 
 def _payments(case, tables, result):
@@ -114,11 +114,11 @@ def _payments(case, tables, result):
         name, e = wanted.pop(row["payment_id"], (None, None))
         if e is None:
             if row["payment_id"] not in unsure:
-                result.wrong(f"a payment that nobody was told of, or a second row of it: {row}")
+                result.wrong(f"a payment row that was never acknowledged, or is a duplicate: {row}")
             continue
         want = (name, order_number(e.fields["order"]), e.fields["amount"], e.fields["currency"], e.index)
         if want != (row["outcome"], row["order_id"], row["amount"], row["currency"], row["log_index"]):
-            result.wrong(f"a payment's row {row} is not what was answered: {e}")
+            result.wrong(f"the payment row {row} differs from the response: {e}")
     for name, e in wanted.values():
         result.wrong(f"a payment ({name}) has no row: {e}")
 

@@ -104,7 +104,7 @@ def can_look(name, case, result):
     elif name not in OF_POSTGRES or case.final.get("postgres") is not None:
         return True
     elif any(e.startswith("postgres:") for e in case.final.get("errors", ())):
-        result.wrong("PostgreSQL could not be read in the end")
+        result.wrong("PostgreSQL could not be read at the end of the run")
     else:
         result.not_here("this run had no PostgreSQL")
     return False
@@ -118,6 +118,6 @@ def judge(name, check, case):
             check(case, result)
     except Exception as e:  # of whatever kind: what it could not look at is not good
         last = traceback.extract_tb(e.__traceback__)[-1]
-        result.wrong(f"the checker broke: {e!r} at {pathlib.Path(last.filename).name}:{last.lineno}")
+        result.wrong(f"the checker crashed: {e!r} at {pathlib.Path(last.filename).name}:{last.lineno}")
     result.seconds = time.monotonic() - begun
     return result

@@ -56,7 +56,7 @@ def real_time(effects, echoes, reads, result):
     spans += [(e.call.t, e.call.t_ret, e.index, False, e) for e in echoes]
     for call in reads:
         if call.index < call.get("min_index", 0):
-            result.wrong(f"a read that reflects less than it was asked for: {call}")
+            result.wrong(f"a read is older than the index that it asked for: {call}")
         # A local read may reflect the past: it obliges those after it, nobody obliges it.
         spans.append((call.t if call.get("consistency") == "strong" else None, call.t_ret, call.index, True, call))
     moments = [(returned, 0, index, None, what) for _, returned, index, _, what in spans]
@@ -68,8 +68,8 @@ def real_time(effects, echoes, reads, result):
             if index > highest:
                 highest, holder = index, what
         elif index < highest or (index == highest and not equal):
-            result.wrong(f"index {index} although index {highest} had been told before it was called: {what}; "
-                         f"told by {holder}")
+            result.wrong(f"index {index}, although index {highest} had been returned before this call began: {what}; returned to "
+                         f"{holder}")
 
 
 # ---- the time of batches ----
@@ -176,7 +176,7 @@ class Replay:
         # What an unanswered lease command did to the token and the time of its lease nobody can say.
         blurred = {c.get("name") for c in doubtful if c.op.startswith("lease_")}
         for name in blurred:
-            result.note(f"the lease {name} is not judged: a call for it is in doubt")
+            result.note(f"the lease {name} was not checked: a call for it has an unknown outcome")
         for item in [*effects, *echoes]:
             fields = item.call.fields if isinstance(item, Echo) else item.fields
             if fields.get("name") is None or fields["name"] not in blurred:
@@ -414,8 +414,8 @@ class Replay:
         for text in batch.complaints[:6]:
             self.result.wrong(f"index {index}: {text}")
         if not batch.complaints:
-            self.result.wrong(f"index {index}: what the reads say fits to no order of its commands")
-        self.result.note(f"stopped at index {index}: {unseen} indexes after it were not looked at")
+            self.result.wrong(f"index {index}: no order of its commands explains the reads")
+        self.result.note(f"stopped at index {index}: {unseen} later indexes were not checked")
 
     # ---- the end ----
 
@@ -428,7 +428,7 @@ class Replay:
             self.result.note("the final state was not recorded: not compared")
             return
         if any(isinstance(o, tuple) for o in self.model.orders) or self.doubtful:
-            self.result.note("the final state is not compared: some calls are in doubt")
+            self.result.note("the final state was not compared: some calls have an unknown outcome")
             return
         for order, _ in self.maybe:
             there, end = self.model.orders.get(order), orders.get(order)
@@ -437,24 +437,24 @@ class Replay:
         for sku in (*self.model.stock, *self.model.parts):
             end, (a, r, s), received = skus.get(sku), self.model.figures(sku), self.model.units_received(sku)
             if end is None:
-                self.result.wrong(f"{sku} is not there in the end")
+                self.result.wrong(f"{sku} does not exist at the end")
             elif (end["available"], end["reserved"], end["sold"], end["received"]) != (a, r, s, received):
                 self.result.wrong(f"in the end {sku} has {end['available']}/{end['reserved']}/{end['sold']} of "
                                   f"{end['received']}, the model {a}/{r}/{s} of {received}")
         for sku in skus.keys() - self.model.stock.keys() - self.model.parts.keys():
-            self.result.wrong(f"{sku} is there in the end, and nobody made it")
+            self.result.wrong(f"{sku} exists at the end, but was never created")
         for number, o in self.model.orders.items():
             end = orders.get(number)
             if end is None:
-                self.result.wrong(f"order {number} is not there in the end; the model: {o.status}")
+                self.result.wrong(f"order {number} does not exist at the end; the model: {o.status}")
             elif (end["status"], end["version"], end["changed_index"]) != (o.status, o.version, o.changed):
                 self.result.wrong(f"in the end order {number} is {end['status']}, version {end['version']} at index "
                                   f"{end['changed_index']}, the model: {o.status}, {o.version}, {o.changed}")
             elif "goods_amount" in end:  # an earlier release tells less
                 self._compare(number, o, end)
         for number in orders.keys() - self.model.orders.keys():
-            self.result.wrong(f"order {number} is there in the end, at index {order_position(number)[0]}, and no "
-                              "answer told of it")
+            self.result.wrong(f"order {number} exists at the end, at index {order_position(number)[0]}, but was never "
+                              "acknowledged")
 
     def _compare(self, number, o, end):
         model = {"amount": o.amount, "refunded_amount": o.refunded, "extras": o.extras, "left": o.left, "replaces": o.replaces,

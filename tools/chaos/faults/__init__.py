@@ -25,7 +25,7 @@ MODULES = ("processes", "network", "disk", "damage", "clock", "postgres", "event
 KINDS = {}
 # Kinds that docs name and this tool cannot do, whatever the machine: kind -> reason.
 ABSENT = {
-    "reorder": "TCP gives bytes in order; without netem packets below it cannot be reordered either",
+    "reorder": "TCP delivers bytes in order, and reordering its packets would need netem",
 }
 NODE_TARGETS = ("leader", "follower", "any", "majority", "minority", "all", "nID")
 
@@ -80,14 +80,14 @@ class Fault:
         known = {p.name: p for p in self.params}
         for name in given:
             if name not in known:
-                raise ValueError(f"{self.kind}: no parameter {name!r}; it has: {', '.join(known) or 'none'}")
+                raise ValueError(f"{self.kind}: unknown parameter {name!r}; its parameters are: {', '.join(known) or 'none'}")
         for p in self.params:
             try:
                 value = p.type(given.get(p.name, p.default))
             except (TypeError, ValueError):
                 raise ValueError(f"{self.kind}: {p.name}={given[p.name]!r} is not of type {p.type.__name__}") from None
             if p.choices and value not in p.choices:
-                raise ValueError(f"{self.kind}: {p.name} is one of {', '.join(map(str, p.choices))}, not {value!r}")
+                raise ValueError(f"{self.kind}: {p.name} must be one of {', '.join(map(str, p.choices))}, not {value!r}")
             self.values[p.name] = value
 
     def __getattr__(self, name):
@@ -211,7 +211,7 @@ def kind(cls):
 def make(stand, name, /, **parameters):
     """A fault that is not injected yet. ValueError for what is not known."""
     if name not in KINDS:
-        raise ValueError(f"no fault kind {name!r}; there are: {', '.join(sorted(KINDS))}")
+        raise ValueError(f"unknown fault kind {name!r}; the kinds are: {', '.join(sorted(KINDS))}")
     return KINDS[name](stand, **parameters)
 
 

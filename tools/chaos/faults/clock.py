@@ -19,9 +19,9 @@ class ClockFault(Told):
 @kind
 class Jump(ClockFault):
     kind = "clock-jump"
-    doc = ("The wall clock jumps, and jumps back when healed. A leader says so and hands over; no reservation ends early "
-           "or late.")
-    params = (Param("wall_ms", int, 3600000, "ahead; behind, when negative"),)
+    doc = ("The wall clock jumps, and jumps back when healed. A leader logs the jump and transfers leadership. No reservation "
+           "expires early or late.")
+    params = (Param("wall_ms", int, 3600000, "size of the jump; a negative value jumps back"),)
 
     def words(self):
         return {"wall": self.wall_ms}
@@ -30,6 +30,6 @@ class Jump(ClockFault):
 @kind
 class Skew(ClockFault):
     kind = "clock-skew"
-    doc = "Clocks run at a wrong rate; what they gained stays when healed, as it would."
-    params = (Param("wall_ppm", int, 500, "parts in a million faster; slower, when negative"),
-              Param("monotonic_ppm", int, 500, "the same of the monotonic clock"))
+    doc = "The clocks run too fast or too slow. Healing restores the rate, but keeps the accumulated offset."
+    params = (Param("wall_ppm", int, 500, "drift of the wall clock in parts per million; a negative value slows it"),
+              Param("monotonic_ppm", int, 500, "the same for the monotonic clock"))

@@ -42,12 +42,14 @@ def checkpoint_data(node):
 @kind
 class BitFlip(Fault):
     kind = "bit-flip"
-    doc = ("The node is stopped, bits flip in a file, it is started: it must refuse, with file and offset, exit status 1 "
-           "(data.outcome: refused, or harmless when the bits were of no use). Heal: holdfastctl node rebuild; it refills.")
+    doc = ("Stops the node, flips bits in a file and starts it. The node must exit with status 1 and name the file and offset "
+           "(data.outcome is refused, or harmless if the bits were unused). Healing runs holdfastctl node rebuild, and the node "
+           "is refilled.")
     targets = ("any", "leader", "follower", "nID")
     alone = True
-    params = (Param("file", str, "log", "log: the newest segment; checkpoint: LMDB's file, a bit in each page that is used; "
-                    "current: CURRENT; identity", ("log", "checkpoint", "current", "identity")),)
+    params = (Param("file", str, "log", "log: the newest segment; checkpoint: one bit in each used page of the LMDB file; "
+                                        "current: the file CURRENT; identity: the identity "
+                                        "file", ("log", "checkpoint", "current", "identity")),)
 
     def resolve(self, target):
         """Only when all nodes have everything: one that still refills from the others would lose them."""
@@ -67,7 +69,7 @@ class BitFlip(Fault):
         node.start()
         process = node.process
         # It answers while it still reads what it has.
-        self.stand.wait("the node to refuse, or to serve",
+        self.stand.wait("the node exits or serves",
                         lambda: not node.running() or (node.status() or {}).get("startup_phase") == 0)
         if node.running():
             self.data["outcome"] = "harmless"

@@ -8,7 +8,7 @@ from . import Fault, LeftOut, Param, Told, kind, needs
 
 LOG = "*/log/*.wal"
 ALL = "*/node-*/*"  # not what is told to a node, nor its log on stderr
-WHERE = Param("where", str, "log", "log: the log's segments; checkpoint: checkpoints; all: every file of the node",
+WHERE = Param("where", str, "log", "log: the log segments; checkpoint: the checkpoints; all: every file of the node",
               ("log", "checkpoint", "all"))
 GLOBS = {"log": LOG, "checkpoint": "*/checkpoint*/*", "all": ALL}
 ENDS_S = 60
@@ -35,8 +35,8 @@ class DiskFault(Told):
 @kind
 class SlowDisk(DiskFault):
     kind = "slow-disk"
-    doc = "Each write waits first. Orders are slower when it leads; nobody moves."
-    params = (Param("delay_ms", int, 100, "each write"), WHERE)
+    doc = "Delays every write. Orders are slower if the node is the leader, but leadership does not move."
+    params = (Param("delay_ms", int, 100, "delay of each write"), WHERE)
 
     def rules(self):
         return [f"write {self.glob()} delay={self.delay_ms}ms", f"sync {self.glob()} delay={self.delay_ms}ms"]
@@ -57,7 +57,7 @@ class KernelFault(DiskFault):
 
     def act(self):
         if self.how == self.real and not self.stand.own_disks:
-            raise ValueError(f"{self.kind} how={self.real}: the stand's nodes have no file systems of their own")
+            raise ValueError(f"{self.kind} how={self.real}: the nodes of this cluster do not have their own file systems")
         if not self.is_real():
             if reason := needs.missing(["faultio"], self.stand):
                 raise LeftOut(f"{self.kind} how={self.how}: {reason}")
@@ -77,10 +77,10 @@ class KernelFault(DiskFault):
 @kind
 class StuckDisk(KernelFault):
     kind = "stuck-disk"
-    doc = ("Writes do not return until healed. A leader hands over; after --log-write-deadline (10 s) the node ends with "
-           "status 74, where it can.")
-    params = (Param("how", str, "auto", "freeze: the file system (root; the process cannot even be killed then); "
-                    "hold: the node's calls; auto: freeze where that can be had", ("auto", "freeze", "hold")),)
+    doc = ("Writes block until healed. A leader transfers leadership. After --log-write-deadline (10 s), the node exits with "
+           "status 74 if it can.")
+    params = (Param("how", str, "auto", "freeze: freezes the file system (needs root; the process cannot even be killed); hold: "
+                                        "blocks the node's system calls; auto: freeze if available", ("auto", "freeze", "hold")),)
     real, begin, end = "freeze", "freeze", "thaw"
 
     def rules(self):
@@ -90,10 +90,11 @@ class StuckDisk(KernelFault):
 @kind
 class DiskFull(KernelFault):
     kind = "disk-full"
-    doc = ("No block is left. The node gives leadership away, checkpoints fail, and it ends with status 74 when the log "
-           "needs a segment; the others serve.")
-    params = (Param("how", str, "auto", "fill: the file system is really full (root); error: ENOSPC for its calls, and "
-                    "statvfs says 0; auto: fill where that can be had", ("auto", "fill", "error")),)
+    doc = ("The disk is full. The node transfers leadership, its checkpoints fail, and it exits with status 74 when the log "
+           "needs a new segment. The other nodes keep serving.")
+    params = (Param("how", str, "auto", "fill: really fills the file system (needs root); error: the node's system calls fail "
+                                        "with ENOSPC, and statvfs reports 0; auto: fill if "
+                                        "available", ("auto", "fill", "error")),)
     real, begin, end = "fill", "fill", "empty"
 
     def rules(self):
@@ -104,7 +105,8 @@ class DiskFull(KernelFault):
 @kind
 class WriteError(DiskFault):
     kind = "write-error"
-    doc = "EIO for writes and syncs. Of the log: the node ends with status 74, at once; heal starts it. Of a checkpoint: it goes on."
+    doc = ("Writes and syncs fail with EIO. For the log, the node exits immediately with status 74, and healing restarts it. "
+           "For a checkpoint, the node keeps running.")
     params = (WHERE,)
 
     def rules(self):
@@ -114,11 +116,11 @@ class WriteError(DiskFault):
 @kind
 class TornWrite(DiskFault):
     kind = "torn-write"
-    doc = ("The next write of the log is cut, and the node is killed in the middle of it; heal starts it. It must find "
-           "the end of its log by itself, and lose nothing that was acknowledged.")
-    params = (Param("piece", str, "first", "what of it is on the disk: the first or the last bytes, or none",
+    doc = ("Kills the node in the middle of its next log write. Healing restarts it. It must find the end of its log by itself, "
+           "and lose nothing that was acknowledged.")
+    params = (Param("piece", str, "first", "which part of the write reaches the disk: the first bytes, the last bytes, or none",
                     ("first", "last", "none")),
-              Param("bytes", int, 512, "how many; a multiple of the device's sector"))
+              Param("bytes", int, 512, "how many bytes reach the disk; a multiple of the device's sector size"))
 
     def act(self):
         super().act()
@@ -136,8 +138,8 @@ class TornWrite(DiskFault):
 @kind
 class PowerLoss(Fault):
     kind = "power-loss"
-    doc = ("What was not synced is gone: the file system stops as if power failed, then the node is killed; heal mounts "
-           "it again and starts the node. Nothing that was acknowledged may be missing.")
+    doc = ("Unsynced data is lost: the file system stops as in a power failure, and the node is killed. Healing mounts it again "
+           "and restarts the node. Nothing that was acknowledged may be missing.")
     targets = ("any", "leader", "follower", "minority", "majority", "all", "nID")
     needs = ("own-disk",)
 

@@ -7,7 +7,8 @@ from .processes import Kill
 @kind
 class RelayKill(Kill):
     kind = "relay-kill"
-    doc = "SIGKILL to a relay; heal starts it again. What it had delivered and not noted comes again, under the same ids."
+    doc = ("Sends SIGKILL to a relay; healing restarts it. Events that it had delivered but not recorded are delivered again "
+           "with the same IDs.")
     targets = ("relay", "rID")
     needs = ("relay",)
 
@@ -15,11 +16,12 @@ class RelayKill(Kill):
 @kind
 class ReceiverFailing(Told):
     kind = "receiver-failing"
-    doc = "The receiver of events takes none. They wait, and come when it is healed."
+    doc = "The webhook receiver accepts no events. They are delivered after it is healed."
     targets = ("receiver",)
     needs = ("relay",)
-    params = (Param("shape", str, "503", "500: it refuses each event; 503: it says that it is away; hang: it does not answer; "
-                    "cut: it ends the connection instead; refuse: nobody listens (it was killed)",
+    params = (Param("shape", str, "503", "500: it rejects each event; 503: it reports that it is unavailable; hang: it does not "
+                                         "respond; cut: it closes the connection; refuse: it is killed, so connections are "
+                                         "refused",
                     ("500", "503", "hang", "cut", "refuse")),)
 
     def act(self):

@@ -13,13 +13,14 @@ FATAL = ("abort", "torn")
 @kind
 class Failpoint(Fault):
     kind = "failpoint"
-    doc = ("A named moment of the program goes wrong: it fails, sleeps, is cut, or the process dies there. Heal: the rule "
-           "is taken back, who died is started. `holdfast-chaos failpoints NODE` lists the moments.")
+    doc = ("Triggers a failpoint, a named place in the program: the operation fails, sleeps or is cut short, or the process "
+           "aborts. Healing removes the rule and restarts the process if necessary. `holdfast-chaos failpoints NODE` lists the "
+           "failpoints.")
     targets = (*NODE_TARGETS, "gateway", "gID")
     needs = ("failpoints",)
-    params = (Param("name", str, "", "which, e.g. wal/before-sync; empty: any one that the program has"),
-              Param("action", str, "", "abort, sleep(MS), return(ERRNO), torn(BYTES), drop; with ,p=P ,nth=N ,count=N; "
-                    "empty: any one that this moment takes, once"))
+    params = (Param("name", str, "", "the failpoint, such as wal/before-sync; empty: a random one"),
+              Param("action", str, "", "abort, sleep(MS), return(ERRNO), torn(BYTES) or drop, optionally with ,p=P ,nth=N "
+                                       ",count=N; empty: a random action of this failpoint, once"))
 
     def act(self):
         self.data.update(set={}, before={})

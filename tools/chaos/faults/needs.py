@@ -75,20 +75,20 @@ def has_workers(gateway_options):
     return re.findall(r"--workers[ =](\S+)", " ".join(map(str, gateway_options)))[-1:] not in ([], ["1"])
 
 
-WITHOUT = "the stand's nodes run without it"
+WITHOUT = "the nodes of this cluster run without the fault-injection libraries"
 NO_FAILPOINTS = "needs programs built with -Dfailpoints=true"
 NO_LIBRARIES = "needs libfaultio and libfaultclock (Debian: holdfast-faults)"
 STAND = {
-    "namespaces": (lambda s: s.network_kind == "namespaces", "the stand was not made with network namespaces"),
-    "proxy": (lambda s: s.network_kind == "proxy", "the stand's network is not the proxy's"),
-    "own-disk": (lambda s: s.own_disks, "the stand's nodes have no file systems of their own"),
+    "namespaces": (lambda s: s.network_kind == "namespaces", "this cluster does not use network namespaces"),
+    "proxy": (lambda s: s.network_kind == "proxy", "this cluster does not use the proxy network"),
+    "own-disk": (lambda s: s.own_disks, "the nodes of this cluster do not have their own file systems"),
     "faultio": (lambda s: s.preloaded, WITHOUT),
     "faultclock": (lambda s: s.preloaded, WITHOUT),
-    "postgres": (lambda s: s.postgres, "the stand has no PostgreSQL"),
-    "standby": (lambda s: s.postgres and s.postgres.with_standby, "the stand's PostgreSQL has no standby"),
-    "gateway": (lambda s: s.gateways, "the stand has no gateway"),
-    "workers": (lambda s: s.gateways and has_workers(s.stage.options), "the stand's gateways have no option --workers"),
-    "relay": (lambda s: s.relays, "the stand has no relay"),
+    "postgres": (lambda s: s.postgres, "this cluster has no PostgreSQL"),
+    "standby": (lambda s: s.postgres and s.postgres.with_standby, "this cluster's PostgreSQL has no standby"),
+    "gateway": (lambda s: s.gateways, "this cluster has no gateway"),
+    "workers": (lambda s: s.gateways and has_workers(s.stage.options), "this cluster's gateways need --workers 2 or more"),
+    "relay": (lambda s: s.relays, "this cluster has no relay"),
     "failpoints": (lambda s: s.failpoints, NO_FAILPOINTS),
 }
 

@@ -8,7 +8,7 @@ the price of time.
 """
 from . import NODE_TARGETS, Param, Told, kind
 
-CLIENTS = Param("clients", str, "no", "gateways and tools are cut off as well, as when the host's cable is pulled",
+CLIENTS = Param("clients", str, "no", "the fault also affects gateways and tools, as when the host's cable is pulled",
                 ("no", "yes"))
 
 
@@ -37,12 +37,12 @@ class LinkFault(Told):
 @kind
 class Partition(LinkFault):
     kind = "partition"
-    doc = ("Nothing passes between parts of the cluster; connections stay open and silent. A cut-off leader is replaced "
-           "and steps down.")
+    doc = ("Blocks all traffic between parts of the cluster; connections stay open. An isolated leader steps down and is "
+           "replaced.")
     params = (Param("shape", str, "isolate",
-                    "isolate: the victims from all others; majority-ring: each node sees a majority, no two the same "
-                    "(5 nodes; with 3 one link is cut); bridge: two halves that only the victim reaches; "
-                    "deaf: the victims hear nothing; mute: nobody hears them",
+                    "isolate: cuts the targets off from all other nodes; majority-ring: each node reaches a different majority "
+                    "(5 nodes; with 3, one link is cut); bridge: two halves that only the target connects; deaf: the targets "
+                    "receive nothing; mute: the targets' messages do not arrive",
                     ("isolate", "majority-ring", "bridge", "deaf", "mute")), CLIENTS)
 
     def rule(self):
@@ -76,24 +76,25 @@ class Partition(LinkFault):
 @kind
 class Delay(LinkFault):
     kind = "delay"
-    doc = "Each message takes longer, each way. Orders take a round trip longer; no change of leader while it is short."
+    doc = "Delays every message in both directions. Orders take one round trip longer. A short delay does not change the leader."
     targets = ("network", *NODE_TARGETS)
-    params = (Param("delay_ms", int, 50, "each way"), Param("jitter_ms", int, 0, "up to so much more, at random"), CLIENTS)
+    params = (Param("delay_ms", int, 50, "delay in each "
+                                         "direction"), Param("jitter_ms", int, 0, "maximum additional random delay"), CLIENTS)
 
 
 @kind
 class Slow(LinkFault):
     kind = "slow-link"
-    doc = "So many bytes pass in a second, each way."
+    doc = "Limits the bandwidth in each direction."
     targets = ("network", *NODE_TARGETS)
-    params = (Param("rate", int, 20000, "bytes in a second"), CLIENTS)
+    params = (Param("rate", int, 20000, "bytes per second"), CLIENTS)
 
 
 @kind
 class Stall(LinkFault):
     kind = "stall"
-    doc = ("What is sent is kept, and arrives all at once at the end: messages of an old term, late. Meanwhile as a "
-           "partition.")
+    doc = ("Holds messages back and delivers them together when healed, so that messages of an old term arrive late. Until then, "
+           "it acts like a partition.")
     params = (CLIENTS,)
 
     def rule(self):
@@ -103,10 +104,11 @@ class Stall(LinkFault):
 @kind
 class Reset(LinkFault):
     kind = "reset"
-    doc = ("Connections end in the middle of a frame, again and again: half of it has arrived. Messages are lost and "
-           "sent again on a new connection. Stands for loss and duplicates.")
+    doc = ("Repeatedly closes connections in the middle of a frame. The lost messages are sent again on a new connection. This "
+           "simulates loss and duplication.")
     targets = ("network", *NODE_TARGETS)
-    params = (Param("every_ms", int, 500, "each connection, about, but not before it has carried a few messages"), CLIENTS)
+    params = (Param("every_ms", int, 500, "approximate lifetime of each connection; it always carries a few messages "
+                                          "first"), CLIENTS)
 
     def rule(self):
         return {"reset_every_ms": self.every_ms}
@@ -115,10 +117,10 @@ class Reset(LinkFault):
 @kind
 class Loss(LinkFault):
     kind = "loss"
-    doc = "So many packets in a hundred do not arrive (nft). TCP sends them again: slow, uneven, no hole in a stream."
+    doc = "Drops a percentage of packets (nft). TCP retransmits them, so the connection is slow and uneven, but loses no data."
     targets = ("network", *NODE_TARGETS)
     needs = ("namespaces",)
-    params = (Param("percent", float, 10, "of packets, each way"), CLIENTS)
+    params = (Param("percent", float, 10, "percentage of packets, in each direction"), CLIENTS)
 
     def rule(self):
         return {"loss": self.percent}
@@ -127,10 +129,10 @@ class Loss(LinkFault):
 @kind
 class Duplicate(LinkFault):
     kind = "duplicate"
-    doc = "So many packets in a hundred arrive twice (nft dup). TCP drops the second: a test of the kernel more than of us."
+    doc = "Duplicates a percentage of packets (nft dup). TCP discards the copies, so this mostly tests the kernel."
     targets = ("network", *NODE_TARGETS)
     needs = ("namespaces",)
-    params = (Param("percent", float, 10, "of packets between nodes, each way"),)
+    params = (Param("percent", float, 10, "percentage of packets between nodes, in each direction"),)
 
     def rule(self):
         return {"duplicate": self.percent}

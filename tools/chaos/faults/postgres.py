@@ -23,19 +23,19 @@ class PostgresFault(Fault):
 @kind
 class PgKill(PostgresFault, Kill):
     kind = "pg-kill"
-    doc = "SIGKILL to every process of the server; heal starts it (it recovers)."
+    doc = "Sends SIGKILL to every process of the server. Healing restarts it, and it runs recovery."
 
 
 @kind
 class PgFreeze(PostgresFault, Pause):
     kind = "pg-freeze"
-    doc = "SIGSTOP to every process of the server; heal continues them. Sessions hang."
+    doc = "Sends SIGSTOP to every process of the server, so sessions hang. Healing resumes the processes."
 
 
 @kind
 class PgRefuse(PostgresFault):
     kind = "pg-refuse"
-    doc = "Every session is ended, new ones are refused (pg_hba.conf)."
+    doc = "Terminates all sessions and refuses new ones (pg_hba.conf)."
 
     def act(self):
         self.server.set_access(postgres.CLOSED)
@@ -54,8 +54,8 @@ class PgRefuse(PostgresFault):
 @kind
 class PgLock(PostgresFault):
     kind = "pg-lock"
-    doc = "Somebody's session holds a table locked (ACCESS EXCLUSIVE), as a careless migration would."
-    params = (Param("table", str, "outbox", "of schema holdfast", ("outbox", "orders", "watermark")),)
+    doc = "Another session locks a table (ACCESS EXCLUSIVE), as a careless migration would."
+    params = (Param("table", str, "outbox", "table in the schema holdfast", ("outbox", "orders", "watermark")),)
     NAME = "holdfast-chaos-lock"
 
     def act(self):
@@ -80,12 +80,12 @@ def has_all(one: dict[int, int], other: dict[int, int]) -> bool:
 @kind
 class PgFailover(PostgresFault):
     kind = "pg-failover"
-    doc = ("The standby hears nothing for a while, then the server is killed and the standby takes over: what was written "
-           "meanwhile is missing. The nodes say so and write it again, as far as they remember it. Heal: the server that "
-           "has everything leads (the new one, or the old one if the hole stayed), the other becomes its standby.")
+    doc = ("Stops replication for a while, kills the primary and promotes the standby, which lacks the latest writes. The nodes "
+           "log this, and write the missing data again as far as they still have it. Healing makes the server with all data the "
+           "primary (the new one, or the old one if data is still missing), and the other its standby.")
     needs = ("standby",)
-    params = (Param("behind_ms", int, 1000, "how long the standby hears nothing, and then until something was written, "
-                    "for some seconds at most"),)
+    params = (Param("behind_ms", int, 1000, "how long replication is stopped; extended by a few seconds at most, until something "
+                                            "was written"),)
 
     def act(self):
         pg = self.stand.postgres
@@ -94,7 +94,7 @@ class PgFailover(PostgresFault):
         self.save()
         new.query("ALTER SYSTEM SET primary_conninfo = ''")
         new.query("SELECT pg_reload_conf()")
-        self.stand.wait("the standby hears nothing", lambda: not new.query("SELECT 1 FROM pg_stat_wal_receiver"))
+        self.stand.wait("replication has stopped", lambda: not new.query("SELECT 1 FROM pg_stat_wal_receiver"))
         begun, last = time.monotonic(), self.watermarks(new)
         while time.monotonic() - begun < self.behind_ms / 1000 or \
                 self.behind_ms and self.watermarks(old) == last and time.monotonic() - begun < BEHIND_S:
@@ -102,7 +102,7 @@ class PgFailover(PostgresFault):
         self.data["behind"] = self.watermarks(old) != last  # false: nobody wrote, it lacks nothing
         old.kill()
         new.query("SELECT pg_promote()")
-        self.stand.wait("the standby leads", lambda: not new.is_standby())
+        self.stand.wait("the standby is promoted", lambda: not new.is_standby())
         pg.set_primary(new)
 
     def undo(self):

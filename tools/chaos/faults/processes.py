@@ -11,7 +11,7 @@ PROCESS_TARGETS = (*NODE_TARGETS, "gateway", "gID")
 @kind
 class Kill(Fault):
     kind = "kill"
-    doc = "SIGKILL; heal starts it again. The others take over; its clients' connections break."
+    doc = "Sends SIGKILL; healing restarts the process. Its clients' connections break, and the others take over."
     targets = PROCESS_TARGETS
 
     def act(self):
@@ -24,7 +24,7 @@ class Kill(Fault):
 @kind
 class Pause(Fault):
     kind = "pause"
-    doc = "SIGSTOP; heal continues it. To the others it is silent, its connections stay open."
+    doc = "Sends SIGSTOP; healing resumes the process. It does not respond, but its connections stay open."
     targets = PROCESS_TARGETS
 
     def act(self):
@@ -39,7 +39,7 @@ class Pause(Fault):
 @kind
 class Restart(Fault):
     kind = "restart"
-    doc = "SIGTERM and start again, one after the other: the graceful way. A leader hands over first."
+    doc = "Restarts the targets gracefully with SIGTERM, one after the other. A leader transfers leadership first."
     targets = PROCESS_TARGETS
     steps = True
 
