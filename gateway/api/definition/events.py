@@ -3,7 +3,7 @@
 storage/postgres/writer/persister_json.c writes the payloads, and the relay adds `type`.
 """
 from kinds import FLAG, INT, TEXT, TIME, Fields, Schema, field, list_of, one_of, record, schema_of
-from schemas import CHANGED_FIELDS, ORDER_TEXTS, STOCK_CHANGE_KIND, UNIT_COUNTS
+from schemas import CHANGED_FIELDS, ORDER_FIELDS, STOCK_CHANGE_KIND, UNIT_COUNTS
 
 EVERY: Fields = {
     "occurred_at!": TIME,
@@ -25,14 +25,8 @@ ORDER: Fields = {
     "amount!": field(INT, "the total, with extras"),
     "currency!": "Currency",
     "pay_by!": TIME,
-    "extras": field(list_of("Extra"), "absent if there are none"),
     "goods_amount": field(INT, "the sum of the order lines; absent if there are no extras"),
-    **ORDER_TEXTS,
-    "payment_pending": field(FLAG, "true while a payment is under way; absent otherwise"),
-    "from_line": field(FLAG, "true if the order came from the waiting line; absent otherwise"),
-    "replaces": field("OrderId", "the previous order, after a replacement, a partial cancellation or an exchange"),
-    "replaced_by": field("OrderId", "the next order, after a replacement, a partial cancellation or an exchange"),
-    "paid_with": field("OrderId", "the order that has the payment, if an exchange created this one"),
+    **ORDER_FIELDS,
 }
 BY: Fields = {"by": field(TEXT, "an API key's name, ctl for holdfastctl, platform for the payment platform; absent if the "
                           "buyer acted")}

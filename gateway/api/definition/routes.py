@@ -1,6 +1,6 @@
 """What is served: each route of the gateway, with all that it takes and answers.
 
-make.py writes the gateway's table of routes and openapi.json of it. What follows from a route's fields is not written here:
+write_api.py writes the gateway's table of routes and openapi.json of it. What follows from a route's fields is not written here:
 common parameters and headers, whether a body may be left out, what If-Match needs.
 """
 import dataclasses

@@ -110,6 +110,17 @@ ORDER_TEXTS: Fields = {
     "reference": "Reference",
     "note": field(TEXT, "a note from the shop or the buyer: one line of up to 120 bytes", maxLength=120),
 }
+# The optional fields of an order, in responses and events: proto/record/order_fields.h.
+ORDER_FIELDS: Fields = {
+    **ORDER_TEXTS,
+    "from_line": field(FLAG, "true if the order came from the waiting line; absent otherwise"),
+    "rehearsal": field(FLAG, "true for an order of a rehearsal, which must not be shipped; absent otherwise"),
+    "replaces": field("OrderId", "the previous order, after a replacement, a partial cancellation or an exchange"),
+    "replaced_by": field("OrderId", "the next order, after a replacement, a partial cancellation or an exchange"),
+    "extras": field(list_of("Extra"), "absent if there are none"),
+    "paid_with": field("OrderId", "the order that has the payment, if the exchange of a paid order created this one"),
+    "payment_pending": field(FLAG, "true while a payment for the unpaid order is under way; absent otherwise"),
+}
 EXTRA: Fields = {
     "label!": field(TEXT, "such as Delivery: 1 to 47 bytes of UTF-8", minLength=1, maxLength=47),
     "amount!": field(INT, "minor units; a discount is negative", minimum=-PRICE_MAX, maximum=PRICE_MAX),
@@ -119,7 +130,7 @@ GOODS_AMOUNT = field(INT, "the sum of the order lines")
 TOTAL: Fields = {
     "amount!": field(INT, "the total: goods_amount plus the extras"),
     "goods_amount!": GOODS_AMOUNT,
-    "extras": field(list_of("Extra"), "absent if there are none"),
+    "extras": ORDER_FIELDS["extras"],
 }
 CHECKOUT_URL = field(TEXT, "where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured, "
                      "nothing is to be paid, or a payment is under way")
@@ -326,13 +337,7 @@ SCHEMAS: dict[str, Schema] = {
         "changed_at": TIME,
         "created_index": INT,
         "changed_index": INT,
-        **ORDER_TEXTS,
-        "rehearsal": field(FLAG, "true for an order of a rehearsal, which must not be shipped; absent otherwise"),
-        "from_line": field(FLAG, "true if the order came from the waiting line; absent otherwise"),
-        "replaces": field("OrderId", "the replaced, exchanged or partly cancelled order that this one succeeds, if any"),
-        "replaced_by": field("OrderId", "for a cancelled or exchanged order: the order that took its units, if any"),
-        "paid_with": field("OrderId", "for an order that the exchange of a paid order created: the order that has the payment"),
-        "payment_pending": field(FLAG, "true while a payment for the unpaid order is under way; absent otherwise"),
+        **ORDER_FIELDS,
     }),
     "OrderChanged": record(ORDER_CHANGED),
     "OrderReplaced": record({**ORDER_CHANGED, "replaces": "OrderId", **MONEY, "pay_by": TIME}),
