@@ -93,7 +93,7 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN); /* a node that goes away is an answer, not the end of us */
     if (sodium_init() < 0) {
-        ctl_say("no source of randomness");
+        ctl_say("cannot initialize the random number generator");
         return CTL_FAILURE;
     }
     struct ctl ctl = {.resolved = TEXT_INIT};

@@ -114,7 +114,7 @@ enum ctl_exit context_find(char name[static ID_SIZE_MAX + 1])
         from = path;
     }
     if (!str_is_identifier(str_from(given), ID_SIZE_MAX)) {
-        ctl_say("%s%s: '%s' is not the name of a context", from, from == path ? ":1" : "", given);
+        ctl_say("%s%s: '%s' is not a valid context name", from, from == path ? ":1" : "", given);
         ctl_hint("holdfastctl context list, then holdfastctl context use NAME");
         return CTL_USAGE;
     }
@@ -133,13 +133,13 @@ bool context_read(const char *path)
                         : c->cluster_key_file == NULL ? "cluster-key-file"
                                                       : NULL;
     if (lacks != NULL) {
-        ctl_say("%s: there is no line '%s = …' in the section [holdfastctl]", path, lacks);
+        ctl_say("%s: the section [holdfastctl] has no line '%s = …'", path, lacks);
         ctl_hint("add that line, or remove the file and add the context again");
         return false;
     }
     if (c->postgres_url != NULL && postgres_has_password(c->postgres_url)) {
-        ctl_say("%s: postgres-url holds a password", path);
-        ctl_hint("postgres-url-file = FILE instead, a file with mode 0600 that holds the URL");
+        ctl_say("%s: postgres-url must not contain a password", path);
+        ctl_hint("put the URL in a file with mode 0600, and set postgres-url-file = FILE instead");
         return false;
     }
     return true;

@@ -18,14 +18,14 @@
 static enum ctl_exit no_directory(void)
 {
     ctl_say("there is no directory for contexts: HOME is not set");
-    ctl_hint("XDG_CONFIG_HOME=/root/.config in the environment");
+    ctl_hint("set HOME, or set XDG_CONFIG_HOME to a directory such as /root/.config");
     return CTL_FAILURE;
 }
 
 static enum ctl_exit cannot_write(const char *path)
 {
     ctl_say("cannot write %s: %s", path, strerror(errno));
-    ctl_hint("XDG_CONFIG_HOME names another directory for it");
+    ctl_hint("set XDG_CONFIG_HOME to a writable directory");
     return CTL_FAILURE;
 }
 
@@ -54,7 +54,8 @@ static bool is_overridden(bool tell)
         bool won = wins(values[i].variable, values[i].in_file);
         any = any || won;
         if (won && tell) {
-            ctl_say("warning: %s is set in this shell, and wins", values[i].variable);
+            ctl_say("warning: %s is set in this shell and overrides the context",
+                    values[i].variable);
             ctl_hint("unset %s", values[i].variable);
         }
     }
@@ -112,15 +113,15 @@ static enum ctl_exit check_values(struct ctl *ctl)
         return rv;
     }
     if (ctl_text(ctl, "NAME")[0] == '.') {
-        return ctl_usage(ctl, "the name of a context does not begin with a dot");
+        return ctl_usage(ctl, "a context name must not begin with a dot");
     }
     if (url != NULL && ctl_given(ctl, "postgres-url-file")) {
-        return ctl_usage(ctl, "--postgres-url and --postgres-url-file exclude each other");
+        return ctl_usage(ctl, "--postgres-url and --postgres-url-file cannot be used together");
     }
     if (url != NULL && postgres_has_password(url)) {
-        ctl_say("a context holds no password: nothing was written");
-        ctl_hint("--postgres-url-file with a file of mode 0600 that holds the URL, or the URL "
-                 "without its password and with ?passfile=FILE");
+        ctl_say("a context must not contain a password: nothing was written");
+        ctl_hint("put the URL in a file with mode 0600 and pass --postgres-url-file, or replace "
+                 "the password in the URL with ?passfile=FILE");
         return CTL_USAGE;
     }
     if (url != NULL && !connect_url_is_good(url, error)) {
@@ -165,7 +166,7 @@ enum ctl_exit context_add(struct ctl *ctl)
             text_appendf(&value, "%s", v->text);
         }
         if (v->text != NULL && !put_value(&file, names[i], text_cstring(&value))) {
-            rv = ctl_usage(ctl, "--%s cannot have quotes of both kinds or control characters",
+            rv = ctl_usage(ctl, "--%s must not contain control characters or both kinds of quotes",
                            names[i]);
         }
         text_close(&value);
@@ -176,8 +177,8 @@ enum ctl_exit context_add(struct ctl *ctl)
     if (rv == CTL_OK && context_write(path, &file, ctl_given(ctl, "force")) != 0) {
         rv = errno == EEXIST ? CTL_REFUSED : cannot_write(path);
         if (rv == CTL_REFUSED) {
-            ctl_say("there is a context '%s' already: nothing was changed", name);
-            ctl_hint("the same command with --force replaces it");
+            ctl_say("context '%s' already exists: nothing was changed", name);
+            ctl_hint("the same command with --force to replace it");
         }
     }
     text_close(&file);
@@ -223,7 +224,7 @@ enum ctl_exit context_list(struct ctl *ctl)
     json_decref(names);
     ctl_print(ctl, COLUMNS, output_sorted(records, compare_names));
     if (!found) {
-        ctl_say("there is no context '%s', which commands are told to use: they refuse", current);
+        ctl_say("the selected context '%s' does not exist, so other commands will fail", current);
         ctl_hint("holdfastctl context use NAME, or holdfastctl context use --none");
         rv = CTL_FAILURE;
     } else if (i == 0 && rv == CTL_OK) {
@@ -252,7 +253,7 @@ static enum ctl_exit use_none(void)
     if (unlink(path) != 0 && errno != ENOENT) {
         return cannot_write(path);
     }
-    ctl_say("no context is in use: commands go by " HOST_CONFIG_PATH " and their defaults");
+    ctl_say("no context is in use: commands use " HOST_CONFIG_PATH " and their defaults");
     return CTL_OK;
 }
 
@@ -287,7 +288,7 @@ enum ctl_exit context_use(struct ctl *ctl)
         bool chosen = other == NULL || other[0] == '\0' || strcmp(other, name) == 0;
         ctl_print(ctl, COLUMNS, record_of(name, chosen));
         if (!chosen) {
-            ctl_say("warning: HOLDFAST_CONTEXT is set in this shell, and wins");
+            ctl_say("warning: HOLDFAST_CONTEXT is set in this shell and overrides the context");
             ctl_hint("unset HOLDFAST_CONTEXT");
         }
         (void)is_overridden(true);

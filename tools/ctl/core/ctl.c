@@ -99,7 +99,7 @@ enum ctl_exit ctl_usage(const struct ctl *ctl, const char *format, ...)
 
 void ctl_say_more(size_t printed)
 {
-    ctl_say("these are the first %zu, there are more", printed);
+    ctl_say("only the first %zu results are shown", printed);
     ctl_hint("the same command with --all or a larger --limit");
 }
 
@@ -117,11 +117,11 @@ static enum ctl_exit confirm(struct ctl *ctl, const char *name, const char *what
         if (names(confirm, name)) {
             return CTL_OK;
         }
-        ctl_say("--confirm %s does not name %s: nothing was done", confirm, name);
+        ctl_say("--confirm %s does not match %s: nothing was done", confirm, name);
         return CTL_USAGE;
     }
     if (!isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
-        ctl_say("%s: nothing was done without being confirmed", what);
+        ctl_say("%s. This needs confirmation: nothing was done", what);
         ctl_hint("the same command with --confirm %s", shell_word(name));
         return CTL_USAGE;
     }
@@ -129,10 +129,10 @@ static enum ctl_exit confirm(struct ctl *ctl, const char *name, const char *what
     struct text where = TEXT_INIT;
     if (ctl->arguments.command->role != CTL_LOCAL) {
         context_describe(ctl, &where);
-        ctl_say("this changes %s", text_cstring(&where));
+        ctl_say("target: %s", text_cstring(&where));
         text_close(&where);
     }
-    fprintf(stderr, "%s.\nType %s to go on: ", what, name);
+    fprintf(stderr, "%s.\nType %s to continue: ", what, name);
     if (fgets(line, sizeof line, stdin) == NULL) {
         line[0] = '\0';
     }
@@ -169,7 +169,7 @@ struct str ctl_name_attempt(struct ctl *ctl, int number, char key[static KEY_SIZ
 
 void ctl_say_changing(const char *what)
 {
-    ctl_say("others change this %s all the time: nothing was changed", what);
+    ctl_say("this %s keeps being changed by other clients: nothing was changed", what);
     ctl_hint("the same command again");
 }
 
@@ -238,7 +238,7 @@ json_t *ctl_read_json(const char *path, struct text *wrong)
     if (root == NULL && wrong->len == 0) {
         text_appendf(wrong, "line %d, column %d: %s", error.line, error.column, error.text);
     } else if (root != NULL && !json_is_object(root)) {
-        text_appendf(wrong, "it must hold one JSON object");
+        text_appendf(wrong, "the file must contain one JSON object");
         json_decref(root);
         root = NULL;
     }

@@ -26,11 +26,11 @@ static const struct option table[] = {
     {"endpoints", 0, OPTION_TEXT, &given.endpoints, NULL, "HOST:PORT,...", "node addresses", 0, 0},
     {"cluster-key-file", 0, OPTION_TEXT, &given.cluster_key_file, NULL, "FILE",
      "your credential or the cluster key", 0, 0},
-    {"postgres-url", 0, OPTION_TEXT, &given.postgres_url, NULL, "URL", "its database", 0, 0},
+    {"postgres-url", 0, OPTION_TEXT, &given.postgres_url, NULL, "URL", "PostgreSQL URL", 0, 0},
     {"postgres-url-file", 0, OPTION_TEXT, &given.postgres_url_file, NULL, "FILE",
-     "a file that holds that URL", 0, 0},
+     "file that contains the PostgreSQL URL", 0, 0},
     {"postgres-servers-file", 0, OPTION_TEXT, &given.postgres_servers_file, NULL, "FILE",
-     "its further PostgreSQL servers", 0, 0},
+     "additional PostgreSQL servers", 0, 0},
 };
 
 static const struct options options = {
@@ -107,8 +107,8 @@ bool host_config_read_url(void)
     }
     if (file_read_line(given.postgres_url_file, url, sizeof url) != 0) {
         fprintf(stderr,
-                "holdfastctl: %s: cannot read %s: %s\ntry: a file that holds the URL in its first "
-                "line, and that you may read\n",
+                "holdfastctl: %s: cannot read %s: %s\n"
+                "try: check that you can read the file and that its first line is the URL\n",
                 path_read, given.postgres_url_file, strerror(errno));
         return false;
     }

@@ -60,8 +60,9 @@ static const char *check_node(struct ctl *ctl, uint64_t target, uint32_t *format
         return NULL;
     }
     return ctl->credential_kind == CREDENTIAL_OPERATOR
-               ? "the leader runs an older release, which needs an admin credential for that"
-               : "that needs an admin or operator credential";
+               ? "the leader runs an older release, which requires an admin credential for audit "
+                 "entries"
+               : "an audit entry requires an admin or operator credential";
 }
 
 /* Returns why there is no entry, or NULL. */

@@ -44,7 +44,7 @@ static bool is_choice(const char *choices, const char *text)
 static const char *add_item(struct ctl_value *v, const char *text)
 {
     if (v->items_count == CTL_ITEMS_MAX) {
-        return "is given too often";
+        return "is given too many times";
     }
     v->items[v->items_count++] = text;
     return NULL;
@@ -61,8 +61,9 @@ static const char *add_choices(struct ctl_arguments *a, struct ctl_value *v, con
     a->lists_size += size;
     const char *wrong = NULL;
     for (char *word; wrong == NULL && (word = strsep(&rest, ",")) != NULL;) {
-        wrong = is_choice(v->parameter->choices, word) ? add_item(v, word)
-                                                       : "must be one, or several with commas, of";
+        wrong = is_choice(v->parameter->choices, word)
+                    ? add_item(v, word)
+                    : "must be one or more (separated by commas) of";
     }
     return wrong;
 }
@@ -89,13 +90,13 @@ static const char *set_value(struct ctl_arguments *a, struct ctl_value *v, const
         break;
     case CTL_ID:
         if (!str_is_name(str_from(text), ID_SIZE_MAX)) {
-            return "must be 1 to 64 bytes of text, with no blank at either end";
+            return "must be 1 to 64 bytes of text, without leading or trailing spaces";
         }
         break;
     case CTL_USER: {
         static char id[ID_SIZE_MAX + 1]; /* a command names one user */
         if (!user_id_make(str_from(text), id)) {
-            return "must be 1 to 255 bytes of text, with no blank at either end";
+            return "must be 1 to 255 bytes of text, without leading or trailing spaces";
         }
         text = id;
         break;
@@ -116,7 +117,7 @@ static const char *set_value(struct ctl_arguments *a, struct ctl_value *v, const
     case CTL_ORDER:
         if (order_id_parse(str_from(text), &v->u64) != 0) {
             return order_id_is_text(str_from(text))
-                       ? "must be the id of an order: no order has this one"
+                       ? "is not a valid order id"
                        : "must be an order id, 13 characters such as 00000G0008041";
         }
         break;
@@ -368,7 +369,7 @@ static enum parse_result find_command(struct parse *p, int *used)
 {
     const char *first = p->argc > 1 ? p->argv[1] : NULL;
     if (first == NULL) {
-        text_appendf(&p->outcome->message, "which command?");
+        text_appendf(&p->outcome->message, "missing command");
         return try_help(p, "");
     }
     if (is_help(first)) {
@@ -393,7 +394,7 @@ static enum parse_result find_command(struct parse *p, int *used)
             return PARSE_HELP;
         }
         if (second == NULL || second[0] == '-') {
-            text_appendf(&p->outcome->message, "which command of '%s'?", first);
+            text_appendf(&p->outcome->message, "missing command after '%s'", first);
             return try_help(p, first);
         }
         snprintf(path, sizeof path, "%s %s", first, second);
@@ -405,9 +406,7 @@ static enum parse_result find_command(struct parse *p, int *used)
     p->arguments->command = ctl_find_command(strcmp(first, "--version") == 0 ? "version" : first);
     if (p->arguments->command == NULL && first[0] == '-') {
         text_appendf(&p->outcome->message,
-                     "before the command there can only be options that every command has, not "
-                     "'%s'",
-                     first);
+                     "only global options can come before the command, not '%s'", first);
         return try_help(p, "");
     }
     return p->arguments->command != NULL ? PARSE_OK : unknown_command(p, "", first);
@@ -424,7 +423,7 @@ static enum parse_result parse_operand(struct parse *p, const char *word)
         at = a->command->operands_count - 1;
     }
     if (at >= a->command->operands_count) {
-        text_appendf(&p->outcome->message, "'%s' is one word too many for '%s'", word,
+        text_appendf(&p->outcome->message, "unexpected argument '%s' for '%s'", word,
                      a->command->path);
         return try_help(p, a->command->path);
     }
@@ -450,7 +449,7 @@ static enum parse_result parse_option(struct parse *p, int *i)
         text = "true";
     } else if (text == NULL) {
         if (*i + 1 >= p->argc) {
-            text_appendf(&p->outcome->message, "--%s needs its %s", v->parameter->name,
+            text_appendf(&p->outcome->message, "--%s needs a value (%s)", v->parameter->name,
                          v->parameter->argument);
             return try_help(p, p->arguments->command->path);
         }

@@ -242,7 +242,8 @@ static enum ctl_exit check_not_drawn(struct ctl *ctl, const struct ctl_pages *p)
     const Holdfast__Entries *entries = p->page->entries;
     if (!entries->not_drawn) {
         ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
-        ctl_say("the node runs an older release, which cannot list those who were not drawn");
+        ctl_say(
+            "the node runs an older release, which cannot list the entries that were not drawn");
         return CTL_REFUSED;
     }
     if (reply_decode(&refusal, entries->refusal.data, entries->refusal.len) == 0) {
@@ -323,7 +324,8 @@ enum ctl_exit ctl_print_list(struct ctl *ctl, void *body,
         return pages.rv;
     }
     if (pages.rv != CTL_OK) {
-        ctl_say("only the %zu that came before that are shown", printed);
+        ctl_say("the list is incomplete: only the %zu results read before the error are shown",
+                printed);
     }
     ctl_print(ctl, command->columns, records);
     if (more) {

@@ -64,14 +64,14 @@ static const char *record_of_done(const struct command *c)
     case COMMAND_STOCK_ADJUST:
     case COMMAND_STOCK_COUNT:
     case COMMAND_STOCK_WRITE_OFF:
-        return "holdfastctl sku changes SKU: was it done before?";
+        return "holdfastctl sku changes SKU shows whether this was already done";
     case COMMAND_ORDER_REFUND:
-        return "holdfastctl order payments ORDER: was it done before?";
+        return "holdfastctl order payments ORDER shows whether this was already done";
     case COMMAND_ORDER_EXCHANGE:
-        return "holdfastctl order get ORDER: was it done before?";
+        return "holdfastctl order get ORDER shows whether this was already done";
     case COMMAND_PAYMENT_APPLY:
     case COMMAND_PAYMENT_REPORT:
-        return "holdfastctl payment list: it shows the money that is still here";
+        return "holdfastctl payment list shows the payments that are still to be refunded";
     default:
         return NULL;
     }
