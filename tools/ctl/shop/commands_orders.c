@@ -134,7 +134,7 @@ static const struct ctl_command rows[] = {
      "keeps its payment and gives up its units; the new order is paid and has the amount 0.\n"
      "\n"
      "If a paid order is exchanged for cheaper units, the difference is recorded as a refund.\n"
-     "This command does not transfer money. It prints the amount that you must return through\n"
+     "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform. More expensive units require --waive-difference.",
      "holdfastctl order exchange 00000G0008041 --line shirt-l\n"
      "holdfastctl order exchange 00000G0008041 --user bob\n",
@@ -142,7 +142,7 @@ static const struct ctl_command rows[] = {
        {"line", CTL_TEXT, "SKU[=UNITS]",
         "a SKU of the new order and its quantity (default: 1); repeatable; also list the units "
         "to keep", .flags = CTL_REPEATED},
-       {"user", CTL_USER, "USER", "hand the order to this user; default: its present owner"},
+       {"user", CTL_USER, "USER", "hand the order to this user; default: its current owner"},
        {"waive-difference", CTL_FLAG, NULL, "accept more expensive units at no extra charge"},
        {"no-restock", CTL_FLAG, NULL,
         "do not make the units that a paid order gives back available again"}),

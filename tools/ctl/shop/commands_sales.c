@@ -253,7 +253,7 @@ static const struct ctl_command rows[] = {
        {"price-note", CTL_TEXT, "TEXT",
         "text next to the price, such as 'VAT included, plus delivery'"},
        {"language", CTL_TEXT, "CODE",
-        "language for link previews and if the browser's is not available (default: en)"},
+        "language for link previews, and fallback for the browser's language (default: en)"},
        {"robots", CTL_TEXT, "WORD",
         "'index' lets search engines list the page (default: noindex)"}),
      .role = CTL_WRITER, .run = page_set_run, .columns = page_columns},
@@ -295,7 +295,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl line list launch --limit 20\n"
      "holdfastctl line list launch --not-drawn --all -o json\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
-       {"not-drawn", CTL_FLAG, NULL, "list those whom the draw gave no order"},
+       {"not-drawn", CTL_FLAG, NULL, "list the participants who got no order in the draw"},
        LIST_OPTIONS),
      .role = CTL_READER, .run = line_list, .asks = HOLDFAST__REQUEST__BODY_LIST_ENTRIES,
      .columns = ENTRY_COLUMNS},
@@ -310,7 +310,7 @@ static const struct ctl_command rows[] = {
      "With --file, the command grants an eligibility to every user in FILE: a text file with\n"
      "one user id per line, or a spreadsheet's single column saved as CSV, with or without the\n"
      "heading user_id. If a line is invalid, nothing is granted. Users whom the sale refuses\n"
-     "are named, and the others are granted. You can safely repeat the command.",
+     "are listed, and the others become eligible. You can safely repeat the command.",
      "holdfastctl eligibility grant launch alice\n"
      "holdfastctl eligibility grant launch --file members.csv\n"
      "holdfastctl eligibility grant launch bob --use-by +24h\n",

@@ -11,7 +11,7 @@
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
 #define YES_OPTION /* stock_confirm.h */ \
-    {"yes", CTL_FLAG, NULL, "do not ask at a terminal if no units will be left for sale"}
+    {"yes", CTL_FLAG, NULL, "skip the prompt that appears if no units will be left for sale"}
 static const struct ctl_command rows[] = {
     {"sku put", "create a SKU or change its settings",
      "Creates a SKU with no units. If the SKU exists, the command changes only the settings\n"
@@ -89,7 +89,7 @@ static const struct ctl_command rows[] = {
     {"sku missing", "list the orders affected by missing units",
      "Lists the orders that cannot be fulfilled because units were written off. Unpaid orders\n"
      "are listed before paid orders, each group newest first. The list ends when the orders in\n"
-     "it account for all missing units. For a SKU with parts, ask for its parts.",
+     "it account for all missing units. For a SKU with parts, query each part.",
      "holdfastctl sku missing phone-x --all\n",
      OPERANDS(SKU_OPERAND), OPTIONS(LIST_OPTIONS),
      .role = CTL_READER, .run = sku_missing, .asks = HOLDFAST__REQUEST__BODY_LIST_MISSING,

@@ -15,8 +15,8 @@ static enum ctl_exit change(struct ctl *ctl, struct command *command, const char
     rv = rv == CTL_OK ? ctl_submit_unless(ctl, command, &reply, RESULT_INVALID) : rv;
     if (rv == CTL_REFUSED && reply.result == RESULT_INVALID) {
         ctl_print_problem(ctl, PROBLEM_INVALID_REQUEST);
-        ctl_say("--until has passed already: nothing was changed");
-        ctl_hint("--until +1h, or without it to deny the user for good");
+        ctl_say("--until is in the past: nothing was changed");
+        ctl_hint("--until +1h, or omit --until to block the user permanently");
     } else if (rv == CTL_OK) {
         ctl_print_reply(ctl, "user, denied, until, existed=EXISTED BEFORE, log_index",
                         json_pack("{s:s, s:s, s:b, s:o}", "user", user, "user_id", user, "denied",

@@ -20,7 +20,7 @@ enum ctl_exit sale_draw_run(struct ctl *ctl)
 {
     const char *id = ctl_text(ctl, "SALE"), *value = ctl_text(ctl, "VALUE");
     enum ctl_exit rv = ctl_confirm(
-        ctl, id, "the entries of %s will be ranked by \"%s\", once and for all", id, value);
+        ctl, id, "the entries of %s will be ranked by \"%s\"; this cannot be undone", id, value);
     struct command command = {.kind = COMMAND_SALE_DRAW};
     if (rv != CTL_OK) {
         return rv;
@@ -137,18 +137,19 @@ static enum ctl_exit check(struct ctl *ctl, const struct published *p, const cha
                            size_t size)
 {
     if (!is_list(list, size)) {
-        ctl_say("this is no list of entries: it has ids of 16 hex digits, ascending, one a line");
+        ctl_say(
+            "invalid entry list: expected one id of 16 hex digits per line, in ascending order");
         return CTL_USAGE;
     }
     if (!is_sealed(list, size, p->seal)) {
         ctl_say("THE LIST IS NOT THE ONE THAT WAS SEALED: its SHA-256 is not %s", p->seal);
-        ctl_hint("fetch all pages of the list, one behind the other");
+        ctl_hint("download all pages of the list and concatenate them in order");
         return CTL_FAILURE;
     }
     ctl_say("the list of %zu entries is the one that was sealed", size / ID_LINE);
     bool has = has_entry(ctl, list, size);
     if (p->value == NULL) {
-        ctl_say("the draw was not made yet");
+        ctl_say("the draw has not taken place yet");
     }
     print_ranks(ctl, p, list, p->value != NULL ? size / ID_LINE : 0);
     return has ? CTL_OK : CTL_FAILURE;
@@ -165,8 +166,9 @@ enum ctl_exit sale_verify_draw(struct ctl *ctl)
     if (root == NULL) {
         ctl_say("%s: %s", draw, text_cstring(&wrong));
     } else if (!read_published(root, &p)) {
-        ctl_say("%s is not the answer of GET /v1/sales/{sale}/draw after the entries were sealed",
-                draw);
+        ctl_say(
+            "%s is not a response of GET /v1/sales/{sale}/draw from after the entries were sealed",
+            draw);
     } else if (!ctl_read_file(entries, LIST_SIZE_MAX, &list, &wrong)) {
         ctl_say("%s: %s", entries, text_cstring(&wrong));
     } else {

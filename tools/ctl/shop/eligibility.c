@@ -26,7 +26,7 @@ enum ctl_exit eligibility_grant_run(struct ctl *ctl)
     bool has_file = ctl_given(ctl, "file");
     if (has_file == ctl_given(ctl, "USER")) {
         return ctl_usage(ctl, has_file ? "give either USER or --file, not both"
-                                       : "USER is missing; or give --file");
+                                       : "give either USER or --file");
     }
     if (ctl_given(ctl, has_file ? "idempotency-key" : "encoding")) {
         return ctl_usage(

@@ -119,7 +119,7 @@ static void report_faults(const char *path, struct user_file *f)
         ctl_say("%s: %s", path, line);
     }
     if (f->faults_count > shown) {
-        ctl_say("%s: %zu more lines are wrong", path, f->faults_count - shown);
+        ctl_say("%s: %zu more lines are invalid", path, f->faults_count - shown);
     }
     ctl_say("nothing was granted");
 }

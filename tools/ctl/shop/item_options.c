@@ -20,8 +20,8 @@ enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8
 {
     const struct ctl_value *lines = ctl_value(ctl, "line");
     if (lines->items_count > ORDER_LINES_MAX) {
-        ctl_say("an order has at most %d lines", ORDER_LINES_MAX);
-        ctl_hint("several orders");
+        ctl_say("an order has at most %d order lines", ORDER_LINES_MAX);
+        ctl_hint("split it into several orders");
         return CTL_USAGE;
     }
     for (size_t i = 0; i < lines->items_count; i++) {

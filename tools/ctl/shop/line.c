@@ -14,7 +14,7 @@ static enum ctl_exit show(struct ctl *ctl, uint64_t target)
         ctl_print(ctl, ctl->arguments.command->columns,
                   ctl_record(&record_entry, response->buyer->entry));
     } else if (rv == CTL_OK) {
-        ctl_say("%s never entered the line or draw of this sale", body.user);
+        ctl_say("%s never entered the waiting line or draw of this sale", body.user);
         rv = CTL_REFUSED;
     }
     ctl_free(response);

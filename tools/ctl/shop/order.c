@@ -170,7 +170,7 @@ static enum ctl_exit find_payment(struct ctl *ctl, const char *id, struct ctl_pa
         return CTL_OK;
     }
     if (pages->rv != CTL_OK) {
-        ctl_say("the list of payments to return cannot be read: %s", pages->wrong);
+        ctl_say("cannot read the list of payments to refund: %s", pages->wrong);
     }
     return pages->rv;
 }
@@ -191,9 +191,9 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
     if (fits) {
         order_id_format(p->order, order);
         ctl_print_problem(ctl, PROBLEM_IDEMPOTENCY_KEY_REUSED);
-        ctl_say("refused: payment %s came too late for order %s, which waits until this money is "
-                "returned",
-                id, order);
+        ctl_say(
+            "refused: payment %s arrived too late for order %s, which is waiting for its refund",
+            id, order);
     } else {
         str_copy(refusal.currency, sizeof refusal.currency, str_from(o->currency));
         ctl_print_refusal(ctl, &refusal);
@@ -208,7 +208,7 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
         order_id_format(o->id, order);
         ctl_hint("%sholdfastctl payment returned %s, then: holdfastctl order pay %s "
                  "--idempotency-key %s-again",
-                 fits ? "" : "return the rest to the buyer; ", shell_word(id), order,
+                 fits ? "" : "refund the difference to the buyer; ", shell_word(id), order,
                  shell_word(id));
     } else {
         ctl_hint("docs/guides/payments.md, A payment that was recorded wrongly");
@@ -255,9 +255,9 @@ static void refuse_payment(struct ctl *ctl, const struct reply *r, const struct 
         return;
     }
     ctl_print_refusal(ctl, r);
-    ctl_say("refused: %s: the money of payment %.*s went back already, so it pays no order",
+    ctl_say("refused: %s: payment %.*s was already refunded, so it cannot pay for an order",
             result_code((enum result)r->result), (int)command->key.len, command->key.ptr);
-    ctl_hint("if the buyer has paid once more, that payment has an id of its own");
+    ctl_hint("if the buyer has paid again, use the id of the new payment");
 }
 
 /* Submits it. Whoever mistypes the id of a payment in the list hears that other money was recorded. */
@@ -273,7 +273,8 @@ static enum ctl_exit pay(struct ctl *ctl, struct command *command, const char *i
     }
     ctl_print_reply(ctl, CHANGED, record_of_reply(&reply), &reply);
     if (is_new && (reply.flags & REPLY_REPLAYED) == 0) {
-        ctl_say("no payment %s was in the list of those to return: it was recorded as new money",
+        ctl_say("payment %s was not in the list of payments to refund: it was recorded as a new "
+                "payment",
                 id);
     }
     return CTL_OK;
@@ -285,11 +286,11 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
     command.payment.order = ctl_value(ctl, "ORDER")->u64;
     const char *currency = ctl_text(ctl, "currency"), *id = ctl_text(ctl, "idempotency-key");
     if (ctl_given(ctl, "amount") != (currency != NULL)) {
-        return ctl_usage(
-            ctl, "--amount and --currency belong together; without both the order's own are paid");
+        return ctl_usage(ctl,
+                         "give both --amount and --currency, or neither to pay the order total");
     }
     if (currency != NULL && !currency_normalize(str_from(currency), command.payment.currency)) {
-        return ctl_usage(ctl, "'%s' for --currency must be a code of three letters such as EUR",
+        return ctl_usage(ctl, "'%s' for --currency must be a three-letter code such as EUR",
                          currency);
     }
     if (ctl_given(ctl, "extra")) {
@@ -354,7 +355,7 @@ static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
     if (paid && r->refunded_amount > 0) {
         memcpy(currency, r->currency, CURRENCY_SIZE);
         order_id_format(r->token, first);
-        ctl_say("the new units cost less: return %s to the buyer at your payment platform%s",
+        ctl_say("the new units cost less: refund %s to the buyer through your payment platform%s",
                 money_format(r->refunded_amount, currency, money),
                 (r->flags & REPLY_REPLAYED) != 0 ? ", unless you already have" : "");
         ctl_hint("holdfastctl order payments %s shows the payment", first);
@@ -420,7 +421,7 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     bool sets_extras = command.order_describe.sets_extras = ctl_given(ctl, "extra");
     rv = rv == CTL_OK ? option_read_extras(ctl, &command.order_describe.extras) : rv;
     if (rv == CTL_OK && command.order_describe.given == 0 && !sets_extras) {
-        return ctl_usage(ctl, "nothing is to be changed");
+        return ctl_usage(ctl, "nothing to change: give --reference, --note or --extra");
     }
     if (!sets_extras &&
         command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
@@ -446,8 +447,7 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
     if (ctl_given(ctl, "amount")) {
         command.order_refund.amount = (int64_t)ctl_value(ctl, "amount")->u64;
         if (ctl_given(ctl, "line") || command.order_refund.restock) {
-            return ctl_usage(ctl,
-                             "--amount names no units: it goes with neither --line nor --restock");
+            return ctl_usage(ctl, "--amount cannot be combined with --line or --restock");
         }
     }
     enum ctl_exit rv =

@@ -43,7 +43,7 @@ static void explain_payment(struct ctl *ctl)
                     first);
             ctl_hint("holdfastctl order payments %s", first);
         } else if (o->payment_pending) {
-            ctl_say("a payment is under way: it is listed when it has arrived");
+            ctl_say("a payment is under way: it will be listed when it arrives");
         }
     }
     ctl_free(response);

@@ -42,7 +42,7 @@ enum ctl_exit payment_returned_run(struct ctl *ctl)
     const char *payment = ctl_text(ctl, "PAYMENT");
     struct command command = {.kind = COMMAND_PAYMENT_RETURNED};
     if (!str_is_identifier(str_from(payment), KEY_SIZE_MAX)) {
-        ctl_say("'%s' is not a payment's id", payment);
+        ctl_say("'%s' is not a valid payment id", payment);
         ctl_hint("holdfastctl payment list");
         return CTL_USAGE;
     }

@@ -44,7 +44,7 @@ enum ctl_exit sale_close(struct ctl *ctl)
 {
     const char *id = ctl_text(ctl, "SALE");
     enum ctl_exit rv =
-        ctl_confirm(ctl, id, "sale %s will be closed: nobody can order any more", id);
+        ctl_confirm(ctl, id, "sale %s will be closed: it will accept no more orders", id);
     return rv == CTL_OK ? control(ctl, COMMAND_SALE_CLOSE) : rv;
 }
 
@@ -52,10 +52,10 @@ enum ctl_exit sale_close(struct ctl *ctl)
 enum ctl_exit sale_clear_run(struct ctl *ctl)
 {
     const char *id = ctl_text(ctl, "SALE");
-    enum ctl_exit rv = ctl_confirm(
-        ctl, id,
-        "all orders of the rehearsal %s will be cancelled or refunded, and all rights taken back",
-        id);
+    enum ctl_exit rv = ctl_confirm(ctl, id,
+                                   "all orders of the rehearsal %s will be cancelled or refunded, "
+                                   "and all eligibilities revoked",
+                                   id);
     struct reply reply = {.detail = 1};
     const char *given = ctl_text(ctl, "idempotency-key");
     for (int step = 1; rv == CTL_OK && reply.detail != 0; step++) {
@@ -71,8 +71,8 @@ enum ctl_exit sale_clear_run(struct ctl *ctl)
     }
     if (rv == CTL_OK) {
         sale_print_changed(ctl, id, &reply);
-        ctl_say("to play it again, use new idempotency keys and payment ids: old ones get their "
-                "old answers");
+        ctl_say("to repeat the rehearsal, use new idempotency keys and payment ids: old ones "
+                "return their original responses");
         ctl_hint("holdfastctl sale resume %s", shell_word(id));
     }
     return rv;

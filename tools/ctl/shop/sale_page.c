@@ -15,7 +15,9 @@ static enum ctl_exit read_options(struct ctl *ctl, struct sale_page *page)
             return ctl_usage(ctl, "--%s: %s", option, why);
         }
     }
-    return page->named != 0 ? CTL_OK : ctl_usage(ctl, "name what is to change, such as --shop");
+    return page->named != 0
+               ? CTL_OK
+               : ctl_usage(ctl, "nothing to change: give at least one setting, such as --shop");
 }
 
 /* Nodes do not know what gateways allow. */
@@ -24,9 +26,10 @@ static void remind_of_hosts(const struct sale_page *page)
     struct str picture = url_origin(page->picture_url), logo = url_origin(page->logo_url);
     logo.len = str_equal(picture, logo) ? 0 : logo.len;
     if (picture.len > 0 || logo.len > 0) {
-        ctl_say("pictures are shown if the gateways' configuration has: picture-hosts = %.*s%s%.*s",
-                (int)picture.len, picture.ptr, picture.len > 0 && logo.len > 0 ? ", " : "",
-                (int)logo.len, logo.ptr);
+        ctl_say(
+            "images are shown only if the gateway configuration has: picture-hosts = %.*s%s%.*s",
+            (int)picture.len, picture.ptr, picture.len > 0 && logo.len > 0 ? ", " : "",
+            (int)logo.len, logo.ptr);
     }
 }
 

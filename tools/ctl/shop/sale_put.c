@@ -124,15 +124,15 @@ static enum ctl_exit read_list(struct wish *w, const char *option, json_t *(*par
 
 static enum ctl_exit read_offers(struct wish *w)
 {
-    enum ctl_exit rv = read_list(w, "offer", parse_offer,
-                                 "SKU=PRICE[,max=UNITS][,oversell=UNITS], the price a whole number "
-                                 "in minor units",
-                                 "offers");
+    enum ctl_exit rv = read_list(
+        w, "offer", parse_offer,
+        "SKU=PRICE[,max=UNITS][,oversell=UNITS], where PRICE is a whole number in minor units",
+        "offers");
     const json_t *offers = json_object_get(w->flags, "offers");
     for (size_t i = 0; i < json_array_size(offers); i++) {
         const json_t *sku = json_object_get(json_array_get(offers, i), "sku");
         if (find_offer(offers, json_string_value(sku)) < i) {
-            return ctl_usage(w->ctl, "not a sale: a SKU is offered twice");
+            return ctl_usage(w->ctl, "invalid sale: a SKU is offered twice");
         }
     }
     return rv;
@@ -255,7 +255,7 @@ static enum ctl_exit read_definition(const struct wish *w, json_t *document,
     /* What a file lacks may be there under a misspelt name: then it is told below. */
     for (size_t i = 0; w->file == NULL && i < ARRAY_COUNT(needed); i++) {
         if (!has(document, needed[i].field)) {
-            return ctl_usage(w->ctl, "a sale needs %s (or the same in --file)", needed[i].flag);
+            return ctl_usage(w->ctl, "a sale needs %s (or that field in --file)", needed[i].flag);
         }
     }
     sale_document_read(&fields, sale, present != NULL ? present->currency : NULL);

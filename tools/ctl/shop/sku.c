@@ -115,7 +115,7 @@ enum ctl_exit sku_adjust(struct ctl *ctl)
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INSUFFICIENT_STOCK &&
                command.stock_adjust.delta < 0 &&
                command.stock_adjust.by.len > 0) { /* format 1 has neither names nor write-offs */
-        ctl_hint("if they are gone all the same: holdfastctl sku write-off %s %" PRId64,
+        ctl_hint("if the units are lost or damaged: holdfastctl sku write-off %s %" PRId64,
                  shell_word(id), -command.stock_adjust.delta);
     }
     return rv;

@@ -38,7 +38,8 @@ static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held
     if (ctl_given(ctl, "unshipped")) {
         return CTL_OK;
     }
-    ctl_hint("--unshipped N, with the units of paid and of lost orders that are on the shelf");
+    ctl_hint("--unshipped N, where N is the number of units of paid and lost orders that are on "
+             "the shelf");
     return CTL_UNREACHABLE;
 }
 
@@ -57,7 +58,7 @@ static enum ctl_exit deduct_held_back(struct ctl *ctl, const char *id, struct co
     if (c->stock_count.counted < 0) {
         ctl_print_problem(ctl, PROBLEM_INSUFFICIENT_STOCK);
         ctl_say("the count is lower than the number of units that are sold and not shipped");
-        ctl_hint("--unshipped N, with those of the sold units that are still on the shelf");
+        ctl_hint("--unshipped N, where N is the number of sold units that are still on the shelf");
         return CTL_REFUSED;
     }
     return rv;
@@ -84,21 +85,22 @@ enum ctl_exit sku_count(struct ctl *ctl)
         sku_print_reply(ctl, id, &reply, NULL);
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INVALID) {
         ctl_print_problem(ctl, PROBLEM_INVALID_REQUEST);
-        ctl_say("--unshipped %" PRIu64 " is too much: only %" PRId64 " units of %s are sold",
+        ctl_say("--unshipped %" PRIu64 " is too high: only %" PRId64 " units of %s are sold",
                 unshipped->u64, reply.sold + held, id);
         ctl_hint("holdfastctl sku get %s", shell_word(id));
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INSUFFICIENT_STOCK) {
         int64_t sold = unshipped->given ? (int64_t)unshipped->u64 : reply.sold + held;
         int64_t promised = reply.reserved + sold;
-        ctl_say("%" PRId64 " units should be there at least: %" PRId64 " are reserved, and %" PRId64
-                " %s",
+        ctl_say("the count must be at least %" PRId64 ": %" PRId64
+                " units are reserved and %" PRId64 " are %s",
                 promised, reply.reserved, sold,
-                unshipped->given ? "sold and not shipped" : "sold, which all count as not shipped");
+                unshipped->given ? "sold and not shipped" : "sold (all count as not shipped)");
         if (!unshipped->given) {
-            ctl_hint("--unshipped N, with those of the sold units that are still on the shelf");
+            ctl_hint(
+                "--unshipped N, where N is the number of sold units that are still on the shelf");
         } else {
             /* More than are promised and not there: a write-off takes the available ones first. */
-            ctl_hint("if %" PRId64 " units are gone: holdfastctl sku write-off %s %" PRId64,
+            ctl_hint("if %" PRId64 " units are lost: holdfastctl sku write-off %s %" PRId64,
                      reply.amount, shell_word(id), reply.amount);
         }
     }
@@ -155,16 +157,17 @@ static void print_written_off(struct ctl *ctl, const char *id, const struct repl
     json_t *also = json_pack("{s:I, s:O?}", "missing", (json_int_t)r->amount, "orders", orders);
     sku_print_reply(ctl, id, r, also);
     if (r->amount > 0) {
-        ctl_say("%" PRId64 " of the units are promised to orders, and missing now", r->amount);
+        ctl_say("%" PRId64 " of the units belong to orders and are now missing", r->amount);
     }
     if (r->amount > 0 && !json && orders != NULL) {
         ctl_print(ctl, ctl->arguments.command->columns, json_incref(orders));
     }
     if (r->amount > 0 && more) {
-        ctl_hint("holdfastctl sku missing %s --all shows the orders that cannot be served",
+        ctl_hint("holdfastctl sku missing %s --all shows the orders that cannot be fulfilled",
                  shell_word(id));
     } else if (r->amount > 0) {
-        ctl_hint("refund these orders, or wait for a delivery: it serves them first");
+        ctl_hint(
+            "refund these orders, or wait for a delivery: it replaces the missing units first");
     }
     json_decref(orders);
 }
