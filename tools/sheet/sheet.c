@@ -45,7 +45,7 @@ static int convert(struct sheet *s, const char *bytes, size_t size, const char *
     iconv_t tool = iconv_open("UTF-8", encoding);
     if (tool == (iconv_t)-1) {
         CHECK(errno != ENOMEM);
-        text_appendf(wrong, "the encoding '%s' is not known here (iconv -l lists those that are)",
+        text_appendf(wrong, "unknown encoding '%s' (iconv -l lists the available encodings)",
                      encoding);
         return -1;
     }
@@ -59,8 +59,8 @@ static int convert(struct sheet *s, const char *bytes, size_t size, const char *
     s->size = (size_t)(to - s->data);
     if (rv == (size_t)-1 || left > 0) {
         text_appendf(wrong,
-                     "line %u has bytes that are no text in %s: save the file as CSV UTF-8, or "
-                     "name its encoding with --encoding",
+                     "line %u is not valid %s: save the file as CSV UTF-8, or name its encoding "
+                     "with --encoding",
                      1 + count_lines(s->data, s->size), encoding);
         return -1;
     }
@@ -119,11 +119,10 @@ static const char *find_encoding(struct sheet *s, const char *data, size_t size,
     }
     uint32_t line = 1 + count_lines(data, e.first);
     if (marked || e.letters > e.foreign / CHANCE) {
-        text_appendf(
-            wrong,
-            "line %u has bytes that are no UTF-8, and elsewhere the file is UTF-8: correct that "
-            "line, or name the encoding of the whole file with --encoding",
-            line);
+        text_appendf(wrong,
+                     "line %u is not valid UTF-8, although the rest of the file is UTF-8: correct "
+                     "that line, or name the encoding of the whole file with --encoding",
+                     line);
         return NULL;
     }
     s->guessed_line = line;
@@ -352,7 +351,7 @@ static int read_quoted(struct sheet *s, struct sheet_cell *cell, struct text *wr
     char *begin = s->data + s->at + 1, *to = begin;
     for (s->at++;; s->at++) {
         if (s->at >= s->size) {
-            text_appendf(wrong, "line %u has a quote (\") that does not end", begin_line);
+            text_appendf(wrong, "line %u has an unclosed quote (\")", begin_line);
             return -1;
         }
         char c = s->data[s->at];
@@ -372,8 +371,8 @@ static int read_quoted(struct sheet *s, struct sheet_cell *cell, struct text *wr
     if (s->at < s->size && strchr("\r\n", s->data[s->at]) == NULL &&
         s->data[s->at] != s->separator) {
         text_appendf(wrong,
-                     "line %u has text after a closing quote: a quote within a quoted text is "
-                     "written twice (\"\")",
+                     "line %u has text after a closing quote: a quote inside quoted text must be "
+                     "doubled (\"\")",
                      s->line);
         return -1;
     }

@@ -99,8 +99,8 @@ void garbled_tell(const struct garbled *g, struct text *notes)
         text_appendf(notes, "line %u: '%.*s' should probably be '%s'. ", g->line, (int)g->first.len,
                      g->first.ptr, text_cstring(&repaired));
         text_appendf(notes,
-                     "%u titles look as if a program had read UTF-8 as Windows-1252: buyers see "
-                     "them so. Export again and open the file as UTF-8\n",
+                     "%u titles look as if a program had read UTF-8 as Windows-1252, and buyers "
+                     "will see them garbled. Export again and open the file as UTF-8\n",
                      g->rows);
     }
     text_close(&repaired);

@@ -166,7 +166,7 @@ enum ctl_exit sku_export(struct ctl *ctl)
             }
         }
         if (with_parts > 0) {
-            ctl_say("left out %zu %s with parts: the file has the units of the parts",
+            ctl_say("skipped %zu %s with parts: the file lists the units of the parts",
                     COUNTED(with_parts, "SKU"));
         }
         fwrite(out.data, 1, out.len, ctl->output.file);

@@ -142,14 +142,14 @@ static void say_on_top(const struct import *m, const char *path)
         }
     }
     if (count > 0) {
-        ctl_say("%s: since the file was written, others %s %zu of these products, too, beginning "
-                "with '%.*s'. Both count",
-                path, first->add.value > 0 ? "added units to" : "took units from", count,
+        ctl_say("%s: since the file was written, someone else also %s %zu of these SKUs, starting "
+                "with '%.*s'. Both changes were applied",
+                path, first->add.value > 0 ? "added units to" : "removed units from", count,
                 (int)first->sku.len, first->sku.ptr);
         char sku[ID_SIZE_MAX + 1];
         (void)str_copy(sku, sizeof sku, first->sku);
-        ctl_hint("holdfastctl sku changes %s; if both entered the same units, correct it with sku "
-                 "adjust",
+        ctl_hint("holdfastctl sku changes %s; if the same units were entered twice, correct the "
+                 "stock with sku adjust",
                  shell_word(sku));
     }
 }
@@ -171,26 +171,25 @@ static bool may_lower_totals(const struct import *m, const char *path)
     }
     if (m->file.counts) {
         int64_t counted = first->row->counted > 0 ? first->row->counted : 0;
-        ctl_say("%s: line %u, '%s' has received %" PRId64 " units. The file counts %" PRId64
-                ", and %" PRId64 " were shipped: %" PRId64 " are missing. It is so with %zu %s",
+        ctl_say("%s: line %u, '%s' has received %" PRId64 " units, but the file counts %" PRId64
+                " and %" PRId64 " were shipped: %" PRId64 " are missing. This affects %zu %s",
                 path, first->row->line, first->now->id, first->before, counted,
                 first->after + import_held_back(m, first->now) - counted,
                 first->before - first->after, COUNTED(count, "row"));
-        ctl_hint("the same command with --lower takes them away; if a delivery came in after the "
-                 "file was written, export the file again");
+        ctl_hint("the same command with --lower to remove the missing units; if a delivery arrived "
+                 "after the file was written, export the file again");
         return false;
     }
-    ctl_say("%s: line %u, '%s' has received %" PRId64 " units, and the file says %" PRId64
-            ": a delivery may have come in since the file was written. It is so with %zu %s",
+    ctl_say("%s: line %u, '%s' has received %" PRId64 " units, but the file says %" PRId64
+            ": a delivery may have arrived since the file was written. This affects %zu %s",
             path, first->row->line, first->now->id, first->before, first->after,
             COUNTED(count, "row"));
     if (first->now->sold >= first->before - first->after) {
-        ctl_hint("received counts sold units, too. If the file has the units that are there now, "
-                 "call the column stock");
+        ctl_hint("if the file lists the current stock, rename the column to stock: the column "
+                 "received includes sold units");
     }
-    ctl_hint(
-        "holdfastctl sku export, for a new file; or the same command with --lower, to take the "
-        "units away");
+    ctl_hint("holdfastctl sku export for a new file, or the same command with --lower to remove "
+             "the units");
     return false;
 }
 
@@ -226,8 +225,8 @@ static void say_held_back(const struct import *m, const char *path)
 static void say_overlapping(const struct import *m, const char *path)
 {
     if (m->overlapping > 0) {
-        ctl_say("%s: in %zu %s, the committed units may be those of unshipped orders of this "
-                "cluster. Up to that number, they neither lowered nor raised the stock",
+        ctl_say("%s: in %zu %s, the committed units may belong to unshipped orders of this "
+                "cluster. Units up to that number did not change the stock",
                 path, COUNTED(m->overlapping, "row"));
         ctl_hint("if the other system does not know these orders, name its column of committed "
                  "units with --column unavailable=NAME");
@@ -238,8 +237,8 @@ static void say_with_parts(const struct import *m, const char *path)
 {
     if (m->with_parts > 0) {
         const struct stock_row *row = m->with_parts_row;
-        ctl_say("%s: left out %zu %s whose SKU is made of parts, beginning with '%.*s' on line %u: "
-                "only the rows of the parts count",
+        ctl_say("%s: skipped %zu %s whose SKU is made of parts, starting with '%.*s' on line %u: "
+                "only the rows of the parts are imported",
                 path, COUNTED(m->with_parts, "row"), (int)row->sku.len, row->sku.ptr, row->line);
     }
 }
@@ -259,7 +258,7 @@ static enum ctl_exit apply(struct import *m, const char *path)
         }
         m->rv = import_plan(m);
         if (m->rv == CTL_OK && m->attempt + 1 == ATTEMPTS_MAX && m->count > 0) {
-            ctl_say("the same changes were made and taken back too often today");
+            ctl_say("the same changes were applied and reverted too many times today");
             m->rv = CTL_REFUSED;
         }
         if (m->rv != CTL_OK) {
@@ -270,10 +269,10 @@ static enum ctl_exit apply(struct import *m, const char *path)
     say_skipped(m, path);
     if (m->rv == CTL_OK) {
         if (m->outdated > 0) {
-            ctl_say("%s: %zu %s came in with an earlier import of this delivery, and the total "
-                    "is another one now: nothing was added again",
+            ctl_say("%s: an earlier import of this delivery already applied %zu %s, whose total "
+                    "has changed since: nothing was added again",
                     path, COUNTED(m->outdated, "row"));
-            ctl_hint("for another delivery, export again and enter it there");
+            ctl_hint("for a new delivery, export a new file and enter the units there");
         }
         say_on_top(m, path);
         print_sum(m, plan, wanted);
@@ -285,10 +284,9 @@ static enum ctl_exit apply(struct import *m, const char *path)
     /* Else the second look at the file found faults: these rows must be changed first. */
     bool again = m->rv != CTL_REFUSED || m->stop || m->refused;
     size_t left = m->count - m->done + (again ? 0 : m->file.faults_count);
-    ctl_say("%zu of %zu rows that change something are done", wanted > left ? wanted - left : 0,
-            wanted);
+    ctl_say("applied %zu of %zu rows with changes", wanted > left ? wanted - left : 0, wanted);
     if (again) {
-        ctl_hint("the same command again: it does only what is missing");
+        ctl_hint("the same command again: it applies only the remaining rows");
     }
     return m->rv;
 }
@@ -300,10 +298,10 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     if (m->file.guessed_line != 0) {
         ctl_say("%s: not UTF-8, read as Windows-1252. Line %u: %s", path, m->file.guessed_line,
                 text_cstring(&m->file.guessed));
-        ctl_hint("--encoding windows-1250 (or another) if that is not what you wrote");
+        ctl_hint("--encoding windows-1250 (or another) if that line looks wrong");
     }
     if (m->file.ignored.len > 0) {
-        ctl_say("%s: not read: column %s", path, text_cstring(&m->file.ignored));
+        ctl_say("%s: ignored column %s", path, text_cstring(&m->file.ignored));
     }
     say_lines(&m->file.notes, path, "");
     m->changes = calloc(m->file.count + 1, sizeof m->changes[0]);
@@ -319,28 +317,27 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     }
     say_skipped(m, path);
     if (m->unknown > 0) {
-        ctl_say("%s: left out %zu %s whose SKU is not known here", path,
-                COUNTED(m->unknown, "row"));
+        ctl_say("%s: skipped %zu %s with an unknown SKU", path, COUNTED(m->unknown, "row"));
     }
     if (m->overtaken > 0) {
         struct str sku = m->overtaken_row->sku;
         char id[ID_SIZE_MAX + 1];
         (void)str_copy(id, sizeof id, sku);
-        ctl_say("%s: line %u, '%s' was left alone: units were taken out of it after the file was "
-                "written. It is so with %zu %s",
+        ctl_say("%s: line %u, '%s' was not changed: units were removed from it after the file was "
+                "written. This affects %zu %s",
                 path, m->overtaken_row->line, id, COUNTED(m->overtaken, "row"));
         ctl_hint("holdfastctl sku changes %s; then export the file again", shell_word(id));
     }
     if (m->differing > 0) {
-        ctl_say("%s: left the units alone in %zu %s with an empty `add` and another `received` "
-                "than the cluster",
+        ctl_say("%s: stock not changed for %zu %s where `add` is empty and `received` differs from "
+                "the cluster",
                 path, COUNTED(m->differing, "row"));
     }
     if (m->assumed > 0) {
-        ctl_say("%s: took %zu %s for imported before: the cluster has the total that the file "
-                "leads to",
+        ctl_say("%s: treated %zu %s as already imported: the total in the cluster equals received "
+                "+ add",
                 path, COUNTED(m->assumed, "row"));
-        ctl_hint("for another delivery, export again and enter it there");
+        ctl_hint("for a new delivery, export a new file and enter the units there");
     }
     say_with_parts(m, path);
     say_held_back(m, path);
@@ -349,10 +346,9 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     if (ctl_given(m->ctl, "dry-run")) {
         print_plan(m);
         if (m->asked > 0) {
-            ctl_say(
-                "%s: the total of %zu %s has changed since the file was written. If the units came "
-                "in with an earlier import of this delivery, nothing is added again",
-                path, COUNTED(m->asked, "row"));
+            ctl_say("%s: the total of %zu %s has changed since the file was written. Units that an "
+                    "earlier import of this delivery added will not be added again",
+                    path, COUNTED(m->asked, "row"));
         }
         return CTL_OK;
     }
@@ -370,8 +366,8 @@ static enum ctl_exit read_times(struct import *m, const char *path)
     struct stat file;
     const struct ctl_value *given = ctl_value(m->ctl, "shipped-until");
     if (given->given && !m->file.counts) {
-        return ctl_usage(m->ctl, "--shipped-until is for files that count what is there now, in a "
-                                 "column stock or with such a name: this file has none");
+        return ctl_usage(m->ctl, "--shipped-until applies only to files that list the current "
+                                 "stock, but this file has no stock column");
     }
     enum ctl_exit rv =
         given->given ? ctl_resolve_time(m->ctl, given, &m->shipped_until_ms) : CTL_OK;

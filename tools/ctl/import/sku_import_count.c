@@ -150,7 +150,7 @@ enum ctl_exit import_read_unshipped(struct import *m)
     if (m->attempt == 0) {
         char until[CLOCK_RFC3339_SIZE];
         clock_format_rfc3339(m->shipped_until_ms, until);
-        ctl_say("units that were paid until %s count as shipped", until);
+        ctl_say("orders paid before %s count as shipped", until);
     }
     return read_orders(m);
 }
@@ -161,14 +161,13 @@ static void refuse_unclear(struct import *m, const struct change *c, int64_t hel
     if (m->unclear++ > 0) {
         return;
     }
-    stock_file_fault(
-        &m->file, c->row->line,
-        "'%s' has received %" PRId64 " units and sold %" PRId64
-        " of them, and the file counts %" PRId64
-        ": are the sold ones still there, or were they shipped? Say until when paid "
-        "orders have left the count: --shipped-until '2026-12-24 06:00 +01:00', or now "
-        "for all that were paid before the file was written",
-        c->now->id, c->before + held, c->now->sold + held, c->row->counted);
+    stock_file_fault(&m->file, c->row->line,
+                     "'%s' has received %" PRId64 " units and sold %" PRId64
+                     " of them, and the file counts %" PRId64
+                     ": it is unclear which sold units were shipped. Give the time up to which "
+                     "paid orders were shipped: --shipped-until '2026-12-24 06:00 +01:00', or "
+                     "--shipped-until now for all that were paid before the file was written",
+                     c->now->id, c->before + held, c->now->sold + held, c->row->counted);
 }
 
 static int64_t smaller(int64_t a, int64_t b)

@@ -16,7 +16,7 @@
 
 #define CLOCKS_DIFFER_S (4 * 3600) /* at most: of those who export and of the cluster */
 
-#define IF_NEW ". If it is a new product, make it with holdfastctl sku put first"
+#define IF_NEW ". If it is a new product, create it with holdfastctl sku put first"
 
 /* A delivery that the cluster knew when it was sent. */
 static void plan_known_delivery(struct import *m, const struct change *c)
@@ -32,9 +32,9 @@ static void plan_known_delivery(struct import *m, const struct change *c)
     if (m->deliveries[row - m->file.rows].key_reused &&
         import_find_record(m, c, since_s, INT64_MAX, &recorded_ms) != RECORDED_YES) {
         stock_row_fault(&m->file, row,
-                        "'%.*s' was in an earlier import of this delivery, and its number or "
-                        "the reason was another one then. If it was the number, export again, and "
-                        "enter what is still to be added",
+                        "'%.*s' was in an earlier import of this delivery with a different "
+                        "quantity or reason. If the quantity differed, export a new file and enter "
+                        "only the units that remain to be added",
                         (int)row->sku.len, row->sku.ptr);
         return;
     }
@@ -61,15 +61,15 @@ static void refuse_unclear(struct import *m, const struct change *c, int64_t rec
     struct stock_row *row = c->row;
     char when[CLOCK_RFC3339_SIZE] = "", how[ID_SIZE_MAX + 64];
     clock_format_rfc3339(recorded_ms, when);
-    snprintf(how, sizeof how, "holdfastctl sku changes %s shows it", shell_word(c->now->id));
-    stock_row_fault(&m->file, row,
-                    "'%s' has received %" PRId64 " units now, and the file says %" PRId64
-                    ", or %" PRId64 " with what it adds. Perhaps this row came in before%s%s: %s. "
-                    "If it did, delete the row. If not, export again, and enter it there",
-                    c->now->id, c->before, row->received.value,
-                    row->received.value + row->add.value, recorded_ms != 0 ? ", at " : "",
-                    recorded_ms != 0 ? when : "",
-                    m->format >= 2 ? how : "compare the total with what was delivered");
+    snprintf(how, sizeof how, "check with holdfastctl sku changes %s", shell_word(c->now->id));
+    stock_row_fault(
+        &m->file, row,
+        "'%s' has received %" PRId64 " units, but the file says %" PRId64 " before and %" PRId64
+        " after this delivery. This row may already have been imported%s%s: %s. If it was, delete "
+        "the row. If not, export a new file and enter the units there",
+        c->now->id, c->before, row->received.value, row->received.value + row->add.value,
+        recorded_ms != 0 ? " at " : "", recorded_ms != 0 ? when : "",
+        m->format >= 2 ? how : "compare the total with what was delivered");
 }
 
 /* As above, but the cluster may have forgotten the delivery. The ledger tells whether it can have come in so long
@@ -90,8 +90,8 @@ static void plan_forgotten(struct import *m, struct change *c)
         if (f->has_received) { /* else it is said once, for the whole file */
             stock_row_fault(&m->file, row,
                             "'%.*s' has received %" PRId64
-                            " units, and the cell of column received is empty: write them there. "
-                            "Only with them the delivery counts once, however often it is imported",
+                            " units, but its cell in the column received is empty: enter that "
+                            "number, so that a repeated import cannot add the delivery twice",
                             (int)row->sku.len, row->sku.ptr, c->before);
         }
         return;
@@ -127,8 +127,8 @@ static void plan_addition(struct import *m, struct change *c)
     }
     if (c->now == NULL && expected != 0) {
         stock_row_fault(&m->file, row,
-                        "'%.*s' is new here: write its units into the column add, and 0 into "
-                        "received. To copy a whole stock, delete the column add",
+                        "'%.*s' is a new SKU: enter its units in the column add, and 0 in "
+                        "received. To copy all stock from another cluster, delete the column add",
                         (int)row->sku.len, row->sku.ptr);
     } else if (row->add.value == 0) {
         m->differing += row->received.given && c->before != expected ? 1 : 0;
@@ -156,11 +156,11 @@ static bool is_digits(struct str t)
 static void refuse_alike(struct import *m, struct stock_row *row, const char *known)
 {
     bool zeros = is_digits(row->sku) && strlen(known) > row->sku.len && is_digits(str_from(known));
-    stock_row_fault(&m->file, row, "'%.*s' is not known, but '%s' is: %s" IF_NEW, (int)row->sku.len,
-                    row->sku.ptr, known,
-                    zeros ? "a spreadsheet has removed the zeros. Format the column as text before "
-                            "you open the file"
-                          : "write it in the same letters and signs");
+    stock_row_fault(&m->file, row, "'%.*s' does not exist, but '%s' does: %s" IF_NEW,
+                    (int)row->sku.len, row->sku.ptr, known,
+                    zeros ? "a spreadsheet has removed the leading zeros. Format the column as "
+                            "text before you open the file"
+                          : "use exactly that spelling");
 }
 
 /* A slip would become a product, and none can be removed. */
@@ -171,11 +171,11 @@ static bool refuse_no_product(struct import *m, struct stock_row *row)
     int size = (int)row->sku.len;
     if (row->like_note) {
         stock_row_fault(&m->file, row,
-                        "'%.*s' stands alone in its line, like a note below a table: delete the "
-                        "line, or give the new product a title",
+                        "'%.*s' is the only value on its line, like a note below a table: delete "
+                        "the line, or give the new product a title",
                         size, row->sku.ptr);
     } else if (row->like_total || row->like_subtotal) {
-        stock_row_fault(&m->file, row, "'%.*s' looks like a sum: delete the line" IF_NEW, size,
+        stock_row_fault(&m->file, row, "'%.*s' looks like a total: delete the line" IF_NEW, size,
                         row->sku.ptr);
     } else if (alike != NULL) {
         refuse_alike(m, row, alike->id);
@@ -185,14 +185,15 @@ static bool refuse_no_product(struct import *m, struct stock_row *row)
                         "Windows-1252" IF_NEW,
                         size, row->sku.ptr, text_cstring(&repaired));
     } else if (sku_without_marks(row->sku).len != row->sku.len) {
-        stock_row_fault(&m->file, row,
-                        "'%.*s' looks like '%.*s' that a program has changed: write it so" IF_NEW,
-                        size, row->sku.ptr, (int)sku_without_marks(row->sku).len,
-                        sku_without_marks(row->sku).ptr);
+        stock_row_fault(
+            &m->file, row,
+            "'%.*s' looks like '%.*s' altered by a program: restore the original spelling" IF_NEW,
+            size, row->sku.ptr, (int)sku_without_marks(row->sku).len,
+            sku_without_marks(row->sku).ptr);
     } else if (row->like_date) {
         stock_row_fault(&m->file, row,
-                        "'%.*s' looks like a date that a spreadsheet made of a SKU such as 3-4: "
-                        "format the column as text, and enter the SKU again" IF_NEW,
+                        "'%.*s' looks like a date that a spreadsheet created from a SKU such as "
+                        "3-4: format the column as text, and enter the SKU again" IF_NEW,
                         size, row->sku.ptr);
     }
     text_close(&repaired);
@@ -205,7 +206,7 @@ static void refuse_higher_total(struct import *m, const struct change *c)
     stock_row_fault(&m->file, c->row,
                     "'%s' has received %" PRId64 " units, and %" PRId64
                     " more are held back for lost orders: a higher total could put them on sale. "
-                    "Export again, and enter new units in the column add",
+                    "Export a new file and enter new units in the column add",
                     c->now->id, c->before, import_held_back(m, c->now));
 }
 
@@ -217,13 +218,12 @@ static void refuse_shortfall(struct import *m, const struct change *c)
     struct text cure = TEXT_INIT;
     if (c->now != NULL && c->after >= 0) {
         text_appendf(&cure,
-                     ", so orders would lack %" PRId64
-                     ". If the units are gone: holdfastctl sku write-off %s %" PRId64,
+                     ", so orders would be short by %" PRId64
+                     ". If the units are lost: holdfastctl sku write-off %s %" PRId64,
                      units - available, shell_word(c->now->id), units);
     }
     stock_row_fault(&m->file, c->row,
-                    "'%.*s': %" PRId64 " units cannot be taken away, only %" PRId64
-                    " are available%s",
+                    "'%.*s': %" PRId64 " units cannot be removed: only %" PRId64 " are available%s",
                     (int)c->row->sku.len, c->row->sku.ptr, units, available, text_cstring(&cure));
     text_close(&cure);
 }
@@ -262,7 +262,7 @@ static void plan_row(struct import *m, struct stock_row *row)
         return;
     }
     if (now == NULL && !new_id_is_good(row->sku)) {
-        stock_row_fault(&m->file, row, "'%.*s' cannot be a SKU: " NEW_ID_RULE, (int)row->sku.len,
+        stock_row_fault(&m->file, row, "'%.*s' is not a valid SKU: " NEW_ID_RULE, (int)row->sku.len,
                         row->sku.ptr);
         return;
     }
@@ -411,11 +411,12 @@ static enum ctl_exit refuse_too_many(struct import *m)
     enum ctl_exit rv = created > 0 && m->skus_max == 0 ? read_skus_max(m) : CTL_OK;
     size_t free = m->skus_max > m->known.count ? m->skus_max - m->known.count : 0;
     if (rv == CTL_OK && m->skus_max != 0 && created > free) {
-        stock_file_fault(&m->file, 0,
-                         "the file has %zu new SKUs, and the cluster has room for %zu more "
-                         "(skus-max is %zu). A SKU cannot be removed: does the column sku hold "
-                         "something else, such as serial numbers? If not, raise skus-max first",
-                         created, free, m->skus_max);
+        stock_file_fault(
+            &m->file, 0,
+            "the file has %zu new SKUs, and the cluster has room for %zu more (skus-max is %zu). "
+            "SKUs cannot be deleted, so check that the column sku does not hold something else, "
+            "such as serial numbers. If the file is correct, raise skus-max first",
+            created, free, m->skus_max);
     }
     return rv;
 }
@@ -451,20 +452,19 @@ enum ctl_exit import_plan(struct import *m)
         return rv;
     }
     if (m->unanchored > 0 && !m->file.has_received) {
-        stock_file_fault(
-            &m->file, 0,
-            "the file has a column add and none called received, with the total before: "
-            "a second import would add the units again. Begin with the file that "
-            "holdfastctl sku export writes, and fill in its column add");
+        stock_file_fault(&m->file, 0,
+                         "the file has a column add but no column received with the previous "
+                         "total, so a second import would add the units again. Start from the "
+                         "output of holdfastctl sku export, and fill in its column add");
     }
     if (m->unnamed > 0) {
         stock_file_fault(&m->file, 0,
-                         "%s, so nobody can tell whether this delivery came in before. If it did "
-                         "not, export again, and enter it there; or give it a name of its own: "
-                         "--idempotency-key 'delivery-4712'",
+                         "%s, so it is unknown whether this delivery was already imported. If it "
+                         "was not, export a new file and enter the units there, or give the "
+                         "delivery a unique name: --idempotency-key 'delivery-4712'",
                          m->file.exported_s != 0
                              ? "the file was exported more than 20 hours ago"
-                             : "the file has a column add and no text in the column export");
+                             : "the file has a column add but no value in the column export");
     }
     if (m->file.faults_count > 0) {
         return CTL_REFUSED;

@@ -61,15 +61,15 @@ static void stop(struct import *m, enum client_outcome outcome)
             : outcome == CLIENT_MALFORMED ? CTL_USAGE
             : refused                     ? CTL_REFUSED
                                           : CTL_UNREACHABLE;
-    ctl_say("the cluster does not take more: %s",
-            outcome == CLIENT_UNKNOWN      ? "no answer in time"
-            : outcome == CLIENT_LOW_SPACE  ? "the leader's disk is short of space"
+    ctl_say("the import was interrupted: %s",
+            outcome == CLIENT_UNKNOWN      ? "the request timed out"
+            : outcome == CLIENT_LOW_SPACE  ? "the leader's disk is nearly full"
             : outcome == CLIENT_QUEUE_FULL ? "the leader's queue is full"
             : outcome == CLIENT_MALFORMED
-                ? "a value is outside of what docs/reference/limits.md allows"
+                ? "a value is outside the limits in docs/reference/limits.md"
             : outcome == CLIENT_UNSUPPORTED ? "a SKU has characters that need data format 2 "
                                               "(holdfastctl cluster format)"
-                                            : "no leader answers");
+                                            : "no leader responds");
 }
 
 static void submit(struct flight *f, bool put)
@@ -114,12 +114,12 @@ static void start_next(struct flight *f)
 
 static void refuse_row(struct import *m, const struct change *c, const struct reply *reply)
 {
-    const char *why = reply->result == RESULT_INSUFFICIENT_STOCK ? "its units were sold meanwhile"
-                      : reply->result == RESULT_STALE_VERSION    ? "its title was changed meanwhile"
-                      : reply->result == RESULT_CAPACITY ? "a limit of the cluster is reached"
-                      : reply->result == RESULT_BACKLOG_FULL
-                          ? "PostgreSQL is too far behind: try again later"
-                          : "refused";
+    const char *why =
+        reply->result == RESULT_INSUFFICIENT_STOCK ? "its units were sold during the import"
+        : reply->result == RESULT_STALE_VERSION    ? "its title was changed during the import"
+        : reply->result == RESULT_CAPACITY         ? "a limit of the cluster has been reached"
+        : reply->result == RESULT_BACKLOG_FULL     ? "PostgreSQL is too far behind: try again later"
+                                                   : "refused";
     const char *code = result_code((enum result)reply->result);
     if (reply->result == RESULT_INSUFFICIENT_STOCK && m->file.skips_bad_rows) {
         stock_row_fault(&m->file, c->row, "'%.*s': %s (%s)", (int)c->row->sku.len, c->row->sku.ptr,

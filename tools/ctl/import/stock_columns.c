@@ -205,7 +205,7 @@ static void find_name(struct stock_columns *c, enum stock_column column, struct 
             continue;
         }
         if (c->at[column] != 0) {
-            stock_file_fault(f, row->line, "column %s: there are two columns '%.*s'",
+            stock_file_fault(f, row->line, "column %s: two columns are named '%.*s'",
                              sheet_column_letters(i, letters), (int)name.len, name.ptr);
         } else {
             c->at[column] = i;
@@ -356,9 +356,8 @@ static void judge_strangers(const struct stock_columns *c, const struct sheet_ro
         if (heading.len > 0 && !has_meaning(c, i) && is_misspelt(heading)) {
             stock_file_fault(
                 f, row->line,
-                "column %s: the name '%.*s' is not known. Is it received, the total of "
-                "units that ever came in, add for units that come in now, title or "
-                "sku? Else delete the column",
+                "column %s: unknown heading '%.*s'. Rename it to received (all units ever "
+                "received), add (a new delivery), title or sku, or delete the column",
                 sheet_column_letters(i, letters), (int)heading.len, heading.ptr);
         }
     }
@@ -374,9 +373,8 @@ static void refuse_without_units(const struct stock_columns *c, const struct she
     if (others.len > 0 && find_given(c, COLUMN_STOCK, &given) == NULL) {
         stock_file_fault(
             f, row->line,
-            "no column is known to have the units. There are also %s: name the one "
-            "with the units that are there now, --column stock=NAME, or say that there "
-            "is none, --column stock=",
+            "found no column with quantities. The other columns are %s: select the one with the "
+            "current stock with --column stock=NAME, or pass --column stock= if there is none",
             text_cstring(&others));
     } else {
         text_append(&f->ignored, others.data, others.len);
@@ -388,11 +386,11 @@ static void refuse_without_units(const struct stock_columns *c, const struct she
 static void describe_count(const struct stock_columns *c, const struct sheet_row *row,
                            struct text *notes)
 {
-    text_appendf(notes, "read as a count of the units that are there now:");
+    text_appendf(notes, "read as a count of the current stock:");
     for (enum stock_column i = 0; i <= COLUMN_LOCATION; i++) {
         if (c->at[i] != 0) {
             bool less = i == COLUMN_COMMITTED || i == COLUMN_UNAVAILABLE;
-            text_appendf(notes, "%s%s %s = ", i == 0 ? "" : ",", less ? " less" : "", names[i]);
+            text_appendf(notes, "%s%s %s = ", i == 0 ? "" : ",", less ? " minus" : "", names[i]);
             list_one(row, c->at[i], notes);
         }
         for (uint32_t place = 1; i == COLUMN_STOCK && place < c->places_count; place++) {
@@ -410,15 +408,15 @@ static void find_given_name(struct stock_columns *c, enum stock_column column, s
                             const struct sheet_row *row, struct stock_file *f)
 {
     if (c->at[column] != 0) {
-        stock_file_fault(f, 0, "--column names %s twice", names[column]);
+        stock_file_fault(f, 0, "--column %s is given twice", names[column]);
         return;
     }
     find_name(c, column, heading, row, f);
     if (c->at[column] == 0) {
         struct text all = TEXT_INIT;
         stock_columns_list(c, row, false, &all);
-        stock_file_fault(f, row->line, "no column is called '%.*s'. There are %s", (int)heading.len,
-                         heading.ptr, text_cstring(&all));
+        stock_file_fault(f, row->line, "no column is named '%.*s'. The columns are %s",
+                         (int)heading.len, heading.ptr, text_cstring(&all));
         text_close(&all);
     }
 }
@@ -435,8 +433,7 @@ static void find_given_names(struct stock_columns *c, const struct sheet_row *ro
         }
         find_given_name(c, column, heading, row, f);
         if (column == COLUMN_STOCK && c->places_count == STOCK_PLACES_MAX) {
-            stock_file_fault(f, 0, "--column names more than %d columns of stock",
-                             STOCK_PLACES_MAX);
+            stock_file_fault(f, 0, "--column stock is given more than %d times", STOCK_PLACES_MAX);
             return;
         }
         if (column == COLUMN_STOCK) {
@@ -470,7 +467,7 @@ static void find_columns_of_count(struct stock_columns *c, const struct sheet_ro
     /* What is known of a column of stock is not known of each of several. */
     for (enum stock_column i = COLUMN_RECOUNT; i <= COLUMN_UNAVAILABLE; i++) {
         if (c->places_count > 1 && c->at[i] != 0) {
-            stock_file_fault(f, row->line, "%s needs a single column of stock", names[i]);
+            stock_file_fault(f, row->line, "%s needs a single stock column", names[i]);
         } else if (c->places_count == 1 && !is_free_stock(c, row)) {
             find_known(c, i, row, f);
         }

@@ -142,12 +142,12 @@ static void refuse_twice(struct stock_file *f, const struct place *first, const 
 {
     bool located = c->at[COLUMN_LOCATION] != 0;
     struct str location = sheet_shorten(place->location, ID_SIZE_MAX);
-    stock_row_fault(f, place->row, "'%.*s' stands on line %u already%s%.*s%s",
+    stock_row_fault(f, place->row, "'%.*s' already appears on line %u%s%.*s%s",
                     (int)place->row->sku.len, place->row->sku.ptr, first->row->line,
-                    located ? ", for the location '" : "", (int)location.len, location.ptr,
-                    located ? "', too"
-                            : ". If these are two places, name the column that tells them apart: "
-                              "--column location=NAME");
+                    located ? " for the location '" : "", (int)location.len, location.ptr,
+                    located ? "'"
+                            : ". If these are two locations, name the column that distinguishes "
+                              "them: --column location=NAME");
 }
 
 /* Adds the units of all places to the SKU's first row. The others get line 0. A sum that lacks a bad row is
@@ -182,7 +182,7 @@ static void leave_out_total(struct stock_file *f)
 {
     const struct stock_row *last = &f->rows[f->count - 1];
     if (last->like_total && f->rows[0].line != last->line) {
-        text_appendf(&f->notes, "line %u, '%.*s', was taken for a sum and left out\n", last->line,
+        text_appendf(&f->notes, "line %u, '%.*s', looks like a total and was skipped\n", last->line,
                      (int)last->sku.len, last->sku.ptr);
         while (f->rows[f->count - 1].line == last->line) { /* one a column with units */
             f->count--;
@@ -193,12 +193,11 @@ static void leave_out_total(struct stock_file *f)
 static void tell_left_out(const struct count_reading *reading, struct text *notes)
 {
     if (reading->unitless > 0) {
-        text_appendf(notes, "left out %zu %s without units, beginning with line %u\n",
+        text_appendf(notes, "skipped %zu %s without units, starting at line %u\n",
                      COUNTED(reading->unitless, "row"), reading->unitless_line);
     }
     if (reading->nameless > 0) {
-        text_appendf(notes,
-                     "left out %zu %s with units and without a SKU, beginning with line %u\n",
+        text_appendf(notes, "skipped %zu %s with units but no SKU, starting at line %u\n",
                      COUNTED(reading->nameless, "row"), reading->nameless_line);
     }
 }
@@ -231,10 +230,11 @@ static void refuse_without_rows(struct stock_file *f, const struct stock_columns
             "--column sku=NAME",
             sheet_column_letters(c->at[COLUMN_SKU], letters));
     } else if (reading->unitless > 0) {
-        stock_file_fault(f, 0,
-                         "no row has both a SKU and units: column %s (stock) has no quantity of a "
-                         "product. If another column has them, name it with --column stock=NAME",
-                         sheet_column_letters(c->places[0], letters));
+        stock_file_fault(
+            f, 0,
+            "no row has both a SKU and units: column %s (stock) has no quantity for any product. "
+            "If another column has them, name it with --column stock=NAME",
+            sheet_column_letters(c->places[0], letters));
     } else {
         stock_file_fault(f, 0, "no row has both a SKU and units: the file has only its headings");
     }

@@ -60,7 +60,7 @@ void stock_row_fault(struct stock_file *f, struct stock_row *row, const char *fo
 void stock_row_refuse_repeated(struct stock_file *f, struct stock_row *first, struct stock_row *row)
 {
     struct str sku = sheet_shorten(row->sku, ID_SIZE_MAX);
-    stock_row_fault(f, row, "'%.*s' stands on line %u already: one line a SKU", (int)sku.len,
-                    sku.ptr, first->line);
+    stock_row_fault(f, row, "'%.*s' already appears on line %u: each SKU may have only one line",
+                    (int)sku.len, sku.ptr, first->line);
     first->state = row->state == STOCK_ROW_BAD ? STOCK_ROW_BAD : first->state;
 }

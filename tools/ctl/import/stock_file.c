@@ -20,7 +20,7 @@
 #include "tools/sheet/sheet_garbled.h"
 #include "tools/sheet/sheet_number.h"
 
-#define SHIFTED "column %s: it has no name in the first line"
+#define SHIFTED "column %s: has a value but no heading"
 
 struct reading {
     struct stock_file *file;
@@ -81,8 +81,8 @@ static void read_numbers(struct reading *r, enum stock_column c, struct number_f
         [NUMBER_NONE] = "is not a whole number",
         [NUMBER_FRACTION] = "is not a whole number",
         [NUMBER_TOO_LARGE] = "is more than 1000000000000 units",
-        [NUMBER_UNCLEAR] = "may be a thousand or one: write it without separator, or give "
-                           "--decimal point or --decimal comma",
+        [NUMBER_UNCLEAR] = "is ambiguous (thousands or decimals): write it without a separator, or "
+                           "give --decimal point or --decimal comma",
         [NUMBER_SHORTENED] = "was shortened by a spreadsheet, and digits may be lost: format the "
                              "column as a number without decimals and save again"};
     struct stock_file *f = r->file;
@@ -105,7 +105,7 @@ static void read_numbers(struct reading *r, enum stock_column c, struct number_f
         if (kind != NUMBER_WHOLE) {
             cell_fault(r, &f->rows[i], c, n->written, wrong[kind]);
         } else if (n->value < 0 && c == COLUMN_RECEIVED) {
-            cell_fault(r, &f->rows[i], c, n->written, "is negative: a total is 0 or more");
+            cell_fault(r, &f->rows[i], c, n->written, "is negative: a total must be 0 or more");
         }
     }
 }
@@ -168,10 +168,10 @@ static void read_sku(struct reading *r, struct stock_row *row, struct str cell)
     struct str sku = row->sku = read_text(r->file, cell);
     if (sku.len == 0) {
         stock_row_fault(
-            r->file, row, "column %s (sku): it is empty",
+            r->file, row, "column %s (sku): the cell is empty",
             sheet_column_letters(r->columns.at[COLUMN_SKU], (char[SHEET_LETTERS_SIZE]){0}));
     } else if (sheet_is_error(cell)) {
-        cell_fault(r, row, COLUMN_SKU, sku, "is the error of a formula");
+        cell_fault(r, row, COLUMN_SKU, sku, "is a formula error");
     } else if (sku.ptr == cell.ptr && sheet_number_is_shortened(sku) && !is_number_with_e(sku)) {
         cell_fault(r, row, COLUMN_SKU, sku,
                    "was shortened by a spreadsheet, and digits are lost: format the column as text "
@@ -181,7 +181,7 @@ static void read_sku(struct reading *r, struct stock_row *row, struct str cell)
     } else if (!str_is_name(sku, ID_SIZE_MAX)) {
         cell_fault(
             r, row, COLUMN_SKU, sku,
-            "cannot be a SKU: it is longer than 64 bytes, or has characters that nobody sees");
+            "is not a valid SKU: it is longer than 64 bytes or contains invisible characters");
     }
 }
 
@@ -189,7 +189,7 @@ static void read_title(struct reading *r, struct stock_row *row, struct str cell
 {
     row->title = read_text(r->file, cell);
     if (sheet_is_error(cell)) {
-        cell_fault(r, row, COLUMN_TITLE, row->title, "is the error of a formula");
+        cell_fault(r, row, COLUMN_TITLE, row->title, "is a formula error");
     } else if (row->title.len > TITLE_SIZE_MAX) {
         cell_fault(r, row, COLUMN_TITLE, row->title, "is longer than 120 bytes");
     }
@@ -211,10 +211,10 @@ static void read_export_id(struct reading *r, struct str cell)
     int64_t time_s = stock_export_id_read(cell);
     if (time_s == 0) {
         cell_fault(r, NULL, COLUMN_EXPORT, cell,
-                   "is not what sku export writes there: leave the column as it was exported");
+                   "is not an export id: leave this column as sku export wrote it");
     } else if (f->export_id[0] != '\0') {
         cell_fault(r, NULL, COLUMN_EXPORT, cell,
-                   "is of another export than the rows above: import the files one by one");
+                   "is from a different export than the rows above: import the files separately");
     } else {
         CHECK(str_copy(f->export_id, sizeof f->export_id, cell));
         f->exported_s = time_s;
@@ -256,12 +256,11 @@ static int read_headings(struct reading *r)
     }
     if (rv >= 0 && line != 0) {
         stock_file_fault(f, line,
-                         "no column is called sku. There are %s: "
-                         "say which is which, such as --column sku=NAME --column stock=NAME",
+                         "no column is named sku. The columns are %s: map them with options such "
+                         "as --column sku=NAME --column stock=NAME",
                          text_cstring(&likely));
     } else if (rv >= 0) {
-        stock_file_fault(f, 0,
-                         "the file has no line that names the columns, such as sku,title,received");
+        stock_file_fault(f, 0, "the file has no header line, such as sku,title,received");
     }
     text_close(&likely);
     return -1;
@@ -471,7 +470,7 @@ static void find_total(struct stock_file *f)
         added += f->rows[i].add.value;
     }
     if (last->like_total && last->received.value == received && last->add.value == added) {
-        stock_row_fault(f, last, "this looks like the sum of the other lines: delete it");
+        stock_row_fault(f, last, "this looks like the total of the other lines: delete it");
     }
 }
 

@@ -73,10 +73,10 @@ static const char *parse_user(struct str text, char id[static ID_SIZE_MAX + 1])
                "it, or this line. If it is a user, name that user on the command line";
     }
     if (sheet_is_error(text)) {
-        return "this is the error of a formula";
+        return "this is a formula error";
     }
     if (!user_id_make(text, id)) {
-        return "a user id has 1 to 255 bytes of visible text";
+        return "a user id must be 1 to 255 bytes of visible text";
     }
     if (is_rounded_number(id)) {
         return "a spreadsheet has rounded this number. Format the column as text, and enter the "
@@ -174,7 +174,7 @@ bool user_file_read(struct user_file *f, const void *data, size_t size, const ch
     } else if (f->count > USER_FILE_USERS_MAX) {
         add_fault(f, 0, "the file has more than 1,000,000 users: split it");
     } else if (f->count == 0 && f->faults_count == 0) {
-        add_fault(f, 0, "the file has no user");
+        add_fault(f, 0, "the file contains no users");
     } else if (!r.has_heading && f->faults_count == 0) {
         check_first_line(f);
     }
