@@ -147,19 +147,18 @@ static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header 
         return CTL_REFUSED;
     }
     if (origin == ORIGIN_OLDER || origin == ORIGIN_NEWER) {
-        ctl_say("cluster %s was restored from %s backup than this one of index %" PRIu64
-                ": nothing was changed",
+        ctl_say("cluster %s was restored from %s backup than this one (index %" PRIu64
+                "): nothing was changed",
                 to, origin == ORIGIN_OLDER ? "an older" : "a newer", h->index);
-        ctl_hint("the file that snapshot restore was given: its INDEX in holdfastctl snapshot "
-                 "inspect is the FROM INDEX that snapshot restore printed");
+        ctl_hint("use the file that you passed to snapshot restore: its INDEX in holdfastctl "
+                 "snapshot inspect equals the FROM INDEX that snapshot restore printed");
         return CTL_REFUSED;
     }
     if (origin == ORIGIN_UNKNOWN) {
-        ctl_say(
-            "warning: no leader of cluster %s answers, so nobody can tell whether it was "
-            "restored from this file. With another backup orders are lost: compare INDEX %" PRIu64
-            " with the FROM INDEX that snapshot restore printed",
-            to, h->index);
+        ctl_say("warning: no leader of cluster %s responds, so it is unknown whether the cluster "
+                "was restored from this file. Adopting with the wrong backup loses orders: compare "
+                "INDEX %" PRIu64 " with the FROM INDEX that snapshot restore printed",
+                to, h->index);
     }
     return CTL_OK;
 }
@@ -176,17 +175,17 @@ static enum ctl_exit check_not_adopted(struct ctl *ctl, const struct ctl_servers
             return CTL_OK;
         }
     }
-    ctl_say("the database belongs to cluster %s already: nothing was changed", to);
+    ctl_say("the database already belongs to cluster %s: nothing was changed", to);
     ctl_hint("holdfastctl cluster resume --dry-run, which lists the losses");
     return CTL_REFUSED;
 }
 
 static enum ctl_exit confirm(struct ctl *ctl, const char *from)
 {
-    return ctl_confirm(
-        ctl, ctl_text(ctl, "cluster-id"),
-        "the database goes back to the snapshot, and cluster %s stops writing to it for good",
-        from);
+    return ctl_confirm(ctl, ctl_text(ctl, "cluster-id"),
+                       "the database will be rolled back to the snapshot, and cluster %s will "
+                       "never be able to write to it again",
+                       from);
 }
 
 /* The orders that the snapshot has in memory, if they were placed up to a log index: two arrays, their ids and the log
@@ -263,9 +262,8 @@ static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
     text_close(&ids);
     text_close(&indexes);
     if (rv == CTL_OK && missing > 0) {
-        ctl_say("%lld orders that the backup has in memory were pruned from the database since; "
-                "nothing "
-                "was changed",
+        ctl_say("%lld orders in the backup have since been pruned from the database; nothing was "
+                "changed",
                 (long long)missing);
         ctl_hint(
             "a newer backup, or another --postgres-url: docs/operations/backup-and-restore.md");

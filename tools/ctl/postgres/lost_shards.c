@@ -81,10 +81,9 @@ enum ctl_exit lost_shards_find(struct ctl *ctl, const struct ctl_servers *s, str
             first = l->home[shard] == i + 1 ? shard : first;
         }
         if (count > 0) {
-            ctl_say(
-                "the PostgreSQL server '%s' has lost %zu shards that were moved there, the first "
-                "of them %zu, with all of their rows",
-                s->known.items[i].name, count, first);
+            ctl_say("the PostgreSQL server '%s' has lost %zu shards that were moved to it, "
+                    "starting with shard %zu, and all their rows",
+                    s->known.items[i].name, count, first);
         }
         json_decref(places[i]);
     }

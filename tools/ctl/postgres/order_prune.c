@@ -163,7 +163,7 @@ static enum ctl_exit prune_servers(struct pruning *p, bool dry)
         rv = prune_server(p, p->servers.connections[i], dry);
     }
     if (rv != CTL_OK && !dry && p->orders > 0) {
-        ctl_say("%lld orders were deleted before that; the same command goes on from there",
+        ctl_say("%lld orders were deleted before the error; run the same command again to continue",
                 (long long)p->orders);
     }
     return rv;
@@ -195,11 +195,10 @@ static enum ctl_exit find_bound(struct pruning *p, bool *held_by_outbox)
 
 static enum ctl_exit confirm(struct pruning *p)
 {
-    return ctl_confirm(
-        p->ctl, "orders",
-        "%lld orders from before %s are deleted for good, and %lld stay; none of that time can be "
-        "changed any more",
-        (long long)p->orders, p->moment, (long long)p->stay);
+    return ctl_confirm(p->ctl, "orders",
+                       "%lld orders from before %s will be deleted permanently and %lld will be "
+                       "kept; no order from that period can be changed afterwards",
+                       (long long)p->orders, p->moment, (long long)p->stay);
 }
 
 /* From then on no order of that time comes back into memory. */
@@ -245,8 +244,8 @@ static enum ctl_exit prune(struct pruning *p, bool dry)
     }
     print(p, dry);
     if (held_by_outbox) {
-        ctl_say(
-            "more orders are older than that, but their events are still in the outbox: they stay");
+        ctl_say("more orders are old enough, but they are kept because their events are still in "
+                "the outbox");
         hint_outbox(p);
         return CTL_FAILURE;
     }

@@ -211,8 +211,8 @@ static enum ctl_exit read_events(struct ctl *ctl, struct text *list, bool *all)
     const struct ctl_value *events = ctl_value(ctl, "EVENT");
     *all = ctl_given(ctl, "all");
     if (*all == events->given) {
-        ctl_say("%s", *all ? "--all and single events exclude each other"
-                           : "which events? name them, or --all");
+        ctl_say("%s", *all ? "--all cannot be combined with event numbers"
+                           : "give the event numbers, or --all");
         ctl_hint("holdfastctl outbox list %s --state dead", ctl_text(ctl, "SINK"));
         return CTL_USAGE;
     }
@@ -235,7 +235,7 @@ static enum ctl_exit check_refused(struct ctl *ctl, struct ctl_servers *s, const
     json_t *rows;
     enum ctl_exit rv = servers_collect(ctl, s, &statement, &rows);
     if (rv == CTL_OK && json_array_size(rows) < wanted) {
-        ctl_say("%zu of %zu events were not refused by %s; nothing was changed",
+        ctl_say("%zu of %zu events are not among the failed events of %s; nothing was changed",
                 wanted - json_array_size(rows), wanted, sink);
         ctl_hint(HINT);
         rv = CTL_REFUSED;
@@ -295,13 +295,13 @@ static enum ctl_exit settle(struct ctl *ctl, enum audit_action action, const cha
 enum ctl_exit outbox_retry(struct ctl *ctl)
 {
     return settle(ctl, AUDIT_OUTBOX_RETRY, "retry_events", "retried",
-                  "every event that it refused is sent again now");
+                  "all failed events will be retried now");
 }
 
 enum ctl_exit outbox_skip(struct ctl *ctl)
 {
     return settle(ctl, AUDIT_OUTBOX_SKIP, "skip_events", "skipped",
-                  "it will never get the events that are dead");
+                  "the dead events will never be delivered");
 }
 
 static enum ctl_exit replay_on(struct ctl *ctl, struct ctl_servers *s,
@@ -336,10 +336,11 @@ enum ctl_exit outbox_replay(struct ctl *ctl)
     bool dry = ctl_given(ctl, "dry-run");
     enum ctl_exit rv = CTL_OK;
     if (ctl_given(ctl, "from") == since->given) {
-        return ctl_usage(ctl, "from where? give either --from or --since");
+        return ctl_usage(ctl, "give either --from or --since");
     }
     if (!dry) {
-        rv = ctl_confirm(ctl, sink, "%s: what it has had since then is delivered again", sink);
+        rv = ctl_confirm(ctl, sink, "%s: all events from that point on will be delivered again",
+                         sink);
     }
     char ms[24];
     snprintf(ms, sizeof ms, "%" PRId64, since->i64);

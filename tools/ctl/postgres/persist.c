@@ -96,21 +96,21 @@ enum ctl_exit persist_status(struct ctl *ctl)
     if (!well && other) {
         ctl_say("the database belongs to another cluster; events wait in memory until this cluster "
                 "adopts it");
-        ctl_hint("holdfastctl persist adopt, if this cluster replaces the other one for good");
+        ctl_hint("holdfastctl persist adopt, if this cluster permanently replaces the other one");
     } else if (!well && ahead) {
-        ctl_say(
-            "the database has other events than this cluster, so nothing is written to it; events "
-            "wait in memory");
+        ctl_say("the events in the database differ from those of this cluster, so nothing is "
+                "written to it; events wait in memory");
         ctl_hint("docs/operations/backup-and-restore.md, When it is refused");
     } else if (!well && lacking) {
-        ctl_say("nothing is written after a gap: bring back the server that has everything");
-        ctl_hint("holdfastctl persist accept-loss --dry-run, if there is none");
+        ctl_say("writing has stopped because the database lacks events: bring back the server that "
+                "has the complete data");
+        ctl_hint("holdfastctl persist accept-loss --dry-run, if no such server exists");
     } else if (!well) {
         if (!several) {
             ctl_say("the leader has no connection to PostgreSQL; events wait in memory until it is "
                     "back");
         }
-        ctl_hint("docs/operations/postgresql.md explains what LAST ERROR says");
+        ctl_hint("docs/operations/postgresql.md explains the LAST ERROR");
     }
     return well && complete ? CTL_OK : CTL_FAILURE;
 }
@@ -154,7 +154,7 @@ static enum ctl_exit explain_migrate(enum migrate_result result)
         return CTL_REFUSED;
     case MIGRATE_DRIFT:
     case MIGRATE_NEWER:
-        ctl_hint("the holdfastctl of the version that made this database");
+        ctl_hint("the holdfastctl of the version that last migrated this database");
         return CTL_REFUSED;
     case MIGRATE_FAILED:
         ctl_hint("holdfastctl migrate status");
@@ -211,7 +211,7 @@ static enum ctl_exit migrate(struct ctl *ctl, bool up)
     for (size_t i = 0; i < s.known.count && (rv == CTL_OK || !up); i++) {
         enum ctl_exit one = migrate_server(ctl, &s.known.items[i], up, &rows);
         if (one != CTL_OK && s.known.count > 1) {
-            ctl_say("this was the PostgreSQL server '%s'", s.known.items[i].name);
+            ctl_say("the error occurred on the PostgreSQL server '%s'", s.known.items[i].name);
         }
         rv = rv == CTL_OK ? one : rv;
     }
@@ -282,7 +282,7 @@ void migrations_prepare(struct ctl *ctl, struct ctl_servers *s, const char *clus
         rv = migrate_if_needed(ctl, &s->known.items[i]);
     }
     if (rv != CTL_OK) {
-        ctl_say("PostgreSQL was not migrated; the cluster begins all the same");
+        ctl_say("PostgreSQL was not migrated; the cluster starts anyway");
     }
 }
 

@@ -38,7 +38,7 @@ static enum ctl_exit check_cluster(struct ctl *ctl, const struct ctl_servers *s)
             ctl_say("the database of the PostgreSQL server '%s' belongs to %s%s, not to this "
                     "cluster: nothing was changed",
                     s->known.items[i].name, theirs[0] != '\0' ? "cluster " : "no cluster", theirs);
-            ctl_hint("the --postgres-url of the nodes' configuration");
+            ctl_hint("the --postgres-url from the nodes' configuration");
             rv = CTL_REFUSED;
         }
     }
@@ -156,8 +156,7 @@ static enum ctl_exit wait_written(struct ctl *ctl, struct ctl_servers *s, struct
             ctl_say(
                 "the loss is accepted, but the leader has not written all of its events yet%s%s",
                 l.error[0] != '\0' ? ": " : "", l.error);
-            ctl_hint(
-                "holdfastctl persist status; then the same command again, for what is missing");
+            ctl_hint("holdfastctl persist status; then the same command again to finish");
             return CTL_FAILURE;
         }
         clock_sleep_ms(POLL_MS);
@@ -171,15 +170,16 @@ static void print(struct ctl *ctl, const struct loss *loss, const struct rewritt
                         loss->last, "orders", r->orders, "eligibilities", r->eligibilities,
                         "payments", r->payments, "accepted", (int)done));
     if (done && r->unpaid > 0) {
-        ctl_say("%lld of these orders were paid, and their payments are lost: the payment platform "
-                "has them",
+        ctl_say("%lld of these orders were paid, but their payment records are lost: look them up "
+                "at the payment platform",
                 (long long)r->unpaid);
     }
     if (done && loss->last > 0) {
-        ctl_say("events %lld to %lld are lost: refunds, changes of stock and sales among them, and "
-                "what webhooks had not received; orders that had left memory, too",
+        ctl_say("events %lld to %lld are lost, including any refunds and changes to stock and "
+                "sales among them, events not yet delivered to webhooks, and orders that were no "
+                "longer in memory",
                 (long long)loss->first, (long long)loss->last);
-        ctl_hint("holdfastctl audit, which names what stays missing");
+        ctl_hint("holdfastctl audit lists what is still missing");
     }
 }
 
@@ -232,7 +232,9 @@ static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
     rv = rv == CTL_OK ? rewrite_ask_leader(ctl, &l) : rv;
     rv = rv == CTL_OK ? pass_over(ctl, s, &l, true, &loss) : rv;
     if (rv == CTL_OK && !dry && (loss.last > 0 || shards.count > 0)) {
-        rv = ctl_confirm(ctl, "loss", "these events are given up, and writing goes on behind them");
+        rv = ctl_confirm(
+            ctl, "loss",
+            "these events will be permanently lost, and writing will resume after them");
         rv = rv == CTL_OK ? mark_sinks_suspect(s) : rv;
     }
     if (rv == CTL_OK && !dry && shards.count > 0) {

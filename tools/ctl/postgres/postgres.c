@@ -23,12 +23,13 @@ enum ctl_exit postgres_url(struct ctl *ctl, bool required, const char **url)
     const struct ctl_value *v = ctl_value(ctl, "postgres-url");
     *url = v->text;
     if (v->explicit && postgres_has_password(v->text)) {
-        ctl_say("a password in --postgres-url can be read by everybody on this machine");
+        ctl_say("a password in --postgres-url can be read by every user on this machine");
         ctl_hint("PGPASSFILE, or HOLDFAST_POSTGRES_URL in the environment");
         return CTL_USAGE;
     }
     if (!v->given && required) {
-        return ctl_usage(ctl, "which database? give --postgres-url or HOLDFAST_POSTGRES_URL");
+        return ctl_usage(ctl,
+                         "no database specified: give --postgres-url or HOLDFAST_POSTGRES_URL");
     }
     return CTL_OK;
 }
@@ -108,7 +109,7 @@ static enum ctl_exit explain(const struct ctl *ctl, const PGresult *result, cons
         {"57014", CTL_UNREACHABLE, "the same command with a longer --timeout"},
     };
     state = state != NULL ? state : "";
-    ctl_say("PostgreSQL: %s; nothing was changed", message != NULL ? message : "no answer");
+    ctl_say("PostgreSQL: %s; nothing was changed", message != NULL ? message : "no response");
     for (size_t i = 0; i < ARRAY_COUNT(known); i++) {
         if (strcmp(state, known[i].state) == 0) {
             ctl_hint("%s", known[i].hint);
@@ -138,7 +139,7 @@ enum ctl_exit postgres_run(struct ctl *ctl, PGconn *c, const struct postgres_sta
     if (PQresultStatus(rows) != PGRES_TUPLES_OK) {
         rv = explain(ctl, rows, s->hint);
     } else if ((*records = json_loads(PQgetvalue(rows, 0, 0), 0, NULL)) == NULL) {
-        ctl_say("PostgreSQL: its answer is not UTF-8");
+        ctl_say("PostgreSQL: the response is not valid UTF-8");
         rv = CTL_FAILURE;
     }
     PQclear(rows);
@@ -169,8 +170,9 @@ enum ctl_exit postgres_change(struct ctl *ctl, PGconn *c, const struct postgres_
     enum ctl_exit rv = postgres_run(ctl, c, s, records);
     PGresult *end = PQexec(c, dry || rv != CTL_OK ? "ROLLBACK" : "COMMIT");
     if (rv == CTL_OK && !dry && strcmp(PQcmdStatus(end), "COMMIT") != 0) {
-        ctl_say("PostgreSQL: %s: whether it was done is not known", postgres_error(c));
-        ctl_hint("the same command again: it says so when it was done");
+        ctl_say("PostgreSQL: %s: it is unknown whether the change was committed",
+                postgres_error(c));
+        ctl_hint("the same command again: it reports if the change was already made");
         json_decref(*records);
         *records = NULL;
         rv = CTL_UNKNOWN;

@@ -81,7 +81,7 @@ static enum ctl_exit prune_events(struct ctl *ctl, PGconn *c, const char *moment
     }
     json_object_set_new(total, "events", json_integer(events));
     if (rv != CTL_OK && events > 0) {
-        ctl_say("%lld events were pruned before that; the same command goes on from there",
+        ctl_say("%lld events were pruned before the error; run the same command again to continue",
                 (long long)events);
     }
     return rv;
@@ -118,9 +118,11 @@ static enum ctl_exit prune_server(struct ctl *ctl, PGconn *c, const char *moment
     json_object_set_new(*total, "pruned", json_boolean(!dry));
     const char *sink = json_string_value(json_object_get(*total, "held_by"));
     if (sink != NULL) {
-        ctl_say("the sink %s has not received event %lld yet: it and all later events stay", sink,
-                (long long)json_integer_value(json_object_get(*total, "held_event")));
-        ctl_hint("holdfastctl outbox list %s, or holdfastctl webhook remove %s if nobody needs it",
+        ctl_say(
+            "the sink %s has not received event %lld yet: that event and all later ones are kept",
+            sink, (long long)json_integer_value(json_object_get(*total, "held_event")));
+        ctl_hint("holdfastctl outbox list %s, or holdfastctl webhook remove %s if the sink is no "
+                 "longer needed",
                  sink, sink);
         rv = CTL_FAILURE;
     }
@@ -147,10 +149,11 @@ enum ctl_exit outbox_prune(struct ctl *ctl)
     struct ctl_servers s;
     char moment[PRUNE_MOMENT_SIZE];
     bool dry = ctl_given(ctl, "dry-run");
-    enum ctl_exit rv = prune_begin(ctl, "outbox",
-                                   "old events are deleted, and backups from before them cannot "
-                                   "take over this database any more",
-                                   &s, moment);
+    enum ctl_exit rv =
+        prune_begin(ctl, "outbox",
+                    "old events will be deleted, and a cluster restored from a backup older than "
+                    "them will no longer be able to adopt this database",
+                    &s, moment);
     if (rv != CTL_OK) {
         return rv;
     }

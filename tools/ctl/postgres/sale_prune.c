@@ -38,7 +38,7 @@ enum ctl_exit sale_prune(struct ctl *ctl)
     bool dry = ctl_given(ctl, "dry-run");
     json_int_t changes = 0;
     enum ctl_exit rv = prune_begin(
-        ctl, "changes", "nobody will know any more who changed sales before that time, and what",
+        ctl, "changes", "the change history of sales before that time will be deleted permanently",
         &s, moment);
     if (rv != CTL_OK) {
         return rv;

@@ -8,8 +8,8 @@
 #include "tools/ctl/core/host_config.h"
 
 #define FILE_HINT                                                                                  \
-    "the same command with --postgres-servers-file FILE, which has a line NAME URL for each "      \
-    "further server; holdfastctl shard list"
+    "the same command with --postgres-servers-file FILE, where FILE has a line NAME URL for each " \
+    "additional server; holdfastctl shard list"
 
 /* The further servers belong to the URL that was configured with them. With another one in --postgres-url, such as that
  * of a copy to try a restore with, they would be changed together with a database that is not theirs. */
@@ -33,8 +33,8 @@ static enum ctl_exit choose(struct ctl *ctl, struct ctl_servers *s)
     }
     const struct postgres_server *server = servers_find(&s->known, name);
     if (server == NULL) {
-        ctl_say("there is no PostgreSQL server '%s' in --postgres-servers-file; '%s' is the one of "
-                "--postgres-url",
+        ctl_say("there is no PostgreSQL server '%s' in --postgres-servers-file; '%s' is the server "
+                "of --postgres-url",
                 name, SERVERS_FIRST_NAME);
         ctl_hint("%s", servers_file(ctl) == NULL ? FILE_HINT : "holdfastctl shard list");
         servers_release(s);
@@ -79,8 +79,8 @@ static enum ctl_exit refuse_twice(const struct ctl_servers *s, size_t count)
             ctl_say("the PostgreSQL server '%s' of --postgres-servers-file is the same database as "
                     "'%s'%s",
                     s->known.items[count - 1].name, s->known.items[i].name,
-                    i == 0 ? ", the one of --postgres-url" : "");
-            ctl_hint("the URL of postgres-url in the nodes' configuration as --postgres-url");
+                    i == 0 ? ", the server of --postgres-url" : "");
+            ctl_hint("set --postgres-url to the postgres-url from the nodes' configuration");
             return CTL_USAGE;
         }
     }
@@ -108,7 +108,8 @@ static bool are_mixed(const struct ctl_servers *s)
         if (first[0] != '\0' && id[0] != '\0' && strcmp(first, id) != 0) {
             ctl_say("the PostgreSQL server '%s' belongs to cluster %s, and '%s' to cluster %s",
                     s->known.items[i].name, id, s->known.items[of].name, first);
-            ctl_hint("--postgres-url and --postgres-servers-file of one cluster");
+            ctl_hint(
+                "a --postgres-url and a --postgres-servers-file that belong to the same cluster");
             return true;
         }
         if (first[0] == '\0') {
@@ -130,7 +131,8 @@ static enum ctl_exit connect_each(struct ctl *ctl, enum connect_purpose purpose,
             continue;
         }
         if (s->known.count > 1) {
-            ctl_say("the PostgreSQL server '%s' is needed, too", s->known.items[i].name);
+            ctl_say("the PostgreSQL server '%s' is unreachable, and this command needs it",
+                    s->known.items[i].name);
         }
         rv = CTL_UNREACHABLE;
     }
@@ -152,7 +154,7 @@ enum ctl_exit servers_connect_some(struct ctl *ctl, struct ctl_servers *s)
             }
         } else if (count > 1) {
             const char *name = s->known.items[i].name;
-            ctl_say("the PostgreSQL server '%s' is away: what lies there is not shown", name);
+            ctl_say("the PostgreSQL server '%s' is unreachable: its data is not shown", name);
             str_copy(s->away[s->away_count++], SERVER_NAME_SIZE, str_from(name));
         }
     }
@@ -272,14 +274,13 @@ static enum ctl_exit check_complete(struct ctl *ctl, struct ctl_servers *s, bool
     if (rv == CTL_OK && held + (moving ? on_way : 0) < h.count) {
         struct text others = TEXT_INIT;
         append_elsewhere(s, &h, &others);
-        ctl_say(
-            "the PostgreSQL servers that were named hold %zu of the cluster's %zu shards%s%s; %s",
-            held, h.count, text_cstring(&others), on_way > 0 ? ", and a move is not finished" : "",
-            missed);
+        ctl_say("the specified PostgreSQL servers hold %zu of the cluster's %zu shards%s%s; %s",
+                held, h.count, text_cstring(&others),
+                on_way > 0 ? ", and a move is not finished" : "", missed);
         text_close(&others);
         if (on_way == 0 && json_object_size(h.elsewhere) == 0) {
-            ctl_say("if the cluster is new, its leader is still creating them, which can take a "
-                    "minute");
+            ctl_say("if the cluster is new, its leader is still creating the shards, which can "
+                    "take a minute");
         }
         ctl_hint("%s", held + on_way < h.count ? FILE_HINT : "holdfastctl shard list");
         rv = CTL_REFUSED;
@@ -336,7 +337,7 @@ enum ctl_exit servers_collect(struct ctl *ctl, struct ctl_servers *s,
         json_decref(records);
     }
     if (rv == CTL_OK && !s->single && s->away_count == 0) {
-        enum ctl_exit all = check_complete(ctl, s, true, "what lies elsewhere is not shown");
+        enum ctl_exit all = check_complete(ctl, s, true, "data on other servers is not shown");
         rv = all != CTL_REFUSED ? all : CTL_OK;
     }
     if (rv == CTL_OK && statement->wanted != NULL && json_array_size(*rows) == 0) {
@@ -361,7 +362,7 @@ enum ctl_exit servers_outcome(const struct ctl_servers *s)
 /* The connection to server `at` was lost within its COMMIT. Those behind it have not changed. */
 static void say_unknown(const struct ctl_servers *s, size_t at, const char *hint)
 {
-    ctl_say("PostgreSQL server '%s': %s: whether it was done there is not known",
+    ctl_say("PostgreSQL server '%s': %s: it is unknown whether the change was committed there",
             s->known.items[at].name, postgres_error(s->connections[at]));
     for (size_t i = at + 1; i < s->known.count; i++) {
         ctl_say("PostgreSQL server '%s': nothing was changed", s->known.items[i].name);

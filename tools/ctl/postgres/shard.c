@@ -76,7 +76,7 @@ static void say_unknown(const struct ctl_servers *s, const bool *unknown, uint32
         }
     }
     if (t.len > 0) {
-        ctl_say("where these shards lie is not known while '%s'%s away: %s", s->away[0],
+        ctl_say("the location of these shards is unknown while '%s'%s unreachable: %s", s->away[0],
                 s->away_count > 1 ? " and others are" : " is", text_cstring(&t));
         ctl_hint("holdfastctl persist status");
     }
@@ -96,10 +96,11 @@ static enum ctl_exit judge(struct ctl_servers *s, uint32_t shards)
         }
         unknown[shard] = s->away_count > 0 && p.homes == 0 && p.left < 0;
         if (p.homes != 1 && !unknown[shard] && wrong++ == 0) {
-            ctl_say("shard %u lies on %s", shard,
-                    p.homes > 1   ? "more than one server"
-                    : p.left >= 0 ? "no server: its move is not finished"
-                                  : "none of these servers: name all in --postgres-servers-file");
+            ctl_say("shard %u is on %s", shard,
+                    p.homes > 1 ? "more than one server"
+                    : p.left >= 0
+                        ? "no server: its move is not finished"
+                        : "none of these servers: list all servers in --postgres-servers-file");
             if (p.left >= 0) {
                 ctl_hint("holdfastctl shard move %u --to SERVER", shard);
             }
@@ -155,24 +156,25 @@ static enum ctl_exit lock_servers(struct ctl_servers *s, uint32_t *shards)
         enum ctl_exit rv = CTL_OK;
         if (!there) {
             ctl_say("no node has written to the PostgreSQL server '%s' yet", name);
-            ctl_hint("holdfastctl migrate up, then the nodes' postgres-servers-file");
+            ctl_hint(
+                "holdfastctl migrate up, then add the server to the nodes' postgres-servers-file");
             rv = CTL_REFUSED;
         } else if (PQgetvalue(r, 0, 0)[0] != 't') {
-            ctl_say("another move is under way");
-            ctl_hint("the same command again when it is done");
+            ctl_say("another shard move is in progress");
+            ctl_hint("the same command again when that has finished");
             rv = CTL_REFUSED;
         } else if (PQgetvalue(r, 0, 4)[0] != 't') {
             ctl_say("holdfastctl migrate up is running on the PostgreSQL server '%s': no shard was "
                     "moved",
                     name);
-            ctl_hint("the same command again when it is done");
+            ctl_hint("the same command again when that has finished");
             rv = CTL_REFUSED;
         }
         for (int k = 0; rv == CTL_OK && k < 3; k++) {
             static const char *const what[] = {"number of shards", "cluster", "schema"};
             const char *value = PQgetvalue(r, 0, 1 + k);
             if (i > 0 && strcmp(value, first[k]) != 0) {
-                ctl_say("the PostgreSQL server '%s' has another %s than '%s'", name, what[k],
+                ctl_say("the PostgreSQL server '%s' has a different %s than '%s'", name, what[k],
                         s->known.items[0].name);
                 ctl_hint("%s", k == 2 ? "holdfastctl migrate up" : "another server");
                 rv = CTL_REFUSED;
@@ -194,7 +196,8 @@ static enum ctl_exit check_node(struct ctl *ctl, uint64_t id, const char *server
     Holdfast__Response *response;
     const char *wrong;
     if (ctl_ask_quietly(ctl, ASK(PERSIST_STATUS, NULL, id), &response, &wrong) != CTL_OK) {
-        ctl_say("node %" PRIu64 " does not answer (%s): whether it knows the server '%s' is open",
+        ctl_say("node %" PRIu64
+                " does not respond (%s): cannot check that it is configured with the server '%s'",
                 id, wrong, server);
         return CTL_OK;
     }
@@ -208,9 +211,10 @@ static enum ctl_exit check_node(struct ctl *ctl, uint64_t id, const char *server
     ctl_free(response);
     if (!known) {
         ctl_say("node %" PRIu64
-                " does not know the server '%s': as leader it would not write to it",
+                " is not configured with the server '%s': as leader, it would not write to it",
                 id, server);
-        ctl_hint("name it in the postgres-servers-file of every node, and restart them in turn");
+        ctl_hint("add the server to the postgres-servers-file of every node, and restart the nodes "
+                 "one at a time");
     }
     return known ? CTL_OK : CTL_REFUSED;
 }
@@ -249,18 +253,19 @@ static void say_interrupted(struct ctl *ctl, struct ctl_servers *s, uint32_t sha
     char shards[32];
     snprintf(shards, sizeof shards, last > shard ? "%u-%u" : "%u", shard, last);
     if (shard_find(s, shard, &p) != CTL_OK) {
-        ctl_say("interrupted; where shard %u is now is not known", shard);
+        ctl_say("interrupted: the location of shard %u is unknown", shard);
         ctl_hint("holdfastctl shard list");
     } else if (p.home >= 0) {
-        ctl_say("interrupted: shard %u lies on '%s', and nothing of it waits", shard,
+        ctl_say("interrupted: shard %u is on '%s', and its events are written normally", shard,
                 s->known.items[p.home].name);
-        ctl_hint("holdfastctl %s %s --to %s goes on", command, shards, to);
+        ctl_hint("holdfastctl %s %s --to %s continues the move", command, shards, to);
     } else {
         const char *from = p.left >= 0 ? s->known.items[p.left].name : to;
         ctl_say("interrupted: shard %u has left '%s' and is not on '%s' yet: its events wait in "
                 "memory until the move is finished",
                 shard, from, to);
-        ctl_hint("holdfastctl %s %s --to %s goes on; holdfastctl %s %u --to %s takes it back",
+        ctl_hint("holdfastctl %s %s --to %s continues the move; holdfastctl %s %u --to %s moves "
+                 "the shard back",
                  command, shards, to, command, shard, from);
     }
 }
@@ -295,7 +300,7 @@ static enum ctl_exit move_all(struct ctl *ctl, struct ctl_servers *s, int target
     enum ctl_exit rv = lock_servers(s, &shards);
     for (size_t i = 0; i < given->items_count && rv == CTL_OK; i++) {
         if (!read_range(given->items[i], shards, &first, &last)) {
-            ctl_say("'%s' is no shard: they are 0 to %u, and 2-5 stands for four of them",
+            ctl_say("'%s' is not a valid shard: give a number from 0 to %u, or a range such as 2-5",
                     given->items[i], shards - 1);
             rv = CTL_USAGE;
         }

@@ -78,7 +78,8 @@ static bool give_up(PGconn *source, uint32_t shard, const char *target)
             return r != NULL;
         }
         if (clock_monotonic_ms() >= end_ms) {
-            ctl_say("long queries or a backup read the orders; the shard stays where it was");
+            ctl_say("long-running queries or a backup are holding locks on the orders; the shard "
+                    "was not moved");
             return false;
         }
         clock_sleep_ms(GIVE_UP_AGAIN_MS);
@@ -129,7 +130,7 @@ enum ctl_exit shard_move(struct ctl *ctl, struct ctl_servers *s, uint32_t shard,
         return rv;
     }
     if (p.homes > 1 || (p.home < 0 && p.left < 0)) {
-        ctl_say("shard %u lies on %s: nothing was changed", shard,
+        ctl_say("shard %u is on %s: nothing was changed", shard,
                 p.homes > 1 ? "more than one server" : "none of these servers");
         ctl_hint("docs/operations/postgresql.md, Several servers");
         return CTL_REFUSED;
@@ -158,8 +159,9 @@ enum ctl_exit shard_move(struct ctl *ctl, struct ctl_servers *s, uint32_t shard,
     moved->paused_ms = clock_monotonic_ms() - left_ms;
     good = good && (p.left == target || call(s->connections[p.left], "forget_shard", shard));
     if (!good && !interrupt_came()) {
-        ctl_say("shard %u is on its way: its events wait in memory until the move is finished",
-                shard);
+        ctl_say(
+            "shard %u is only partly moved: its events wait in memory until the move is finished",
+            shard);
         ctl_hint("holdfastctl %s %u --to %s", ctl->arguments.command->path, shard,
                  s->known.items[target].name);
     }

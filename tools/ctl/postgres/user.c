@@ -49,15 +49,13 @@ static enum ctl_exit check_sale(struct ctl *ctl, const Holdfast__Sale *sale, con
     char closes[CLOCK_RFC3339_SIZE];
     clock_format_rfc3339(sale->closes_ms, closes);
     bool over = sale->closes_ms <= response->time_ms;
-    ctl_say(
-        "the cluster still needs the user: there are orders, a right to order or a place in the "
-        "line of the sale %s, which close%s at %s; nothing was changed",
-        sale->id, over ? "d" : "s", closes);
-    ctl_hint(
-        "the same command 24 h after that time (--idempotency-retention of the nodes), when none "
-        "of the sale's orders waits for payment, or for its refund: holdfastctl order list --sale "
-        "%s",
-        shell_word(sale->id));
+    ctl_say("the cluster still needs the user's data: the user has orders, an eligibility or a "
+            "waiting line entry in the sale %s, which close%s at %s; nothing was changed",
+            sale->id, over ? "d" : "s", closes);
+    ctl_hint("the same command 24 h after that time (--idempotency-retention of the nodes), when "
+             "none of the sale's orders is waiting for a payment or a refund: holdfastctl order "
+             "list --sale %s",
+             shell_word(sale->id));
     ctl_free(response);
     return CTL_REFUSED;
 }
@@ -85,8 +83,7 @@ static enum ctl_exit check_denial(struct ctl *ctl, const char *user)
     enum ctl_exit rv = ctl_find(ctl, ASK(GET_DENIAL, &body, CLIENT_TARGET_LEADER), &response);
     if (rv == CTL_OK && response != NULL) {
         ctl_say(
-            "the user is on the denylist, or has unpaid orders that count towards it; nothing was "
-            "changed");
+            "the user is on the denylist, or has strikes for unpaid orders; nothing was changed");
         ctl_hint("holdfastctl denylist remove %s, then this command again", shell_word(user));
         rv = CTL_REFUSED;
     }
@@ -139,8 +136,8 @@ static enum ctl_exit wait_copied(struct ctl *ctl, PGconn *first)
     while (postgres_value(first, "SELECT FROM holdfast.audit_log WHERE id >= $1 LIMIT 1", newest,
                           NULL, 0) != 1) {
         if (clock_monotonic_ms() >= deadline_ms) {
-            ctl_say("the leader does not copy the audit log to PostgreSQL");
-            ctl_hint("the leader's log tells why; then the same command again");
+            ctl_say("the leader has not copied the audit log to PostgreSQL in time");
+            ctl_hint("check the leader's log for the cause, then run the same command again");
             return CTL_UNREACHABLE;
         }
         clock_sleep_ms(POLL_MS);
@@ -198,12 +195,13 @@ static bool is_empty(const json_t *record)
 /* An audit log names nobody so. */
 static enum ctl_exit refuse_stranger(const struct erasure *e)
 {
-    ctl_say("nobody is called '%s' in the audit log%s, or the name was erased before; nothing was "
-            "changed",
+    ctl_say("the name '%s' does not appear in the audit log%s, or it was already erased; nothing "
+            "was changed",
             e->user,
             e->has_database && (e->as & PERSON_STAFF) != 0 ? " or the histories of sales and stock"
                                                            : "");
-    ctl_hint("holdfastctl audit-log shows the names: of warehouse/tom it is tom");
+    ctl_hint(
+        "holdfastctl audit-log shows the names; for the credential warehouse/tom, the name is tom");
     return CTL_REFUSED;
 }
 
@@ -222,8 +220,8 @@ static enum ctl_exit refuse_unknown(struct ctl *ctl, const struct ctl_servers *s
     if ((e->as & PERSON_BUYER) == 0) {
         return refuse_stranger(e);
     }
-    ctl_say("PostgreSQL has no data of a user '%s': there is no such user, or the data was erased "
-            "before; nothing was changed",
+    ctl_say("PostgreSQL has no data for the user '%s': there is no such user, or the data was "
+            "already erased; nothing was changed",
             user);
     for (size_t i = 0; i < s->known.count; i++) {
         json_t *records;
@@ -234,7 +232,7 @@ static enum ctl_exit refuse_unknown(struct ctl *ctl, const struct ctl_servers *s
         const char *other =
             json_string_value(json_object_get(json_array_get(records, 0), "user_id"));
         if (other != NULL) {
-            ctl_say("there is a user '%s': upper and lower case differ in ids", other);
+            ctl_say("there is a user '%s': user ids are case-sensitive", other);
             ctl_hint("holdfastctl user erase %s --dry-run", shell_word(other));
             json_decref(records);
             return CTL_REFUSED;
@@ -281,10 +279,10 @@ static enum ctl_exit erase_texts_elsewhere(struct ctl *ctl, const struct ctl_ser
 static void say_half_done(const struct ctl *ctl, const char *what, const json_t *record)
 {
     if (!ctl_given(ctl, "dry-run") && !is_empty(record)) {
-        ctl_say("this was about %s. The user's orders and events were erased before: the new id "
-                "there is %s",
+        ctl_say("the error occurred while erasing from %s. The user's orders and events are "
+                "already erased, and their new user id is %s",
                 what, json_string_value(json_object_get(record, "pseudonym")));
-        ctl_hint("the same command again does the rest, or says that nothing is left");
+        ctl_hint("the same command again: it erases the rest, or reports that nothing is left");
     }
 }
 
@@ -440,7 +438,7 @@ enum ctl_exit user_erase(struct ctl *ctl)
         user_log_name_credentials(ctl, e.user);
     }
     if (rv == CTL_OK && !e.dry) {
-        rv = ctl_confirm(ctl, e.user, "the %s in %s is replaced for good",
+        rv = ctl_confirm(ctl, e.user, "the %s in %s will be replaced permanently",
                          buyer ? "user's id" : "name",
                          !e.has_database ? "the audit log"
                          : buyer         ? "all orders and events"

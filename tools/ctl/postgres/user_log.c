@@ -37,7 +37,9 @@ void user_log_name_credentials(struct ctl *ctl, const char *user)
     ctl_free(revoked.page);
     json_object_foreach(valid, name, value)
     {
-        ctl_say("the credential %s still works: who uses or revokes it later is named again", name);
+        ctl_say("the credential %s is still valid: using or revoking it later puts the name in the "
+                "audit log again",
+                name);
         ctl_hint("holdfastctl credential revoke %s, before this command", shell_word(name));
     }
     json_decref(valid);
@@ -98,8 +100,8 @@ enum ctl_exit user_log_forget(struct ctl *ctl, const char *user, const char *pse
         return rv;
     }
     if (found.harmed > 0 && found.staff > 0) {
-        ctl_say("the nodes' copy of the audit log also gets the new name in %zu entries where "
-                "something else ends in /%s",
+        ctl_say("in the nodes' copy of the audit log, the name is also replaced in %zu entries "
+                "where an unrelated value ends in /%s",
                 found.harmed, user);
     } else if (found.harmed > 0 && (as & PERSON_BUYER) != 0) {
         as = PERSON_BUYER; /* no entry names such staff */

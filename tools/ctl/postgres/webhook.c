@@ -38,18 +38,18 @@ static const char *judge_host(const char *text, size_t len)
     char address[ADDRESS_HOST_SIZE + 16], host[ADDRESS_HOST_SIZE];
     uint16_t port;
     if (len >= ADDRESS_HOST_SIZE) {
-        return "has too long a host";
+        return "has a host name that is too long";
     }
     const char *colon = text[0] == '[' ? memchr(text, ']', len) : text;
     colon = colon != NULL ? memchr(colon, ':', len - (size_t)(colon - text)) : NULL;
     size_t host_len = colon != NULL ? (size_t)(colon - text) : len;
     snprintf(address, sizeof address, "%.*s:1", (int)host_len, text);
     if (address_parse(address, host, &port) != 0) {
-        return "names no host: a name, an IPv4 address, or [IPv6]";
+        return "has an invalid host: use a name, an IPv4 address or [IPv6]";
     }
     snprintf(address, sizeof address, "%.*s", (int)len, text);
     if (colon != NULL && (address_parse(address, host, &port) != 0 || port == 0)) {
-        return "has no port behind the colon: 1 to 65535, or leave the colon out";
+        return "has an invalid port: use 1 to 65535, or omit the colon";
     }
     return NULL;
 }
@@ -60,14 +60,14 @@ static const char *judge_server(const char *host, size_t end, bool webhook)
     size_t len = strcspn(host, "/?#");
     len = len < end ? len : end;
     if (len == 0 || host[0] == ':') {
-        return "names no host";
+        return "has no host";
     }
     if (memchr(host, '@', len) != NULL) {
-        return "must not hold a password, which everybody on this machine could read: "
+        return "must not contain a password, which every user on this machine could read: use "
                "--credentials-file";
     }
     if (!webhook && len < end && (end - len > 1 || host[len] != '/')) {
-        return "has something behind the broker's address: subjects are made by the relay";
+        return "must not have a path after the broker's address: the relay chooses the subjects";
     }
     return judge_host(host, len);
 }
@@ -88,7 +88,7 @@ static const char *judge_url(const char *url)
     }
     for (const char *c = url; *c != '\0'; c++) {
         if (!isgraph((unsigned char)*c)) {
-            return "must be printable ASCII without blanks";
+            return "must be printable ASCII without spaces";
         }
     }
     if (is_webhook(url)) {
@@ -104,8 +104,8 @@ static const char *judge_url(const char *url)
         if (strncmp(host, url, scheme) == 0) {
             host += scheme;
         } else if (strstr(host, "://") != NULL && strstr(host, "://") < host + strcspn(host, ",")) {
-            return "must name all servers of the broker with the same scheme, or only the first "
-                   "with one";
+            return "must use the same scheme for all servers of the broker, or give a scheme only "
+                   "for the first";
         }
     }
 }
@@ -144,8 +144,8 @@ static enum ctl_exit append_url(struct ctl *ctl, struct text *t, const char *url
 static enum ctl_exit say_secret(const struct ctl *ctl)
 {
     if (ctl->output.format == OUTPUT_TABLE) { /* a program knows what it asked for */
-        ctl_say(
-            "copy the secret now: it is not shown again. The receiver checks signatures with it");
+        ctl_say("copy the secret now: it is not shown again. The receiver needs it to verify "
+                "signatures");
     }
     return CTL_OK;
 }
@@ -191,8 +191,8 @@ enum ctl_exit webhooks_add(struct ctl *ctl)
         TEXT_INIT; /* the same command would make another secret, for one server only */
     text_appendf(
         &unknown,
-        "holdfastctl webhook list; where the sink is missing, the same command with --server; "
-        "then holdfastctl webhook rotate-secret %s --at-once, which gives all servers one secret",
+        "holdfastctl webhook list; where the sink is missing, the same command with --server; then "
+        "holdfastctl webhook rotate-secret %s --at-once, so that all servers use the same secret",
         name);
     const struct postgres_statement statement = {
         .sql = "SELECT $1::text AS name, $6::text AS url, $3::text[] AS types, $4::text AS secret"
@@ -244,16 +244,16 @@ static void judge_sink(const struct ctl_servers *s, const json_t *rows, const js
     }
     if (missing > 0) {
         bool signs = is_webhook(json_string_value(json_object_get(sink, "url")));
-        ctl_say("%zu of %zu PostgreSQL servers do not know the sink %s: it gets no events of "
-                "theirs",
+        ctl_say("%zu of %zu PostgreSQL servers do not have the sink %s: their events are not "
+                "delivered to it",
                 missing, s->known.count, name);
         ctl_hint("holdfastctl webhook add %s URL --server %s%s%s%s", name, lacking,
                  signs ? ", then holdfastctl webhook rotate-secret " : "", signs ? name : "",
-                 signs ? " --at-once: both have one secret then" : "");
+                 signs ? " --at-once, so that all servers use the same secret" : "");
     }
     if (differs) {
-        ctl_say("the PostgreSQL servers have different secrets for %s: its receiver refuses the "
-                "events of some",
+        ctl_say("the PostgreSQL servers have different secrets for %s: its receiver will reject "
+                "the events from some of them",
                 name);
         ctl_hint("holdfastctl webhook rotate-secret %s --at-once", name);
     }
@@ -376,7 +376,7 @@ enum ctl_exit webhooks_test(struct ctl *ctl)
     struct webhook_secrets secrets = {.count = 0};
     struct probe_report report;
     if (lines[0] != '\0' && webhook_secrets_parse(&secrets, str_from(lines)) != 0) {
-        ctl_say("the secrets of %s are none", values[0]);
+        ctl_say("the stored signing secrets of %s are invalid", values[0]);
         ctl_hint("holdfastctl webhook rotate-secret %s --at-once", values[0]);
         json_decref(records);
         return CTL_FAILURE;
@@ -393,8 +393,8 @@ enum ctl_exit webhooks_test(struct ctl *ctl)
                         (json_int_t)report.duration_us / 1000, "id", report.id, "detail",
                         ctl_json_text(report.detail)));
     if (!report.delivered) {
-        ctl_say("%s did not take it", values[0]);
-        ctl_hint("the receiver's log; holdfastctl outbox list %s", values[0]);
+        ctl_say("%s did not accept the test event", values[0]);
+        ctl_hint("check the receiver's log; holdfastctl outbox list %s", values[0]);
     }
     return report.delivered ? CTL_OK : CTL_FAILURE;
 }
@@ -427,7 +427,7 @@ enum ctl_exit webhooks_rotate_secret(struct ctl *ctl)
                "'UTC', " POSTGRES_RFC3339 ") AS old_until"
                " FROM holdfast.rotate_secret($1, $2, $3) r",
                values, ARRAY_COUNT(values),
-               "the same command again, for all servers: each run makes another secret",
+               "the same command again, for all servers: each run generates a new secret",
                "name=SINK, secret, old_until=OLD ONE ENDS");
     (void)ctl_note(ctl, rv, AUDIT_WEBHOOK_ROTATE_SECRET, values[0], "%s",
                    ctl_given(ctl, "at-once") ? "--at-once" : "");
@@ -462,7 +462,8 @@ enum ctl_exit webhooks_remove(struct ctl *ctl)
 {
     const char *const values[] = {ctl_text(ctl, "SINK")};
     enum ctl_exit rv = ctl_confirm(
-        ctl, values[0], "%s gets no more events, and how far it was is forgotten", values[0]);
+        ctl, values[0], "%s will receive no more events, and its delivery position will be deleted",
+        values[0]);
     if (rv != CTL_OK) {
         return rv;
     }
