@@ -144,9 +144,10 @@ static void check_stock(struct audit *a, const bool answers[static CTL_NODES_MAX
         }
     }
     audit_verdict(a, "stock equal", "all nodes", result, "%s",
-                  result == AUDIT_GOOD    ? "the same units of each SKU on every node"
-                  : result == AUDIT_WRONG ? "nodes differ at one index, or one does not answer"
-                                          : "commands keep coming: the digests tell");
+                  result == AUDIT_GOOD ? "the same units of each SKU on every node"
+                  : result == AUDIT_WRONG
+                      ? "nodes differ at one index, or one does not respond"
+                      : "not compared, because the stock keeps changing: see the digest check");
 }
 
 /* ---- the command ---- */
@@ -172,7 +173,7 @@ static enum ctl_exit check_rights(struct ctl *ctl)
     enum ctl_exit rv = ctl_ask(ctl, ASK(LIST_SKUS, &list), &response);
     ctl_free(response);
     if (rv == CTL_REFUSED) {
-        ctl_hint("a credential admin/NAME: an audit reads everything");
+        ctl_hint("an admin credential: the audit needs permission to read everything");
     }
     return rv;
 }
@@ -200,7 +201,7 @@ enum ctl_exit audit_run(struct ctl *ctl)
     bool no_postgres = ctl_given(ctl, "no-postgres");
     enum ctl_exit rv = servers_given(ctl, false, &servers);
     if (rv == CTL_OK && ctl_value(ctl, "postgres-url")->explicit && no_postgres) {
-        rv = ctl_usage(ctl, "--no-postgres and --postgres-url exclude each other");
+        rv = ctl_usage(ctl, "--no-postgres and --postgres-url cannot be used together");
     }
     if (rv != CTL_OK) {
         return rv;
@@ -227,15 +228,15 @@ enum ctl_exit audit_run(struct ctl *ctl)
     check_stock(&a, answers);
     struct audit_persist persist;
     if (no_postgres) {
-        audit_verdict(&a, "PostgreSQL", "-", AUDIT_OPEN, "not looked at (--no-postgres)");
+        audit_verdict(&a, "PostgreSQL", "-", AUDIT_OPEN, "not checked (--no-postgres)");
     } else if (a.servers.known.count > 0) {
         rv = audit_postgres(&a);
     } else if ((rv = audit_persist_read(&a, &persist, NULL, 0)) == CTL_OK) {
         /* A cluster that writes to PostgreSQL is not green by not looking there. */
         audit_verdict(&a, "PostgreSQL", "-", persist.configured ? AUDIT_WRONG : AUDIT_OPEN, "%s",
-                      persist.configured ? "the nodes write to one: give --postgres-url (or "
-                                           "--no-postgres)"
-                                         : "the nodes have none");
+                      persist.configured
+                          ? "the nodes write to PostgreSQL: give --postgres-url (or --no-postgres)"
+                          : "the nodes have no PostgreSQL");
     }
     servers_release(&a.servers);
     if (rv != CTL_OK && rv != CTL_UNREACHABLE) {

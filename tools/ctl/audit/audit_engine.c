@@ -239,7 +239,7 @@ static enum ctl_exit read_identity(struct audit *a, struct audit_engine *e)
         e->shards = response->node_status->shards;
         cluster_id_format(response->node_status->cluster_id.data, e->cluster_id);
     } else {
-        ctl_say("the leader does not tell the cluster's id and shards");
+        ctl_say("the leader did not report the cluster id and the number of shards");
         rv = CTL_FAILURE;
     }
     ctl_free(response);

@@ -87,7 +87,7 @@ static const char *judge_later(const struct chain *c, const struct link *o)
 {
     uint64_t before = o > c->begin ? o[-1].id : 0, after = o + 1 < c->end ? o[1].id : 0;
     if (o->amount != 0 || (o->status != ORDER_PAID && o->status != ORDER_REFUNDED)) {
-        return "was created by an exchange, but is unpaid or costs something";
+        return "was created by an exchange, but is unpaid or has an amount other than 0";
     }
     if (c->begin->id != o->first && !is_gone(c, o->first, 0, c->begin->id)) {
         return "is paid with an order that does not exist or was not exchanged";
@@ -150,8 +150,8 @@ static void judge_all(struct audit *a, const struct audit_engine *e, const struc
         }
     }
     audit_verdict(a, "exchanges", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%zu orders in %zu chains, %zu wrong, %zu changed meanwhile%s", count, chains,
-                  wrong, changed, example);
+                  "%zu orders in %zu chains, %zu wrong, %zu changed during the audit%s", count,
+                  chains, wrong, changed, example);
 }
 
 void audit_exchanges(struct audit *a, const struct audit_engine *e, PGconn *c)

@@ -195,8 +195,8 @@ static void check_eligibilities(struct audit *a, const struct audit_engine *e, P
     }
     PQclear(rows);
     audit_verdict(a, "eligibilities", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%zu granted, %zu of sales that are over, %zu wrong%s", e->rights_count, retired,
-                  wrong, example);
+                  "%zu granted, %zu in sales that have ended, %zu wrong%s", e->rights_count,
+                  retired, wrong, example);
 }
 
 static bool check_identity(struct audit *a, const struct audit_engine *e, PGconn *c)
@@ -254,7 +254,7 @@ static void check_some(struct audit *a, struct audit_engine *e, PGconn *c, bool 
 {
     for (size_t i = 0; i < a->servers.away_count; i++) {
         audit_verdict(a, "PostgreSQL server", a->servers.away[i], AUDIT_WRONG,
-                      "is away: what lies there was not looked at");
+                      "is unreachable: its data was not checked");
     }
     if (drained && audit_replay(a, e)) {
         keep_orders_there(a, e);
@@ -326,7 +326,7 @@ static enum ctl_exit run_round(struct audit *a, PGconn *c, bool *stable)
     if (rv == CTL_OK && !drained) {
         audit_verdict(a, "persister caught up", "leader", AUDIT_WRONG, "%s%s%s",
                       !p.configured ? "the nodes have no PostgreSQL"
-                      : p.connected ? "it is connected but behind"
+                      : p.connected ? "connected, but behind"
                                     : "no connection",
                       p.error[0] != '\0' ? ": " : "", p.error);
     } else if (rv == CTL_OK) {
@@ -354,7 +354,7 @@ enum ctl_exit audit_postgres(struct audit *a)
 {
     enum ctl_exit rv = servers_connect_some(a->ctl, &a->servers);
     if (rv != CTL_OK) {
-        audit_verdict(a, "PostgreSQL", "-", AUDIT_WRONG, "not looked at");
+        audit_verdict(a, "PostgreSQL", "-", AUDIT_WRONG, "not checked");
         return rv;
     }
     PGconn *c = a->servers.connections[0];

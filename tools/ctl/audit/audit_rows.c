@@ -19,7 +19,7 @@
 
 #define FETCH_ROWS   "5000"
 #define EXAMPLES_MAX 3
-#define WRONG_TOTAL  "does not cost the sum of its lines and extras"
+#define WRONG_TOTAL  "has an amount that is not the sum of its order lines and extras"
 #define STATUSES     (ORDER_REFUNDED + 1)
 
 struct row {
@@ -89,13 +89,14 @@ static void compare_both(struct comparison *c, const struct audit_order *o, cons
         snprintf(what, sizeof what, "costs %" PRId64 " instead of %" PRId64, r->amount, o->amount);
         add_wrong(c, o->id, what);
     } else if (!stored_text_equal(r->fixed, o->fixed) || !stored_text_equal(r->terms, o->terms)) {
-        add_wrong(c, o->id,
-                  "has another user, sale, currency, deadline, reference, lines, extras or links");
+        add_wrong(
+            c, o->id,
+            "has a different user, sale, currency, deadline, reference, lines, extras or links");
     } else if (o->status == ORDER_PAID && !o->refunds_unknown &&
                strcmp(r->refunds, o->refunds != NULL ? o->refunds : "") != 0) {
-        add_wrong(c, o->id, "has given back something else");
+        add_wrong(c, o->id, "has different refunds");
     } else if (r->created_index != o->created_index) {
-        add_wrong(c, o->id, "was placed at another index");
+        add_wrong(c, o->id, "was placed at a different log index");
     } else if (!r->adds_up) {
         add_wrong(c, o->id, WRONG_TOTAL);
     }
@@ -217,8 +218,8 @@ static void judge_totals(struct audit *a, const struct comparison *c)
                     c->totals[s].engine_amount == c->totals[s].rows_amount;
         audit_verdict(a, "orders by status", order_status_name((enum order_status)s),
                       same ? AUDIT_GOOD : AUDIT_WRONG,
-                      "engine: %" PRIu64 " of %" PRId64 " in sum; PostgreSQL: %" PRIu64
-                      " of %" PRId64,
+                      "engine: %" PRIu64 " orders worth %" PRId64 "; PostgreSQL: %" PRIu64
+                      " worth %" PRId64,
                       c->totals[s].engine_count, c->totals[s].engine_amount,
                       c->totals[s].rows_count, c->totals[s].rows_amount);
     }
@@ -297,13 +298,13 @@ void audit_rows_compare(struct audit *a, const struct audit_engine *e)
     }
     if (count == 0) {
         audit_verdict(a, "orders row by row", "PostgreSQL", c.wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                      "%" PRIu64 " compared, %" PRIu64 " wrong, %" PRIu64 " only in PostgreSQL "
-                      "(finished), %zu changed meanwhile%s",
+                      "%" PRIu64 " compared, %" PRIu64 " wrong, %" PRIu64
+                      " only in PostgreSQL (finished), %zu changed during the audit%s",
                       c.compared, c.wrong, c.retired, e->orders_replayed,
                       text_cstring(&c.examples));
         audit_verdict(a, "orders by shard", "PostgreSQL",
                       c.wrong_shards == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                      "%" PRIu64 " rows in a wrong shard", c.wrong_shards);
+                      "%" PRIu64 " rows in the wrong shard", c.wrong_shards);
         judge_totals(a, &c);
     }
     text_close(&c.examples);

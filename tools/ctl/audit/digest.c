@@ -32,7 +32,8 @@ static void ask(struct ctl *ctl, struct digest_node *node, uint64_t index)
             node->known = true;
             node->digest = response->digest;
         } else if (forgotten) {
-            node->wrong = "does not remember the mark"; /* restarted, or caught up by an install */
+            node->wrong =
+                "has no digest for this log index"; /* restarted, or caught up by an install */
         }
         ctl_free(response);
         if (node->known || forgotten) {
@@ -49,7 +50,7 @@ static void choose_nodes(const struct ctl_member *members, size_t count,
     for (size_t i = 0; i < count; i++) {
         if (members[i].role != MEMBER_SPARE) {
             report->nodes[report->count++] =
-                (struct digest_node){.member = members[i], .wrong = "no answer in time"};
+                (struct digest_node){.member = members[i], .wrong = "no response in time"};
         }
     }
 }
