@@ -125,7 +125,7 @@ static void draw(const struct live *l)
     if (l->sample != NULL) {
         top_draw(l->sample, &view, &lines);
     } else {
-        text_appendf(&lines, "asking the nodes\n");
+        text_appendf(&lines, "waiting for the nodes\n");
     }
     terminal_show(&lines);
     text_close(&lines);

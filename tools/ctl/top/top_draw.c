@@ -111,7 +111,7 @@ static void draw_verdict(struct drawing *d, const json_t *sample)
     size_t i, count = json_array_size(problems);
     json_t *problem;
     if (d->view->silent_ms >= SILENT_MS) {
-        put(d, RED, "no answer for %" PRIu64 " s; before that: %s", d->view->silent_ms / 1000,
+        put(d, RED, "no response for %" PRIu64 " s; last status: %s", d->view->silent_ms / 1000,
             verdict);
     } else {
         put(d, color, "%s", verdict);
@@ -136,8 +136,8 @@ static void draw_figures(struct drawing *d, const json_t *s)
     put_line(d, "", "");
     put(d, "", "ORDERS   %s/s   paid %s/s   refused by nodes %s/s%s%s",
         number(s, "orders_per_second", a), number(s, "paid_per_second", b),
-        number(s, "refused_per_second", c), most[0] != '\0' ? ", most: " : "", most);
-    put(d, "", "COMMIT   half within %s   99 %% within %s", duration(s, "commit_p50_us", 1, a),
+        number(s, "refused_per_second", c), most[0] != '\0' ? ", mostly " : "", most);
+    put(d, "", "COMMIT   p50 %s   p99 %s", duration(s, "commit_p50_us", 1, a),
         duration(s, "commit_p99_us", 1, b));
     if (strcmp(text_of(s, "postgres_state"), "none") == 0) {
         put(d, "", "WAITING  %s commands   no PostgreSQL", number(s, "queue", a));
