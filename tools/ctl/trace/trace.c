@@ -126,16 +126,16 @@ static void say_left_out(const struct reading *g, const struct trace_join *join)
 {
     uint64_t faults = g->requests > 0 ? g->faults : 0; /* else it is another kind of file */
     for (size_t i = 0; i < faults && i < FAULTS_MAX; i++) {
-        ctl_say("line %" PRIu64 " is no trace", g->fault_lines[i]);
+        ctl_say("line %" PRIu64 " is not a trace", g->fault_lines[i]);
     }
     if (faults > FAULTS_MAX) {
-        ctl_say("%" PRIu64 " more lines are no traces", faults - FAULTS_MAX);
+        ctl_say("%" PRIu64 " more lines are not traces", faults - FAULTS_MAX);
     }
     if (join->spans.foreign > 0) {
-        ctl_say("left out: %" PRIu64 " spans of other programs", join->spans.foreign);
+        ctl_say("skipped %" PRIu64 " spans of other programs", join->spans.foreign);
     }
     if (join->strays > 0) {
-        ctl_say("left out: %" PRIu64 " spans whose request is not in the file", join->strays);
+        ctl_say("skipped %" PRIu64 " spans whose request is not in the file", join->strays);
     }
 }
 
@@ -149,7 +149,7 @@ static void say_statuses(const struct reading *g)
                          g->by_status[i]);
         }
     }
-    ctl_say("no %s in it has the status %u%s", g->request != NULL ? g->request : "request",
+    ctl_say("no %s in the file has the status %u%s", g->request != NULL ? g->request : "request",
             g->status, text_cstring(&others));
     ctl_hint("the same command without --status%s", g->found == 0 ? " and --request" : "");
     text_close(&others);
@@ -158,19 +158,20 @@ static void say_statuses(const struct reading *g)
 static enum ctl_exit print(struct reading *g)
 {
     if (g->lines == 0) {
-        ctl_say("%s: no trace so far", g->path);
+        ctl_say("%s contains no traces yet", g->path);
         return CTL_FAILURE;
     }
     if (g->requests == 0) {
-        ctl_say("%s has no trace of a request", g->path);
-        ctl_hint("a file that a gateway writes with --trace-file: a line of OpenTelemetry's JSON "
-                 "for each traced request");
+        ctl_say("%s contains no request traces", g->path);
+        ctl_hint("a file that a gateway writes with --trace-file: one line of OpenTelemetry JSON "
+                 "per traced request");
         return CTL_FAILURE;
     }
     if (g->id != NULL && g->found == 0) {
-        ctl_say("no request in it has the id %s", g->id);
-        ctl_hint("the same command again, if the request ended just now: its trace is written "
-                 "within a second. A gateway traces a share of all requests: --trace-one-in");
+        ctl_say("no request in the file has the id %s", g->id);
+        ctl_hint(
+            "the same command again if the request has just ended: its trace is written within a "
+            "second. A gateway traces only a sample of the requests: see --trace-one-in");
         return CTL_FAILURE;
     }
     if (g->status != 0 && g->by_status[g->status] == 0) {
@@ -181,7 +182,7 @@ static enum ctl_exit print(struct reading *g)
         trace_draw_print(g->ctl, json_incref(g->drawn));
         uint64_t count = g->status != 0 ? g->by_status[g->status] : g->found;
         if (count > DRAWN_MAX) {
-            ctl_say("these are the first %d of %" PRIu64 " requests with this id", DRAWN_MAX,
+            ctl_say("only the first %d of %" PRIu64 " requests with this id are shown", DRAWN_MAX,
                     count);
         }
         return CTL_OK;
@@ -204,7 +205,7 @@ enum ctl_exit trace_show(struct ctl *ctl)
                         .slowest = (size_t)ctl_value(ctl, "slowest")->u64,
                         .status = (unsigned)ctl_value(ctl, "status")->u64};
     if (g.id != NULL && g.slowest > 0) {
-        return ctl_usage(ctl, "--id and --slowest exclude each other");
+        return ctl_usage(ctl, "--id and --slowest cannot be used together");
     }
     g.drawn = json_array();
     bool standard = strcmp(g.path, "-") == 0;

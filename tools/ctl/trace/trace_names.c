@@ -66,11 +66,12 @@ const struct trace_name *trace_names_choose(struct trace_names *n, const char *t
     }
     list(n, chosen, &others);
     if (chosen == NULL) {
-        ctl_say("there is no request %s in it, only %s", text, text_cstring(&others));
+        ctl_say("there is no request %s in the file, only %s", text, text_cstring(&others));
         ctl_hint("the same command with --request %s", shell_word(n->items[0]->text));
     } else if (text == NULL && others.len > 0) {
-        ctl_say("this is %s (%" PRIu64 " request%s); --request shows others: %s", chosen->text,
-                chosen->requests, chosen->requests == 1 ? "" : "s", text_cstring(&others));
+        ctl_say("showing %s (%" PRIu64 " request%s); use --request for the others: %s",
+                chosen->text, chosen->requests, chosen->requests == 1 ? "" : "s",
+                text_cstring(&others));
     }
     text_close(&others);
     return chosen;
