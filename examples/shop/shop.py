@@ -32,8 +32,8 @@ OPENS_IN_S, PAY_WITHIN_S = 20, 120
 MAILS = {"order.placed": "Your radio is reserved. <a href='/'>Pay for it</a> by {pay_by}.",
          "turn": "It is your turn: a radio is reserved for you. <a href='/'>Pay for it</a> by {pay_by}.",
          "order.paid": "Thank you, your payment has arrived. The radio is yours.",
-         "order.expired": "The time to pay is over, and your radio is not reserved any more.",
-         "order.refund_due": "Your payment came too late. You get your money back."}
+         "order.expired": "The payment deadline has passed, and your radio is no longer reserved.",
+         "order.refund_due": "Your payment arrived too late and will be refunded."}
 PAGE = """<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>Radio shop</title><style>
 body { font: 16px/1.5 system-ui, sans-serif; max-width: 26rem; margin: 2rem auto; padding: 0 1rem; color-scheme: light dark }
@@ -45,12 +45,12 @@ PRODUCT = """<holdfast-sale sale="%(sale)s" paying="%(paying)s"></holdfast-sale>
 document.querySelector("holdfast-sale").addEventListener("holdfast-token-needed", async event => {
     event.target.token = await (await fetch("/token")).text()
 })</script>
-<form method="post" action="/sale"><button>Begin another sale</button> It opens after %(opens)d seconds.</form>"""
+<form method="post" action="/sale"><button>Start another sale</button> It opens after %(opens)d seconds.</form>"""
 CHECKOUT = """<h1>%(price)s</h1><form method="post" action="/pay"><input type="hidden" name="order" value="%(token)s">
 <p><button name="how" value="once">Pay</button>
-<p>Payment platforms are not perfect. Try what happens:
+<p>Payment platforms are not perfect. See what happens when they misbehave:
 <p><button name="how" value="twice">Pay, and it is reported twice</button>
-<p><button name="how" value="late">Pay, and it is reported after the time to pay</button></form>"""
+<p><button name="how" value="late">Pay, and it is reported after the deadline</button></form>"""
 SIGN_IN = """<h1>Sign in</h1><form method="post" action="/sign-in"><input type="hidden" name="to" value="%s">
 <input name="name" aria-label="Name" placeholder="Name" pattern="[A-Za-z0-9._\\-]{1,40}" required autofocus>
 <button>Sign in</button>
@@ -89,7 +89,7 @@ def read_order_token(token: str) -> dict[str, Any]:
     claims = text.partition(".")[2]
     order: dict[str, Any] = json.loads(base64.urlsafe_b64decode(claims + "=" * (-len(claims) % 4)))
     if order["exp"] < time.time():
-        raise ValueError("the time to pay is over")
+        raise ValueError("the payment deadline has passed")
     return order
 
 
@@ -198,7 +198,7 @@ class Shop(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body.encode())
 
     def page(self, content: str, status: int = 200) -> None:
-        links = f'<a href="/">Radio</a> <a href="/mails">Mails</a> {html.escape(self.buyer())}'
+        links = f'<a href="/">Radio</a> <a href="/mails">Emails</a> {html.escape(self.buyer())}'
         self.answer(status, PAGE % (links if self.buyer() else "", content))
 
     def do_GET(self) -> None:
@@ -213,7 +213,7 @@ class Shop(http.server.BaseHTTPRequestHandler):
             self.answer(200, user_token(self.buyer()), "text/plain")
         elif path == "/mails":
             own = [f"<li>{text}" for user, text in reversed(mails) if user == self.buyer()]
-            self.page("<h1>Your mails</h1><ul>" + "".join(own or ["<li>none yet"]) + "</ul>")
+            self.page("<h1>Your emails</h1><ul>" + "".join(own or ["<li>none yet"]) + "</ul>")
         elif path == "/checkout":
             token = values.get("order", "")
             order = find_unpaid(token)
@@ -252,7 +252,7 @@ class Shop(http.server.BaseHTTPRequestHandler):
             reason = html.escape(str(refusal)).capitalize()
             self.page(f'<h1>Nothing to pay</h1><p>{reason}.<p><a href="/">Back to the radio</a>', 400)
         except OSError:  # holdfast does not answer, or not yet: it may be choosing another leader
-            self.page('<h1>Try again</h1><p>There was no answer in time, and no money was taken.'
+            self.page('<h1>Try again</h1><p>The request timed out, and no money was taken.'
                       '<p><a href="/">Back to the radio</a>', 503)
 
     def log_message(self, format: str, *arguments: Any) -> None:
