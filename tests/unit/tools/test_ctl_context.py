@@ -77,7 +77,7 @@ class Contexts(unittest.TestCase):
         for name, value in (("ENDPOINTS", "127.0.0.1:3"), ("CLUSTER_KEY_FILE", "other"), ("POSTGRES_URL", "postgresql://db/x")):
             name = f"HOLDFAST_{name}"
             self.assertEqual(current(**{name: value}), [])
-            self.assertEqual(self.said, f"holdfastctl: warning: {name} is set in this shell, and wins\ntry: unset {name}\n")
+            self.assertEqual(self.said, f"holdfastctl: warning: {name} is set in this shell and overrides the context\ntry: unset {name}\n")
             used = json.loads(self.ctl("context", "use", "a", "-o", "json", says=f"{name} is set", **{name: value}))
             self.assertFalse((used[0] if isinstance(used, list) else used)["current"])
         self.ctl("context", "use", "a", says="HOLDFAST_CONTEXT is set", HOLDFAST_CONTEXT="b")
@@ -95,7 +95,7 @@ class Contexts(unittest.TestCase):
         """A context without a database has none: not that of the cluster which the shell is for."""
         self.add("a", 1)
         other = {"HOLDFAST_POSTGRES_URL": "postgresql://127.0.0.1:6/other?connect_timeout=1"}
-        self.ctl("--context", "a", "migrate", "status", status=USAGE, says="which database?", **other)
+        self.ctl("--context", "a", "migrate", "status", status=USAGE, says="no database specified", **other)
         self.ctl("migrate", "status", status=UNREACHABLE, says="127.0.0.1", **other)
         self.write("url", "postgresql://u:secret@127.0.0.1:7/mine?connect_timeout=1\n")
         self.add("b", 1, "--postgres-url-file", "url")
@@ -135,7 +135,7 @@ class Contexts(unittest.TestCase):
         self.ctl("context", "use", "x", status=REFUSED, says="context list")
         self.ctl("context", "use", status=USAGE, says="--none")
         self.ctl("--context", "x", "status", status=USAGE, says="holdfastctl context add x")
-        self.ctl("status", status=USAGE, says="is not the name of a context", HOLDFAST_CONTEXT="../x")
+        self.ctl("status", status=USAGE, says="is not a valid context name", HOLDFAST_CONTEXT="../x")
 
     def test_broken_by_hand(self):
         self.add("good", 1)
@@ -152,7 +152,7 @@ class Contexts(unittest.TestCase):
         self.ctl("status", status=USAGE, says=f"{current}:1: ")
         self.write(".config/holdfast/current-context", "gone\n")
         self.ctl("status", status=USAGE, says="there is no context 'gone'")
-        self.ctl("context", "list", status=FAILURE, says="they refuse")
+        self.ctl("context", "list", status=FAILURE, says="other commands will fail")
         self.ctl("status", "--help")
 
     def test_two_shells(self):

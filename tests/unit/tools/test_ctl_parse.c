@@ -90,23 +90,23 @@ static void wrong_command_lines(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"", "which command?"},
+        {"", "missing command"},
         {"sael list", "did you mean 'sale'?"},
-        {"sale", "which command of 'sale'?"},
+        {"sale", "missing command after 'sale'"},
         {"sale ptu x", "did you mean 'sale put'?"},
         {"sale nothing-like-it", "unknown command 'sale nothing-like-it'"},
-        {"--endpoints x", "which command?"},
-        {"--endpoints", "which command?"},
-        {"--sale x order list", "before the command there can only be options that every command"},
+        {"--endpoints x", "missing command"},
+        {"--endpoints", "missing command"},
+        {"--sale x order list", "only global options can come before the command"},
         {"-x status", "not '-x'"},
         {"--timeout 3s status --timeout 4s", "given twice"},
         {"-o yaml status", "must be one of"},
         {"help nonsense", "no help on 'nonsense'"},
         {"sku get", "needs SKU"},
-        {"sku get a b", "one word too many"},
+        {"sku get a b", "unexpected argument 'b'"},
         {"sku get a\x7f", "must be 1 to 64"},
         {"sku get --", "needs SKU"},
-        {"sku list --limit", "needs its N"},
+        {"sku list --limit", "needs a value (N)"},
         {"sku list --limit 0", "out of range"},
         {"sku list --limit=x", "whole number"},
         {"sku list --limit 99999999999999999999", "whole number"},
@@ -128,8 +128,8 @@ static void wrong_command_lines(void **state)
         {"order place s --line a", "needs --user"},
         {"order place s --user u", "needs --line"},
         {"order list --status done", "pending_payment|paid"},
-        {"order list --status paid,done", "'paid,done' for --status must be one, or several"},
-        {"order list --status paid,", "several with commas, of pending_payment|paid"},
+        {"order list --status paid,done", "'paid,done' for --status must be one or more"},
+        {"order list --status paid,", "(separated by commas) of pending_payment|paid"},
         {"status -o json,plain", "must be one of"},
         {"sale put s --opens tomorrow", "must be a time"},
         {"sale put s --opens +10", "must be a time"},
@@ -225,7 +225,7 @@ static void repeated_options_have_a_limit(void **state)
     close_outcome(&o);
     argv[argc++] = "--offer=a=1";
     assert_int_equal(parse_command_line(argc, argv, environment, &a, &o), PARSE_INVALID);
-    assert_non_null(strstr(text_cstring(&o.message), "too often"));
+    assert_non_null(strstr(text_cstring(&o.message), "too many times"));
     close_outcome(&o);
 }
 

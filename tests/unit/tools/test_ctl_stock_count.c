@@ -74,17 +74,17 @@ static void shopify(void **state)
                  "bulb,Bulb,Title,Default Title,,,B-1,,Vienna,0,0,0,-3,-3,\n"
                  "bulb,Bulb,Title,Default Title,,,B-1,,Graz,0,0,0,1,1,\n"
                  "gift,Gift card,Title,Default Title,,,,,Vienna,0,0,0,not stocked,not stocked,\n");
-    expect(text_cstring(&file), "L-1|Desk lamp - Red / XL|22\nB-1|Bulb|-2\n"
-                                "left out 2 rows without units, beginning with line 3\n"
-                                "negative stock is imported as 0 for 1 SKU\n");
+    expect(text_cstring(&file),
+           "L-1|Desk lamp - Red / XL|22\nB-1|Bulb|-2\nskipped 2 rows without units, starting at "
+           "line 3\nnegative stock is imported as 0 for 1 SKU\n");
     text_close(&file);
     expect("Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant SKU,Variant Inventory "
            "Qty,Image Src\n"
            "cap,\"Cap, blue\",\"<p>Warm\nand soft</p>\",Size,S,CAP-S,4,https://shop.example/1.jpg\n"
            "cap,,,,M,CAP-M,6,https://shop.example/2.jpg\ncap,,,,,,,https://shop.example/3.jpg\n"
            "mug,Mug,,Title,Default Title,MUG,1,\n",
-           "CAP-S|Cap, blue - S|4\nCAP-M|Cap, blue - M|6\nMUG|Mug|1\n"
-           "left out 1 row without units, beginning with line 5\n");
+           "CAP-S|Cap, blue - S|4\nCAP-M|Cap, blue - M|6\nMUG|Mug|1\nskipped 1 row without units, "
+           "starting at line 5\n");
     expect("Title,URL handle,Type,SKU,Option1 name,Option1 value,Inventory quantity\n"
            "Cap,cap,bundle,CAP-S,Size,S,4\n,cap,,CAP-M,,M,6\n",
            "CAP-S|Cap - S|4\nCAP-M|Cap - M|6\n");
@@ -102,13 +102,12 @@ static void woocommerce(void **state)
     expect("ID,Type,SKU,Name,\"In stock?\",Stock,\"Low stock amount\",\"Regular price\",Parent\n"
            "7,variable,PEN,Pen,1,,,,\n8,variation,PEN-R,Pen - Red,1,1200,5,\"1,90\",PEN\n"
            "9,variation,PEN-B,Pen - Blue,0,0,,\"1,90\",PEN\n10,simple,,Workshop,1,8,,\"20,00\",\n",
-           "PEN-R|Pen - Red|1200\nPEN-B|Pen - Blue|0\n"
-           "left out 1 row without units, beginning with line 2\n"
-           "left out 1 row with units and without a SKU, beginning with line 5\n");
+           "PEN-R|Pen - Red|1200\nPEN-B|Pen - Blue|0\nskipped 1 row without units, starting at "
+           "line 2\nskipped 1 row with units but no SKU, starting at line 5\n");
     /* Units that are kept with the product; the export protects a minus with an apostrophe. */
     expect("Type,SKU,Stock\nvariable,INK,'10\nvariation,INK-R,parent\nsimple,NIB,'-2\n",
-           "INK||10\nNIB||-2\nleft out 1 row without units, beginning with line 3\n"
-           "negative stock is imported as 0 for 1 SKU\n");
+           "INK||10\nNIB||-2\nskipped 1 row without units, starting at line 3\nnegative stock is "
+           "imported as 0 for 1 SKU\n");
 }
 
 static void lager_is_stock_only_in_woocommerce(void **state)
@@ -118,11 +117,10 @@ static void lager_is_stock_only_in_woocommerce(void **state)
            "7,simple,PEN,Stift,1,12,2\n",
            "PEN|Stift|12\n");
     refused("Artikelnummer,Vorr\xC3\xA4tig?,Lager\na,1,5\na,1,6\n",
-            "'a' stands on line 2 already. If");
+            "'a' already appears on line 2. If");
     expect("ARTIKELNUMMER,VORR\xC3\x84TIG?,LAGER\na,1,5\n", "a||5\n");
-    refused("Artikelnummer;Lager;Vorr\xC3\xA4tig\na;1;50\n",
-            "no column is known to have the units");
-    refused("Artikelnummer;Lager;Menge\na;1;50\n", "no column is known to have the units");
+    refused("Artikelnummer;Lager;Vorr\xC3\xA4tig\na;1;50\n", "found no column with quantities");
+    refused("Artikelnummer;Lager;Menge\na;1;50\n", "found no column with quantities");
 }
 
 static bool is_giftbox(void *context, struct str sku)
@@ -138,14 +136,14 @@ static void magento(void **state)
     expect("sku,product_type,qty,product_type\ngiftbox,Bundle,10,x\n", "giftbox||10\n");
     expect_with("sku,product_type,qty\ngiftbox,Bundle,0\nset,grouped,0\n",
                 &(struct stock_hints){.is_known = is_giftbox},
-                "giftbox||0\nleft out 1 row without units, beginning with line 3\n");
+                "giftbox||0\nskipped 1 row without units, starting at line 3\n");
     expect("sku,product_type,qty\nT,configurable,0.0000\nT-S,simple,0.0000\nSET,grouped,0.0000\n"
            "KIT,bundle,0.0000\nCARD,virtual,3.0000\n",
-           "T-S||0\nCARD||3\nleft out 3 rows without units, beginning with line 2\n");
+           "T-S||0\nCARD||3\nskipped 3 rows without units, starting at line 2\n");
     expect("SKU,Product Type,Stock\nKIT,bundle,4\n", "KIT||4\n");
     expect("sku,store_view_code,product_type,name,price,qty,out_of_stock_qty,is_in_stock\n"
            "T-1,,simple,Tent,99.000000,12.0000,0.0000,1\nT-1,fr,simple,Tente,,,,\n",
-           "T-1|Tent|12\nleft out 1 row without units, beginning with line 3\n");
+           "T-1|Tent|12\nskipped 1 row without units, starting at line 3\n");
     expect("source_code,sku,status,quantity\nnorth,T-1,1,10.0000\nT-2,T-2,1,3.0000\n"
            "south,T-1,1,2.0000\n",
            "T-1||12\nT-2||3\n");
@@ -157,10 +155,10 @@ static void an_erp_system_in_germany(void **state)
     expect("Bestandsliste;Stand:;01.12.2026;\r\n;;;\r\nArtikel-Nr.;Artikelbezeichnung;Lager;"
            "Lagerbestand\r\n00077;T\xFCrgriff;Ulm;2.500\r\n00077;T\xFCrgriff;Wien;40\r\n"
            "00078;Scharnier;Ulm;12\r\n;;Summe;2.552\r\n",
-           "00077|T\xC3\xBCrgriff|2540\n00078|Scharnier|12\n"
-           "left out 1 row with units and without a SKU, beginning with line 7\n");
+           "00077|T\xC3\xBCrgriff|2540\n00078|Scharnier|12\nskipped 1 row with units but no SKU, "
+           "starting at line 7\n");
     expect("Artikelnummer;Bestand\na;5\nb;7\nSumme;12\n",
-           "a||5\nb||7\nline 4, 'Summe', was taken for a sum and left out\n");
+           "a||5\nb||7\nline 4, 'Summe', looks like a total and was skipped\n");
     expect("Artikelnummer;Bestand;Reserviert;Verf\xC3\xBCgbar\na;5;2;3\n", "a||3\n");
     expect("Artikelnummer;Reserviert;Verf\xC3\xBCgbar\na;2;3\n", "a||3\n"); /* not twice */
 }
@@ -174,7 +172,7 @@ static void a_sum_has_many_names(void **state)
         char file[128], wanted[128];
         snprintf(file, sizeof file, "Artikelnummer;Bestand\na;5\nb;7\n%s;12\n", sums[i]);
         snprintf(wanted, sizeof wanted,
-                 "a||5\nb||7\nline 4, '%s', was taken for a sum and left out\n", sums[i]);
+                 "a||5\nb||7\nline 4, '%s', looks like a total and was skipped\n", sums[i]);
         expect(file, wanted);
     }
     /* It may be a product: the import refuses it if the cluster does not know it. */
@@ -186,17 +184,17 @@ static void other_columns_are_named_by_the_user(void **state)
 {
     (void)state;
     static const char file[] = "Stand;heute\nArtikelcode;Text;Preis;Menge am Lager\nx;X;5;7\n";
-    refused(file, "line 2, no column is called sku. There are A "
-                  "(Artikelcode), B (Text), C (Preis), D (Menge am Lager): say");
+    refused(file, "line 2, no column is named sku. The columns are A (Artikelcode), B (Text), C "
+                  "(Preis), D (Menge am Lager): map");
     refused("sku;Text;Preis;Menge am Lager\nx;X;5;7\n",
-            "line 1, no column is known to have the units. There are also B (Text), C (Preis), D "
-            "(Menge am Lager): name");
+            "line 1, found no column with quantities. The other columns are B (Text), C (Preis), D "
+            "(Menge am Lager): select");
     static const char *const columns[] = {"sku=artikelcode", "stock=Menge am Lager", "title=Text"};
     expect_with(file, &(struct stock_hints){.columns = columns, .columns_count = 3}, "x|X|7\n");
     static const char *const wrong[] = {"sku=Artikelcode", "stock=Bestand"};
     expect_with(file, &(struct stock_hints){.columns = wrong, .columns_count = 2},
-                "line 2, no column is called 'Bestand'. There are A (Artikelcode), B (Text), C "
-                "(Preis), D (Menge am Lager)\n");
+                "line 2, no column is named 'Bestand'. The columns are A (Artikelcode), B (Text), "
+                "C (Preis), D (Menge am Lager)\n");
     static const char *const none[] = {"stock="}; /* only titles */
     expect_with("sku,title,image\na,A,1.jpg\n",
                 &(struct stock_hints){.columns = none, .columns_count = 1}, "a|A|0\n");
@@ -215,31 +213,33 @@ static void columns_add_up(void **state)
     static const char *const columns[] = {"stock=Ulm", "stock=Wien", "stock=Graz"};
     struct stock_hints hints = {.columns = columns, .columns_count = 3};
     expect_with("Artikelnummer;Ulm;Wien;Graz;Linz\na;1;2;3;9\nb;;4;;9\nc;;;;9\n;1;;1;\n", &hints,
-                "a||6\nb||4\nleft out 1 row without units, beginning with line 4\n"
-                "left out 1 row with units and without a SKU, beginning with line 5\n");
+                "a||6\nb||4\nskipped 1 row without units, starting at line 4\nskipped 1 row with "
+                "units but no SKU, starting at line 5\n");
     expect_with("sku;Ulm;Wien;Graz\na;1;2;3\nSumme;1;2;3\n", &hints,
-                "a||6\nline 3, 'Summe', was taken for a sum and left out\n");
+                "a||6\nline 3, 'Summe', looks like a total and was skipped\n");
     expect_with("sku;Ulm;Wien;Graz\na;1;2;x\n", &hints,
                 "line 2, column D (stock): 'x' is not a whole number\n");
-    refused("Artikelnummer;Ulm;Wien\na;1;2\n", "There are also B (Ulm), C (Wien): name");
+    refused("Artikelnummer;Ulm;Wien\na;1;2\n", "The other columns are B (Ulm), C (Wien): select");
     expect("SKU,Name,Name,Stock\na,A,B,1\n", "a|A|1\n");
-    refused("SKU,Name,Stock,Stock\na,A,1,2\n", "column D: there are two columns 'Stock'");
+    refused("SKU,Name,Stock,Stock\na,A,1,2\n", "column D: two columns are named 'Stock'");
 }
 
 static void rows_that_say_nothing_are_skipped(void **state)
 {
     (void)state;
     expect("sku,title,received,image\na,A,5,1.jpg\n,,,2.jpg\nb,B,6,\n", "a|A|5\nb|B|6\n");
-    refused("sku,title,received,image\na,A,5,1.jpg\n,,3,2.jpg\n", "line 3, column A (sku): it is");
+    refused("sku,title,received,image\na,A,5,1.jpg\n,,3,2.jpg\n",
+            "line 3, column A (sku): the cell is");
 }
 
 /* A row twice is no second place. */
 static void the_same_place_counts_once(void **state)
 {
     (void)state;
-    refused("sku,stock\na,5\nb,1\na,5\n", "line 4, 'a' stands on line 2 already. If these are two");
+    refused("sku,stock\na,5\nb,1\na,5\n",
+            "line 4, 'a' already appears on line 2. If these are two");
     refused("sku,location,stock\na,Ulm,5\na,Wien,1\na,Ulm,5\n",
-            "line 4, 'a' stands on line 2 already, for the location 'Ulm', too");
+            "line 4, 'a' already appears on line 2 for the location 'Ulm'");
     refused("sku,stock\n,5\nb,\n", "no row has both a SKU and units");
     refused("sku,stock\na,many\n", "line 2, column B (stock): 'many' is not a whole number");
 }
@@ -282,12 +282,13 @@ static void messages_are_complete(void **state)
     struct text file = TEXT_INIT;
     append_columns(&file, 40, "A heading that is longer than any message would like to show");
     text_appendf(&file, "Code\n");
-    refused(text_cstring(&file),
-            "...) and others: say which is which, such as --column sku=NAME --column stock=NAME\n");
+    refused(
+        text_cstring(&file),
+        "...) and others: map them with options such as --column sku=NAME --column stock=NAME\n");
     text_clear(&file);
     append_columns(&file, 40, "A heading that is longer than any message would like to show");
     text_appendf(&file, "SKU\n");
-    refused(text_cstring(&file), "or say that there is none, --column stock=\n");
+    refused(text_cstring(&file), "or pass --column stock= if there is none\n");
     text_close(&file);
     refused("Handle,Variant SKU,Stock\ncap,,5\ncap,,\n",
             "column B (sku) is empty in every row with units");
@@ -320,23 +321,23 @@ static void unwanted_rows_are_not_checked(void **state)
     /* They still show the decimal mark, and a destroyed SKU may be a wanted one. */
     expect_with("sku;stock\ns;1.200\nother;2,00\n", &hints, "s||1200\n");
     expect_with("sku,stock\ns,7\n#REF!,1\n", &hints,
-                "line 3, column A (sku): '#REF!' is the error of a formula\n");
+                "line 3, column A (sku): '#REF!' is a formula error\n");
 }
 
 static void bad_rows_are_skipped_with_their_sku(void **state)
 {
     (void)state;
     const struct stock_hints hints = {.skip_bad_rows = true};
-    expect_with("sku,received\na,1\nb,2\na,3\nc,x\n,4\n", &hints,
-                "b||2\nline 6, column A (sku): it is empty\n"
-                "line 5, column B (received): 'x' is not a whole number\n"
-                "line 4, 'a' stands on line 2 already: one line a SKU\n");
+    expect_with(
+        "sku,received\na,1\nb,2\na,3\nc,x\n,4\n", &hints,
+        "b||2\nline 6, column A (sku): the cell is empty\nline 5, column B (received): 'x' is not "
+        "a whole number\nline 4, 'a' already appears on line 2: each SKU may have only one line\n");
     expect_with("sku,location,stock\na,Ulm,5\na,Wien,x\nb,Ulm,2\nc,Ulm,1\nc,Wien,Ost,1\n", &hints,
-                "b||2\nline 6, column D: it has no name in the first line\n"
-                "line 3, column C (stock): 'x' is not a whole number\n");
+                "b||2\nline 6, column D: has a value but no heading\nline 3, column C (stock): 'x' "
+                "is not a whole number\n");
     /* Any SKU may lack the units of this row. */
     expect_with("location,sku,stock\nUlm,a,5\nWien,Ost,a,1\n", &hints,
-                "line 3, column D: it has no name in the first line\n");
+                "line 3, column D: has a value but no heading\n");
 }
 
 static void garbled_letters_are_told(void **state)

@@ -138,10 +138,10 @@ static void a_broken_letter_is_refused(void **state)
     (void)state;
     static const char broken[] = "\xEF\xBB\xBFsku;title;received\nt1;Gr\xC3\xB6\xC3\x9F"
                                  "e M;5\nt2;Tasse gro\xC3;7\n";
-    static const char cause[] = "line 3 has bytes that are no UTF-8";
+    static const char cause[] = "line 3 is not valid UTF-8";
     refused(broken, cause);
     refused(broken + 3, cause);
-    refused("\xEF\xBB\xBFsku;title\nt2;Tasse gro\xC3\n", "line 2 has bytes that are no UTF-8");
+    refused("\xEF\xBB\xBFsku;title\nt2;Tasse gro\xC3\n", "line 2 is not valid UTF-8");
     expect_bytes(broken, sizeof broken - 1, "windows-1252", '\0',
                  "t1|Gr\xC3\x83\xC2\xB6\xC3\x83\xC5\xB8"
                  "e M|5|\nt2|Tasse gro\xC3\x83|7|\n");
@@ -163,8 +163,8 @@ static void line_feeds_and_quotes_within_texts(void **state)
     (void)state;
     expect("sku,title,add\na,\"two\nlines, \"\"quoted\"\"\",1\nb,27\" screen,2\n",
            "a|two\nlines, \"quoted\"||1\nb|27\" screen||2\n");
-    refused("sku,title\na,\"x\ny\"\n,late\n", "line 4, column A (sku): it is empty");
-    refused("sku,title\na,\"x\nb,y\n", "line 2 has a quote (\") that does not end");
+    refused("sku,title\na,\"x\ny\"\n,late\n", "line 4, column A (sku): the cell is empty");
+    refused("sku,title\na,\"x\nb,y\n", "line 2 has an unclosed quote (\")");
     refused("sku,title\na,\"x\" y\n", "line 2 has text after a closing quote");
 }
 
@@ -195,8 +195,8 @@ static void numbers_of_all_countries(void **state)
         {"0", "0"},
         {"007", "7"},
         {"1000000000000", "1000000000000"},
-        {"1,000", "may be a thousand or one"},
-        {"1.000", "may be a thousand or one"},
+        {"1,000", "is ambiguous (thousands or decimals)"},
+        {"1.000", "is ambiguous (thousands or decimals)"},
         {"0,500", "is not a whole number"},
         {"1,5", "is not a whole number"},
         {"1,23,4", "is not a whole number"},
@@ -251,19 +251,19 @@ static void faults_name_line_column_and_cause(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"", "the file has no line that names the columns"},
-        {"a,b,5\n", "line 1, no column is called sku"},
-        {"sku,price\na,5\n", "line 1, no column is known to have the units"},
-        {"sku,title,SKU\n", "line 1, column C: there are two columns 'sku'"},
-        {"sku,received,ad\na,5,1\n", "line 1, column C: the name 'ad' is not known"},
-        {"sku,Recieved,add\na,5,1\n", "line 1, column B: the name 'Recieved' is not known"},
-        {"sku,received\na,5\nb,7\nTotal,12\n", "line 4, this looks like the sum"},
-        {"sku,,received\na,x,5\n", "line 2, column B: it has no name in the first line"},
-        {"sku,received\na,1\nb,2\na,1\n", "line 4, 'a' stands on line 2 already"},
-        {"sku\na\x01z\n", "line 2, column A (sku): 'a\x01z' cannot be a SKU"},
-        {"sku\n4,00638E+12\n", "line 2, column B: it has no name"},
+        {"", "the file has no header line"},
+        {"a,b,5\n", "line 1, no column is named sku"},
+        {"sku,price\na,5\n", "line 1, found no column with quantities"},
+        {"sku,title,SKU\n", "line 1, column C: two columns are named 'sku'"},
+        {"sku,received,ad\na,5,1\n", "line 1, column C: unknown heading 'ad'"},
+        {"sku,Recieved,add\na,5,1\n", "line 1, column B: unknown heading 'Recieved'"},
+        {"sku,received\na,5\nb,7\nTotal,12\n", "line 4, this looks like the total"},
+        {"sku,,received\na,x,5\n", "line 2, column B: has a value but no heading"},
+        {"sku,received\na,1\nb,2\na,1\n", "line 4, 'a' already appears on line 2"},
+        {"sku\na\x01z\n", "line 2, column A (sku): 'a\x01z' is not a valid SKU"},
+        {"sku\n4,00638E+12\n", "line 2, column B: has a value but no heading"},
         {"sku;title\n4,00638E+12;x\n", "'4,00638E+12' was shortened by a spreadsheet"},
-        {"sku,title\na,#REF!\n", "is the error of a formula"},
+        {"sku,title\na,#REF!\n", "is a formula error"},
         {"PK\x03\x04...", "this is a workbook (.xlsx or .ods), not a CSV file"},
     };
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -273,9 +273,9 @@ static void faults_name_line_column_and_cause(void **state)
     read_to(&out, "sku\na\0b\n", 8, NULL, '\0');
     assert_non_null(strstr(text_cstring(&out), "line 2 has a NUL byte"));
     read_to(&out, "sku\n\xC3\x28\n", 7, "utf-8", '\0');
-    assert_non_null(strstr(text_cstring(&out), "line 2 has bytes that are no text in utf-8"));
+    assert_non_null(strstr(text_cstring(&out), "line 2 is not valid utf-8"));
     read_to(&out, "sku\na\n", 6, "klingon", '\0');
-    assert_non_null(strstr(text_cstring(&out), "the encoding 'klingon' is not known"));
+    assert_non_null(strstr(text_cstring(&out), "unknown encoding 'klingon'"));
     text_close(&out);
 }
 
@@ -386,7 +386,7 @@ static void exported_skus_are_products(void **state)
         text_appendf(&rows, "a||2|\n%s||2|\n", skus[i]);
         expect(text_cstring(&out), text_cstring(&rows));
         text_appendf(&out, "Gesamt,,4,,\r\n");
-        refused(text_cstring(&out), "line 4, this looks like the sum of the other lines");
+        refused(text_cstring(&out), "line 4, this looks like the total of the other lines");
         text_close(&out);
         text_close(&rows);
     }
@@ -459,9 +459,10 @@ static void an_export_has_a_name(void **state)
     assert_int_equal(f.exported_s, 1766253303);
     stock_file_close(&f);
     stock_file_write_row(&out, ',', STR_LITERAL("c"), STR_LITERAL(""), 1, other);
-    refused(text_cstring(&out), "line 5, column E (export): 'x1766253303-cbbbbbbb' is of another");
+    refused(text_cstring(&out),
+            "line 5, column E (export): 'x1766253303-cbbbbbbb' is from a different");
     text_close(&out);
-    refused("sku,add,received,export\na,1,1,yes\n", "column D (export): 'yes' is not what");
+    refused("sku,add,received,export\na,1,1,yes\n", "column D (export): 'yes' is not an export id");
     expect("sku,received,export\na,1,yes\n", "a||1|\n"); /* somebody's own column */
 }
 

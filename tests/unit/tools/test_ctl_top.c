@@ -64,7 +64,7 @@ static void test_nothing_is_known(void **state)
 {
     (void)state;
     struct text out = draw("{}", (struct top_view){.width = 80, .silent_ms = 12345});
-    assert_non_null(strstr(text_cstring(&out), "no answer for 12 s"));
+    assert_non_null(strstr(text_cstring(&out), "no response for 12 s"));
     assert_non_null(strstr(text_cstring(&out), "no sale is open"));
     text_close(&out);
     out = draw("{\"sales\": null}", (struct top_view){.width = 80});

@@ -113,7 +113,7 @@ class Figures(Trace):
 
     def test_request(self):
         content = line(request(1, 2, "GET /v1/orders")) + line(request(2)) + line(request(3))
-        self.assert_one_request(content, count=2, says=f"holdfastctl: this is {ORDER} (2 requests); --request shows others: "
+        self.assert_one_request(content, count=2, says=f"holdfastctl: showing {ORDER} (2 requests); use --request for the others: "
                                                        "GET /v1/orders (1)\n")
         chosen = self.run_on(content, "--request", "GET /v1/orders")
         self.assertEqual(chosen.stdout.splitlines()[0], "request\t1\t1200\t1200\t1200\t100")
@@ -160,9 +160,9 @@ class Requests(Trace):
                          [["id-2", "409"], ["id-3", "409"]])
         self.assertEqual(json.loads(self.run_on(content, "--id", "id-2", output="json").stdout)[0]["status"], 409)
         hint = "\ntry: the same command without --status"
-        for words, says in (((), f"no request in it has the status 503, only 200 (1), 201 (1), 409 (2){hint}\n"),
-                            (("--id", "id-1"), f"no request in it has the status 503, only 201 (1){hint}\n"),
-                            (("--request", "GET /x"), f"no GET /x in it has the status 503{hint} and --request\n")):
+        for words, says in (((), f"no request in the file has the status 503, only 200 (1), 201 (1), 409 (2){hint}\n"),
+                            (("--id", "id-1"), f"no request in the file has the status 503, only 201 (1){hint}\n"),
+                            (("--request", "GET /x"), f"no GET /x in the file has the status 503{hint} and --request\n")):
             done = self.run_on(content, "--status", "503", *words)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
             self.assertIn(says, done.stderr)
@@ -190,20 +190,20 @@ class Files(Trace):
         good = line(request(1))
         for bad in ("no JSON", "{}", "[]", "7", '{"resourceMetrics":[]}', good[:900], good[:900] + good.strip(),
                     good.strip() + "}", "\0" * 50, "x" * 3000000):
-            self.assert_one_request(f"\n{bad}\n{good}", says="holdfastctl: line 2 is no trace\n")
+            self.assert_one_request(f"\n{bad}\n{good}", says="holdfastctl: line 2 is not a trace\n")
         many = self.run_on("x\n" * 8 + good)
-        self.assertIn("line 5 is no trace\nholdfastctl: 3 more lines are no traces\n", many.stderr)
+        self.assertIn("line 5 is not a trace\nholdfastctl: 3 more lines are not traces\n", many.stderr)
 
     def test_no_trace_at_all(self):
         foreign = line([process([span(1, SPANS[0])], service="shop")])
         for content in ("", "\n"):
             done = self.run_on(content)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
-            self.assertRegex(done.stderr, r"^holdfastctl: \S+: no trace so far\n$")
+            self.assertRegex(done.stderr, r"^holdfastctl: \S+ contains no traces yet\n$")
         for content in ("x\ny\n", foreign, line(request(1))[:500]):
             done = self.run_on(content)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
-            self.assertIn("has no trace of a request\ntry: a file that a gateway writes with --trace-file", done.stderr)
+            self.assertIn("contains no request traces\ntry: a file that a gateway writes with --trace-file", done.stderr)
         for path, why in (("/nowhere/traces.json", "No such file"), ("/", "Is a directory")):
             done = subprocess.run([CTL, "trace", path], capture_output=True, text=True, timeout=60)
             self.assertEqual((done.returncode, done.stdout), (1, ""))
@@ -222,7 +222,7 @@ class Collector(Trace):
 
     def test_other_programs(self):
         shop = process([span(1, ("POST /buy", 200, None, 0, 0, 9000)), span(1, ("read", 201, 0, 0, 0, 9000))], service="shop")
-        self.assert_one_request(line([shop], request(1)), says="holdfastctl: left out: 2 spans of other programs\n")
+        self.assert_one_request(line([shop], request(1)), says="holdfastctl: skipped 2 spans of other programs\n")
 
     def test_several_in_a_line(self):
         self.assert_one_request(line(request(1), request(2), request(3, trace=1)), count=3)
@@ -240,7 +240,7 @@ class Collector(Trace):
 
     def test_request_is_missing(self):
         self.assert_one_request(line(request(1)) + line(request(2)[1:]),
-                                says="holdfastctl: left out: 7 spans whose request is not in the file\n")
+                                says="holdfastctl: skipped 7 spans whose request is not in the file\n")
 
     def test_spread_over_a_long_file(self):
         """The spans of each request stand in two lines, with others between them; more than are kept in memory."""

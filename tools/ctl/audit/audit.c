@@ -173,7 +173,7 @@ static enum ctl_exit check_rights(struct ctl *ctl)
     enum ctl_exit rv = ctl_ask(ctl, ASK(LIST_SKUS, &list), &response);
     ctl_free(response);
     if (rv == CTL_REFUSED) {
-        ctl_hint("an admin credential: the audit needs permission to read everything");
+        ctl_hint("an admin credential (admin/NAME): the audit needs permission to read everything");
     }
     return rv;
 }
@@ -228,7 +228,7 @@ enum ctl_exit audit_run(struct ctl *ctl)
     check_stock(&a, answers);
     struct audit_persist persist;
     if (no_postgres) {
-        audit_verdict(&a, "PostgreSQL", "-", AUDIT_OPEN, "not checked (--no-postgres)");
+        audit_verdict(&a, "PostgreSQL", "-", AUDIT_OPEN, "not looked at (--no-postgres)");
     } else if (a.servers.known.count > 0) {
         rv = audit_postgres(&a);
     } else if ((rv = audit_persist_read(&a, &persist, NULL, 0)) == CTL_OK) {

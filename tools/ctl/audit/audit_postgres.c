@@ -254,7 +254,7 @@ static void check_some(struct audit *a, struct audit_engine *e, PGconn *c, bool 
 {
     for (size_t i = 0; i < a->servers.away_count; i++) {
         audit_verdict(a, "PostgreSQL server", a->servers.away[i], AUDIT_WRONG,
-                      "is unreachable: its data was not checked");
+                      "is unreachable: its data was not looked at");
     }
     if (drained && audit_replay(a, e)) {
         keep_orders_there(a, e);
@@ -354,7 +354,7 @@ enum ctl_exit audit_postgres(struct audit *a)
 {
     enum ctl_exit rv = servers_connect_some(a->ctl, &a->servers);
     if (rv != CTL_OK) {
-        audit_verdict(a, "PostgreSQL", "-", AUDIT_WRONG, "not checked");
+        audit_verdict(a, "PostgreSQL", "-", AUDIT_WRONG, "not looked at");
         return rv;
     }
     PGconn *c = a->servers.connections[0];

@@ -50,7 +50,7 @@ static void choose_nodes(const struct ctl_member *members, size_t count,
     for (size_t i = 0; i < count; i++) {
         if (members[i].role != MEMBER_SPARE) {
             report->nodes[report->count++] =
-                (struct digest_node){.member = members[i], .wrong = "no response in time"};
+                (struct digest_node){.member = members[i], .wrong = "no answer in time"};
         }
     }
 }

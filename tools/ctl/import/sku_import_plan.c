@@ -128,7 +128,7 @@ static void plan_addition(struct import *m, struct change *c)
     if (c->now == NULL && expected != 0) {
         stock_row_fault(&m->file, row,
                         "'%.*s' is a new SKU: enter its units in the column add, and 0 in "
-                        "received. To copy all stock from another cluster, delete the column add",
+                        "received. To import the totals in received instead, delete the column add",
                         (int)row->sku.len, row->sku.ptr);
     } else if (row->add.value == 0) {
         m->differing += row->received.given && c->before != expected ? 1 : 0;

@@ -63,7 +63,7 @@ static void stop(struct import *m, enum client_outcome outcome)
                                           : CTL_UNREACHABLE;
     ctl_say("the import was interrupted: %s",
             outcome == CLIENT_UNKNOWN      ? "the request timed out"
-            : outcome == CLIENT_LOW_SPACE  ? "the leader's disk is nearly full"
+            : outcome == CLIENT_LOW_SPACE  ? "the leader's disk is short of space"
             : outcome == CLIENT_QUEUE_FULL ? "the leader's queue is full"
             : outcome == CLIENT_MALFORMED
                 ? "a value is outside the limits in docs/reference/limits.md"
