@@ -124,7 +124,7 @@ class Contexts(unittest.TestCase):
 
     def test_refused(self):
         self.add("x", 1, "--postgres-url", "postgresql://u:secret@db/shop", status=USAGE, says="--postgres-url-file")
-        self.add("x", 1, "--postgres-url", "postgresql://db/shop", "--postgres-url-file", "url", status=USAGE, says="exclude")
+        self.add("x", 1, "--postgres-url", "postgresql://db/shop", "--postgres-url-file", "url", status=USAGE, says="cannot be used together")
         self.add(".x", 1, status=USAGE)
         self.add("../x", 1, status=USAGE)
         self.ctl("context", "add", "x", "--endpoints", "127.0.0.1:1", status=USAGE, says="--cluster-key-file")

@@ -239,7 +239,7 @@ static void a_column_tells_what_its_separator_means(void **state)
     expect("sku;received\na;1,000\nb;7\n", "a||1000|\nb||7|\n"); /* no decimals: thousands */
     expect("sku;received\na;1.000\nb;7\n", "a||1000|\nb||7|\n");
     expect("sku;received;add\na;1,234,567;1,000\n", "a||1234567|1000\n");
-    refused("sku;received\na;1.000\nb;7000\n", "line 2, column B (received): '1.000' may be");
+    refused("sku;received\na;1.000\nb;7000\n", "line 2, column B (received): '1.000' is ambiguous");
     refused("sku;received\na;1.000\nb;1,000,000\nc;1.000.000\n",
             "line 2, column B (received): '1.000'");
     static const char unclear[] = "sku;received\na;1.000\n";
