@@ -421,7 +421,7 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     bool sets_extras = command.order_describe.sets_extras = ctl_given(ctl, "extra");
     rv = rv == CTL_OK ? option_read_extras(ctl, &command.order_describe.extras) : rv;
     if (rv == CTL_OK && command.order_describe.given == 0 && !sets_extras) {
-        return ctl_usage(ctl, "nothing to change: give --reference, --note or --extra");
+        return ctl_usage(ctl, "nothing to change: give at least one option, such as --note");
     }
     if (!sets_extras &&
         command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
