@@ -77,7 +77,8 @@ class Contexts(unittest.TestCase):
         for name, value in (("ENDPOINTS", "127.0.0.1:3"), ("CLUSTER_KEY_FILE", "other"), ("POSTGRES_URL", "postgresql://db/x")):
             name = f"HOLDFAST_{name}"
             self.assertEqual(current(**{name: value}), [])
-            self.assertEqual(self.said, f"holdfastctl: warning: {name} is set in this shell and overrides the context\ntry: unset {name}\n")
+            self.assertEqual(self.said,
+                             f"holdfastctl: warning: {name} is set in this shell and overrides the context\ntry: unset {name}\n")
             used = json.loads(self.ctl("context", "use", "a", "-o", "json", says=f"{name} is set", **{name: value}))
             self.assertFalse((used[0] if isinstance(used, list) else used)["current"])
         self.ctl("context", "use", "a", says="HOLDFAST_CONTEXT is set", HOLDFAST_CONTEXT="b")
@@ -124,7 +125,8 @@ class Contexts(unittest.TestCase):
 
     def test_refused(self):
         self.add("x", 1, "--postgres-url", "postgresql://u:secret@db/shop", status=USAGE, says="--postgres-url-file")
-        self.add("x", 1, "--postgres-url", "postgresql://db/shop", "--postgres-url-file", "url", status=USAGE, says="cannot be used together")
+        self.add("x", 1, "--postgres-url", "postgresql://db/shop", "--postgres-url-file", "url", status=USAGE,
+                 says="cannot be used together")
         self.add(".x", 1, status=USAGE)
         self.add("../x", 1, status=USAGE)
         self.ctl("context", "add", "x", "--endpoints", "127.0.0.1:1", status=USAGE, says="--cluster-key-file")

@@ -113,8 +113,8 @@ class Figures(Trace):
 
     def test_request(self):
         content = line(request(1, 2, "GET /v1/orders")) + line(request(2)) + line(request(3))
-        self.assert_one_request(content, count=2, says=f"holdfastctl: showing {ORDER} (2 requests); use --request for the others: "
-                                                       "GET /v1/orders (1)\n")
+        self.assert_one_request(content, count=2, says=f"holdfastctl: showing {ORDER} (2 requests); "
+                                                       "use --request for the others: GET /v1/orders (1)\n")
         chosen = self.run_on(content, "--request", "GET /v1/orders")
         self.assertEqual(chosen.stdout.splitlines()[0], "request\t1\t1200\t1200\t1200\t100")
         self.assertEqual(chosen.stderr, "")
