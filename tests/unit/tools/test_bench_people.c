@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/check.h"
-#include "tools/bench/rush/people.h"
+#include "tools/bench/crowd/people.h"
 #include "tools/bench/rush/witness.h"
 
 #define ALLOWED WITNESS_ALLOWED_MS

@@ -22,7 +22,7 @@
 #include "tools/bench/cluster.h"
 #include "tools/bench/gateways.h"
 #include "tools/bench/report.h"
-#include "tools/bench/rush/people.h"
+#include "tools/bench/crowd/people.h"
 #include "tools/bench/rush/witness.h"
 #include "tools/bench/usage.h"
 #include "tools/bench/user_tokens.h"

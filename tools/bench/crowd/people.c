@@ -1,4 +1,4 @@
-#include "tools/bench/rush/people.h"
+#include "tools/bench/crowd/people.h"
 
 #include <stdlib.h>
 #include <string.h>
