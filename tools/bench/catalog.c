@@ -113,6 +113,22 @@ int catalog_create(struct target *t, const struct catalog *c)
     return target_expect(t, TARGET_ADMIN, "PUT", path, key, body, NULL);
 }
 
+void catalog_write_order(const struct catalog *c, const char *user, struct request request,
+                         struct text *to)
+{
+    char user_member[ID_SIZE_MAX + 16] = "", body[512];
+    if (user != NULL) {
+        snprintf(user_member, sizeof user_member, "\"user_id\":\"%s\",", user);
+    }
+    snprintf(body, sizeof body,
+             "{\"sale_id\":\"%s\",%s\"lines\":[{\"sku\":\"%s%s\",\"quantity\":%u}]}", c->sale,
+             user_member, c->sku, c->skus_count > 1 ? "-00" : "", c->units_per_order);
+    request.method = "POST";
+    request.path = "/v1/orders";
+    request.body = body;
+    request_write(to, &request);
+}
+
 void catalog_write_payment(const struct target *t, const char *event, uint64_t order,
                            int64_t amount, struct text *request)
 {

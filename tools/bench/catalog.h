@@ -45,6 +45,11 @@ int catalog_create(struct target *t, const struct catalog *c);
 int catalog_find_opening(struct target *t, const struct catalog *c, uint64_t *not_before_ns,
                          uint64_t *not_after_ns);
 
+/* Appends an order for the first SKU. `request` supplies the host, the bearer, the key and any
+ * headers. user: NULL if the bearer is a user token. */
+void catalog_write_order(const struct catalog *c, const char *user, struct request request,
+                         struct text *to);
+
 /* The whole request by which the payment platform reports, as `event`, that an order was paid. */
 void catalog_write_payment(const struct target *t, const char *event, uint64_t order,
                            int64_t amount, struct text *request);

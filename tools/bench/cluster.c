@@ -205,12 +205,3 @@ int cluster_wait_ready(struct cluster *c, uint64_t *leader)
             *leader == 0 ? ", nobody leads" : "");
     return -1;
 }
-
-int cluster_recover(struct cluster *c, const struct report *r, uint64_t *leader)
-{
-    if (cluster_wait_ready(c, leader) != 0) {
-        return -1;
-    }
-    report_tell(r, "all nodes are ready, node %d leads", (int)*leader);
-    return c->restart_failed ? -1 : 0;
-}

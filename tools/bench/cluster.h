@@ -8,7 +8,6 @@
 
 #include <limits.h>
 
-#include "tools/bench/report.h"
 #include "tools/bench/target.h"
 
 struct cluster {
@@ -50,7 +49,5 @@ int cluster_restart(struct cluster *c);
 
 /* Runs the loop until no restart is under way, all nodes are ready and one leads. -1 after a minute, having said so. */
 int cluster_wait_ready(struct cluster *c, uint64_t *leader);
-/* The same after a kill, as a part of the story; also -1 when the restart failed. */
-int cluster_recover(struct cluster *c, const struct report *r, uint64_t *leader);
 
 #endif

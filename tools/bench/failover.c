@@ -10,23 +10,17 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/prng.h"
 #include "tools/bench/bench.h"
-#include "tools/bench/cluster.h"
 #include "tools/bench/load.h"
-#include "tools/bench/report.h"
 
 #define HOUR_MS          3600000
 #define SERVED_WITHIN_MS 30000 /* no acknowledgement for so long: the run has failed */
 #define CYCLES_MAX       100000
 
 struct failover {
-    struct target target;
-    struct cluster cluster;
-    struct catalog catalog;
+    struct run run;
     struct load load;
-    uint64_t cycles, rate, connections, pause_ms, seed;
-    const char *ctl, *restart_command;
+    uint64_t cycles, rate, pause_ms;
     uint64_t kill_ns, served_ns; /* of the current cycle; served 0: not yet */
     struct histogram times;      /* ns */
     double sum_ms;
@@ -39,17 +33,13 @@ static void failover_options(struct failover *f, int argc, char **argv)
          CYCLES_MAX},
         {"rate", 'r', OPTION_U64, &f->rate, "500", "N", "orders per second throughout the run", 1,
          1000000},
-        {"connections", 'c', OPTION_U64, &f->connections, "512", "N",
+        {"connections", 'c', OPTION_U64, &f->run.connections, "512", "N",
          "number of connections to the gateway", 1, HTTP_CONNECTIONS_MAX},
         {"pause", 0, OPTION_DURATION, &f->pause_ms, "2s", "TIME",
          "delay between all nodes being ready and the next kill; up to 50% is added at random", 1,
          HOUR_MS},
-        {"seed", 0, OPTION_U64, &f->seed, "1", "N", "random seed for the timing of the kills", 0,
-         0},
-        {"ctl", 0, OPTION_TEXT, &f->ctl, NULL, "PATH",
-         "path of holdfastctl (default: next to this program)"},
-        {"restart-command", 0, OPTION_TEXT, &f->restart_command, NULL, "COMMAND",
-         "command that restarts the killed node (default: holdfastctl demo up)"},
+        {"seed", 0, OPTION_U64, &f->run.seed, "1", "N", "random seed for the timing of the kills",
+         0, 0},
     };
     const struct options options = {
         .program = "holdfast-bench failover",
@@ -59,7 +49,7 @@ static void failover_options(struct failover *f, int argc, char **argv)
         .table = own,
         .count = ARRAY_COUNT(own),
     };
-    target_options_read(&f->target, &options, argc, argv);
+    run_read_options(&f->run, &options, RUN_OPTION_RESTART, argc, argv);
 }
 
 static void failover_granted(struct load *l, uint64_t sent_ns, uint64_t now_ns)
@@ -70,22 +60,16 @@ static void failover_granted(struct load *l, uint64_t sent_ns, uint64_t now_ns)
     }
 }
 
-static int failover_prepare(struct failover *f, struct load_options *options)
+static int failover_prepare(struct failover *f)
 {
-    f->catalog = catalog_plan("failover", NULL, 1000000000);
-    f->catalog.orders_per_user = UINT32_MAX / 2;
-    *options = (struct load_options){
-        .target = &f->target,
-        .catalog = &f->catalog,
-        .connections = (unsigned)f->connections,
-        .rate = f->rate,
-        .users = 1000000,
-        .seed = f->seed,
-        .retry = true,
-        .granted = failover_granted,
-        .ctx = f,
-    };
-    return catalog_create(&f->target, &f->catalog);
+    const struct load_options options = {
+        .rate = f->rate, .users = 1000000, .retry = true, .granted = failover_granted, .ctx = f};
+    f->run.catalog = catalog_plan("failover", NULL, 1000000000);
+    f->run.catalog.orders_per_user = UINT32_MAX / 2;
+    if (catalog_create(&f->run.target, &f->run.catalog) != 0) {
+        return -1;
+    }
+    return load_init(&f->load, &f->run, &options);
 }
 
 /* One kill, from a quiet cluster to a quiet cluster. Returns 0, or -1 after saying why. */
@@ -96,19 +80,19 @@ static int failover_cycle(struct failover *f, uint64_t cycle, struct prng *prng)
         return -1; /* told to stop: what was measured so far is shown */
     }
     unsigned ready;
-    if (cluster_leader(&f->cluster, &leader, &ready, true) != 0) {
+    if (cluster_leader(&f->run.cluster, &leader, &ready, true) != 0) {
         return -1;
     }
     load_run_for(&f->load, 200); /* what piled up while holdfastctl was asked is gone by then */
     f->served_ns = 0;
     f->kill_ns = UINT64_MAX; /* nothing counts before the kill is done */
-    if (cluster_kill(&f->cluster, leader) != 0) {
+    if (cluster_kill(&f->run.cluster, leader) != 0) {
         return -1;
     }
     f->kill_ns = clock_monotonic_ns();
     uint64_t give_up = f->kill_ns + SERVED_WITHIN_MS * 1000000ULL;
     while (f->served_ns == 0 && clock_monotonic_ns() < give_up) {
-        uv_run(f->target.loop, UV_RUN_ONCE);
+        uv_run(f->run.target.loop, UV_RUN_ONCE);
     }
     if (f->served_ns == 0) {
         fprintf(stderr, "nobody was served for %d s after node %d was killed\n",
@@ -122,8 +106,10 @@ static int failover_cycle(struct failover *f, uint64_t cycle, struct prng *prng)
     fprintf(stderr, "%3" PRIu64 "  node %d killed, first new acknowledgement after %.1f ms\n",
             cycle + 1, (int)leader, (double)took / 1e6);
     load_run_for(&f->load, 500);
-    return cluster_restart(&f->cluster) != 0 || cluster_wait_ready(&f->cluster, &leader) != 0 ? -1
-                                                                                              : 0;
+    return cluster_restart(&f->run.cluster) != 0 ||
+                   cluster_wait_ready(&f->run.cluster, &leader) != 0
+               ? -1
+               : 0;
 }
 
 static void failover_print(const struct failover *f, int wrong)
@@ -133,7 +119,7 @@ static void failover_print(const struct failover *f, int wrong)
     double p50 = report_quantile(h, 0.5);
     double p99 = report_quantile(h, 0.99);
     double max = (double)h->max / 1e6;
-    if (!f->target.json) {
+    if (!f->run.target.json) {
         printf("failover: %" PRIu64 " kills of the leader under %" PRIu64 " orders/s\n", h->count,
                f->rate);
         printf(
@@ -146,20 +132,18 @@ static void failover_print(const struct failover *f, int wrong)
         "{s:s,s:I,s:I,s:f,s:f,s:f,s:f,s:I,s:I,s:s}", "benchmark", "failover", "kills",
         (json_int_t)h->count, "orders_per_second", (json_int_t)f->rate, "mean_ms", mean, "p50_ms",
         p50, "p99_ms", p99, "max_ms", max, "granted", (json_int_t)f->load.granted, "retries",
-        (json_int_t)f->load.retries, "outcome", wrong == 0 ? "right" : "wrong");
+        (json_int_t)f->run.crowd.retries, "outcome", wrong == 0 ? "right" : "wrong");
     report_json(result);
 }
 
 static int failover_run(struct failover *f)
 {
-    struct load_options options;
     uint64_t leader;
-    if (cluster_init(&f->cluster, &f->target, f->ctl, f->restart_command) != 0 ||
-        cluster_wait_ready(&f->cluster, &leader) != 0 || failover_prepare(f, &options) != 0 ||
-        load_init(&f->load, &options) != 0) {
+    if (cluster_init(&f->run.cluster, &f->run.target, f->run.ctl, f->run.restart_command) != 0 ||
+        cluster_wait_ready(&f->run.cluster, &leader) != 0 || failover_prepare(f) != 0) {
         return 1;
     }
-    struct prng prng = prng_init(f->seed);
+    struct prng prng = prng_init(f->run.seed);
     load_start(&f->load);
     int rc = 0;
     for (uint64_t i = 0; rc == 0 && i < f->cycles; i++) {
@@ -167,16 +151,16 @@ static int failover_run(struct failover *f)
     }
     load_stop(&f->load);
     load_settle(&f->load);
-    while (f->cluster.restarting) {
-        uv_run(f->target.loop, UV_RUN_ONCE);
+    while (f->run.cluster.restarting) {
+        uv_run(f->run.target.loop, UV_RUN_ONCE);
     }
-    if (!f->target.json) {
+    if (!f->run.target.json) {
         failover_print(f, 0);
         printf("outcome\n");
         fflush(stdout);
     }
-    int wrong = load_check(&f->load, &f->target, f->target.json ? stderr : stdout);
-    if (f->target.json) {
+    int wrong = load_check(&f->load);
+    if (f->run.target.json) {
         failover_print(f, wrong);
     }
     load_close(&f->load);
@@ -188,8 +172,8 @@ int bench_failover(int argc, char **argv)
     struct failover *f = check_calloc(1, sizeof *f);
     histogram_init(&f->times);
     failover_options(f, argc, argv);
-    int status = target_open(&f->target) == 0 ? failover_run(f) : 1;
-    target_close(&f->target);
+    int status = target_open(&f->run.target) == 0 ? failover_run(f) : 1;
+    run_close(&f->run);
     free(f);
     return status;
 }

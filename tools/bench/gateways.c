@@ -92,59 +92,33 @@ void gateways_close(struct gateways *g)
 
 /* ---- whether they know something ---- */
 
-struct question {
-    struct http_exchange x;
-    char outcome[TALLY_NAME_SIZE_MAX];
-};
-
-static void question_done(struct http_exchange *x, enum http_failure failure,
-                          const struct http_reply *reply)
-{
-    struct question *q = container_of(x, struct question, x);
-    str_copy(q->outcome, sizeof q->outcome, request_outcome(failure, reply));
-}
-
 int gateways_await(struct gateways *g, const struct text *request, uint64_t patience_ms)
 {
     uint64_t give_up_ms = clock_monotonic_ms() + patience_ms;
-    struct question q = {
-        .x = {.request = request->data, .request_size = request->len, .done = question_done}};
-    for (unsigned i = 0; i < g->count;) {
-        http_client_submit(g->list[i], &q.x);
-        http_client_finish(g->list[i]);
-        if (strcmp(q.outcome, "OK") == 0) {
+    struct http_response r = {0};
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < g->count;) {
+        http_client_fetch(g->list[i], request, &r);
+        if (request_judge(r.failure, &r.reply) == VERDICT_DONE) {
             i++;
         } else if (clock_monotonic_ms() < give_up_ms) {
             clock_sleep_ms(ASK_AGAIN_MS);
         } else {
-            fprintf(stderr, "%s still answers %s after %.1f s\n", http_client_host(g->list[i]),
-                    q.outcome, (double)patience_ms / 1000);
-            return -1;
+            struct str outcome = request_outcome(r.failure, &r.reply);
+            fprintf(stderr, "%s still answers %.*s after %.1f s\n", http_client_host(g->list[i]),
+                    (int)outcome.len, outcome.ptr, (double)patience_ms / 1000);
+            rc = -1;
         }
     }
-    return 0;
+    text_close(&r.bytes);
+    return rc;
 }
 
 /* ---- what they have refused ---- */
 
-struct metric {
-    struct http_exchange x;
-    uint64_t value;
-    bool found;
-};
-
-static void metric_done(struct http_exchange *x, enum http_failure failure,
-                        const struct http_reply *reply)
-{
-    static const struct str name = {"\nholdfast_orders_refused_early_total ", 37};
-    struct metric *m = container_of(x, struct metric, x);
-    m->found = failure == HTTP_ANSWERED &&
-               memmem(reply->body.ptr, reply->body.len, name.ptr, name.len) != NULL;
-    m->value = m->found ? request_scan_number(reply->body, name) : 0;
-}
-
 bool gateways_count_refused(struct gateways *g, const struct target *t, uint64_t *refused)
 {
+    const struct str name = STR_LITERAL("\nholdfast_orders_refused_early_total ");
     bool good = g->admin_urls.count > 0;
     *refused = 0;
     for (size_t i = 0; good && i < g->admin_urls.count; i++) {
@@ -157,14 +131,13 @@ bool gateways_count_refused(struct gateways *g, const struct target *t, uint64_t
         request_write(&request, &(struct request){.method = "GET",
                                                   .path = "/metrics",
                                                   .host = http_client_host(client)});
-        struct metric m = {
-            .x = {.request = request.data, .request_size = request.len, .done = metric_done}};
-        http_client_submit(client, &m.x);
-        http_client_finish(client);
+        struct http_response r = {0};
+        http_client_fetch(client, &request, &r);
+        good = memmem(r.reply.body.ptr, r.reply.body.len, name.ptr, name.len) != NULL;
+        *refused += request_scan_number(r.reply.body, name);
         http_client_destroy(client);
         text_close(&request);
-        good = m.found;
-        *refused += m.value;
+        text_close(&r.bytes);
     }
     return good;
 }

@@ -17,18 +17,18 @@
 #define TICK_MIN_NS       250000
 #define TICK_MAX_NS       1000000
 #define RETRY_INTERVAL_MS 5
+#define RETRY_FOR_MS      30000
+#define BACKOFF_MAX_MS    60000
 
+enum load_stage { LOAD_ORDERS_ONCE, LOAD_ORDERS_WITH_RETRIES };
+
+/* The request of one person. */
 struct load_slot {
-    struct http_exchange x;
-    struct load *load;
+    struct person *person;
     struct load_slot *next_free;
     uint64_t index;
     uint64_t due_ns, sent_ns;
-    uint64_t retry_ns; /* 0: not waiting to ask again */
-    unsigned attempts;
     bool unknown; /* some attempt ended so: only an answer under this key settles it */
-    size_t key_at, user_at, sku_at; /* where the digits go; sku_at 0: one SKU */
-    char request[LOAD_REQUEST_SIZE_MAX];
 };
 
 static uint64_t mix(uint64_t z)
@@ -49,7 +49,7 @@ static void u64_push(uint64_t **array, size_t *count, size_t *capacity, uint64_t
     (*array)[(*count)++] = value;
 }
 
-/* ---- slots ---- */
+/* ---- requests ---- */
 
 static size_t offset_of(const struct text *request, const char *mark)
 {
@@ -58,58 +58,34 @@ static size_t offset_of(const struct text *request, const char *mark)
     return (size_t)(at - request->data);
 }
 
-static void slot_done(struct http_exchange *x, enum http_failure failure,
-                      const struct http_reply *reply);
-
-/* Writes the request that all of this slot's will look like. */
-static void slot_init(struct load_slot *s, struct load *l)
+static void write_form(struct load *l)
 {
-    const struct load_options *o = &l->options;
+    const struct run *run = l->run;
     char key[KEY_SIZE_MAX];
-    char sku[ID_SIZE_MAX + 1];
-    snprintf(key, sizeof key, "%s-%0*d", o->catalog->sale, DIGITS, 0);
-    catalog_sku_name(o->catalog, 0, sku);
-    json_t *body =
-        json_pack("{s:s,s:s,s:[{s:s,s:i}]}", "sale_id", o->catalog->sale, "user_id", "u0000000000",
-                  "lines", "sku", sku, "quantity", (int)o->catalog->units_per_order);
-    char *text = json_dumps(body, JSON_COMPACT | JSON_PRESERVE_ORDER);
-    CHECK(text != NULL);
-    struct text request = TEXT_INIT;
-    request_write(&request, &(struct request){
-                                .method = "POST",
-                                .path = "/v1/orders",
-                                .host = http_client_host(l->client),
-                                .bearer = o->target->api_key[0] != '\0' ? o->target->api_key : NULL,
-                                .key = key,
-                                .body = text});
-    CHECK(request.len < sizeof s->request);
-    memcpy(s->request, request.data, request.len + 1);
-    s->key_at = offset_of(&request, key) + strlen(key) - DIGITS;
-    s->user_at = offset_of(&request, "\"u0000000000\"") + 2;
-    if (o->catalog->skus_count > 1) {
-        char mark[ID_SIZE_MAX + 3];
-        snprintf(mark, sizeof mark, "\"%s\"", sku);
-        s->sku_at = offset_of(&request, mark) + strlen(mark) - 3;
+    snprintf(key, sizeof key, "%s-%0*d", run->catalog.sale, DIGITS, 0);
+    struct request request = {.host = http_client_host(run->client),
+                              .bearer = run->target.api_key[0] != '\0' ? run->target.api_key : NULL,
+                              .key = key};
+    catalog_write_order(&run->catalog, "u0000000000", request, &l->form);
+    l->key_at = offset_of(&l->form, key) + strlen(key) - DIGITS;
+    l->user_at = offset_of(&l->form, "\"u0000000000\"") + 2;
+    if (run->catalog.skus_count > 1) {
+        l->sku_at = offset_of(&l->form, "00\",\"quantity\"");
     }
-    s->load = l;
-    s->x = (struct http_exchange){
-        .request = s->request, .request_size = request.len, .done = slot_done};
-    text_close(&request);
-    free(text);
-    json_decref(body);
 }
 
-static void slot_fill(struct load_slot *s, uint64_t index)
+static void write_order(struct crowd_call *call)
 {
-    const struct load_options *o = &s->load->options;
-    uint64_t random = mix(o->seed ^ mix(index));
-    s->index = index;
-    s->attempts = 0;
-    s->unknown = false;
-    request_write_digits(s->request + s->key_at, DIGITS, index);
-    request_write_digits(s->request + s->user_at, DIGITS, (random >> 16) % o->users);
-    if (s->sku_at != 0) {
-        request_write_digits(s->request + s->sku_at, 2, (random & 0xffff) % o->catalog->skus_count);
+    const struct load *l = call->ctx;
+    uint64_t index = l->slots[call->number].index;
+    uint64_t random = mix(l->run->seed ^ mix(index));
+    text_append(&call->request, l->form.data, l->form.len);
+    char *request = call->request.data;
+    request_write_digits(request + l->key_at, DIGITS, index);
+    request_write_digits(request + l->user_at, DIGITS, (random >> 16) % l->options.users);
+    if (l->sku_at != 0) {
+        request_write_digits(request + l->sku_at, 2,
+                             (random & 0xffff) % l->run->catalog.skus_count);
     }
 }
 
@@ -120,19 +96,14 @@ static uint64_t due_ns(const struct load *l, uint64_t index)
 }
 
 /* Gives a slot its next request, or puts it on the free list. */
-static void slot_next(struct load_slot *s)
+static void slot_next(struct load *l, struct load_slot *s, uint64_t now)
 {
-    struct load *l = s->load;
-    uint64_t now = clock_monotonic_ns();
-    s->retry_ns = 0;
     if (l->settling && l->unknown_at < l->unknown_end) {
-        slot_fill(s, l->unknown[l->unknown_at++]);
-        s->unknown = true;
+        s->index = l->unknown[l->unknown_at++];
         s->due_ns = now;
     } else if (l->running && (l->options.rate == 0 || due_ns(l, l->next) <= now)) {
-        slot_fill(s, l->next);
-        s->due_ns = l->options.rate == 0 ? now : due_ns(l, l->next);
-        l->next++;
+        s->index = l->next++;
+        s->due_ns = l->options.rate == 0 ? now : due_ns(l, s->index);
         if (now - s->due_ns > l->late_max_ns) {
             l->late_max_ns = now - s->due_ns;
         }
@@ -141,9 +112,10 @@ static void slot_next(struct load_slot *s)
         l->free = s;
         return;
     }
-    l->busy++;
+    s->unknown = l->settling;
     s->sent_ns = now;
-    http_client_submit(l->client, &s->x);
+    crowd_send(&l->run->crowd, s->person,
+               l->options.retry || l->settling ? LOAD_ORDERS_WITH_RETRIES : LOAD_ORDERS_ONCE);
 }
 
 static void slots_feed(struct load *l)
@@ -151,55 +123,39 @@ static void slots_feed(struct load *l)
     while (l->free != NULL) {
         struct load_slot *s = l->free;
         l->free = s->next_free;
-        slot_next(s);
+        slot_next(l, s, clock_monotonic_ns());
         if (l->free == s) {
             return; /* nothing to do for it */
         }
     }
 }
 
-static void slot_settled(struct load_slot *s)
+/* ---- responses ---- */
+
+static void note_unknown(struct crowd_call *call)
 {
-    s->load->busy--;
-    slot_next(s);
+    struct load *l = call->ctx;
+    l->slots[call->number].unknown |= call->verdict == VERDICT_UNKNOWN;
 }
 
-static void slot_granted(struct load_slot *s, const struct http_reply *reply, uint64_t now)
+static void ordered(struct crowd_call *call)
 {
-    struct load *l = s->load;
-    /* An id of 0 is no order: load_check will say so. */
-    u64_push(&l->orders, &l->orders_count, &l->orders_capacity, request_order_id(reply));
-    l->granted++;
-    if (l->options.granted != NULL) {
-        l->options.granted(l, s->sent_ns, now);
-    }
-}
-
-static void slot_done(struct http_exchange *x, enum http_failure failure,
-                      const struct http_reply *reply)
-{
-    struct load_slot *s = container_of(x, struct load_slot, x);
-    struct load *l = s->load;
-    uint64_t now = clock_monotonic_ns();
-    enum verdict verdict = request_judge(failure, reply);
-    bool settles = verdict == VERDICT_DONE || verdict == VERDICT_REFUSED;
-    s->unknown |= verdict == VERDICT_UNKNOWN;
-    bool patient = now - s->sent_ns < LOAD_PATIENCE_MS * 1000000ULL;
-    if (!settles && (l->options.retry || l->settling) && patient) {
-        s->retry_ns = now + request_backoff_ms(reply, s->attempts) * 1000000;
-        s->attempts++;
-        l->retries++;
-        l->retrying++;
-        return;
-    }
-    if (verdict == VERDICT_DONE) {
-        slot_granted(s, reply, now);
-    } else if (verdict != VERDICT_REFUSED && s->unknown) {
+    struct load *l = call->ctx;
+    struct load_slot *s = &l->slots[call->number];
+    uint64_t now = call->now_ns;
+    if (call->verdict == VERDICT_DONE) {
+        /* An id of 0 is no order: load_check will say so. */
+        u64_push(&l->orders, &l->orders_count, &l->orders_capacity, request_order_id(call->reply));
+        l->granted++;
+        if (l->options.granted != NULL) {
+            l->options.granted(l, s->sent_ns, now);
+        }
+    } else if (call->verdict != VERDICT_REFUSED && s->unknown) {
         u64_push(&l->unknown, &l->unknown_count, &l->unknown_capacity, s->index);
     }
     if (!l->settling) {
-        tally_add(&l->tally, request_outcome(failure, reply), 1);
-        if (settles && s->due_ns >= l->measure_ns) {
+        tally_add(&l->tally, call->outcome, 1);
+        if (verdict_is_final(call->verdict) && s->due_ns >= l->measure_ns) {
             histogram_add(&l->latency, now - s->due_ns);
         }
         if (now >= l->measure_ns && l->running) {
@@ -209,27 +165,23 @@ static void slot_done(struct http_exchange *x, enum http_failure failure,
             }
         }
     }
-    slot_settled(s);
+    slot_next(l, s, now);
 }
 
-/* ---- timers ---- */
+static const struct crowd_action actions[] = {
+    [LOAD_ORDERS_ONCE] = {.write = write_order,
+                          .on_attempt = note_unknown,
+                          .on_answer = ordered,
+                          .on_no_answer = ordered},
+    [LOAD_ORDERS_WITH_RETRIES] = {.write = write_order,
+                                  .on_attempt = note_unknown,
+                                  .on_answer = ordered,
+                                  .on_no_answer = ordered,
+                                  .retry_for_ms = RETRY_FOR_MS,
+                                  .backoff_ms = backoff_backend_ms},
+};
 
-static void retry_cb(uv_timer_t *timer)
-{
-    struct load *l = timer->data;
-    if (l->retrying == 0) {
-        return;
-    }
-    uint64_t now = clock_monotonic_ns();
-    for (unsigned i = 0; i < l->options.connections; i++) {
-        struct load_slot *s = &l->slots[i];
-        if (s->retry_ns != 0 && now >= s->retry_ns) {
-            s->retry_ns = 0;
-            l->retrying--;
-            http_client_submit(l->client, &s->x);
-        }
-    }
-}
+/* ---- the open loop's timer, which is finer than the crowd's ---- */
 
 static void tick_cb(uv_poll_t *handle, int status, int events)
 {
@@ -256,34 +208,29 @@ static void tick_start(struct load *l)
 
 /* ---- life ---- */
 
-int load_init(struct load *l, const struct load_options *options)
+int load_init(struct load *l, struct run *run, const struct load_options *options)
 {
-    const struct target *t = options->target;
-    uv_loop_t *loop = t->loop;
-    memset(l, 0, sizeof *l);
-    l->options = *options;
-    l->loop = loop;
+    *l = (struct load){.options = *options, .run = run};
     histogram_init(&l->latency);
-    l->client = http_client_create(loop, t->url, options->connections, t->timeout_ms);
-    if (l->client == NULL) {
+    if (run_connect(run) != 0) {
         return -1;
     }
-    if (http_client_warm(l->client) != 0) {
-        http_client_destroy(l->client);
-        return -1;
-    }
-    l->slots = check_calloc(options->connections, sizeof *l->slots);
-    for (unsigned i = 0; i < options->connections; i++) {
-        slot_init(&l->slots[i], l);
+    write_form(l);
+    run_open_crowd(run, (struct crowd_options){.actions = actions,
+                                               .ctx = l,
+                                               .people = (uint32_t)run->connections,
+                                               .span_ms = BACKOFF_MAX_MS,
+                                               .tick_ms = RETRY_INTERVAL_MS});
+    l->slots = check_calloc(run->connections, sizeof *l->slots);
+    for (uint64_t i = 0; i < run->connections; i++) {
+        l->slots[i].person = crowd_person(&run->crowd, i);
         l->slots[i].next_free = l->free;
         l->free = &l->slots[i];
     }
     l->tick_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     CHECK(l->tick_fd >= 0);
-    CHECK(uv_poll_init(loop, &l->tick, l->tick_fd) == 0);
-    CHECK(uv_timer_init(loop, &l->retry) == 0);
+    CHECK(uv_poll_init(run->target.loop, &l->tick, l->tick_fd) == 0);
     l->tick.data = l;
-    l->retry.data = l;
     return 0;
 }
 
@@ -292,7 +239,7 @@ void load_start(struct load *l)
     l->running = true;
     l->start_ns = clock_monotonic_ns();
     l->measure_ns = l->start_ns + l->options.warmup_ms * 1000000;
-    uv_timer_start(&l->retry, retry_cb, RETRY_INTERVAL_MS, RETRY_INTERVAL_MS);
+    crowd_start(&l->run->crowd, l->run->target.loop);
     if (l->options.rate != 0) {
         tick_start(l);
     }
@@ -310,8 +257,8 @@ void load_stop(struct load *l)
 void load_settle(struct load *l)
 {
     CHECK(!l->running);
-    while (l->busy > 0) {
-        uv_run(l->loop, UV_RUN_ONCE);
+    while (l->run->crowd.busy > 0) {
+        uv_run(l->run->target.loop, UV_RUN_ONCE);
     }
     /* Each once more; what stays unknown even so is pushed behind them. */
     l->unknown_end = l->unknown_count;
@@ -320,24 +267,23 @@ void load_settle(struct load *l)
     if (l->settling) {
         slots_feed(l);
     }
-    while (l->busy > 0) {
-        uv_run(l->loop, UV_RUN_ONCE);
+    while (l->run->crowd.busy > 0) {
+        uv_run(l->run->target.loop, UV_RUN_ONCE);
     }
     if (l->unknown_end > 0) {
         l->unknown_count -= l->unknown_end;
         memmove(l->unknown, l->unknown + l->unknown_end, l->unknown_count * sizeof *l->unknown);
     }
     l->settling = false;
-    uv_timer_stop(&l->retry);
+    crowd_stop(&l->run->crowd);
 }
 
 void load_close(struct load *l)
 {
-    CHECK(l->busy == 0);
+    CHECK(l->run->crowd.busy == 0);
     loop_close(&l->tick);
-    loop_close(&l->retry);
     close(l->tick_fd);
-    http_client_destroy(l->client);
+    text_close(&l->form);
     free(l->slots);
     free(l->orders);
     free(l->unknown);
@@ -367,17 +313,17 @@ bool load_run_for(struct load *l, uint64_t duration_ms)
     struct run_for r = {0};
     uv_timer_t timer;
     uv_signal_t signals[2];
-    CHECK(uv_timer_init(l->loop, &timer) == 0);
+    CHECK(uv_timer_init(l->run->target.loop, &timer) == 0);
     timer.data = &r;
-    uv_update_time(l->loop);
+    uv_update_time(l->run->target.loop);
     uv_timer_start(&timer, run_for_cb, duration_ms, 0);
     for (int i = 0; i < 2; i++) {
-        CHECK(uv_signal_init(l->loop, &signals[i]) == 0);
+        CHECK(uv_signal_init(l->run->target.loop, &signals[i]) == 0);
         signals[i].data = &r;
         uv_signal_start(&signals[i], run_for_signal_cb, numbers[i]);
     }
     while (!r.over) {
-        uv_run(l->loop, UV_RUN_ONCE);
+        uv_run(l->run->target.loop, UV_RUN_ONCE);
     }
     loop_close(&timer);
     loop_close(&signals[0]);

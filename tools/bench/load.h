@@ -8,30 +8,21 @@
  * Every request is a function of (sale, seed, i): key, user, SKU. So one whose outcome is unknown
  * can be asked again later, under its own key, by load_settle.
  *
- * The hot path allocates nothing: each connection has a slot with a whole request in it, of which a
- * few digits change. */
+ * Each connection is one person of the crowd. The hot path allocates nothing: it copies a prepared
+ * request and changes a few digits. */
 #ifndef TOOLS_BENCH_LOAD_H
 #define TOOLS_BENCH_LOAD_H
 
-#include <stdio.h>
-
-#include "base/histogram.h"
-#include "tools/bench/catalog.h"
-
-#define LOAD_REQUEST_SIZE_MAX 1024
-#define LOAD_PATIENCE_MS      30000 /* how long load_settle and retries go on for one request */
+#include "tools/bench/run.h"
 
 struct load;
 /* An order was acknowledged: its request was first sent at sent_ns (monotonic). */
 typedef void (*load_granted_cb)(struct load *l, uint64_t sent_ns, uint64_t now_ns);
 
 struct load_options {
-    const struct target *target;
-    const struct catalog *catalog;
-    unsigned connections;
     uint64_t rate;  /* a second; 0: closed loop */
     uint64_t users; /* different buyers */
-    uint64_t seed, warmup_ms;
+    uint64_t warmup_ms;
     bool retry;              /* ask again under the same key, at once, whatever did not settle */
     load_granted_cb granted; /* may be NULL */
     void *ctx;
@@ -41,13 +32,12 @@ struct load_slot;
 
 struct load {
     struct load_options options;
-    uv_loop_t *loop;
-    struct http_client *client;
-    struct load_slot *slots, *free;
+    struct run *run;
+    struct text form;               /* what every request looks like */
+    size_t key_at, user_at, sku_at; /* where its digits go; sku_at 0: one SKU */
+    struct load_slot *slots, *free; /* one for each person */
     uv_poll_t tick;
     int tick_fd;
-    uv_timer_t retry;
-    unsigned busy, retrying;
     bool running, settling;
     uint64_t next; /* number of requests begun */
     uint64_t start_ns, measure_ns, stop_ns;
@@ -56,7 +46,7 @@ struct load {
     struct tally tally;
     uint64_t granted;
     uint64_t answered_measured;    /* answers between warm-up and stop */
-    uint64_t retries, late_max_ns; /* late: how long after its time the worst request left us */
+    uint64_t late_max_ns;          /* how long after its time the worst request left us */
     uint64_t cpu_start_ns, cpu_ns; /* of this process, from warm-up to stop */
     uint64_t *orders;              /* ids acknowledged */
     size_t orders_count, orders_capacity;
@@ -66,7 +56,7 @@ struct load {
 };
 
 /* Opens all connections. Returns 0, or -1 after saying why. */
-int load_init(struct load *l, const struct load_options *options);
+int load_init(struct load *l, struct run *run, const struct load_options *options);
 void load_start(struct load *l);
 /* Sends nothing new any more; what is in flight goes on. */
 void load_stop(struct load *l);
@@ -79,9 +69,8 @@ void load_close(struct load *l);
  * is returned: then stop, settle and check as usual. */
 bool load_run_for(struct load *l, uint64_t duration_ms);
 
-/* Compares what was acknowledged with what the cluster lists and counts, and prints one line for
- * each check to `out`. Returns the number of checks that failed, or -1 when the cluster could not
- * be asked. */
-int load_check(struct load *l, struct target *t, FILE *out);
+/* Compares what was acknowledged with what the cluster lists and counts, and reports each check.
+ * Returns the number of checks that failed, or -1 when the cluster could not be asked. */
+int load_check(struct load *l);
 
 #endif

@@ -55,9 +55,10 @@ static void orders_compare(const uint64_t *acknowledged, size_t acknowledged_cou
     }
 }
 
-int load_check(struct load *l, struct target *t, FILE *out)
+int load_check(struct load *l)
 {
-    const struct catalog *c = l->options.catalog;
+    struct target *t = &l->run->target;
+    const struct catalog *c = &l->run->catalog;
     struct catalog_order *listed;
     size_t listed_count;
     struct catalog_figures f;
@@ -100,7 +101,7 @@ int load_check(struct load *l, struct target *t, FILE *out)
     };
     int wrong = 0;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
-        wrong += check_row(out, &rows[i]);
+        wrong += check_row(l->run->report.out, &rows[i]);
     }
     return wrong;
 }

@@ -8,7 +8,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "tools/bench/bench.h"
-#include "tools/bench/loop.h"
+
+#define TIMEOUT_MS 10000 /* how long a sale page waits for a response */
 
 static void read_options(struct pages *all, int argc, char **argv)
 {
@@ -31,11 +32,8 @@ static void read_options(struct pages *all, int argc, char **argv)
          "how long the pages stay open after the rush", 0, 3600000},
         {"limit", 0, OPTION_DURATION, &o->limit_ms, "120s", "TIME",
          "time limit, counted from the opening", 1000, 3600000},
-        {"seed", 0, OPTION_U64, &o->seed, "1", "N", "random seed for the buyers' timing", 0, 0},
-        {"user-token-secret-file", 0, OPTION_TEXT, &o->user_token_secret_path, NULL, "FILE",
-         "file with the secret that signs user tokens (HS256)"},
-        {"quiet", 0, OPTION_FLAG, &all->report.quiet, "false", NULL,
-         "do not print progress to standard error"},
+        {"seed", 0, OPTION_U64, &all->run.seed, "1", "N", "random seed for the buyers' timing", 0,
+         0},
     };
     const struct options options = {
         .program = "holdfast-bench pages",
@@ -45,7 +43,7 @@ static void read_options(struct pages *all, int argc, char **argv)
         .table = own,
         .count = ARRAY_COUNT(own),
     };
-    target_options_read(&all->target, &options, argc, argv);
+    run_read_options(&all->run, &options, RUN_OPTION_USER_TOKENS | RUN_OPTION_QUIET, argc, argv);
 }
 
 /* ---- before ---- */
@@ -54,10 +52,11 @@ static int create_sale(struct pages *all)
 {
     const struct pages_options *o = &all->options;
     uint64_t not_before_ns;
-    all->catalog = catalog_plan("pages", NULL, o->units);
-    all->catalog.opens_ms = clock_wall_ms() + (int64_t)o->lead_ms;
-    return catalog_create(&all->target, &all->catalog) == 0
-               ? catalog_find_opening(&all->target, &all->catalog, &not_before_ns, &all->open_ns)
+    all->run.catalog = catalog_plan("pages", NULL, o->units);
+    all->run.catalog.opens_ms = clock_wall_ms() + (int64_t)o->lead_ms;
+    return catalog_create(&all->run.target, &all->run.catalog) == 0
+               ? catalog_find_opening(&all->run.target, &all->run.catalog, &not_before_ns,
+                                      &all->open_ns)
                : -1;
 }
 
@@ -67,27 +66,31 @@ static int prepare(struct pages *all)
     struct user_tokens tokens;
     char path[128];
     file_raise_limit();
-    all->report.began_ns = clock_monotonic_ns();
-    all->prng = prng_init(o->seed);
-    all->client = http_client_create(all->target.loop, all->target.url, (unsigned)o->pages,
-                                     all->target.timeout_ms);
-    if (all->client == NULL ||
-        user_tokens_open(&tokens, &all->target, o->user_token_secret_path) != 0 ||
-        (o->addresses != 0 && http_client_spread(all->client, (unsigned)o->addresses) != 0) ||
+    all->run.report.began_ns = clock_monotonic_ns();
+    all->run.client = http_client_create(all->run.target.loop, all->run.target.url,
+                                         (unsigned)o->pages, TIMEOUT_MS);
+    if (all->run.client == NULL ||
+        user_tokens_open(&tokens, &all->run.target, all->run.user_token_secret_path) != 0 ||
+        (o->addresses != 0 && http_client_spread(all->run.client, (unsigned)o->addresses) != 0) ||
         create_sale(all) != 0) {
         return -1;
     }
-    all->list = calloc(o->pages, sizeof *all->list);
-    all->wakes = calloc(2 * o->pages, sizeof *all->wakes);
-    CHECK(all->list != NULL && all->wakes != NULL);
+    run_open_crowd(&all->run,
+                   (struct crowd_options){
+                       .actions = page_actions,
+                       .ctx = all,
+                       .people = 2 * (uint32_t)o->pages,
+                       .span_ms = (uint32_t)(o->lead_ms + o->rush_ms + o->after_ms + o->limit_ms)});
+    all->run.crowd.start_ns = all->run.report.began_ns;
+    all->list = check_calloc(o->pages, sizeof *all->list);
     for (uint64_t i = 0; i < o->pages; i++) {
-        page_init(&all->list[i], all, (unsigned)i, &tokens);
+        page_init(all, i, &tokens, crowd_time_ms(&all->run.crowd, clock_monotonic_ns()));
     }
     user_tokens_close(&tokens);
-    snprintf(path, sizeof path, "/v1/sales/%s/events", all->catalog.sale);
-    all->listeners =
-        listeners_create(all->target.loop, all->client, path, (unsigned)o->listeners, all->open_ns);
-    report_tell(&all->report, "%d pages open, and %d programs listen; the sale opens in %.1f s",
+    snprintf(path, sizeof path, "/v1/sales/%s/events", all->run.catalog.sale);
+    all->listeners = listeners_create(all->run.target.loop, all->run.client, path,
+                                      (unsigned)o->listeners, all->open_ns);
+    report_tell(&all->run.report, "%d pages open, and %d programs listen; the sale opens in %.1f s",
                 (int)o->pages, (int)o->listeners,
                 (double)(all->open_ns - clock_monotonic_ns()) / 1e9);
     return 0;
@@ -95,52 +98,32 @@ static int prepare(struct pages *all)
 
 /* ---- the crowd ---- */
 
-static void tick_cb(uv_timer_t *timer)
-{
-    struct pages *all = timer->data;
-    uint64_t now = clock_monotonic_ns();
-    for (uint64_t i = 0; i < 2 * all->options.pages; i++) {
-        if (now >= all->wakes[i]) {
-            struct page *p = &all->list[i / 2];
-            (i % 2 == 0 ? page_wake_ask : page_wake_order)(p, now);
-        }
-    }
-}
-
-static int play(struct pages *all)
+static void play(struct pages *all)
 {
     const struct pages_options *o = &all->options;
     uint64_t give_up = all->open_ns + o->limit_ms * 1000000;
     uint64_t end = all->open_ns + (o->rush_ms + o->after_ms) * 1000000;
     bool told_open = false, told_known = false;
-    loop_tick(all->target.loop, &all->tick, tick_cb, all);
+    crowd_start(&all->run.crowd, all->run.target.loop);
     for (uint64_t now = 0; now < end || (all->know < o->pages && now < give_up);) {
-        uv_run(all->target.loop, UV_RUN_ONCE);
+        uv_run(all->run.target.loop, UV_RUN_ONCE);
         now = clock_monotonic_ns();
         if (!told_open && now >= all->open_ns) {
             told_open = true;
-            report_tell(&all->report,
+            report_tell(&all->run.report,
                         "the sale is open: all press the button within %.1f s; %" PRIu64
                         " questions were answered so far",
-                        (double)o->rush_ms / 1e3, all->asks);
+                        (double)o->rush_ms / 1e3, all->latency_ask.count);
         }
         if (!told_known && all->know == o->pages) {
             told_known = true;
-            report_tell(&all->report, "everybody knows what became of their order");
+            report_tell(&all->run.report, "everybody knows what became of their order");
         }
     }
-    loop_close(&all->tick);
-    http_client_finish(all->client);
-    return 0;
+    crowd_stop(&all->run.crowd);
 }
 
 /* ---- the account ---- */
-
-static void print_times(const struct pages *all, const char *what, const struct histogram *h)
-{
-    report_figure(&all->report, what, h->count, "p50 %.1f, p99 %.1f, max %.1f ms",
-                  report_quantile(h, 0.5), report_quantile(h, 0.99), report_ms(h->max));
-}
 
 static int run_checks(const struct pages *all, const struct catalog_figures *f)
 {
@@ -156,63 +139,47 @@ static int run_checks(const struct pages *all, const struct catalog_figures *f)
         REPORT_ROW("programs that still listen", l->listening, o->listeners),
         REPORT_ROW("programs that heard of the opening", l->opened, o->listeners),
     };
-    fprintf(all->report.out, "\nchecks\n");
-    return report_checks(&all->report, rows, ARRAY_COUNT(rows));
+    fprintf(all->run.report.out, "\nchecks\n");
+    return report_checks(&all->run.report, rows, ARRAY_COUNT(rows));
 }
 
 static void print_json(const struct pages *all, int wrong)
 {
     const struct listeners_account *l = listeners_account(all->listeners);
-    json_t *result =
-        json_pack("{s:s,s:I,s:I,s:f,s:f,s:I,s:f,s:f,s:f,s:f,s:f,s:i}", "benchmark", "pages",
-                  "pages", (json_int_t)all->options.pages, "asks", (json_int_t)all->asks,
-                  "ask_p50_ms", report_quantile(&all->latency_ask, 0.5), "ask_p99_ms",
-                  report_quantile(&all->latency_ask, 0.99), "troubled", (json_int_t)all->troubled,
-                  "order_p50_ms", report_quantile(&all->latency_order, 0.5), "order_p99_ms",
-                  report_quantile(&all->latency_order, 0.99), "order_max_ms",
-                  report_ms(all->latency_order.max), "all_know_ms", report_ms(all->known.max),
-                  "listeners_heard_max_ms", report_ms(l->heard.max), "wrong", wrong);
+    json_t *result = json_pack(
+        "{s:s,s:I,s:I,s:f,s:f,s:I,s:f,s:f,s:f,s:f,s:f,s:i}", "benchmark", "pages", "pages",
+        (json_int_t)all->options.pages, "asks", (json_int_t)all->latency_ask.count, "ask_p50_ms",
+        report_quantile(&all->latency_ask, 0.5), "ask_p99_ms",
+        report_quantile(&all->latency_ask, 0.99), "troubled", (json_int_t)all->troubled,
+        "order_p50_ms", report_quantile(&all->latency_order, 0.5), "order_p99_ms",
+        report_quantile(&all->latency_order, 0.99), "order_max_ms",
+        report_ms(all->latency_order.max), "all_know_ms", report_ms(all->known.max),
+        "listeners_heard_max_ms", report_ms(l->heard.max), "wrong", wrong);
     report_json(result);
 }
 
 static int report(struct pages *all)
 {
     struct catalog_figures f;
-    if (catalog_read(&all->target, &all->catalog, &f) != 0) {
+    if (catalog_read(&all->run.target, &all->run.catalog, &f) != 0) {
         return -1;
     }
-    fprintf(all->report.out, "\n%s: %" PRIu64 " open pages, %" PRIu64 " units\n", all->catalog.sale,
-            all->options.pages, all->options.units);
-    print_times(all, "questions", &all->latency_ask);
-    report_tally(&all->report, "  failed", &all->failed_asks);
-    print_times(all, "orders", &all->latency_order);
-    report_figure(&all->report, "  granted", all->granted, NULL);
-    report_tally(&all->report, "  refused", &all->refused);
-    report_tally(&all->report, "  sent again:", &all->again);
-    print_times(all, "knew of it, after the opening", &all->known);
-    print_times(all, "programs heard of the opening", &listeners_account(all->listeners)->heard);
+    fprintf(all->run.report.out, "\n%s: %" PRIu64 " open pages, %" PRIu64 " units\n",
+            all->run.catalog.sale, all->options.pages, all->options.units);
+    report_times(&all->run.report, "questions", &all->latency_ask);
+    report_tally(&all->run.report, "  failed", &all->failed_asks);
+    report_times(&all->run.report, "orders", &all->latency_order);
+    report_figure(&all->run.report, "  granted", all->granted, NULL);
+    report_tally(&all->run.report, "  refused", &all->refused);
+    report_tally(&all->run.report, "  sent again:", &all->again);
+    report_times(&all->run.report, "knew of it, after the opening", &all->known);
+    report_times(&all->run.report, "programs heard of the opening",
+                 &listeners_account(all->listeners)->heard);
     int wrong = run_checks(all, &f);
-    if (all->target.json) {
+    if (all->run.target.json) {
         print_json(all, wrong);
     }
     return wrong;
-}
-
-static void close_pages(struct pages *all)
-{
-    if (all->listeners != NULL) {
-        listeners_destroy(all->listeners);
-    }
-    if (all->client != NULL) {
-        http_client_destroy(all->client);
-    }
-    for (uint64_t i = 0; all->list != NULL && i < all->options.pages; i++) {
-        page_close(&all->list[i]);
-    }
-    free(all->list);
-    free(all->wakes);
-    target_close(&all->target);
-    free(all);
 }
 
 int bench_pages(int argc, char **argv)
@@ -222,11 +189,14 @@ int bench_pages(int argc, char **argv)
     histogram_init(&all->latency_order);
     histogram_init(&all->known);
     read_options(all, argc, argv);
-    all->report.out = all->target.json ? stderr : stdout;
-    int status =
-        target_open(&all->target) == 0 && prepare(all) == 0 && play(all) == 0 && report(all) == 0
-            ? 0
-            : 1;
-    close_pages(all);
+    int status = 1;
+    if (target_open(&all->run.target) == 0 && prepare(all) == 0) {
+        play(all);
+        status = report(all) == 0 ? 0 : 1;
+        listeners_destroy(all->listeners);
+    }
+    run_close(&all->run);
+    free(all->list);
+    free(all);
     return status;
 }

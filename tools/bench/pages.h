@@ -10,57 +10,36 @@
 #ifndef TOOLS_BENCH_PAGES_H
 #define TOOLS_BENCH_PAGES_H
 
-#include "base/histogram.h"
-#include "base/prng.h"
-#include "tools/bench/catalog.h"
 #include "tools/bench/http/listeners.h"
-#include "tools/bench/report.h"
+#include "tools/bench/run.h"
 #include "tools/bench/user_tokens.h"
 
-struct pages;
-
-/* One kind of request of a page; each can have one under way. */
-struct page_call {
-    struct http_exchange x;
-    struct text request;
-    bool in_flight;
-    unsigned failed; /* times in a row */
-    uint64_t due_ns; /* when it was meant to be sent */
-};
-
 struct page {
-    struct pages *all;
-    struct page_call ask, order;
+    struct person *poller;
     char user[ID_SIZE_MAX + 1], token[USER_TOKEN_SIZE];
-    unsigned clicks;     /* orders, each under its own key */
-    uint64_t min_index;  /* what the next answer must reflect */
-    bool knows, granted; /* what became of its order */
-    bool asked_after;    /* the last question was asked when it knew */
+    unsigned clicks;       /* orders, each under its own key */
+    uint64_t min_index;    /* what the next answer must reflect */
+    bool knows, granted;   /* what became of its order */
+    uint32_t knows_ms;     /* since when */
+    unsigned failed_polls; /* in a row */
+    bool asked_after;      /* the last question was asked when it knew */
 };
 
 struct pages_options {
     uint64_t pages, listeners, units, addresses;
-    uint64_t lead_ms, rush_ms, after_ms, limit_ms, seed;
-    const char *user_token_secret_path;
+    uint64_t lead_ms, rush_ms, after_ms, limit_ms;
 };
 
 struct pages {
     struct pages_options options;
-    struct report report;
-    struct target target;
-    struct catalog catalog;
-    struct http_client *client;
+    struct run run;
     struct listeners *listeners;
     struct page *list;
-    uint64_t *
-        wakes; /* when each page asks, and orders, next; UINT64_MAX: not planned. Together, to be looked at often */
-    struct prng prng;
-    uv_timer_t tick;
     uint64_t open_ns;
     /* the account */
     struct tally refused;            /* orders, by the reason */
     struct tally failed_asks, again; /* by outcome: what a page could not show; orders sent again */
-    uint64_t asks, granted, know;
+    uint64_t granted, know;
     uint64_t troubled;     /* what a page would show of failures */
     uint64_t contradicted; /* states that do not fit the answer to the order */
     struct histogram latency_ask, latency_order; /* ns, from the intended send time */
@@ -69,11 +48,9 @@ struct pages {
 
 /* ---- page.c ---- */
 
-void page_init(struct page *p, struct pages *all, unsigned number,
-               const struct user_tokens *tokens);
-/* Sends what is due. */
-void page_wake_ask(struct page *p, uint64_t now);
-void page_wake_order(struct page *p, uint64_t now);
-void page_close(struct page *p);
+extern const struct crowd_action page_actions[];
+/* Plans the page's first poll and its order. */
+void page_init(struct pages *all, uint64_t number, const struct user_tokens *tokens,
+               uint32_t now_ms);
 
 #endif

@@ -45,6 +45,12 @@ void report_tally(const struct report *r, const char *what, const struct tally *
     }
 }
 
+void report_times(const struct report *r, const char *what, const struct histogram *h)
+{
+    report_figure(r, what, h->count, "p50 %.1f, p99 %.1f, max %.1f ms", report_quantile(h, 0.5),
+                  report_quantile(h, 0.99), report_ms(h->max));
+}
+
 int report_check(const struct report *r, const char *what, int64_t found, int64_t expected)
 {
     bool good = found == expected;
@@ -63,6 +69,24 @@ int report_checks(const struct report *r, const struct report_row *rows, size_t 
         wrong += report_check(r, rows[i].what, rows[i].found, rows[i].expected);
     }
     return wrong;
+}
+
+void report_conclusion(const struct report *r, bool passed, int wrong, const char *success)
+{
+    if (passed) {
+        fprintf(r->out, "\n%s\n", success);
+    } else if (wrong > 0) {
+        fprintf(r->out, "\n%d figures are WRONG\n", wrong);
+    }
+}
+
+json_t *report_tally_json(const struct tally *t)
+{
+    json_t *object = json_object();
+    for (size_t i = 0; i < t->count; i++) {
+        json_object_set_new(object, t->rows[i].name, json_integer((json_int_t)t->rows[i].count));
+    }
+    return object;
 }
 
 void report_json(json_t *result)

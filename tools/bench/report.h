@@ -26,6 +26,9 @@ void report_figure(const struct report *r, const char *what, uint64_t figure, co
 /* A line for each outcome but "OK", whose name stands behind `what`. */
 void report_tally(const struct report *r, const char *what, const struct tally *t);
 
+/* A line with the count and the quantiles of a histogram in ns. */
+void report_times(const struct report *r, const char *what, const struct histogram *h);
+
 /* Prints whether a figure is right. Returns how many are wrong: 0 or 1. */
 int report_check(const struct report *r, const char *what, int64_t found, int64_t expected);
 
@@ -39,6 +42,11 @@ struct report_row {
         what, (int64_t)(found), (int64_t)(expected)                                                \
     }
 int report_checks(const struct report *r, const struct report_row *rows, size_t count);
+/* The last line: `success` if the run has passed, or else how many checks are wrong, if any. */
+void report_conclusion(const struct report *r, bool passed, int wrong, const char *success);
+
+/* A tally as a JSON object. */
+json_t *report_tally_json(const struct tally *t);
 /* Prints a result for programs; takes it. */
 void report_json(json_t *result);
 

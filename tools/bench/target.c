@@ -24,8 +24,6 @@ const char *json_member_text(const json_t *object, const char *name)
     return text != NULL ? text : "";
 }
 
-#define SUBCOMMAND_OPTIONS_MAX 24
-
 void target_options_read(struct target *t, const struct options *own, int argc, char **argv)
 {
     const struct option common[] = {
@@ -45,9 +43,9 @@ void target_options_read(struct target *t, const struct options *own, int argc, 
          "time after which a request counts as unanswered", 10, 600000},
         {"json", 0, OPTION_FLAG, &t->json, "false", NULL, "print the result as JSON"},
     };
-    struct option table[ARRAY_COUNT(common) + SUBCOMMAND_OPTIONS_MAX];
+    struct option table[ARRAY_COUNT(common) + TARGET_OWN_OPTIONS_MAX];
     struct options all = *own;
-    CHECK(own->count <= SUBCOMMAND_OPTIONS_MAX);
+    CHECK(own->count <= TARGET_OWN_OPTIONS_MAX);
     memcpy(table, common, sizeof common);
     memcpy(table + ARRAY_COUNT(common), own->table, own->count * sizeof table[0]);
     all.table = table;
@@ -149,62 +147,34 @@ void answer_close(struct answer *a)
     a->json = NULL;
 }
 
-/* One try of a call. */
-struct call {
-    struct http_exchange x;
-    struct answer *answer;
-    enum verdict verdict;
-    enum http_failure failure;
-    uint64_t backoff_ms;
-    unsigned attempts;
-    bool done;
-};
-
-static void call_done(struct http_exchange *x, enum http_failure failure,
-                      const struct http_reply *reply)
-{
-    struct call *c = container_of(x, struct call, x);
-    c->done = true;
-    c->failure = failure;
-    c->verdict = request_judge(failure, reply);
-    c->backoff_ms = request_backoff_ms(reply, c->attempts);
-    c->answer->status = reply->status;
-    c->answer->replayed = reply->replayed;
-    c->answer->time_ms = reply->time_ms;
-    c->answer->code[0] = '\0';
-    if (failure == HTTP_ANSWERED && reply->status >= 400) {
-        str_copy(c->answer->code, sizeof c->answer->code, request_outcome(failure, reply));
-    }
-    answer_close(c->answer);
-    c->answer->json = json_loadb(reply->body.ptr, reply->body.len, JSON_REJECT_DUPLICATES, NULL);
-}
-
 int target_send(struct target *t, enum target_side side, const struct text *request,
                 const char *what, struct answer *a)
 {
     struct http_client *client = side == TARGET_ADMIN ? t->admin : t->calls;
-    memset(a, 0, sizeof *a);
-    struct call c = {
-        .x = {.request = request->data, .request_size = request->len, .done = call_done},
-        .answer = a};
+    struct http_response r = {0};
     uint64_t give_up_ms = clock_monotonic_ms() + CALL_PATIENCE_MS;
-    for (;;) {
-        c.done = false;
-        http_client_submit(client, &c.x);
-        while (!c.done) {
-            uv_run(t->loop, UV_RUN_ONCE);
-        }
-        bool settled = c.verdict == VERDICT_DONE || c.verdict == VERDICT_REFUSED;
-        if (settled || clock_monotonic_ms() + c.backoff_ms >= give_up_ms) {
+    for (unsigned attempts = 0;; attempts++) {
+        http_client_fetch(client, request, &r);
+        uint64_t backoff_ms = request_backoff_ms(&r.reply, attempts);
+        if (verdict_is_final(request_judge(r.failure, &r.reply)) ||
+            clock_monotonic_ms() + backoff_ms >= give_up_ms) {
             break;
         }
-        c.attempts++;
-        clock_sleep_ms(c.backoff_ms);
+        clock_sleep_ms(backoff_ms);
     }
-    if (c.failure != HTTP_ANSWERED) {
+    *a = (struct answer){
+        .status = r.reply.status,
+        .replayed = r.reply.replayed,
+        .time_ms = r.reply.time_ms,
+        .json = json_loadb(r.reply.body.ptr, r.reply.body.len, JSON_REJECT_DUPLICATES, NULL),
+    };
+    if (a->status >= 400) {
+        str_copy(a->code, sizeof a->code, request_outcome(r.failure, &r.reply));
+    }
+    text_close(&r.bytes);
+    if (r.failure != HTTP_ANSWERED) {
         fprintf(stderr, "%s on %s: %s\n", what, http_client_host(client),
-                http_failure_name(c.failure));
-        answer_close(a);
+                http_failure_name(r.failure));
         return -1;
     }
     return 0;

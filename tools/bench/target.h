@@ -12,7 +12,8 @@
 #include "net/webhook.h"
 #include "tools/bench/http/request.h"
 
-#define TARGET_KEY_SIZE_MAX 256
+#define TARGET_KEY_SIZE_MAX    256
+#define TARGET_OWN_OPTIONS_MAX 24
 
 struct target {
     /* options */

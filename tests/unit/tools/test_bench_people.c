@@ -21,8 +21,8 @@ static void test_due(void **state)
     people_plan(&p, 0, 30);
     people_plan(&p, 1, 10);
     people_plan(&p, 2, 10);
-    people_plan(&p, 3, 101); /* after the end */
-    p.list[2].stage = PERSON_PAYS;
+    people_plan(&p, 3, 5000); /* beyond the span: at its end */
+    p.list[2].urgent = true;
     people_advance(&p, 10); /* that millisecond is not over */
     assert_int_equal(people_take(&p), NOBODY);
     people_advance(&p, 20);
@@ -30,13 +30,38 @@ static void test_due(void **state)
     assert_int_equal(people_take(&p), 2);
     assert_int_equal(people_take(&p), 1);
     assert_int_equal(people_take(&p), NOBODY);
-    people_advance(&p, 1000);
+    people_advance(&p, 100);
     assert_int_equal(people_take(&p), 4);
     assert_int_equal(people_take(&p), 0);
     assert_int_equal(people_take(&p), NOBODY);
-    people_plan(&p, 1, 50);
-    people_advance(&p, 2000);
+    people_advance(&p, 101);
+    assert_int_equal(people_take(&p), 3);
+    people_advance(&p, 2000); /* nobody comes again in a later round of the ring */
     assert_int_equal(people_take(&p), NOBODY);
+    people_plan(&p, 1, 2050);
+    people_advance(&p, 2050);
+    assert_int_equal(people_take(&p), NOBODY);
+    people_advance(&p, 2051);
+    assert_int_equal(people_take(&p), 1);
+    people_close(&p);
+}
+
+static void test_cancel(void **state)
+{
+    (void)state;
+    struct people p;
+    people_init(&p, 3, 100);
+    for (uint32_t i = 0; i < 3; i++) {
+        people_plan(&p, i, 10);
+    }
+    assert_false(people_cancel(&p, 1, 11));
+    assert_true(people_cancel(&p, 1, 10));
+    people_advance(&p, 20);
+    assert_false(people_cancel(&p, 0, 10)); /* already in the queue */
+    assert_int_equal(people_take(&p), 2);
+    assert_int_equal(people_take(&p), 0);
+    assert_int_equal(people_take(&p), NOBODY);
+    assert_int_equal(sizeof(struct person), 20); /* the README states this size */
     people_close(&p);
 }
 
@@ -90,6 +115,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_due),
+        cmocka_unit_test(test_cancel),
         cmocka_unit_test(test_witness),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

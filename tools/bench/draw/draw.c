@@ -1,6 +1,5 @@
 #include "tools/bench/draw/draw.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -24,21 +23,13 @@ static void read_options(struct draw *d, int argc, char **argv)
          "time after which an unpaid order expires", 1000, 600000},
         {"limit", 0, OPTION_DURATION, &o->limit_ms, "120s", "TIME", "time limit of the whole run",
          1000, 7200000},
-        {"connections", 'c', OPTION_U64, &o->connections, "200", "N",
+        {"connections", 'c', OPTION_U64, &d->run.connections, "200", "N",
          "number of connections to the gateway", 1, HTTP_CONNECTIONS_MAX},
-        {"seed", 0, OPTION_U64, &o->seed, "1", "N", "random seed for the buyers' timing", 0, 0},
-        {"name", 0, OPTION_TEXT, &o->name, NULL, "NAME",
-         "ID of the sale, which must not exist yet (default: random)"},
+        {"seed", 0, OPTION_U64, &d->run.seed, "1", "N", "random seed for the buyers' timing", 0, 0},
         {"published", 0, OPTION_TEXT, &o->published, NULL, "DIR",
          "directory in which to save the published draw.json and entries.txt (default: not saved)"},
-        {"kill-leader", 0, OPTION_FLAG, &o->kill_leader, "false", NULL,
+        {"kill-leader", 0, OPTION_FLAG, &d->run.kill_leader, "false", NULL,
          "kill the leader with SIGKILL when half of the buyers have entered; requires --state"},
-        {"ctl", 0, OPTION_TEXT, &o->ctl, NULL, "PATH",
-         "path of holdfastctl (default: next to this program)"},
-        {"restart-command", 0, OPTION_TEXT, &o->restart_command, NULL, "COMMAND",
-         "command that restarts the killed node (default: holdfastctl demo up)"},
-        {"quiet", 0, OPTION_FLAG, &d->report.quiet, "false", NULL,
-         "do not print progress to standard error"},
     };
     const struct options options = {
         .program = "holdfast-bench draw",
@@ -50,28 +41,12 @@ static void read_options(struct draw *d, int argc, char **argv)
         .table = own,
         .count = ARRAY_COUNT(own),
     };
-    target_options_read(&d->target, &options, argc, argv);
-    if ((o->name != NULL && !str_is_identifier(str_from(o->name), RUN_NAME_SIZE - 1)) ||
-        o->payers > o->units || o->twice > o->buyers || o->buyers < 2 * o->units) {
-        fprintf(stderr, "holdfast-bench draw: want payers <= units, twice <= buyers, twice as many "
-                        "buyers as units,\nand a short name\n");
-        exit(2);
-    }
-}
-
-static void close_draw(struct draw *d)
-{
-    draw_stop(d);
-    draw_forget_published(d);
-    if (d->client != NULL) {
-        http_client_destroy(d->client);
-    }
-    for (uint64_t i = 0; d->entrants != NULL && i < d->options.buyers; i++) {
-        text_close(&d->entrants[i].request);
-    }
-    free(d->entrants);
-    target_close(&d->target);
-    free(d);
+    run_read_options(&d->run, &options, RUN_OPTION_NAME | RUN_OPTION_RESTART | RUN_OPTION_QUIET,
+                     argc, argv);
+    run_require(options.program, o->payers <= o->units, "--payers must not exceed --units");
+    run_require(options.program, o->twice <= o->buyers, "--twice must not exceed --buyers");
+    run_require(options.program, o->buyers >= 2 * o->units,
+                "--buyers must be at least twice --units");
 }
 
 int bench_draw(int argc, char **argv)
@@ -80,21 +55,18 @@ int bench_draw(int argc, char **argv)
     histogram_init(&d->latency_enter);
     read_options(d, argc, argv);
     int status = 1;
-    d->report.out = d->target.json ? stderr : stdout;
-    if (target_open(&d->target) == 0 && draw_prepare(d) == 0 && draw_enter(d) == 0 &&
+    if (target_open(&d->run.target) == 0 && draw_prepare(d) == 0 && draw_enter(d) == 0 &&
         draw_verify(d) == 0) {
         bool good = draw_sell(d) == 0;
-        good =
-            (!d->killed || cluster_recover(&d->cluster, &d->report, &d->new_leader) == 0) && good;
+        good = run_recover(&d->run) == 0 && good;
         int wrong = draw_report(d); /* also of what went wrong: it tells why */
         status = good && wrong == 0 ? 0 : 1;
-        if (status == 0) {
-            fprintf(d->report.out,
-                    "\neverybody had the same chance, and every unit is accounted for\n");
-        } else if (wrong > 0) {
-            fprintf(d->report.out, "\n%d figures are WRONG\n", wrong);
-        }
+        report_conclusion(&d->run.report, status == 0, wrong,
+                          "everybody had the same chance, and every unit is accounted for");
     }
-    close_draw(d);
+    draw_forget_published(d);
+    run_close(&d->run);
+    free(d->entrants);
+    free(d);
     return status;
 }

@@ -13,64 +13,40 @@
 #ifndef TOOLS_BENCH_DRAW_H
 #define TOOLS_BENCH_DRAW_H
 
-#include <limits.h>
-#include <stdio.h>
+#include "tools/bench/run.h"
 
-#include "base/histogram.h"
-#include "base/prng.h"
-#include "tools/bench/catalog.h"
-#include "tools/bench/cluster.h"
-#include "tools/bench/report.h"
-
-enum entrant_state {
+enum entrant_stage {
+    /* A request is planned or in flight. */
     ENTRANT_ENTERING,
-    ENTRANT_ENTERED, /* waits for the draw, or for a unit that somebody does not pay */
     ENTRANT_PAYING,
+    /* No request is planned. */
+    ENTRANT_ENTERED, /* waits for the draw, or for a unit that somebody does not pay */
     ENTRANT_PAID,
     ENTRANT_LAPSED,
     ENTRANT_LOST, /* refused, or no answer for too long: the run has failed */
 };
 
-struct draw;
-
 struct entrant {
-    struct http_exchange x;
-    struct draw *draw;
-    enum entrant_state state;
-    bool in_flight;
-    unsigned times;    /* how often this one still enters */
-    unsigned attempts; /* of the current request */
-    uint64_t wake_ns;  /* when the next thing happens; 0: never by itself */
-    uint64_t due_ns;   /* when the current request was meant to be sent */
-    struct text request;
     char user[ID_SIZE_MAX + 1];
     uint64_t entry; /* its id, as the cluster told */
     size_t place;   /* by the published data; 0: none */
     uint64_t order;
+    int64_t amount;
 };
 
 struct draw_options {
     uint64_t buyers, units, payers, twice;
-    uint64_t enter_ms, payment_timeout_ms, limit_ms, connections, seed;
-    bool kill_leader;
-    const char *name, *ctl, *restart_command, *published;
+    uint64_t enter_ms, payment_timeout_ms, limit_ms;
+    const char *published;
 };
 
 struct draw {
     struct draw_options options;
-    struct report report;
-    struct target target;
-    struct cluster cluster;
-    struct catalog catalog;
-    struct http_client *client;
-    struct entrant *entrants;
-    struct prng prng;
-    uv_timer_t tick;
-    bool ticking;
-    uint64_t busy; /* entrants who wait for a moment or an answer */
+    struct run run;
+    struct entrant *entrants; /* by their number in the crowd */
     /* the account, as we were told */
     struct tally refused;
-    uint64_t entered, again, retries, lost, paid, moved_up;
+    uint64_t entered, again, lost, paid, moved_up;
     uint64_t lost_paying;           /* of `lost`: their units were not paid */
     uint64_t too_late;              /* paid when the order had expired: money to return */
     uint64_t other_entries;         /* somebody who entered again got another entry */
@@ -80,19 +56,16 @@ struct draw {
     char folder[PATH_MAX]; /* has draw.json and entries.txt; "" until they are there */
     bool folder_is_ours;
     size_t listed, strangers; /* entries of the list; those that nobody of ours was told */
-    uint64_t leader, new_leader;
-    bool killed;
 };
 
 /* ---- draw_crowd.c ---- */
 
-void entrant_init(struct entrant *b, struct draw *d, unsigned number);
+extern const struct crowd_action entrant_actions[];
 /* Whose this order is; NULL: nobody's of this sale. */
 struct entrant *entrant_find(struct draw *d, const char *user);
-/* This one has got an order, and pays it soon. */
-void entrant_pay(struct entrant *b, uint64_t now, int64_t amount);
-/* Does what is due at now. */
-void entrant_wake(struct entrant *b, uint64_t now);
+/* The entrant has this order. When it is first seen, the entrant plans to pay or lets it lapse. */
+void entrant_take_turn(struct draw *d, struct entrant *b, const struct catalog_order *o,
+                       uint32_t now_ms);
 
 /* ---- draw_stage.c ---- */
 
@@ -102,8 +75,6 @@ int draw_prepare(struct draw *d);
 int draw_enter(struct draw *d);
 /* Winners pay or do not, until every unit is paid. 0, or -1 after saying why. */
 int draw_sell(struct draw *d);
-/* Nobody does anything any more. */
-void draw_stop(struct draw *d);
 
 /* ---- draw_check.c ---- */
 

@@ -11,57 +11,43 @@
 
 /* ---- what everybody can get ---- */
 
-struct page {
-    struct http_exchange x;
-    struct text *to;
-    char next[256]; /* path of the next page; "" behind the last one */
-    bool done, good;
-};
+#define PAGE_PATH_SIZE 256
 
-static void page_done(struct http_exchange *x, enum http_failure failure,
-                      const struct http_reply *reply)
+/* Copies the path of the next page, or "" after the last one. Returns false if the link is bad. */
+static bool read_next_path(const struct http_response *r, char next[static PAGE_PATH_SIZE])
 {
-    struct page *p = container_of(x, struct page, x);
-    p->done = true;
-    p->good = failure == HTTP_ANSWERED && reply->status == 200;
-    p->next[0] = '\0';
-    if (!p->good) {
-        return;
-    }
-    text_append_str(p->to, reply->body);
     static const char link[] = "\r\nLink: <";
-    const char *head = reply->body.ptr - reply->head_size;
-    const char *at = memmem(head, reply->head_size, link, sizeof link - 1);
-    if (at != NULL) {
-        at += sizeof link - 1;
-        const char *end = memchr(at, '>', (size_t)(reply->body.ptr - at));
-        p->good = end != NULL &&
-                  str_copy(p->next, sizeof p->next, (struct str){at, (uint32_t)(end - at)});
+    const char *at = memmem(r->bytes.data, r->reply.head_size, link, sizeof link - 1);
+    next[0] = '\0';
+    if (at == NULL) {
+        return true;
     }
+    at += sizeof link - 1;
+    const char *end = memchr(at, '>', (size_t)(r->reply.body.ptr - at));
+    return end != NULL && str_copy(next, PAGE_PATH_SIZE, (struct str){at, (uint32_t)(end - at)});
 }
 
 /* Writes all pages from this path on into a file of the folder. */
 static int publish(struct draw *d, const char *path, const char *name)
 {
     struct text body = TEXT_INIT, request = TEXT_INIT;
-    struct page p = {.to = &body, .x.done = page_done, .good = true};
-    CHECK(str_copy(p.next, sizeof p.next, str_from(path)));
-    while (p.good && p.next[0] != '\0') {
+    struct http_response r = {0};
+    char next[PAGE_PATH_SIZE];
+    bool fetched = true;
+    CHECK(str_copy(next, sizeof next, str_from(path)));
+    while (fetched && next[0] != '\0') {
         text_clear(&request);
         request_write(&request, &(struct request){.method = "GET",
-                                                  .path = p.next,
-                                                  .host = http_client_host(d->client)});
-        p.x.request = request.data;
-        p.x.request_size = request.len;
-        p.done = false;
-        http_client_submit(d->client, &p.x);
-        while (!p.done) {
-            uv_run(d->target.loop, UV_RUN_ONCE);
-        }
+                                                  .path = next,
+                                                  .host = http_client_host(d->run.client)});
+        http_client_fetch(d->run.client, &request, &r);
+        fetched = r.reply.status == 200 && read_next_path(&r, next);
+        text_append_str(&body, r.reply.body);
     }
+    text_close(&r.bytes);
     char file[PATH_MAX + 32];
     snprintf(file, sizeof file, "%s/%s", d->folder, name);
-    FILE *out = p.good ? fopen(file, "we") : NULL;
+    FILE *out = fetched ? fopen(file, "we") : NULL;
     bool good = out != NULL && fwrite(text_cstring(&body), 1, body.len, out) == body.len;
     good = out != NULL && fclose(out) == 0 && good;
     if (!good) {
@@ -142,18 +128,18 @@ int draw_verify(struct draw *d)
     if (make_folder(d) != 0) {
         return -1;
     }
-    snprintf(path, sizeof path, "/v1/sales/%s/draw", d->catalog.sale);
+    snprintf(path, sizeof path, "/v1/sales/%s/draw", d->run.catalog.sale);
     int rc = publish(d, path, "draw.json");
-    snprintf(path, sizeof path, "/v1/sales/%s/draw/entries", d->catalog.sale);
+    snprintf(path, sizeof path, "/v1/sales/%s/draw/entries", d->run.catalog.sale);
     if (rc != 0 || publish(d, path, "entries.txt") != 0) {
         return -1;
     }
     snprintf(arguments, sizeof arguments,
              "sale verify-draw '%s/draw.json' '%s/entries.txt' --all -o json%s", d->folder,
-             d->folder, d->report.quiet ? " 2>/dev/null" : "");
-    report_tell(&d->report,
+             d->folder, d->run.report.quiet ? " 2>/dev/null" : "");
+    report_tell(&d->run.report,
                 "holdfastctl sale verify-draw works the ranks out from what everybody can get:");
-    json_t *places = cluster_ctl(&d->cluster, arguments);
+    json_t *places = cluster_ctl(&d->run.cluster, arguments);
     if (!json_is_array(places)) {
         fprintf(stderr, "holdfastctl sale verify-draw does not confirm this draw\n");
         json_decref(places);
@@ -169,9 +155,9 @@ int draw_verify(struct draw *d)
 static void print_table(const struct draw *d, const struct catalog_figures *f)
 {
     const struct draw_options *o = &d->options;
-    const struct report *r = &d->report;
-    fprintf(r->out, "\n%s: %" PRIu64 " units, drawn among %" PRIu64 " people\n", d->catalog.sale,
-            o->units, o->buyers);
+    const struct report *r = &d->run.report;
+    fprintf(r->out, "\n%s: %" PRIu64 " units, drawn among %" PRIu64 " people\n",
+            d->run.catalog.sale, o->units, o->buyers);
     report_figure(r, "entered", d->entered, "%" PRIu64 " entered twice, which changed nothing",
                   d->again);
     report_figure(r, "got an order", (uint64_t)f->placed, "places 1 to %" PRId64, f->placed);
@@ -201,11 +187,11 @@ static int run_checks(const struct draw *d, const struct catalog_figures *f)
         REPORT_ROW("units sold = stock, none twice", f->sold, units),
         REPORT_ROW("units available or reserved", f->available + f->reserved, 0),
     };
-    fprintf(d->report.out, "\nchecks, by linearizable reads\n");
-    int wrong = report_checks(&d->report, rows, ARRAY_COUNT(rows));
-    if (o->kill_leader) {
-        wrong += report_check(&d->report, "the leader was killed and another node took over",
-                              d->killed && d->new_leader != d->leader, 1);
+    fprintf(d->run.report.out, "\nchecks, by linearizable reads\n");
+    int wrong = report_checks(&d->run.report, rows, ARRAY_COUNT(rows));
+    if (d->run.kill_leader) {
+        wrong += report_check(&d->run.report, "the leader was killed and another node took over",
+                              d->run.killed && d->run.new_leader != d->run.leader, 1);
     }
     return wrong;
 }
@@ -214,22 +200,23 @@ static void print_json(const struct draw *d, const struct catalog_figures *f, in
 {
     json_t *result = json_pack(
         "{s:s,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:f,s:f,s:i}", "benchmark", "draw", "sale",
-        d->catalog.sale, "entered", (json_int_t)d->entered, "orders", (json_int_t)f->placed, "paid",
-        (json_int_t)f->paid, "expired", (json_int_t)f->expired, "moved_up", (json_int_t)d->moved_up,
-        "retries", (json_int_t)d->retries, "enter_p50_ms", report_quantile(&d->latency_enter, 0.5),
-        "enter_p99_ms", report_quantile(&d->latency_enter, 0.99), "wrong", wrong);
+        d->run.catalog.sale, "entered", (json_int_t)d->entered, "orders", (json_int_t)f->placed,
+        "paid", (json_int_t)f->paid, "expired", (json_int_t)f->expired, "moved_up",
+        (json_int_t)d->moved_up, "retries", (json_int_t)d->run.crowd.retries, "enter_p50_ms",
+        report_quantile(&d->latency_enter, 0.5), "enter_p99_ms",
+        report_quantile(&d->latency_enter, 0.99), "wrong", wrong);
     report_json(result);
 }
 
 int draw_report(struct draw *d)
 {
     struct catalog_figures f;
-    if (catalog_read(&d->target, &d->catalog, &f) != 0) {
+    if (catalog_read(&d->run.target, &d->run.catalog, &f) != 0) {
         return -1;
     }
     print_table(d, &f);
     int wrong = run_checks(d, &f);
-    if (d->target.json) {
+    if (d->run.target.json) {
         print_json(d, &f, wrong);
     }
     return wrong;

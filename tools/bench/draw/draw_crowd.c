@@ -1,43 +1,17 @@
 /* The people of a draw: they enter, and those whose turn comes pay or do not. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/check.h"
-#include "base/clock.h"
 #include "tools/bench/draw/draw.h"
 
-#define PATIENCE_NS   60000000000ULL /* how long one request is asked again and again */
+#define RETRY_FOR_MS  60000
 #define PAY_AFTER_MS  200 /* the quickest pays this long after it was seen to have an order, */
 #define PAY_WITHIN_MS 600 /* the slowest this much later */
 
-static void entrant_done(struct http_exchange *x, enum http_failure failure,
-                         const struct http_reply *reply);
-
-static uint64_t moment(struct draw *d)
+static struct entrant *entrant_of(const struct crowd_call *call)
 {
-    return d->report.began_ns + prng_below(&d->prng, d->options.enter_ms * 1000000);
-}
-
-void entrant_init(struct entrant *b, struct draw *d, unsigned number)
-{
-    b->draw = d;
-    b->x.done = entrant_done;
-    b->times = number < d->options.twice ? 2 : 1;
-    b->request = TEXT_INIT;
-    snprintf(b->user, sizeof b->user, "%s-u%u", d->catalog.sale, number);
-    b->wake_ns = b->due_ns = moment(d);
-    d->busy++;
-
-    char path[128], body[256];
-    snprintf(path, sizeof path, "/v1/sales/%s/entries", d->catalog.sale);
-    snprintf(body, sizeof body, "{\"user_id\":\"%s\",\"sku\":\"%s\",\"quantity\":1}", b->user,
-             d->catalog.sku);
-    request_write(&b->request, &(struct request){.method = "POST",
-                                                 .path = path,
-                                                 .host = http_client_host(d->client),
-                                                 .bearer = d->target.api_key,
-                                                 .body = body});
+    const struct draw *d = call->ctx;
+    return &d->entrants[call->number];
 }
 
 struct entrant *entrant_find(struct draw *d, const char *user)
@@ -47,104 +21,122 @@ struct entrant *entrant_find(struct draw *d, const char *user)
     return i < d->options.buyers && strcmp(d->entrants[i].user, user) == 0 ? &d->entrants[i] : NULL;
 }
 
-void entrant_pay(struct entrant *b, uint64_t now, int64_t amount)
+static void lose(struct crowd_call *call, struct str reason)
 {
-    char event[KEY_SIZE_MAX + 1];
-    struct draw *d = b->draw;
-    snprintf(event, sizeof event, "%s-payment", b->user);
-    catalog_write_payment(&d->target, event, b->order, amount, &b->request);
-    b->state = ENTRANT_PAYING;
-    b->attempts = 0;
-    b->wake_ns = b->due_ns = now + (PAY_AFTER_MS + prng_below(&d->prng, PAY_WITHIN_MS)) * 1000000;
-    d->busy++;
+    struct draw *d = call->ctx;
+    tally_add(&d->refused, reason, 1);
+    d->lost++;
+    d->lost_paying += call->person->stage == ENTRANT_PAYING;
+    crowd_finish(call->person, ENTRANT_LOST);
 }
 
-void entrant_wake(struct entrant *b, uint64_t now)
+static void give_up(struct crowd_call *call)
 {
-    if (b->in_flight || b->wake_ns == 0 || now < b->wake_ns) {
+    lose(call, STR_LITERAL("no answer"));
+}
+
+/* ---- entering ---- */
+
+static void write_entry(struct crowd_call *call)
+{
+    const struct draw *d = call->ctx;
+    char path[128], body[256];
+    snprintf(path, sizeof path, "/v1/sales/%s/entries", d->run.catalog.sale);
+    snprintf(body, sizeof body, "{\"user_id\":\"%s\",\"sku\":\"%s\",\"quantity\":1}",
+             entrant_of(call)->user, d->run.catalog.sku);
+    request_write(&call->request, &(struct request){.method = "POST",
+                                                    .path = path,
+                                                    .host = http_client_host(call->client),
+                                                    .bearer = d->run.target.api_key,
+                                                    .body = body});
+}
+
+static void entered(struct crowd_call *call)
+{
+    struct draw *d = call->ctx;
+    struct entrant *b = entrant_of(call);
+    if (call->verdict == VERDICT_REFUSED) {
+        lose(call, call->outcome);
         return;
     }
-    b->x.request = b->request.data;
-    b->x.request_size = b->request.len;
-    b->in_flight = true;
-    b->wake_ns = 0;
-    http_client_submit(b->draw->client, &b->x);
-}
-
-/* ---- answers ---- */
-
-static void end(struct entrant *b, enum entrant_state state)
-{
-    b->state = state;
-    b->draw->busy--;
-}
-
-static void lose(struct entrant *b, struct str outcome)
-{
-    tally_add(&b->draw->refused, outcome, 1);
-    b->draw->lost++;
-    b->draw->lost_paying += b->state == ENTRANT_PAYING;
-    end(b, ENTRANT_LOST);
-}
-
-static void entered(struct entrant *b, uint64_t entry, uint64_t now)
-{
-    struct draw *d = b->draw;
-    histogram_add(&d->latency_enter, now - b->due_ns);
-    d->other_entries += b->entry != 0 && b->entry != entry;
-    d->entered += b->entry == 0;
-    d->again += b->entry != 0;
-    b->entry = entry;
-    b->times--;
-    if (b->times > 0) {
-        uint64_t next = moment(d);
-        b->wake_ns = b->due_ns = next > now ? next : now + 1;
-    } else {
-        end(b, ENTRANT_ENTERED);
-    }
-}
-
-static uint64_t entry_id(const struct http_reply *reply)
-{
-    struct str id = request_scan_text(reply->body, STR_LITERAL("\"entry_id\":"));
-    return id.len == 16 ? strtoull(id.ptr, NULL, 16) : 0;
-}
-
-static void entrant_done(struct http_exchange *x, enum http_failure failure,
-                         const struct http_reply *reply)
-{
-    struct entrant *b = container_of(x, struct entrant, x);
-    struct draw *d = b->draw;
-    uint64_t now = clock_monotonic_ns(), entry = 0;
-    enum verdict verdict = request_judge(failure, reply);
-    b->in_flight = false;
-    if (b->state == ENTRANT_ENTERING && verdict == VERDICT_DONE) {
+    struct str id = request_scan_text(call->reply->body, STR_LITERAL("\"entry_id\":"));
+    uint64_t entry = id.len == 16 ? strtoull(id.ptr, NULL, 16) : 0;
+    if (entry == 0) {
         /* Right after a change of leader the answer can lack the entry: entering again tells it. */
-        entry = entry_id(reply);
-        verdict = entry != 0 ? VERDICT_DONE : VERDICT_UNKNOWN;
+        crowd_retry(call);
+        return;
     }
-    if (verdict == VERDICT_TRY_AGAIN || verdict == VERDICT_UNKNOWN) {
-        if (now > b->due_ns + PATIENCE_NS) {
-            lose(b, STR_LITERAL("no answer"));
-            return;
-        }
-        b->wake_ns = now + request_backoff_ms(reply, b->attempts) * 1000000;
-        b->attempts++;
-        d->retries++;
-    } else if (verdict == VERDICT_REFUSED) {
-        lose(b, request_outcome(failure, reply));
-    } else if (b->state == ENTRANT_ENTERING) {
-        entered(b, entry, now);
+    bool first = b->entry == 0;
+    histogram_add(&d->latency_enter, crowd_latency_ns(call));
+    d->other_entries += !first && b->entry != entry;
+    d->entered += first;
+    d->again += !first;
+    b->entry = entry;
+    if (first && call->number < d->options.twice) {
+        uint32_t next_ms = crowd_random_ms(call->crowd, d->options.enter_ms);
+        crowd_plan(call->crowd, call->person, ENTRANT_ENTERING,
+                   next_ms > call->now_ms ? next_ms : call->now_ms);
     } else {
-        struct str status = request_scan_text(reply->body, STR_LITERAL("\"status\":"));
-        if (str_equal(status, STR_LITERAL("paid"))) {
-            d->paid++;
-            end(b, ENTRANT_PAID);
-        } else if (str_equal(status, STR_LITERAL("refund_due"))) {
-            d->too_late++;
-            end(b, ENTRANT_LAPSED);
-        } else {
-            lose(b, status);
-        }
+        crowd_finish(call->person, ENTRANT_ENTERED);
     }
 }
+
+/* ---- paying ---- */
+
+void entrant_take_turn(struct draw *d, struct entrant *b, const struct catalog_order *o,
+                       uint32_t now_ms)
+{
+    struct crowd *crowd = &d->run.crowd;
+    struct person *p = crowd_person(crowd, (uint64_t)(b - d->entrants));
+    if (p->stage != ENTRANT_ENTERED) {
+        return;
+    }
+    b->order = o->id;
+    b->amount = o->amount;
+    d->moved_up += b->place > d->options.units;
+    if (catalog_is_paid(&d->run.catalog, d->options.payers, b->place - 1)) {
+        crowd_plan(crowd, p, ENTRANT_PAYING,
+                   now_ms + PAY_AFTER_MS + crowd_random_ms(crowd, PAY_WITHIN_MS));
+    } else {
+        crowd_finish(p, ENTRANT_LAPSED);
+    }
+}
+
+static void write_payment(struct crowd_call *call)
+{
+    const struct draw *d = call->ctx;
+    const struct entrant *b = entrant_of(call);
+    char event[KEY_SIZE_MAX + 1];
+    snprintf(event, sizeof event, "%s-payment", b->user);
+    catalog_write_payment(&d->run.target, event, b->order, b->amount, &call->request);
+}
+
+static void paid(struct crowd_call *call)
+{
+    struct draw *d = call->ctx;
+    struct str status = request_order_status(call->reply);
+    if (call->verdict == VERDICT_REFUSED) {
+        lose(call, call->outcome);
+    } else if (str_equal(status, STR_LITERAL("paid"))) {
+        d->paid++;
+        crowd_finish(call->person, ENTRANT_PAID);
+    } else if (str_equal(status, STR_LITERAL("refund_due"))) {
+        d->too_late++;
+        crowd_finish(call->person, ENTRANT_LAPSED);
+    } else {
+        lose(call, status);
+    }
+}
+
+const struct crowd_action entrant_actions[] = {
+    [ENTRANT_ENTERING] = {.write = write_entry,
+                          .on_answer = entered,
+                          .on_no_answer = give_up,
+                          .retry_for_ms = RETRY_FOR_MS,
+                          .backoff_ms = backoff_backend_ms},
+    [ENTRANT_PAYING] = {.write = write_payment,
+                        .on_answer = paid,
+                        .on_no_answer = give_up,
+                        .retry_for_ms = RETRY_FOR_MS,
+                        .backoff_ms = backoff_backend_ms},
+};

@@ -7,118 +7,90 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "tools/bench/draw/draw.h"
-#include "tools/bench/loop.h"
 
 #define LOOK_MS 100
 #define SOURCE  "random bytes of this computer, made after the list is sealed"
 
 /* ---- time passes ---- */
 
-static void tick_cb(uv_timer_t *timer)
-{
-    struct draw *d = timer->data;
-    uint64_t now = clock_monotonic_ns();
-    for (uint64_t i = 0; d->busy > 0 && i < d->options.buyers; i++) {
-        entrant_wake(&d->entrants[i], now);
-    }
-}
-
-void draw_stop(struct draw *d)
-{
-    if (d->ticking) {
-        d->ticking = false;
-        loop_close(&d->tick);
-        http_client_finish(d->client);
-    }
-}
-
 /* Runs the loop for so long, with the people in it. */
 static void pass_time(struct draw *d, uint64_t time_ms)
 {
     uint64_t until = clock_monotonic_ms() + time_ms;
     while (clock_monotonic_ms() < until) {
-        uv_run(d->target.loop, UV_RUN_ONCE);
+        uv_run(d->run.target.loop, UV_RUN_ONCE);
     }
 }
 
 static bool is_late(const struct draw *d)
 {
-    return clock_monotonic_ns() > d->report.began_ns + d->options.limit_ms * 1000000;
+    return clock_monotonic_ns() > d->run.report.began_ns + d->options.limit_ms * 1000000;
 }
 
 /* ---- the sale ---- */
 
-static int find_cluster(struct draw *d)
+static int find_cluster(struct run *run)
 {
-    const struct draw_options *o = &d->options;
-    unsigned ready;
-    if (d->target.state_path == NULL && !o->kill_leader) {
-        return cluster_find_ctl(&d->cluster, o->ctl);
+    if (run->kill_leader) {
+        return run_find_leader(run);
     }
-    return cluster_init(&d->cluster, &d->target, o->ctl, o->restart_command) == 0 &&
-                   (!o->kill_leader || cluster_leader(&d->cluster, &d->leader, &ready, true) == 0)
-               ? 0
-               : -1;
+    if (run->target.state_path == NULL) {
+        return cluster_find_ctl(&run->cluster, run->ctl);
+    }
+    return cluster_init(&run->cluster, &run->target, run->ctl, run->restart_command);
 }
 
 static int create_sale(struct draw *d)
 {
     const struct draw_options *o = &d->options;
-    d->catalog = catalog_plan("draw", o->name, o->units);
-    d->catalog.draws_ms = clock_wall_ms() + (int64_t)(o->enter_ms + o->enter_ms / 2);
-    d->catalog.draw_source = SOURCE;
-    d->catalog.opens_ms = d->catalog.draws_ms;
-    d->catalog.payment_timeout_ms = o->payment_timeout_ms;
-    return catalog_create(&d->target, &d->catalog);
+    d->run.catalog = catalog_plan("draw", d->run.name, o->units);
+    d->run.catalog.draws_ms = clock_wall_ms() + (int64_t)(o->enter_ms + o->enter_ms / 2);
+    d->run.catalog.draw_source = SOURCE;
+    d->run.catalog.opens_ms = d->run.catalog.draws_ms;
+    d->run.catalog.payment_timeout_ms = o->payment_timeout_ms;
+    return catalog_create(&d->run.target, &d->run.catalog);
 }
 
 int draw_prepare(struct draw *d)
 {
     const struct draw_options *o = &d->options;
-    d->client = http_client_create(d->target.loop, d->target.url, (unsigned)o->connections,
-                                   d->target.timeout_ms);
-    if (d->client == NULL || find_cluster(d) != 0 || http_client_warm(d->client) != 0) {
+    struct crowd *crowd = &d->run.crowd;
+    if (find_cluster(&d->run) != 0 || run_connect(&d->run) != 0) {
         return -1;
     }
-    d->report.began_ns = clock_monotonic_ns();
+    d->run.report.began_ns = clock_monotonic_ns();
     if (create_sale(d) != 0) {
         return -1;
     }
-    d->prng = prng_init(o->seed);
+    run_open_crowd(&d->run,
+                   (struct crowd_options){.actions = entrant_actions,
+                                          .ctx = d,
+                                          .people = (uint32_t)o->buyers,
+                                          .span_ms = (uint32_t)(o->enter_ms + o->limit_ms)});
+    crowd->start_ns = d->run.report.began_ns;
     d->entrants = check_calloc(o->buyers, sizeof *d->entrants);
-    for (uint64_t i = 0; i < o->buyers; i++) {
-        entrant_init(&d->entrants[i], d, (unsigned)i);
+    for (unsigned i = 0; i < o->buyers; i++) {
+        snprintf(d->entrants[i].user, sizeof d->entrants[i].user, "%s-u%u", d->run.catalog.sale, i);
+        crowd_plan(crowd, crowd_person(crowd, i), ENTRANT_ENTERING,
+                   crowd_random_ms(crowd, o->enter_ms));
     }
-    d->ticking = true;
-    loop_tick(d->target.loop, &d->tick, tick_cb, d);
-    report_tell(&d->report,
+    crowd_start(crowd, d->run.target.loop);
+    report_tell(&d->run.report,
                 "%s: %d units are drawn among all who enter within %.1f s; nobody has to be fast",
-                d->catalog.sale, (int)o->units, (double)o->enter_ms * 1.5 / 1e3);
+                d->run.catalog.sale, (int)o->units, (double)o->enter_ms * 1.5 / 1e3);
     return 0;
 }
 
 /* ---- the draw ---- */
 
-static void kill_leader(struct draw *d)
-{
-    if (!d->options.kill_leader || d->killed || d->entered < d->options.buyers / 2) {
-        return;
-    }
-    d->killed = true;
-    if (cluster_kill(&d->cluster, d->leader) == 0) {
-        report_tell(&d->report, "kill -9 of the leader, node %d, after %d entries", (int)d->leader,
-                    (int)d->entered);
-    }
-}
-
 /* Waits until the draw is in this state, and gives what was published of it; NULL after saying why. */
 static json_t *await_state(struct draw *d, const char *state)
 {
     char path[128];
-    snprintf(path, sizeof path, "/v1/sales/%s/draw", d->catalog.sale);
+    snprintf(path, sizeof path, "/v1/sales/%s/draw", d->run.catalog.sale);
     for (;;) {
         struct answer a;
-        if (target_expect(&d->target, TARGET_PUBLIC, "GET", path, NULL, NULL, &a) != 0) {
+        if (target_expect(&d->run.target, TARGET_PUBLIC, "GET", path, NULL, NULL, &a) != 0) {
             return NULL;
         }
         if (strcmp(json_member_text(a.json, "state"), state) == 0) {
@@ -142,11 +114,11 @@ static int enter_value(struct draw *d)
     char value[2 * sizeof bytes + 1], path[128];
     randombytes_buf(bytes, sizeof bytes);
     sodium_bin2hex(value, sizeof value, bytes, sizeof bytes);
-    snprintf(path, sizeof path, "/v1/sales/%s/draw", d->catalog.sale);
-    int rc = target_expect(&d->target, TARGET_ADMIN, "POST", path, NULL,
+    snprintf(path, sizeof path, "/v1/sales/%s/draw", d->run.catalog.sale);
+    int rc = target_expect(&d->run.target, TARGET_ADMIN, "POST", path, NULL,
                            json_pack("{s:s}", "value", value), NULL);
     if (rc == 0) {
-        report_tell(&d->report, "only now the value is made that gives each entry its rank: %s",
+        report_tell(&d->run.report, "only now the value is made that gives each entry its rank: %s",
                     value);
     }
     return rc;
@@ -154,18 +126,20 @@ static int enter_value(struct draw *d)
 
 int draw_enter(struct draw *d)
 {
-    while (d->busy > 0) {
-        uv_run(d->target.loop, UV_RUN_ONCE);
-        kill_leader(d);
+    while (d->run.crowd.busy > 0) {
+        uv_run(d->run.target.loop, UV_RUN_ONCE);
+        if (run_wants_kill(&d->run) && d->entered >= d->options.buyers / 2) {
+            run_kill_leader(&d->run, d->entered, "entries");
+        }
     }
-    if (d->killed && cluster_restart(&d->cluster) != 0) {
+    if (d->run.killed && run_restart_node(&d->run) != 0) {
         return -1;
     }
     json_t *sealed = await_state(d, "sealed");
     if (sealed == NULL) {
         return -1;
     }
-    report_tell(&d->report, "%d people have entered, and the list is sealed: SHA-256 %.16s...",
+    report_tell(&d->run.report, "%d people have entered, and the list is sealed: SHA-256 %.16s...",
                 (int)d->entered, json_member_text(sealed, "seal"));
     json_decref(sealed);
     if (enter_value(d) != 0) {
@@ -178,33 +152,21 @@ int draw_enter(struct draw *d)
 
 /* ---- the turns ---- */
 
-static void take_turn(struct draw *d, struct entrant *b, const struct catalog_order *o,
-                      uint64_t now)
-{
-    b->order = o->id;
-    d->moved_up += b->place > d->options.units;
-    if (catalog_is_paid(&d->catalog, d->options.payers, b->place - 1)) {
-        entrant_pay(b, now, o->amount);
-    } else {
-        b->state = ENTRANT_LAPSED;
-    }
-}
-
 /* Who has an order now? At any moment these must be the first places, without a gap. */
 static int look(struct draw *d)
 {
     struct catalog_order *orders;
     size_t count;
-    if (catalog_list(&d->target, &d->catalog, &orders, &count) != 0) {
+    if (catalog_list(&d->run.target, &d->run.catalog, &orders, &count) != 0) {
         return -1;
     }
-    uint64_t now = clock_monotonic_ns();
+    uint32_t now_ms = crowd_time_ms(&d->run.crowd, clock_monotonic_ns());
     for (size_t i = 0; i < count; i++) {
         struct entrant *b = entrant_find(d, orders[i].user);
         if (b == NULL || b->place == 0 || b->place > count) {
             d->out_of_turn++;
-        } else if (b->state == ENTRANT_ENTERED) {
-            take_turn(d, b, &orders[i], now);
+        } else {
+            entrant_take_turn(d, b, &orders[i], now_ms);
         }
     }
     free(orders);
@@ -221,12 +183,13 @@ int draw_sell(struct draw *d)
         rc = look(d);
         if (!told && d->moved_up == 0 && d->paid >= o->payers) {
             told = true;
-            report_tell(&d->report,
+            report_tell(&d->run.report,
                         "places 1 to %d got an order without doing anything; %d have paid",
                         (int)o->units, (int)d->paid);
         }
         if (d->moved_up > moved_up) {
-            report_tell(&d->report, "%d did not pay in time: their units go to the next in rank",
+            report_tell(&d->run.report,
+                        "%d did not pay in time: their units go to the next in rank",
                         (int)(d->moved_up - moved_up));
             moved_up = d->moved_up;
         }
@@ -239,7 +202,7 @@ int draw_sell(struct draw *d)
         fprintf(stderr, "%d of %d units paid\n", (int)d->paid, (int)o->units);
         rc = -1;
     } else if (rc == 0) {
-        report_tell(&d->report, "all %d units are paid", (int)d->paid);
+        report_tell(&d->run.report, "all %d units are paid", (int)d->paid);
     }
     return rc;
 }

@@ -394,6 +394,36 @@ void http_client_submit(struct http_client *c, struct http_exchange *x)
     STAILQ_INSERT_TAIL(&c->waiting, x, next);
 }
 
+struct fetch {
+    struct http_exchange x;
+    struct http_response *response;
+    bool done;
+};
+
+static void fetch_done(struct http_exchange *x, enum http_failure failure,
+                       const struct http_reply *reply)
+{
+    struct fetch *f = container_of(x, struct fetch, x);
+    struct http_response *r = f->response;
+    f->done = true;
+    r->failure = failure;
+    r->reply = *reply;
+    text_clear(&r->bytes);
+    text_append(&r->bytes, reply->body.ptr - reply->head_size, reply->head_size + reply->body.len);
+    r->reply.body.ptr = text_cstring(&r->bytes) + reply->head_size;
+}
+
+void http_client_fetch(struct http_client *c, const struct text *request, struct http_response *r)
+{
+    struct fetch f = {
+        .x = {.request = request->data, .request_size = request->len, .done = fetch_done},
+        .response = r};
+    http_client_submit(c, &f.x);
+    while (!f.done) {
+        uv_run(c->loop, UV_RUN_ONCE);
+    }
+}
+
 /* "http://host:port" or "http://host", or the same with https, into c->host and c->address. */
 static int url_resolve(struct http_client *c, const char *url)
 {

@@ -19,6 +19,7 @@
 #include <sys/queue.h>
 #include <uv.h>
 
+#include "base/text.h"
 #include "tools/bench/http/http_reply.h"
 
 #define HTTP_CONNECTIONS_MAX 16384
@@ -68,6 +69,15 @@ const struct sockaddr *http_client_address(const struct http_client *c);
 
 /* Sends, now or when a connection is free. */
 void http_client_submit(struct http_client *c, struct http_exchange *x);
+
+/* The outcome of http_client_fetch. Start with a zeroed one, and close `bytes` after the last use. */
+struct http_response {
+    enum http_failure failure;
+    struct http_reply reply; /* as for http_done_cb; its body points into `bytes` */
+    struct text bytes;       /* head and body */
+};
+/* Sends one request and runs the loop until it has ended. */
+void http_client_fetch(struct http_client *c, const struct text *request, struct http_response *r);
 
 /* Opens all connections ahead of need and runs the loop until they are there. Returns 0, or -1 after
  * saying that one could not be made. */

@@ -105,6 +105,11 @@ uint64_t request_order_id(const struct http_reply *reply)
     return order_id_parse(text, &id) == 0 ? id : 0;
 }
 
+struct str request_order_status(const struct http_reply *reply)
+{
+    return request_scan_text(reply->body, STR_LITERAL("\"status\":"));
+}
+
 struct str request_outcome(enum http_failure failure, const struct http_reply *reply)
 {
     if (failure != HTTP_ANSWERED) {
@@ -145,4 +150,13 @@ uint64_t tally_get(const struct tally *t, const char *name)
         }
     }
     return 0;
+}
+
+uint64_t tally_sum(const struct tally *t)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < t->count; i++) {
+        sum += t->rows[i].count;
+    }
+    return sum;
 }

@@ -31,6 +31,12 @@ enum verdict {
 };
 enum verdict request_judge(enum http_failure failure, const struct http_reply *reply);
 
+/* Whether a retry would change nothing. */
+static inline bool verdict_is_final(enum verdict v)
+{
+    return v == VERDICT_DONE || v == VERDICT_REFUSED;
+}
+
 /* How long to wait before asking again: what the server asked for, else growing with the attempts
  * so far (0, 1, …) from 10 ms to 500 ms. In ms. */
 uint64_t request_backoff_ms(const struct http_reply *reply, unsigned attempts);
@@ -47,6 +53,8 @@ bool request_scan_true(struct str body, struct str name);
 
 /* The id of the order that an answer to POST /v1/orders gives, 0 when there is none. */
 uint64_t request_order_id(const struct http_reply *reply);
+/* The order's status in the answer to a payment event; empty when there is none. */
+struct str request_order_status(const struct http_reply *reply);
 
 /* Short name of an answer for tables: problem code, "OK", or the failure's name. Lent until return
  * of the done callback, or static. */
@@ -65,5 +73,6 @@ struct tally {
 };
 void tally_add(struct tally *t, struct str name, uint64_t n);
 uint64_t tally_get(const struct tally *t, const char *name);
+uint64_t tally_sum(const struct tally *t);
 
 #endif

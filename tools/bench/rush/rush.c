@@ -22,7 +22,7 @@ static void read_options(struct rush *r, int argc, char **argv)
         {"people", 0, OPTION_U64, &o->people, "10000", "N", "number of buyers who want a unit", 1,
          PEOPLE_MAX},
         {"units", 0, OPTION_U64, &o->units, "1000", "N", "number of units in stock", 1, 10000000},
-        {"connections", 'c', OPTION_U64, &o->connections, "512", "N",
+        {"connections", 'c', OPTION_U64, &r->run.connections, "512", "N",
          "number of connections that the buyers share, as they would behind a proxy", 1,
          HTTP_CONNECTIONS_MAX},
         {"gateways", 0, OPTION_LIST, &o->gateways, NULL, "URL,...",
@@ -45,20 +45,12 @@ static void read_options(struct rush *r, int argc, char **argv)
         {"limit", 0, OPTION_DURATION, &o->limit_ms, "0s", "TIME",
          "time limit, counted from the opening; 0 means the expected duration plus two minutes", 0,
          3600000},
-        {"seed", 0, OPTION_U64, &o->seed, "1", "N",
+        {"seed", 0, OPTION_U64, &r->run.seed, "1", "N",
          "random seed for the buyers' timing and patience", 0, 0},
         {"ask-me", 0, OPTION_FLAG, &o->ask_me, "false", NULL,
          "buyers poll GET /v1/sales/{sale}/me, as signed-in users do, and not only the sale"},
-        {"kill-leader", 0, OPTION_FLAG, &o->kill_leader, "false", NULL,
+        {"kill-leader", 0, OPTION_FLAG, &r->run.kill_leader, "false", NULL,
          "kill the leader with SIGKILL when half of the units are reserved; requires --state"},
-        {"ctl", 0, OPTION_TEXT, &o->ctl, NULL, "PATH",
-         "path of holdfastctl (default: next to this program)"},
-        {"restart-command", 0, OPTION_TEXT, &o->restart_command, NULL, "COMMAND",
-         "command that restarts the killed node (default: holdfastctl demo up)"},
-        {"user-token-secret-file", 0, OPTION_TEXT, &o->user_token_secret_path, NULL, "FILE",
-         "file with the secret that signs user tokens (HS256)"},
-        {"quiet", 0, OPTION_FLAG, &r->report.quiet, "false", NULL,
-         "do not print progress to standard error"},
     };
     const struct options options = {
         .program = "holdfast-bench rush",
@@ -69,7 +61,8 @@ static void read_options(struct rush *r, int argc, char **argv)
         .table = own,
         .count = ARRAY_COUNT(own),
     };
-    target_options_read(&r->target, &options, argc, argv);
+    run_read_options(&r->run, &options,
+                     RUN_OPTION_RESTART | RUN_OPTION_USER_TOKENS | RUN_OPTION_QUIET, argc, argv);
     uint64_t needed_ms = o->people * 1000 / PER_SECOND;
     o->lead_ms = o->lead_ms != 0 ? o->lead_ms : LEAD_MIN_MS + needed_ms;
     needed_ms += o->within_ms + o->patience_ms + o->payment_timeout_ms;
@@ -79,40 +72,33 @@ static void read_options(struct rush *r, int argc, char **argv)
 /* The cluster's processes, where they are known: for who is killed, and for what they cost. */
 static int find_cluster(struct rush *r)
 {
-    const struct rush_options *o = &r->options;
-    unsigned ready;
-    if (!o->kill_leader && json_object_get(r->target.state, "processes") == NULL) {
+    if (!r->run.kill_leader && json_object_get(r->run.target.state, "processes") == NULL) {
         return 0;
     }
-    r->usage.state_path = r->target.state_path;
+    r->usage.state_path = r->run.target.state_path;
     r->usage.gateways = &r->gateways;
-    return cluster_init(&r->cluster, &r->target, o->ctl, o->restart_command) == 0 &&
-                   cluster_leader(&r->cluster, &r->leader, &ready, true) == 0
-               ? 0
-               : -1;
+    return run_find_leader(&r->run);
 }
 
 static void gather_people(struct rush *r)
 {
     const struct rush_options *o = &r->options;
-    uint32_t end_ms = (uint32_t)(o->lead_ms + o->limit_ms);
-    r->prng = prng_init(o->seed);
-    people_init(&r->people, (uint32_t)o->people, end_ms);
-    witness_init(&r->witness, end_ms);
+    r->end_ms = (uint32_t)(o->lead_ms + o->limit_ms);
+    run_open_crowd(&r->run, (struct crowd_options){.actions = rush_actions,
+                                                   .ctx = r,
+                                                   .people = (uint32_t)o->people,
+                                                   .span_ms = r->end_ms,
+                                                   .clients = r->gateways.list,
+                                                   .client_count = r->gateways.count,
+                                                   .calls = (uint32_t)r->run.connections,
+                                                   .on_tick = rush_tick});
+    witness_init(&r->witness, r->end_ms);
     r->orders =
         check_calloc(o->people, sizeof *r->orders); /* memory is used when there is an order */
-    for (uint32_t i = 0; i < r->people.count; i++) {
+    for (uint32_t i = 0; i < r->options.people; i++) {
         rush_begin_person(r, i);
     }
-    r->busy = o->people;
     r->found_open_ms = UINT32_MAX;
-    r->visits = check_calloc(o->connections, sizeof *r->visits);
-    STAILQ_INIT(&r->free);
-    for (unsigned i = 0; i < o->connections; i++) {
-        r->visits[i].rush = r;
-        r->visits[i].gateway = r->gateways.list[i % r->gateways.count];
-        STAILQ_INSERT_TAIL(&r->free, &r->visits[i], next);
-    }
 }
 
 /* Who looks at the sale finds it, at whichever gateway. */
@@ -120,13 +106,13 @@ static int await_sale(struct rush *r)
 {
     uint64_t patience_ms = r->options.lead_ms / 2;
     struct text look = TEXT_INIT;
-    rush_write_request(r, 0, &look);
+    rush_fill_form(r, FORM_LOOK, 0, &look);
     int rc = gateways_await(&r->gateways, &look,
                             patience_ms < KNOWN_MAX_MS ? patience_ms : KNOWN_MAX_MS);
     text_close(&look);
     if (rc != 0) {
         fprintf(stderr, "The sale was made through %s: is that a gateway of the same cluster?\n",
-                r->target.admin_url);
+                r->run.target.admin_url);
     }
     return rc;
 }
@@ -135,16 +121,16 @@ static int await_sale(struct rush *r)
 static int create_sale(struct rush *r)
 {
     uint64_t not_before_ns, not_after_ns;
-    r->catalog.opens_ms = clock_wall_ms() + (int64_t)r->options.lead_ms;
+    r->run.catalog.opens_ms = clock_wall_ms() + (int64_t)r->options.lead_ms;
     /* The opening is asked for at once: a cluster without work tells the time of its last entry. */
-    if (catalog_create(&r->target, &r->catalog) != 0 ||
-        catalog_find_opening(&r->target, &r->catalog, &not_before_ns, &not_after_ns) != 0 ||
+    if (catalog_create(&r->run.target, &r->run.catalog) != 0 ||
+        catalog_find_opening(&r->run.target, &r->run.catalog, &not_before_ns, &not_after_ns) != 0 ||
         await_sale(r) != 0) {
         return -1;
     }
-    r->start_ns = clock_monotonic_ns();
-    r->opens_ms = rush_time_ms(r, not_after_ns);
-    r->opens_not_before_ms = rush_time_ms(r, not_before_ns) - CLOCKS_MS;
+    r->run.crowd.start_ns = clock_monotonic_ns();
+    r->opens_ms = crowd_time_ms(&r->run.crowd, not_after_ns);
+    r->opens_not_before_ms = crowd_time_ms(&r->run.crowd, not_before_ns) - CLOCKS_MS;
     return 0;
 }
 
@@ -152,18 +138,19 @@ static int prepare(struct rush *r)
 {
     const struct rush_options *o = &r->options;
     file_raise_limit();
-    r->report.began_ns = clock_monotonic_ns();
-    r->catalog = catalog_plan("rush", NULL, o->units);
-    r->catalog.payment_timeout_ms = o->payment_timeout_ms;
+    r->run.report.began_ns = clock_monotonic_ns();
+    r->run.catalog = catalog_plan("rush", NULL, o->units);
+    r->run.catalog.payment_timeout_ms = o->payment_timeout_ms;
     if (find_cluster(r) != 0 ||
-        user_tokens_open(&r->tokens, &r->target, o->user_token_secret_path) != 0 ||
-        gateways_open(&r->gateways, &r->target, &o->gateways, (unsigned)o->connections) != 0) {
+        user_tokens_open(&r->tokens, &r->run.target, r->run.user_token_secret_path) != 0 ||
+        gateways_open(&r->gateways, &r->run.target, &o->gateways, (unsigned)r->run.connections) !=
+            0) {
         return -1;
     }
     gather_people(r);
     rush_make_forms(r);
-    r->refused_known = gateways_count_refused(&r->gateways, &r->target, &r->refused_before);
-    report_tell(&r->report, "%" PRIu64 " people come within %.0f s, for %" PRIu64 " units",
+    r->refused_known = gateways_count_refused(&r->gateways, &r->run.target, &r->refused_before);
+    report_tell(&r->run.report, "%" PRIu64 " people come within %.0f s, for %" PRIu64 " units",
                 o->people, (double)o->lead_ms / 1000, o->units);
     return create_sale(r);
 }
@@ -171,18 +158,13 @@ static int prepare(struct rush *r)
 static void close_all(struct rush *r)
 {
     gateways_close(&r->gateways);
-    for (uint64_t i = 0; r->visits != NULL && i < r->options.connections; i++) {
-        text_close(&r->visits[i].request);
-    }
+    run_close(&r->run);
     for (int i = 0; i < FORMS; i++) {
         text_close(&r->forms[i].text);
     }
-    people_close(&r->people);
     witness_close(&r->witness);
     user_tokens_close(&r->tokens);
-    free(r->visits);
     free(r->orders);
-    target_close(&r->target);
     free(r);
 }
 
@@ -190,16 +172,12 @@ static int tell(struct rush *r)
 {
     uint64_t refused;
     r->refused_known =
-        r->refused_known && gateways_count_refused(&r->gateways, &r->target, &refused);
+        r->refused_known && gateways_count_refused(&r->gateways, &r->run.target, &refused);
     r->refused_early = r->refused_known ? refused - r->refused_before : 0;
     rush_report(r);
     int wrong = rush_check(r);
-    if (wrong == 0) {
-        fprintf(r->report.out, "\neverybody was served or refused rightly\n");
-    } else if (wrong > 0) {
-        fprintf(r->report.out, "\n%d figures are WRONG\n", wrong);
-    }
-    if (r->target.json) {
+    report_conclusion(&r->run.report, wrong == 0, wrong, "everybody was served or refused rightly");
+    if (r->run.target.json) {
         rush_print_json(r, wrong);
     }
     return wrong;
@@ -214,9 +192,8 @@ int bench_rush(int argc, char **argv)
         histogram_init(all[i]);
     }
     read_options(r, argc, argv);
-    r->report.out = r->target.json ? stderr : stdout;
     int status = 1;
-    if (target_open(&r->target) == 0 && prepare(r) == 0) {
+    if (target_open(&r->run.target) == 0 && prepare(r) == 0) {
         bool played = rush_play(r) == 0;
         status = tell(r) == 0 && played ? 0 : 1;
     }

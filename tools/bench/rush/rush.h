@@ -11,47 +11,42 @@
  * People are many and connections few, as behind a proxy: who is due takes the next free connection, to whichever gateway.
  * In the end everybody who left is called again for units that are still free: so all of them must go.
  *
- * people.c knows who is due; rush_request.c writes requests; rush_person.c is what somebody does with an answer;
+ * rush_request.c writes requests; rush_person.c is what somebody does with an answer;
  * rush_stage.c plays the whole; witness.c and rush_check.c judge it; rush_report.c tells it; rush.c has the options. */
 #ifndef TOOLS_BENCH_RUSH_H
 #define TOOLS_BENCH_RUSH_H
 
-#include "base/histogram.h"
-#include "base/prng.h"
-#include "tools/bench/catalog.h"
-#include "tools/bench/cluster.h"
 #include "tools/bench/gateways.h"
-#include "tools/bench/report.h"
-#include "tools/bench/crowd/people.h"
+#include "tools/bench/run.h"
 #include "tools/bench/rush/witness.h"
 #include "tools/bench/usage.h"
 #include "tools/bench/user_tokens.h"
 
-#define NS_PER_MS 1000000ULL
+enum person_stage {
+    /* something is planned or under way */
+    PERSON_LOOKS, /* at the sale */
+    PERSON_WANTS, /* a unit: presses the button */
+    PERSON_PAYS,  /* an order */
+    PERSON_CANCELS,
+    /* nothing will happen by itself any more */
+    PERSON_PAID,
+    PERSON_CANCELLED,
+    PERSON_LAPSED, /* has an order and will never pay it */
+    PERSON_LEFT,   /* without an order */
+    PERSON_LOST,   /* nobody knows what became of the order: the run has failed */
+};
 
 struct rush_options {
-    uint64_t people, units, connections;
-    uint64_t lead_ms, within_ms, patience_ms, payment_timeout_ms, limit_ms, seed;
+    uint64_t people, units;
+    uint64_t lead_ms, within_ms, patience_ms, payment_timeout_ms, limit_ms;
     uint64_t cancel_percent, lapse_percent; /* of the orders */
-    bool ask_me, kill_leader;
-    const char *user_token_secret_path, *ctl, *restart_command;
+    bool ask_me;
     struct option_list gateways;
 };
 
 struct rush_order {
     uint64_t id;
     uint32_t expires_ms; /* not before this, if nobody pays */
-};
-
-/* A connection's request, and whose it is. */
-struct visit {
-    struct http_exchange x;
-    struct rush *rush;
-    struct http_client *gateway;
-    STAILQ_ENTRY(visit) next;
-    uint32_t person;
-    uint64_t sent_ns;
-    struct text request;
 };
 
 /* Until the sale opens; until everybody has pressed the button once, before the leader is killed and after that; the rest. */
@@ -66,25 +61,16 @@ enum { FORM_LOOK, FORM_FIRST_TRY, FORM_REPEAT, FORMS };
 
 struct rush {
     struct rush_options options;
-    struct report report;
-    struct target target;
-    struct catalog catalog;
-    struct cluster cluster;
+    struct run run;
     struct gateways gateways;
     struct user_tokens tokens;
     struct rush_form forms[FORMS];
-    struct people people;
     struct witness witness;
-    struct prng prng;
-    struct visit *visits;
-    STAILQ_HEAD(visits, visit) free;
-    uv_timer_t tick;
-    uint64_t start_ns; /* of the people's time */
-    uint32_t opens_not_before_ms, opens_ms;
-    bool last_call, over; /* over: nothing more is sent */
-    bool overdue;         /* the time was over before everybody was done */
+    uint32_t opens_not_before_ms, opens_ms, end_ms;
+    bool last_call;
+    bool overdue; /* the time was over before everybody was done */
     /* the account */
-    uint64_t busy, pressed, left, cancelled, lapsed, paid, paid_late;
+    uint64_t pressed, left, cancelled, lapsed, paid, paid_late;
     struct rush_order *orders; /* by person.order */
     uint32_t granted;
     uint32_t returned_ms; /* by then all unpaid orders have expired */
@@ -110,30 +96,25 @@ struct rush {
     uint64_t slow_ns, full_ns;
     uint64_t refused_before, refused_early; /* by the gateways alone */
     bool refused_known;
-    /* the leader's death */
-    uint64_t leader, new_leader, killed_ns, failover_ns;
-    bool restarted;
 };
-
-/* In ms since the start. */
-uint32_t rush_time_ms(const struct rush *r, uint64_t now_ns);
 
 /* ---- rush_request.c ---- */
 
 void rush_make_forms(struct rush *r);
-/* What this person does next, as a whole request. */
-void rush_write_request(struct rush *r, uint32_t number, struct text *to);
+/* Appends a form with the person's token and key. */
+void rush_fill_form(const struct rush *r, unsigned form, uint32_t number, struct text *to);
+/* The `write` of each action. */
+void rush_write_look(struct crowd_call *call);
+void rush_write_order(struct crowd_call *call);
+void rush_write_payment(struct crowd_call *call);
+void rush_write_cancellation(struct crowd_call *call);
 /* Returns the number of a user's id; NOBODY: it is none of ours. */
 uint32_t rush_find_person(const struct rush *r, const char *user);
 
 /* ---- rush_person.c ---- */
 
+extern const struct crowd_action rush_actions[];
 void rush_begin_person(struct rush *r, uint32_t number);
-/* v->x has ended. */
-void rush_take_answer(struct rush *r, const struct visit *v, enum http_failure failure,
-                      const struct http_reply *reply, uint64_t now_ns);
-/* Somebody who has left wants a unit after all. */
-void rush_call_person(struct rush *r, uint32_t number, uint32_t now_ms);
 
 /* ---- rush_stage.c ---- */
 
@@ -141,8 +122,10 @@ void rush_call_person(struct rush *r, uint32_t number, uint32_t now_ms);
 int rush_play(struct rush *r);
 /* What was used until now belongs to the phase that ends. */
 void rush_begin_phase(struct rush *r, enum rush_phase phase);
-/* An order was granted that was first sent at sent_ms. */
-void rush_granted(struct rush *r, uint32_t sent_ms, uint64_t now_ns);
+/* Counts an order that was granted. */
+void rush_granted(struct rush *r, const struct crowd_call *call);
+/* The crowd's on_tick. */
+void rush_tick(void *ctx, uint64_t now);
 
 /* ---- rush_check.c, rush_report.c ---- */
 

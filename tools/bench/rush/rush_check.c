@@ -17,12 +17,12 @@ struct listed {
 static void compare(struct rush *r, const struct catalog_order *orders, size_t count,
                     struct listed *l)
 {
-    uint8_t *holds = check_calloc(r->people.count, 1);
+    uint8_t *holds = check_calloc(r->options.people, 1);
     *l = (struct listed){.missing = r->granted};
     for (size_t i = 0; i < count; i++) {
         const struct catalog_order *o = &orders[i];
         uint32_t number = rush_find_person(r, o->user);
-        const struct person *p = number != NOBODY ? &r->people.list[number] : NULL;
+        const struct person *p = number != NOBODY ? crowd_person(&r->run.crowd, number) : NULL;
         bool told = p != NULL && p->order < r->granted && r->orders[p->order].id == o->id;
         l->missing -= told;
         l->strange += !told;
@@ -39,17 +39,8 @@ static void compare(struct rush *r, const struct catalog_order *orders, size_t c
 static uint64_t count_stage(const struct rush *r, enum person_stage stage)
 {
     uint64_t n = 0;
-    for (uint32_t i = 0; i < r->people.count; i++) {
-        n += r->people.list[i].stage == stage;
-    }
-    return n;
-}
-
-static uint64_t sum(const struct tally *t)
-{
-    uint64_t n = 0;
-    for (size_t i = 0; i < t->count; i++) {
-        n += t->rows[i].count;
+    for (uint32_t i = 0; i < r->options.people; i++) {
+        n += crowd_person(&r->run.crowd, i)->stage == stage;
     }
     return n;
 }
@@ -60,15 +51,15 @@ int rush_check(struct rush *r)
     struct catalog_order *orders;
     struct listed l;
     size_t count;
-    if (catalog_read(&r->target, &r->catalog, &f) != 0 ||
-        catalog_list(&r->target, &r->catalog, &orders, &count) != 0) {
+    if (catalog_read(&r->run.target, &r->run.catalog, &f) != 0 ||
+        catalog_list(&r->run.target, &r->run.catalog, &orders, &count) != 0) {
         return -1;
     }
     compare(r, orders, count, &l);
     free(orders);
     uint64_t lost = count_stage(r, PERSON_LOST);
     /* Who gave an order back or did not pay does not want a unit any more; everybody else was called for what was free. */
-    int64_t want = (int64_t)(r->people.count - r->cancelled - r->lapsed - r->paid_late);
+    int64_t want = (int64_t)(r->options.people - r->cancelled - r->lapsed - r->paid_late);
     int64_t stock = (int64_t)r->options.units;
     const struct report_row rows[] = {
         REPORT_ROW("everybody was done before the time was over", !r->overdue, true),
@@ -87,8 +78,8 @@ int rush_check(struct rush *r)
         REPORT_ROW("told \"not open\" after somebody had found it open", r->not_open_late, 0),
         REPORT_ROW("moments of \"sold out\" while units were certainly free",
                    witness_count_wrong(&r->witness, r->options.units), 0),
-        REPORT_ROW("refused for a reason that there was not", sum(&r->unexpected), 0),
+        REPORT_ROW("refused for a reason that there was not", tally_sum(&r->unexpected), 0),
     };
-    fprintf(r->report.out, "\nchecks, by linearizable reads\n");
-    return report_checks(&r->report, rows, ARRAY_COUNT(rows));
+    fprintf(r->run.report.out, "\nchecks, by linearizable reads\n");
+    return report_checks(&r->run.report, rows, ARRAY_COUNT(rows));
 }

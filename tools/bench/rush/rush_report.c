@@ -31,7 +31,7 @@ static struct costs find_costs(const struct rush *r, enum rush_phase phase)
     struct costs c = {0};
     enum rush_phase last = phase == PHASE_RUSH ? PHASE_NEW_LEADER : phase;
     for (int i = (int)phase; i <= (int)last; i++) {
-        usage_sum(&r->usage, (unsigned)i, i == PHASE_NEW_LEADER ? r->new_leader : r->leader,
+        usage_sum(&r->usage, (unsigned)i, i == PHASE_NEW_LEADER ? r->run.new_leader : r->run.leader,
                   used_ns);
         c.requests += r->phases[i].requests;
         own_ns += r->phases[i].own_ns;
@@ -55,110 +55,87 @@ static bool is_known(const struct rush *r, int kind)
 static void print_requests(const struct rush *r)
 {
     for (size_t i = 0; i < ARRAY_COUNT(request_names); i++) {
-        uint64_t all = 0;
-        for (size_t j = 0; j < r->answers[i].count; j++) {
-            all += r->answers[i].rows[j].count;
-        }
-        report_figure(&r->report, request_names[i], all, "%" PRIu64 " with success",
-                      tally_get(&r->answers[i], "OK"));
-        report_tally(&r->report, " ", &r->answers[i]);
+        report_figure(&r->run.report, request_names[i], tally_sum(&r->answers[i]),
+                      "%" PRIu64 " with success", tally_get(&r->answers[i], "OK"));
+        report_tally(&r->run.report, " ", &r->answers[i]);
     }
     if (r->refused_known) {
-        report_figure(&r->report, "refused by gateways alone", r->refused_early, NULL);
+        report_figure(&r->run.report, "refused by gateways alone", r->refused_early, NULL);
     }
 }
 
 /* Why people could not press as fast as they wanted to. */
 static void print_cause(const struct rush *r)
 {
-    fprintf(r->report.out, "  People could not press as fast as they wanted to: ");
+    fprintf(r->run.report.out, "  People could not press as fast as they wanted to: ");
     if (r->full_ns > r->slow_ns) {
-        fprintf(r->report.out,
+        fprintf(r->run.report.out,
                 "all %" PRIu64 " connections were in use: try more (--connections).\n",
-                r->options.connections);
+                r->run.connections);
     } else {
-        fprintf(r->report.out, "processors were too few, for this program itself was late.\n");
+        fprintf(r->run.report.out, "processors were too few, for this program itself was late.\n");
     }
 }
 
 static void print_times(const struct rush *r)
 {
-    const struct {
-        const char *what;
-        const struct histogram *h;
-    } rows[] = {
-        {"looks, from the intended moment", &r->latency_look},
-        {"orders, from the intended moment", &r->latency},
-        {"  granted ones", &r->latency_granted},
-        {"orders, from sending", &r->latency_sent},
-        {"sent later than intended", &r->late},
-    };
-    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
-        report_figure(&r->report, rows[i].what, rows[i].h->count, "p50 %.1f, p99 %.1f, max %.1f ms",
-                      report_quantile(rows[i].h, 0.5), report_quantile(rows[i].h, 0.99),
-                      report_ms(rows[i].h->max));
-    }
-    fprintf(r->report.out, "  of that, this program itself paused for at most %.1f ms\n",
+    report_times(&r->run.report, "looks, from the intended moment", &r->latency_look);
+    report_times(&r->run.report, "orders, from the intended moment", &r->latency);
+    report_times(&r->run.report, "  granted ones", &r->latency_granted);
+    report_times(&r->run.report, "orders, from sending", &r->latency_sent);
+    report_times(&r->run.report, "sent later than intended", &r->late);
+    fprintf(r->run.report.out, "  of that, this program itself paused for at most %.1f ms\n",
             report_ms(r->paused_max_ns));
     if (report_quantile(&r->late, 0.99) > LATE_MS) {
         print_cause(r);
     }
     if (r->gone_ms != 0) {
-        fprintf(r->report.out, "  all units were gone %.2f s after the opening\n",
+        fprintf(r->run.report.out, "  all units were gone %.2f s after the opening\n",
                 seconds_after(r, r->gone_ms));
     }
-    if (r->killed_ns != 0) {
-        fprintf(r->report.out, "  fail-over: %.0f ms to the first new order\n",
-                report_ms(r->failover_ns));
+    if (r->run.kill_ns != 0) {
+        fprintf(r->run.report.out, "  fail-over: %.0f ms to the first new order\n",
+                report_ms(r->run.failover_ns));
     }
 }
 
 static void print_costs(const struct rush *r)
 {
     static const char *const names[] = {"before the opening", "in the rush"};
-    fprintf(r->report.out, "processor time for each request, in µs\n");
+    fprintf(r->run.report.out, "processor time for each request, in µs\n");
     for (int i = PHASE_BEFORE; i <= PHASE_RUSH; i++) {
         struct costs c = find_costs(r, (enum rush_phase)i);
-        fprintf(r->report.out, "  %-20s", names[i]);
+        fprintf(r->run.report.out, "  %-20s", names[i]);
         for (int kind = 0; r->usage.count > 0 && kind < USAGE_KINDS; kind++) {
             if (is_known(r, kind)) {
-                fprintf(r->report.out, "%s %.1f, ", usage_names[kind], c.us[kind]);
+                fprintf(r->run.report.out, "%s %.1f, ", usage_names[kind], c.us[kind]);
             } else {
-                fprintf(r->report.out, "%s not known, ", usage_names[kind]);
+                fprintf(r->run.report.out, "%s not known, ", usage_names[kind]);
             }
         }
-        fprintf(r->report.out, "this program %.1f (%.0f %% of a processor)\n", c.own_us,
+        fprintf(r->run.report.out, "this program %.1f (%.0f %% of a processor)\n", c.own_us,
                 100 * c.own_share);
     }
-    fprintf(r->report.out, "memory of this program: %.0f MB, %.0f of them people and plans\n",
-            (double)process_own_memory() / 1e6, (double)people_memory(&r->people) / 1e6);
+    fprintf(r->run.report.out, "memory of this program: %.0f MB, %.0f of them people and plans\n",
+            (double)process_own_memory() / 1e6, (double)people_memory(&r->run.crowd.people) / 1e6);
 }
 
 void rush_report(struct rush *r)
 {
-    fprintf(r->report.out, "\n%s: %" PRIu32 " people, %" PRIu64 " units, %u gateway%s\n",
-            r->catalog.sale, r->people.count, r->options.units, r->gateways.count,
+    fprintf(r->run.report.out, "\n%s: %" PRIu64 " people, %" PRIu64 " units, %u gateway%s\n",
+            r->run.catalog.sale, r->options.people, r->options.units, r->gateways.count,
             r->gateways.count == 1 ? "" : "s");
     print_requests(r);
-    report_figure(&r->report, "people who got an order", r->granted,
+    report_figure(&r->run.report, "people who got an order", r->granted,
                   "%" PRIu64 " paid, %" PRIu64 " cancelled, %" PRIu64 " not paid, %" PRIu64
                   " paid too late",
                   r->paid, r->cancelled, r->lapsed, r->paid_late);
-    report_figure(&r->report, "people who left without", r->left, NULL);
+    report_figure(&r->run.report, "people who left without", r->left, NULL);
     print_times(r);
     print_costs(r);
 }
 
 /* ---- for programs ---- */
-
-static json_t *tally_json(const struct tally *t)
-{
-    json_t *object = json_object();
-    for (size_t i = 0; i < t->count; i++) {
-        json_object_set_new(object, t->rows[i].name, json_integer((json_int_t)t->rows[i].count));
-    }
-    return object;
-}
 
 static json_t *times_json(const struct histogram *h)
 {
@@ -183,13 +160,13 @@ void rush_print_json(const struct rush *r, int wrong)
 {
     json_t *requests = json_object();
     for (size_t i = 0; i < ARRAY_COUNT(request_names); i++) {
-        json_object_set_new(requests, request_names[i], tally_json(&r->answers[i]));
+        json_object_set_new(requests, request_names[i], report_tally_json(&r->answers[i]));
     }
     const struct {
         const char *name;
         uint64_t value;
     } counts[] = {
-        {"people", r->people.count},
+        {"people", r->options.people},
         {"units", r->options.units},
         {"gateways", r->gateways.count},
         {"granted", r->granted},
@@ -198,7 +175,7 @@ void rush_print_json(const struct rush *r, int wrong)
         {"not_paid", r->lapsed},
         {"left", r->left},
         {"memory", process_own_memory()},
-        {"people_memory", people_memory(&r->people)},
+        {"people_memory", people_memory(&r->run.crowd.people)},
     };
     const struct {
         const char *name;
@@ -212,14 +189,14 @@ void rush_print_json(const struct rush *r, int wrong)
         {"sent_late", times_json(&r->late)},
         {"paused_max_ms", json_real(report_ms(r->paused_max_ns))},
         {"all_gone_s", json_real(seconds_after(r, r->gone_ms))},
-        {"failover_ms", json_real(report_ms(r->failover_ns))},
+        {"failover_ms", json_real(report_ms(r->run.failover_ns))},
         {"us_before_opening", costs_json(r, PHASE_BEFORE)},
         {"us_in_rush", costs_json(r, PHASE_RUSH)},
         {"refused_by_gateways",
          r->refused_known ? json_integer((json_int_t)r->refused_early) : json_null()},
     };
-    json_t *result =
-        json_pack("{s:s,s:s,s:i}", "benchmark", "rush", "sale", r->catalog.sale, "wrong", wrong);
+    json_t *result = json_pack("{s:s,s:s,s:i}", "benchmark", "rush", "sale", r->run.catalog.sale,
+                               "wrong", wrong);
     for (size_t i = 0; i < ARRAY_COUNT(counts); i++) {
         json_object_set_new(result, counts[i].name, json_integer((json_int_t)counts[i].value));
     }

@@ -1,174 +1,150 @@
-#include <inttypes.h>
+/* What a buyer in a sale sends, and what the buyer does next with each answer. */
 #include <stdio.h>
 
 #include "base/check.h"
-#include "base/clock.h"
-#include "proto/record/order_id.h"
 #include "tools/bench/sale/sale.h"
 
-#define PATIENCE_NS   60000000000ULL /* how long one request is asked again and again */
-#define PAY_AFTER_MS  200            /* the quickest pays this long after the order, */
-#define PAY_WITHIN_MS 1000           /* the slowest this much later */
+#define RETRY_FOR_MS     60000
+#define PAY_AFTER_MS     200  /* the quickest pays this long after the order, */
+#define PAY_WITHIN_MS    1000 /* the slowest this much later */
+#define PAGE_INTERVAL_MS 250
+#define CALL_BACK_MS     400 /* within this time, buyers notice that units are available again */
 
-static void buyer_done(struct http_exchange *x, enum http_failure failure,
-                       const struct http_reply *reply);
-
-void buyer_init(struct buyer *b, struct sale *s, unsigned number)
+static struct buyer *buyer_of(const struct crowd_call *call)
 {
-    b->sale = s;
-    b->x.done = buyer_done;
-    b->early = number < s->options.early;
-    b->request = TEXT_INIT;
-    snprintf(b->user, sizeof b->user, "%s-u%04u", s->catalog.sale, number);
-    b->state = BUYER_BEGIN;
-    b->wake_ns = s->report.began_ns + prng_below(&s->prng, s->options.register_ms * 1000000);
+    const struct sale *s = call->ctx;
+    return &s->buyers[call->number];
 }
 
-void buyer_key(const struct buyer *b, unsigned click, char key[static KEY_SIZE_MAX + 1])
+static void lose(struct crowd_call *call)
 {
-    int n = snprintf(key, KEY_SIZE_MAX + 1, "%s-order-%u", b->user, click);
+    struct sale *s = call->ctx;
+    s->lost++;
+    crowd_finish(call->person, BUYER_LOST);
+}
+
+/* ---- ordering ---- */
+
+static uint32_t rush_moment_ms(struct sale *s)
+{
+    return s->open_ms + crowd_random_ms(&s->run.crowd, s->options.rush_ms);
+}
+
+/* Each click has its own key, because the cluster stores a refusal under its key too. */
+static void plan_click(struct sale *s, uint64_t number, uint32_t wanted_ms)
+{
+    s->buyers[number].clicks++;
+    crowd_plan(&s->run.crowd, crowd_person(&s->run.crowd, number), BUYER_ORDERING, wanted_ms);
+}
+
+void buyer_write_order(const struct sale *s, const struct buyer *b, struct text *to)
+{
+    char key[KEY_SIZE_MAX + 1];
+    int n = snprintf(key, sizeof key, "%s-order-%u", b->user, b->clicks);
     CHECK(n > 0 && n <= KEY_SIZE_MAX);
+    struct request request = {
+        .host = http_client_host(s->run.client), .bearer = s->run.target.api_key, .key = key};
+    catalog_write_order(&s->run.catalog, b->user, request, to);
 }
 
-/* ---- requests ---- */
-
-static void buyer_submit(struct buyer *b)
+static void write_order(struct crowd_call *call)
 {
-    b->x.request = b->request.data;
-    b->x.request_size = b->request.len;
-    b->in_flight = true;
-    b->wake_ns = 0;
-    http_client_submit(b->sale->client, &b->x);
+    buyer_write_order(call->ctx, buyer_of(call), &call->request);
 }
 
-/* A new request, meant to be sent at due_ns. */
-static void buyer_ask(struct buyer *b, uint64_t now, uint64_t due_ns)
+static void granted(struct crowd_call *call)
 {
-    b->attempts = 0;
-    b->due_ns = due_ns;
-    b->sent_ns = now;
-    buyer_submit(b);
-}
-
-static void buyer_write(struct buyer *b, const char *path, const char *key, json_t *body)
-{
-    struct sale *s = b->sale;
-    char *text = json_dumps(body, JSON_COMPACT);
-    CHECK(text != NULL);
-    text_clear(&b->request);
-    request_write(&b->request, &(struct request){.method = "POST",
-                                                 .path = path,
-                                                 .host = http_client_host(s->client),
-                                                 .bearer = s->target.api_key,
-                                                 .key = key,
-                                                 .body = text});
-    free(text);
-    json_decref(body);
-}
-
-static void buyer_register(struct buyer *b, uint64_t now)
-{
-    char path[128];
-    char key[KEY_SIZE_MAX + 1];
-    snprintf(path, sizeof path, "/v1/sales/%s/eligibilities", b->sale->catalog.sale);
-    snprintf(key, sizeof key, "%s-right", b->user);
-    buyer_write(b, path, key, json_pack("{s:s}", "user_id", b->user));
-    b->state = BUYER_REGISTERING;
-    buyer_ask(b, now, b->wake_ns);
-}
-
-static void buyer_order(struct buyer *b, uint64_t now)
-{
-    char key[KEY_SIZE_MAX + 1];
-    b->clicks++;
-    buyer_key(b, b->clicks, key);
-    buyer_write(b, "/v1/orders", key,
-                json_pack("{s:s,s:s,s:[{s:s,s:i}]}", "sale_id", b->sale->catalog.sale, "user_id",
-                          b->user, "lines", "sku", b->sale->catalog.sku, "quantity", 1));
-    b->state = BUYER_ORDERING;
-    buyer_ask(b, now, b->wake_ns);
-}
-
-/* The payment platform tells of a payment: signed, under the event's own id. */
-static void buyer_pay(struct buyer *b, uint64_t now)
-{
-    char event[KEY_SIZE_MAX + 1];
-    snprintf(event, sizeof event, "%s-payment", b->user);
-    catalog_write_payment(&b->sale->target, event, b->order, b->amount, &b->request);
-    b->state = BUYER_PAYING;
-    buyer_ask(b, now, b->wake_ns);
-}
-
-/* ---- answers ---- */
-
-static uint64_t rush_moment(struct sale *s)
-{
-    return s->open_ns + prng_below(&s->prng, s->options.rush_ms * 1000000);
-}
-
-static void buyer_registered(struct buyer *b, enum verdict verdict, uint64_t now)
-{
-    struct sale *s = b->sale;
-    b->eligible = verdict == VERDICT_DONE;
-    b->state = BUYER_WAITING;
-    /* Those without a right come too: they are part of the crowd. */
-    b->wake_ns = b->early && now < s->open_ns ? now + (s->open_ns - now) / 2 : rush_moment(s);
-}
-
-static void buyer_granted(struct buyer *b, const struct http_reply *reply, uint64_t now)
-{
-    struct sale *s = b->sale;
-    json_t *order = json_loadb(reply->body.ptr, reply->body.len, JSON_REJECT_DUPLICATES, NULL);
-    b->order = request_order_id(reply); /* 0: the account will not add up, and say so */
-    b->amount = json_member_int(order, "amount");
-    json_decref(order);
-    b->order_click = b->clicks;
-    b->granted_nth = s->granted;
-    if (catalog_is_paid(&s->catalog, s->options.payers, s->granted)) {
-        b->state = BUYER_RESERVED;
-        b->wake_ns = now + (PAY_AFTER_MS + prng_below(&s->prng, PAY_WITHIN_MS)) * 1000000;
+    struct sale *s = call->ctx;
+    struct buyer *b = buyer_of(call);
+    b->has_order = true;
+    b->order = request_order_id(call->reply); /* 0: the checks will report it */
+    b->amount = (int64_t)request_scan_number(call->reply->body, STR_LITERAL("\"amount\":"));
+    b->granted_nth = s->granted++;
+    s->granted_early += call->now_ns < s->closed_until_ns;
+    if (catalog_is_paid(&s->run.catalog, s->options.payers, b->granted_nth)) {
+        crowd_plan(call->crowd, call->person, BUYER_PAYING,
+                   call->now_ms + PAY_AFTER_MS + crowd_random_ms(call->crowd, PAY_WITHIN_MS));
     } else {
-        b->state = BUYER_LAPSED;
+        crowd_finish(call->person, BUYER_LAPSED);
         if (s->late == NULL) {
             s->late = b;
         }
     }
-    sale_granted(s);
+    if (run_wants_kill(&s->run) && s->granted >= (s->options.units + 1) / 2) {
+        run_kill_leader(&s->run, s->granted, "orders");
+    }
 }
 
-static void buyer_ordered(struct buyer *b, enum verdict verdict, struct str outcome,
-                          const struct http_reply *reply, uint64_t now)
+static void ordered(struct crowd_call *call)
 {
-    struct sale *s = b->sale;
-    if (s->kill_ns != 0 && s->failover_ns == 0 && b->sent_ns > s->kill_ns) {
-        s->failover_ns = now - s->kill_ns; /* orders are answered from the log, refusals too */
-    }
-    if (verdict == VERDICT_DONE) {
-        s->granted_early += now < s->closed_until_ns;
-        buyer_granted(b, reply, now);
-    } else if (str_equal(outcome, STR_LITERAL("SALE_NOT_OPEN"))) {
-        s->refused_late += b->sent_ns > s->open_ns;
-        /* A stored refusal stays: this key is spent. Back at the opening with a new one. */
-        b->state = BUYER_WAITING;
-        b->wake_ns = rush_moment(s);
-        b->wake_ns = b->wake_ns > now ? b->wake_ns : now + 1;
-    } else if (str_equal(outcome, STR_LITERAL("SOLD_OUT")) && b->eligible) {
-        b->state = BUYER_WATCHING;
+    struct sale *s = call->ctx;
+    tally_add(&s->ordered, call->outcome, 1);
+    histogram_add(&s->latency_order, crowd_latency_ns(call));
+    run_measure_failover(&s->run, call); /* a refusal also comes from the log */
+    if (call->verdict == VERDICT_DONE) {
+        granted(call);
+    } else if (str_equal(call->outcome, STR_LITERAL("SALE_NOT_OPEN"))) {
+        uint32_t next_ms = rush_moment_ms(s);
+        s->refused_late += call->person->sent_ms > s->open_ms;
+        plan_click(s, call->number, next_ms > call->now_ms ? next_ms : call->now_ms);
+    } else if (str_equal(call->outcome, STR_LITERAL("SOLD_OUT")) && buyer_of(call)->eligible) {
+        s->watching++;
+        crowd_finish(call->person, BUYER_WATCHING);
     } else {
-        b->state = BUYER_GONE;
+        crowd_finish(call->person, BUYER_GONE);
     }
 }
 
-static void buyer_paid(struct buyer *b, enum verdict verdict, const struct http_reply *reply)
+/* ---- requesting eligibility ---- */
+
+static void write_registration(struct crowd_call *call)
 {
-    struct sale *s = b->sale;
-    struct str status = request_scan_text(reply->body, STR_LITERAL("\"status\":"));
-    if (verdict != VERDICT_DONE || !str_equal(status, STR_LITERAL("paid"))) {
-        b->state = BUYER_LOST;
-        s->lost++;
+    const struct sale *s = call->ctx;
+    char path[128], key[KEY_SIZE_MAX + 1], body[128];
+    snprintf(path, sizeof path, "/v1/sales/%s/eligibilities", s->run.catalog.sale);
+    snprintf(key, sizeof key, "%s-right", buyer_of(call)->user);
+    snprintf(body, sizeof body, "{\"user_id\":\"%s\"}", buyer_of(call)->user);
+    request_write(&call->request, &(struct request){.method = "POST",
+                                                    .path = path,
+                                                    .host = http_client_host(call->client),
+                                                    .bearer = s->run.target.api_key,
+                                                    .key = key,
+                                                    .body = body});
+}
+
+/* Buyers who are not eligible order too: they are part of the crowd. */
+static void registered(struct crowd_call *call)
+{
+    struct sale *s = call->ctx;
+    tally_add(&s->registered, call->outcome, 1);
+    buyer_of(call)->eligible = call->verdict == VERDICT_DONE;
+    if (call->number < s->options.early && call->now_ms < s->open_ms) {
+        plan_click(s, call->number, call->now_ms + (s->open_ms - call->now_ms) / 2);
+    } else {
+        plan_click(s, call->number, rush_moment_ms(s));
+    }
+}
+
+/* ---- paying ---- */
+
+static void write_payment(struct crowd_call *call)
+{
+    const struct sale *s = call->ctx;
+    const struct buyer *b = buyer_of(call);
+    char event[KEY_SIZE_MAX + 1];
+    snprintf(event, sizeof event, "%s-payment", b->user);
+    catalog_write_payment(&s->run.target, event, b->order, b->amount, &call->request);
+}
+
+static void paid(struct crowd_call *call)
+{
+    struct sale *s = call->ctx;
+    const struct buyer *b = buyer_of(call);
+    if (call->verdict != VERDICT_DONE ||
+        !str_equal(request_order_status(call->reply), STR_LITERAL("paid"))) {
+        lose(call);
         return;
     }
-    b->state = BUYER_PAID;
     s->paid++;
     s->money_taken += b->amount;
     if (b->granted_nth < s->options.units) {
@@ -176,85 +152,92 @@ static void buyer_paid(struct buyer *b, enum verdict verdict, const struct http_
     } else {
         s->resold++;
     }
+    crowd_finish(call->person, BUYER_PAID);
 }
 
-static void buyer_done(struct http_exchange *x, enum http_failure failure,
-                       const struct http_reply *reply)
+/* ---- watching the sale ---- */
+
+static void write_refresh(struct crowd_call *call)
 {
-    struct buyer *b = container_of(x, struct buyer, x);
-    struct sale *s = b->sale;
-    uint64_t now = clock_monotonic_ns();
-    enum verdict verdict = request_judge(failure, reply);
-    struct str outcome = request_outcome(failure, reply);
-    b->in_flight = false;
-    if (verdict == VERDICT_TRY_AGAIN || verdict == VERDICT_UNKNOWN) {
-        if (now - b->sent_ns > PATIENCE_NS) {
-            b->state = BUYER_LOST;
-            s->lost++;
-            return;
+    const struct sale *s = call->ctx;
+    char path[128];
+    snprintf(path, sizeof path, "/v1/sales/%s", s->run.catalog.sale);
+    request_write(&call->request, &(struct request){.method = "GET",
+                                                    .path = path,
+                                                    .host = http_client_host(call->client),
+                                                    .bearer = s->run.target.api_key});
+}
+
+/* Those who were told "sold out" order again if units are available, and otherwise leave. */
+static void release_watchers(struct sale *s, bool available, uint32_t now_ms)
+{
+    for (uint64_t i = 0; s->watching > 0; i++) {
+        struct person *p = crowd_person(&s->run.crowd, i);
+        if (p->stage != BUYER_WATCHING) {
+            continue;
         }
-        b->wake_ns = now + request_backoff_ms(reply, b->attempts) * 1000000;
-        b->attempts++;
-        s->retries++;
-        return;
-    }
-    switch (b->state) {
-    case BUYER_REGISTERING:
-        tally_add(&s->registered, outcome, 1);
-        buyer_registered(b, verdict, now);
-        break;
-    case BUYER_ORDERING:
-        tally_add(&s->ordered, outcome, 1);
-        histogram_add(&s->latency_order, now - b->due_ns);
-        buyer_ordered(b, verdict, outcome, reply, now);
-        break;
-    case BUYER_PAYING:
-        buyer_paid(b, verdict, reply);
-        break;
-    case BUYER_BEGIN:
-    case BUYER_WAITING:
-    case BUYER_RESERVED:
-    case BUYER_PAID:
-    case BUYER_LAPSED:
-    case BUYER_WATCHING:
-    case BUYER_GONE:
-    case BUYER_LOST:
-        CHECK_UNREACHABLE(); /* nothing is in flight in these */
+        s->watching--;
+        if (available) {
+            plan_click(s, i, now_ms + crowd_random_ms(&s->run.crowd, CALL_BACK_MS));
+        } else {
+            crowd_finish(p, BUYER_GONE);
+        }
     }
 }
 
-void buyer_wake(struct buyer *b, uint64_t now)
+static void plan_refresh(struct crowd_call *call)
 {
-    if (b->in_flight || b->wake_ns == 0 || now < b->wake_ns) {
+    crowd_plan(call->crowd, call->person, BUYER_REFRESHING, call->now_ms + PAGE_INTERVAL_MS);
+}
+
+static void refreshed(struct crowd_call *call)
+{
+    struct sale *s = call->ctx;
+    plan_refresh(call);
+    if (call->reply->status != 200) {
         return;
     }
-    switch (b->state) {
-    case BUYER_BEGIN:
-        buyer_register(b, now);
-        break;
-    case BUYER_WAITING:
-        buyer_order(b, now);
-        break;
-    case BUYER_RESERVED:
-        buyer_pay(b, now);
-        break;
-    case BUYER_REGISTERING:
-    case BUYER_ORDERING:
-    case BUYER_PAYING:
-        buyer_submit(b); /* again, under the same key */
-        break;
-    case BUYER_PAID:
-    case BUYER_LAPSED:
-    case BUYER_WATCHING:
-    case BUYER_GONE:
-    case BUYER_LOST:
-        CHECK_UNREACHABLE(); /* they wait for nothing */
+    json_t *page =
+        json_loadb(call->reply->body.ptr, call->reply->body.len, JSON_REJECT_DUPLICATES, NULL);
+    const json_t *offer = json_array_get(json_object_get(page, "offers"), 0);
+    int64_t available = json_member_int(offer, "available");
+    int64_t sold = json_member_int(offer, "sold");
+    json_decref(page);
+    if (available == 0 && !s->told_sold_out) {
+        s->told_sold_out = true;
+        report_tell(&s->run.report, "sold out: %d orders granted, %d retries with the same key",
+                    (int)s->granted, (int)call->crowd->retries);
+    }
+    if (available > 0 && s->watching > 0) {
+        if (!s->told_expired) {
+            s->told_expired = true;
+            report_tell(&s->run.report, "unpaid orders have expired: %d buyers try again",
+                        (int)s->watching);
+        }
+        release_watchers(s, true, call->now_ms);
+        crowd_reschedule(call->crowd, call->person, call->now_ms + CALL_BACK_MS);
+    } else if (available <= 0 && sold >= (int64_t)s->options.units) {
+        release_watchers(s, false, call->now_ms);
     }
 }
 
-void buyer_call_back(struct buyer *b, uint64_t now, uint64_t spread_ns)
-{
-    CHECK(b->state == BUYER_WATCHING);
-    b->state = BUYER_WAITING;
-    b->wake_ns = now + 1 + prng_below(&b->sale->prng, spread_ns);
-}
+const struct crowd_action buyer_actions[] = {
+    [BUYER_REGISTERING] = {.write = write_registration,
+                           .on_answer = registered,
+                           .on_no_answer = lose,
+                           .retry_for_ms = RETRY_FOR_MS,
+                           .backoff_ms = backoff_backend_ms},
+    [BUYER_ORDERING] = {.write = write_order,
+                        .on_answer = ordered,
+                        .on_no_answer = lose,
+                        .retry_for_ms = RETRY_FOR_MS,
+                        .backoff_ms = backoff_backend_ms},
+    [BUYER_PAYING] = {.write = write_payment,
+                      .on_answer = paid,
+                      .on_no_answer = lose,
+                      .retry_for_ms = RETRY_FOR_MS,
+                      .backoff_ms = backoff_backend_ms},
+    [BUYER_REFRESHING] = {.write = write_refresh,
+                          .on_answer = refreshed,
+                          .on_no_answer = plan_refresh},
+};

@@ -7,26 +7,18 @@
 #include "proto/record/order_id.h"
 #include "tools/bench/sale/sale.h"
 
-static uint64_t tally_sum(const struct tally *t)
-{
-    uint64_t sum = 0;
-    for (size_t i = 0; i < t->count; i++) {
-        sum += t->rows[i].count;
-    }
-    return sum;
-}
-
 static void table_print(const struct sale *s, const struct catalog_figures *f)
 {
     const struct sale_options *o = &s->options;
-    const struct report *r = &s->report;
-    fprintf(r->out, "\n%s: %" PRIu64 " units, %" PRIu64 " buyers\n", s->catalog.sale, o->units,
+    const struct report *r = &s->run.report;
+    fprintf(r->out, "\n%s: %" PRIu64 " units, %" PRIu64 " buyers\n", s->run.catalog.sale, o->units,
             o->buyers);
     report_figure(r, "rights to buy asked for", tally_sum(&s->registered), NULL);
     report_figure(r, "  granted", tally_get(&s->registered, "OK"), NULL);
     report_tally(r, "  refused", &s->registered);
     report_figure(r, "orders asked for", tally_sum(&s->ordered),
-                  "each under its own key; %" PRIu64 " retries under the same", s->retries);
+                  "each under its own key; %" PRIu64 " retries under the same",
+                  s->run.crowd.retries);
     report_figure(r, "  granted", tally_get(&s->ordered, "OK"), NULL);
     report_tally(r, "  refused", &s->ordered);
     report_figure(r, "paid", s->paid,
@@ -41,9 +33,9 @@ static void table_print(const struct sale *s, const struct catalog_figures *f)
     fprintf(r->out, "  %-34s %8.1f   p99 %.1f ms, from the click to the final answer\n",
             "order latency p50, ms", report_quantile(&s->latency_order, 0.5),
             report_quantile(&s->latency_order, 0.99));
-    if (s->kill_ns != 0) {
+    if (s->run.kill_ns != 0) {
         fprintf(r->out, "  %-34s %8.1f   leader killed with -9 after %" PRIu64 " orders\n",
-                "fail-over, ms", report_ms(s->failover_ns), (o->units + 1) / 2);
+                "fail-over, ms", report_ms(s->run.failover_ns), (o->units + 1) / 2);
     }
 }
 
@@ -55,7 +47,8 @@ static enum order_status status_expected(const struct sale *s, const struct buye
     if (b == s->late) {
         return strcmp(s->refund_status, "refunded") == 0 ? ORDER_REFUNDED : ORDER_REFUND_DUE;
     }
-    return b->state == BUYER_PAID ? ORDER_PAID : ORDER_EXPIRED;
+    const struct person *p = crowd_person(&s->run.crowd, (uint64_t)(b - s->buyers));
+    return p->stage == BUYER_PAID ? ORDER_PAID : ORDER_EXPIRED;
 }
 
 struct comparison {
@@ -70,7 +63,7 @@ static struct comparison orders_compare(const struct sale *s, struct catalog_ord
     struct comparison c = {0};
     for (uint64_t i = 0; i < s->options.buyers; i++) {
         const struct buyer *b = &s->buyers[i];
-        if (b->order_click == 0) {
+        if (!b->has_order) {
             continue;
         }
         struct catalog_order *o = catalog_find(listed, listed_count, b->order);
@@ -93,15 +86,15 @@ static int64_t replay_all(struct sale *s)
     int64_t wrong = 0;
     for (uint64_t i = 0; i < s->options.buyers; i++) {
         const struct buyer *b = &s->buyers[i];
-        if (b->order_click == 0) {
+        if (!b->has_order) {
             continue;
         }
-        char key[KEY_SIZE_MAX + 1];
+        struct text request = TEXT_INIT;
         struct answer a;
-        buyer_key(b, b->order_click, key);
-        json_t *body = json_pack("{s:s,s:s,s:[{s:s,s:i}]}", "sale_id", s->catalog.sale, "user_id",
-                                 b->user, "lines", "sku", s->catalog.sku, "quantity", 1);
-        if (target_call(&s->target, TARGET_PUBLIC, "POST", "/v1/orders", key, body, &a) != 0) {
+        buyer_write_order(s, b, &request);
+        int rc = target_send(&s->run.target, TARGET_PUBLIC, &request, "POST /v1/orders", &a);
+        text_close(&request);
+        if (rc != 0) {
             return -1;
         }
         uint64_t id = 0;
@@ -153,18 +146,19 @@ static int checks_run(const struct sale *s, const struct catalog_figures *f,
         REPORT_ROW("money taken - money returned = amounts of paid orders",
                    s->money_taken - s->money_returned, money_of_paid),
     };
-    fprintf(s->report.out, "\nchecks, by linearizable reads\n");
-    int wrong = report_checks(&s->report, rows, ARRAY_COUNT(rows));
+    fprintf(s->run.report.out, "\nchecks, by linearizable reads\n");
+    int wrong = report_checks(&s->run.report, rows, ARRAY_COUNT(rows));
     if (s->late != NULL) {
         wrong += report_check(
-            &s->report, "the late payment is for an order that is not paid, and is paid back",
+            &s->run.report, "the late payment is for an order that is not paid, and is paid back",
             strcmp(s->late_status, "refund_due") == 0 && strcmp(s->refund_status, "refunded") == 0,
             1);
     }
-    if (o->kill_leader) {
-        wrong +=
-            report_check(&s->report, "the leader was killed and another node took over",
-                         s->kill_ns != 0 && s->failover_ns != 0 && s->new_leader != s->leader, 1);
+    if (s->run.kill_leader) {
+        wrong += report_check(&s->run.report, "the leader was killed and another node took over",
+                              s->run.kill_ns != 0 && s->run.failover_ns != 0 &&
+                                  s->run.new_leader != s->run.leader,
+                              1);
     }
     return wrong;
 }
@@ -173,14 +167,15 @@ static void json_print(const struct sale *s, const struct catalog_figures *f, in
 {
     json_t *result = json_pack(
         "{s:s,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:f,s:f,s:f,s:I,s:i}", "benchmark", "sale",
-        "sale", s->catalog.sale, "eligibilities_asked", (json_int_t)tally_sum(&s->registered),
+        "sale", s->run.catalog.sale, "eligibilities_asked", (json_int_t)tally_sum(&s->registered),
         "eligibilities_granted", (json_int_t)tally_get(&s->registered, "OK"), "orders_asked",
         (json_int_t)tally_sum(&s->ordered), "orders_granted",
         (json_int_t)tally_get(&s->ordered, "OK"), "paid", (json_int_t)s->paid, "expired",
-        (json_int_t)f->expired, "resold", (json_int_t)s->resold, "retries", (json_int_t)s->retries,
-        "order_p50_ms", report_quantile(&s->latency_order, 0.5), "order_p99_ms",
-        report_quantile(&s->latency_order, 0.99), "failover_ms", report_ms(s->failover_ns),
-        "killed_node", (json_int_t)(s->kill_ns != 0 ? s->leader : 0), "wrong", wrong);
+        (json_int_t)f->expired, "resold", (json_int_t)s->resold, "retries",
+        (json_int_t)s->run.crowd.retries, "order_p50_ms", report_quantile(&s->latency_order, 0.5),
+        "order_p99_ms", report_quantile(&s->latency_order, 0.99), "failover_ms",
+        report_ms(s->run.failover_ns), "killed_node",
+        (json_int_t)(s->run.kill_ns != 0 ? s->run.leader : 0), "wrong", wrong);
     report_json(result);
 }
 
@@ -190,10 +185,11 @@ int sale_report(struct sale *s)
     struct catalog_order *listed;
     size_t listed_count;
     int64_t replays_wrong = replay_all(s);
-    if (replays_wrong < 0 || catalog_list(&s->target, &s->catalog, &listed, &listed_count) != 0) {
+    if (replays_wrong < 0 ||
+        catalog_list(&s->run.target, &s->run.catalog, &listed, &listed_count) != 0) {
         return -1;
     }
-    if (catalog_read(&s->target, &s->catalog, &f) != 0) {
+    if (catalog_read(&s->run.target, &s->run.catalog, &f) != 0) {
         free(listed);
         return -1;
     }
@@ -208,7 +204,7 @@ int sale_report(struct sale *s)
     table_print(s, &f);
     int wrong = checks_run(s, &f, &c, unknown_orders, money, replays_wrong);
     wrong += s->webhook != NULL ? sale_events_check(s) : 0;
-    if (s->target.json) {
+    if (s->run.target.json) {
         json_print(s, &f, wrong);
     }
     return wrong;

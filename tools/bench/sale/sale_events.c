@@ -15,7 +15,7 @@ int sale_events_open(struct sale *s)
 {
     char program[PATH_MAX], ctl[CLUSTER_COMMAND_SIZE], python[] = "/usr/bin/python3",
                                                        no_cache[] = "-B", said[8] = "";
-    char *arguments[] = {python, no_cache, program, s->catalog.sale, ctl, NULL};
+    char *arguments[] = {python, no_cache, program, s->run.catalog.sale, ctl, NULL};
     int ends[2];
     pid_t pid;
     posix_spawn_file_actions_t actions;
@@ -24,7 +24,7 @@ int sale_events_open(struct sale *s)
           posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO) == 0 &&
           posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) == 0);
     bool good = file_find(FILE_TOOL("chaos/deliveries.py"), program, sizeof program) &&
-                cluster_command(&s->cluster, "", ctl, sizeof ctl) == 0 &&
+                cluster_command(&s->run.cluster, "", ctl, sizeof ctl) == 0 &&
                 posix_spawn(&pid, python, &actions, NULL, arguments, environ) == 0;
     posix_spawn_file_actions_destroy(&actions);
     close(ends[1]);
@@ -73,7 +73,7 @@ int sale_events_check(struct sale *s)
         missing += delivered < told ? told - delivered : 0;
         real += delivered < told ? delivered : told;
     }
-    fprintf(s->report.out,
+    fprintf(s->run.report.out,
             "\nevents, as a webhook got them: %" PRId64 ", and %" PRId64 " repetitions\n", total,
             json_member_int(account, "repeated"));
     const struct report_row rows[] = {
@@ -84,7 +84,7 @@ int sale_events_check(struct sale *s)
          json_member_int(account, "out_of_order"), 0},
     };
     json_decref(account);
-    return report_checks(&s->report, rows, ARRAY_COUNT(rows));
+    return report_checks(&s->run.report, rows, ARRAY_COUNT(rows));
 }
 
 void sale_events_close(struct sale *s)
