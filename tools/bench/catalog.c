@@ -167,7 +167,10 @@ int catalog_find_opening(struct target *t, const struct catalog *c, uint64_t *no
     int64_t left_ms = opens_ms - a.time_ms;
     answer_close(&a);
     if (rc != 0 || a.time_ms == 0 || left_ms <= 0) {
-        fprintf(stderr, "GET %s: no Holdfast-Time before opens_at\n", path);
+        fprintf(
+            stderr,
+            "GET %s: the response lacks opens_at or Holdfast-Time, or the sale is already open\n",
+            path);
         return -1;
     }
     /* The server read its clock somewhere between question and answer. */
@@ -269,7 +272,7 @@ int catalog_list(struct target *t, const struct catalog *c, struct catalog_order
             good = order_parse(json_array_get(items, i), &(*orders)[(*count)++]) == 0;
         }
         if (!good) {
-            fprintf(stderr, "GET %s: not a page of orders\n", path.data);
+            fprintf(stderr, "GET %s: the response is not a valid list of orders\n", path.data);
         }
         const char *cursor = json_member_text(a.json, "next_cursor");
         more = cursor[0] != '\0';

@@ -29,8 +29,8 @@ int cluster_find_ctl(struct cluster *c, const char *ctl)
         snprintf(c->ctl, sizeof c->ctl, "holdfastctl");
         /* A shell finds it, as it does to run it. */
         if (system("command -v holdfastctl >/dev/null") != 0) { /* NOLINT(cert-env33-c) */
-            fprintf(stderr, "holdfastctl was not found, neither beside this program nor in PATH: "
-                            "say where it is with --ctl\n");
+            fprintf(stderr, "holdfastctl was not found next to this program or in PATH; "
+                            "give its path with --ctl\n");
             return -1;
         }
     }
@@ -41,7 +41,7 @@ int cluster_init(struct cluster *c, const struct target *t, const char *ctl,
                  const char *restart_command)
 {
     if (t->state_path == NULL) {
-        fprintf(stderr, "killing nodes needs --state: what `holdfastctl demo up` wrote\n");
+        fprintf(stderr, "this run needs --state, the file demo.json of `holdfastctl demo up`\n");
         return -1;
     }
     int rc = cluster_find_ctl(c, ctl);
@@ -116,7 +116,7 @@ int cluster_leader(struct cluster *c, uint64_t *id, unsigned *ready, bool loud)
     }
     json_decref(nodes);
     if (*id == 0 && loud) {
-        fprintf(stderr, "no node leads: holdfastctl endpoint status\n");
+        fprintf(stderr, "no leader was found; check `holdfastctl endpoint status`\n");
     }
     return *id != 0 ? 0 : -1;
 }
@@ -131,7 +131,7 @@ int cluster_kill(struct cluster *c, uint64_t id)
     uint64_t start = (uint64_t)json_member_int(process, "start");
     json_decref(state);
     if (pid <= 1 || !process_is(pid, start, NULL)) {
-        fprintf(stderr, "%s: %s does not run\n", c->state_path, name);
+        fprintf(stderr, "%s: %s is not running\n", c->state_path, name);
         return -1;
     }
     if (kill(pid, SIGKILL) != 0) {
@@ -152,7 +152,7 @@ static void restart_exit_cb(uv_process_t *process, int64_t status, int signal_nu
     struct cluster *c = process->data;
     c->restart_failed = status != 0 || signal_number != 0;
     if (c->restart_failed) {
-        fprintf(stderr, "bringing the node back failed: %s\n",
+        fprintf(stderr, "the command to restart the node failed: %s\n",
                 c->restart_command != NULL ? c->restart_command : "holdfastctl demo up");
     }
     uv_close((uv_handle_t *)process, restart_close_cb);
@@ -201,7 +201,7 @@ int cluster_wait_ready(struct cluster *c, uint64_t *leader)
         }
         clock_sleep_ms(POLL_MS);
     }
-    fprintf(stderr, "%u of %u nodes ready after %d s%s\n", ready, nodes, READY_TIMEOUT_MS / 1000,
-            *leader == 0 ? ", nobody leads" : "");
+    fprintf(stderr, "%u of %u nodes are ready after %d s%s\n", ready, nodes,
+            READY_TIMEOUT_MS / 1000, *leader == 0 ? ", and there is no leader" : "");
     return -1;
 }

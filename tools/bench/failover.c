@@ -95,7 +95,7 @@ static int failover_cycle(struct failover *f, uint64_t cycle, struct prng *prng)
         uv_run(f->run.target.loop, UV_RUN_ONCE);
     }
     if (f->served_ns == 0) {
-        fprintf(stderr, "nobody was served for %d s after node %d was killed\n",
+        fprintf(stderr, "no order was acknowledged within %d s after node %d was killed\n",
                 SERVED_WITHIN_MS / 1000, (int)leader);
         return -1;
     }
@@ -120,12 +120,12 @@ static void failover_print(const struct failover *f, int wrong)
     double p99 = report_quantile(h, 0.99);
     double max = (double)h->max / 1e6;
     if (!f->run.target.json) {
-        printf("failover: %" PRIu64 " kills of the leader under %" PRIu64 " orders/s\n", h->count,
+        printf("failover: %" PRIu64 " kills of the leader at %" PRIu64 " orders/s\n", h->count,
                f->rate);
-        printf(
-            "  to the first new acknowledgement over HTTP: mean %.1f  p50 %.1f  p99 %.1f  max %.1f "
-            "ms\n",
-            mean, p50, p99, max);
+        printf("  time to the first new acknowledgement over HTTP: mean %.1f  p50 %.1f  p99 %.1f  "
+               "max %.1f "
+               "ms\n",
+               mean, p50, p99, max);
         return;
     }
     json_t *result = json_pack(

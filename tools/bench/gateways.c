@@ -62,7 +62,8 @@ int gateways_open(struct gateways *g, const struct target *t, const struct optio
 {
     choose_urls(g, t, given);
     if (connections < g->urls.count) {
-        fprintf(stderr, "%zu gateways need as many connections\n", g->urls.count);
+        fprintf(stderr, "--connections must be at least the number of gateways, %zu\n",
+                g->urls.count);
         return -1;
     }
     for (size_t i = 0; i < g->urls.count; i++) {

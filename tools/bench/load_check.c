@@ -90,11 +90,11 @@ int load_check(struct load *l)
                                                : stock / quantity;
     uint64_t unsure = strange < l->unknown_count ? strange : l->unknown_count;
     const struct report_row rows[] = {
-        REPORT_ROW("requests whose outcome stayed unknown", l->unknown_count, 0),
-        REPORT_ROW("granted = min(asked, stock)", l->granted, fair),
+        REPORT_ROW("requests whose outcome is still unknown", l->unknown_count, 0),
+        REPORT_ROW("granted = min(requested, stock)", l->granted, fair),
         REPORT_ROW("acknowledged orders that are not listed", missing, 0),
-        REPORT_ROW("order ids acknowledged to two requests", twice, 0),
-        REPORT_ROW("listed orders that nobody was told of", strange, unsure),
+        REPORT_ROW("order IDs returned for two different requests", twice, 0),
+        REPORT_ROW("listed orders that were never acknowledged", strange, unsure),
         REPORT_ROW("units reserved or sold = units of listed orders", f.reserved + f.sold, units),
         REPORT_ROW("available + reserved + sold = received", f.available + f.reserved + f.sold,
                    stock),

@@ -54,6 +54,6 @@ int main(int argc, char **argv)
         help_print(stdout);
         return 0;
     }
-    fprintf(stderr, "holdfast-bench: no command '%s'\ntry: holdfast-bench --help\n", argv[1]);
+    fprintf(stderr, "holdfast-bench: unknown command '%s'\ntry: holdfast-bench --help\n", argv[1]);
     return 2;
 }

@@ -74,7 +74,7 @@ static void orders_print(const struct orders *o)
            report_quantile(&l->latency, 0.5), report_quantile(&l->latency, 0.9),
            report_quantile(&l->latency, 0.99), report_quantile(&l->latency, 0.999),
            report_ms(l->latency.max), l->options.rate == 0 ? "sending" : "the intended send time");
-    printf("  %-10s %.2f us of processor time a request, sent at most %.1f ms late\n", "generator",
+    printf("  %-10s %.2f us of CPU time per request, sent at most %.1f ms late\n", "generator",
            l->answered_measured > 0 ? (double)l->cpu_ns / 1e3 / (double)l->answered_measured : 0.0,
            report_ms(l->late_max_ns));
     printf("  %-10s", "answers");

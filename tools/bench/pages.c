@@ -90,7 +90,7 @@ static int prepare(struct pages *all)
     snprintf(path, sizeof path, "/v1/sales/%s/events", all->run.catalog.sale);
     all->listeners = listeners_create(all->run.target.loop, all->run.client, path,
                                       (unsigned)o->listeners, all->open_ns);
-    report_tell(&all->run.report, "%d pages open, and %d programs listen; the sale opens in %.1f s",
+    report_tell(&all->run.report, "opening %d pages and %d event streams; the sale opens in %.1f s",
                 (int)o->pages, (int)o->listeners,
                 (double)(all->open_ns - clock_monotonic_ns()) / 1e9);
     return 0;
@@ -111,13 +111,13 @@ static void play(struct pages *all)
         if (!told_open && now >= all->open_ns) {
             told_open = true;
             report_tell(&all->run.report,
-                        "the sale is open: all press the button within %.1f s; %" PRIu64
-                        " questions were answered so far",
+                        "the sale is open: all buyers order within %.1f s; %" PRIu64
+                        " polls so far",
                         (double)o->rush_ms / 1e3, all->latency_ask.count);
         }
         if (!told_known && all->know == o->pages) {
             told_known = true;
-            report_tell(&all->run.report, "everybody knows what became of their order");
+            report_tell(&all->run.report, "all pages know the outcome of their order");
         }
     }
     crowd_stop(&all->run.crowd);
@@ -131,13 +131,13 @@ static int run_checks(const struct pages *all, const struct catalog_figures *f)
     const struct listeners_account *l = listeners_account(all->listeners);
     int64_t expected = (int64_t)(o->units < o->pages ? o->units : o->pages);
     const struct report_row rows[] = {
-        REPORT_ROW("troubles that a page would show", all->troubled, 0),
-        REPORT_ROW("pages that know what became of their order", all->know, o->pages),
-        REPORT_ROW("pages that then showed something else", all->contradicted, 0),
-        REPORT_ROW("orders granted = min(asked, stock)", all->granted, expected),
+        REPORT_ROW("errors that a page would show", all->troubled, 0),
+        REPORT_ROW("pages that know the outcome of their order", all->know, o->pages),
+        REPORT_ROW("polls that contradicted that outcome", all->contradicted, 0),
+        REPORT_ROW("orders granted = min(requested, stock)", all->granted, expected),
         REPORT_ROW("orders in the cluster", f->placed, expected),
-        REPORT_ROW("programs that still listen", l->listening, o->listeners),
-        REPORT_ROW("programs that heard of the opening", l->opened, o->listeners),
+        REPORT_ROW("event streams that are still open", l->listening, o->listeners),
+        REPORT_ROW("event streams that reported the opening", l->opened, o->listeners),
     };
     fprintf(all->run.report.out, "\nchecks\n");
     return report_checks(&all->run.report, rows, ARRAY_COUNT(rows));
@@ -166,14 +166,14 @@ static int report(struct pages *all)
     }
     fprintf(all->run.report.out, "\n%s: %" PRIu64 " open pages, %" PRIu64 " units\n",
             all->run.catalog.sale, all->options.pages, all->options.units);
-    report_times(&all->run.report, "questions", &all->latency_ask);
+    report_times(&all->run.report, "polls", &all->latency_ask);
     report_tally(&all->run.report, "  failed", &all->failed_asks);
     report_times(&all->run.report, "orders", &all->latency_order);
     report_figure(&all->run.report, "  granted", all->granted, NULL);
     report_tally(&all->run.report, "  refused", &all->refused);
-    report_tally(&all->run.report, "  sent again:", &all->again);
-    report_times(&all->run.report, "knew of it, after the opening", &all->known);
-    report_times(&all->run.report, "programs heard of the opening",
+    report_tally(&all->run.report, "  retried:", &all->again);
+    report_times(&all->run.report, "from opening to order outcome", &all->known);
+    report_times(&all->run.report, "from opening to stream event",
                  &listeners_account(all->listeners)->heard);
     int wrong = run_checks(all, &f);
     if (all->run.target.json) {

@@ -76,7 +76,7 @@ void report_conclusion(const struct report *r, bool passed, int wrong, const cha
     if (passed) {
         fprintf(r->out, "\n%s\n", success);
     } else if (wrong > 0) {
-        fprintf(r->out, "\n%d figures are WRONG\n", wrong);
+        fprintf(r->out, "\nWRONG: %d of the checks failed\n", wrong);
     }
 }
 

@@ -57,7 +57,7 @@ void target_options_read(struct target *t, const struct options *own, int argc, 
         exit(result == OPTIONS_HELP ? 0 : 2);
     }
     if (operands != argc) {
-        fprintf(stderr, "%s: unexpected '%s'\n", own->program, argv[operands]);
+        fprintf(stderr, "%s: unexpected argument '%s'\n", own->program, argv[operands]);
         exit(2);
     }
 }

@@ -18,7 +18,7 @@ int user_tokens_open(struct user_tokens *u, const struct target *t, const char *
             json_object_get(json_object_get(t->state, "secrets"), "user_token_secret_file"));
     }
     if (path == NULL) {
-        fprintf(stderr, "buyers need tokens: give --state or --user-token-secret-file\n");
+        fprintf(stderr, "buyers need user tokens; give --state or --user-token-secret-file\n");
         return -1;
     }
     if (file_read_line(path, secret, sizeof secret) != 0) {

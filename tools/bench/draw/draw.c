@@ -17,7 +17,7 @@ static void read_options(struct draw *d, int argc, char **argv)
         {"twice", 0, OPTION_U64, &o->twice, "100", "N",
          "number of buyers who try to enter a second time", 0, 100000},
         {"entering", 0, OPTION_DURATION, &o->enter_ms, "2s", "TIME",
-         "period in which all buyers enter; the draw follows after half of this time again", 100,
+         "period in which all buyers enter; the draw takes place at 1.5 times this period", 100,
          3600000},
         {"payment-timeout", 0, OPTION_DURATION, &o->payment_timeout_ms, "3s", "TIME",
          "time after which an unpaid order expires", 1000, 600000},
@@ -62,7 +62,7 @@ int bench_draw(int argc, char **argv)
         int wrong = draw_report(d); /* also of what went wrong: it tells why */
         status = good && wrong == 0 ? 0 : 1;
         report_conclusion(&d->run.report, status == 0, wrong,
-                          "everybody had the same chance, and every unit is accounted for");
+                          "the draw was fair, and every unit is accounted for");
     }
     draw_forget_published(d);
     run_close(&d->run);

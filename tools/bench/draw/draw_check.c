@@ -51,7 +51,7 @@ static int publish(struct draw *d, const char *path, const char *name)
     bool good = out != NULL && fwrite(text_cstring(&body), 1, body.len, out) == body.len;
     good = out != NULL && fclose(out) == 0 && good;
     if (!good) {
-        fprintf(stderr, "%s: cannot fetch it into %s\n", path, file);
+        fprintf(stderr, "cannot download %s to %s\n", path, file);
     }
     text_close(&body);
     text_close(&request);
@@ -138,7 +138,7 @@ int draw_verify(struct draw *d)
              "sale verify-draw '%s/draw.json' '%s/entries.txt' --all -o json%s", d->folder,
              d->folder, d->run.report.quiet ? " 2>/dev/null" : "");
     report_tell(&d->run.report,
-                "holdfastctl sale verify-draw works the ranks out from what everybody can get:");
+                "holdfastctl sale verify-draw recomputes the ranks from the published data:");
     json_t *places = cluster_ctl(&d->run.cluster, arguments);
     if (!json_is_array(places)) {
         fprintf(stderr, "holdfastctl sale verify-draw does not confirm this draw\n");
@@ -156,15 +156,16 @@ static void print_table(const struct draw *d, const struct catalog_figures *f)
 {
     const struct draw_options *o = &d->options;
     const struct report *r = &d->run.report;
-    fprintf(r->out, "\n%s: %" PRIu64 " units, drawn among %" PRIu64 " people\n",
+    fprintf(r->out, "\n%s: %" PRIu64 " units, drawn among %" PRIu64 " buyers\n",
             d->run.catalog.sale, o->units, o->buyers);
     report_figure(r, "entered", d->entered, "%" PRIu64 " entered twice, which changed nothing",
                   d->again);
-    report_figure(r, "got an order", (uint64_t)f->placed, "places 1 to %" PRId64, f->placed);
-    report_figure(r, "paid", d->paid, "%" PRIu64 " of them moved up", d->moved_up);
+    report_figure(r, "got an order", (uint64_t)f->placed, "ranks 1 to %" PRId64, f->placed);
+    report_figure(r, "paid", d->paid, "%" PRIu64 " got a unit that others did not pay for",
+                  d->moved_up);
     report_figure(r, "expired", (uint64_t)f->expired, "%" PRIu64 " of them were paid too late",
                   d->too_late);
-    fprintf(r->out, "  %-34s %8.1f   p99 %.1f ms\n", "entering p50, ms",
+    fprintf(r->out, "  %-34s %8.1f   p99 %.1f ms\n", "entry latency p50, ms",
             report_quantile(&d->latency_enter, 0.5), report_quantile(&d->latency_enter, 0.99));
     report_tally(r, "refused", &d->refused);
 }
@@ -175,19 +176,19 @@ static int run_checks(const struct draw *d, const struct catalog_figures *f)
     int64_t buyers = (int64_t)o->buyers, units = (int64_t)o->units;
     int64_t lapsed = units - (int64_t)o->payers + (int64_t)d->too_late;
     const struct report_row rows[] = {
-        REPORT_ROW("everybody has a final answer to each request", d->lost, 0),
-        REPORT_ROW("everybody has one entry, however often they entered",
+        REPORT_ROW("buyers with a request that failed", d->lost, 0),
+        REPORT_ROW("buyers with exactly one entry, even after entering twice",
                    d->entered - d->other_entries, buyers),
-        REPORT_ROW("entries in the sealed list = people who entered", d->listed, buyers),
-        REPORT_ROW("entries in the list that nobody was told of", d->strangers, 0),
-        REPORT_ROW("orders of anybody but the first places of the draw", d->out_of_turn, 0),
+        REPORT_ROW("entries in the sealed list = buyers who entered", d->listed, buyers),
+        REPORT_ROW("entries in the list that were never acknowledged", d->strangers, 0),
+        REPORT_ROW("orders of buyers outside the top ranks", d->out_of_turn, 0),
         REPORT_ROW("orders = units + units that were not paid", f->placed, units + lapsed),
         REPORT_ROW("orders expired = orders not paid", f->expired, lapsed),
         REPORT_ROW("orders paid = units", f->paid, units),
         REPORT_ROW("units sold = stock, none twice", f->sold, units),
         REPORT_ROW("units available or reserved", f->available + f->reserved, 0),
     };
-    fprintf(d->run.report.out, "\nchecks, by linearizable reads\n");
+    fprintf(d->run.report.out, "\nchecks, using linearizable reads\n");
     int wrong = report_checks(&d->run.report, rows, ARRAY_COUNT(rows));
     if (d->run.kill_leader) {
         wrong += report_check(&d->run.report, "the leader was killed and another node took over",

@@ -32,7 +32,7 @@ static void lose(struct crowd_call *call, struct str reason)
 
 static void give_up(struct crowd_call *call)
 {
-    lose(call, STR_LITERAL("no answer"));
+    lose(call, STR_LITERAL("(no response)"));
 }
 
 /* ---- entering ---- */

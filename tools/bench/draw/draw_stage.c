@@ -75,9 +75,10 @@ int draw_prepare(struct draw *d)
                    crowd_random_ms(crowd, o->enter_ms));
     }
     crowd_start(crowd, d->run.target.loop);
-    report_tell(&d->run.report,
-                "%s: %d units are drawn among all who enter within %.1f s; nobody has to be fast",
-                d->run.catalog.sale, (int)o->units, (double)o->enter_ms * 1.5 / 1e3);
+    report_tell(
+        &d->run.report,
+        "%s: %d units are drawn among all who enter within %.1f s, regardless of who is first",
+        d->run.catalog.sale, (int)o->units, (double)o->enter_ms * 1.5 / 1e3);
     return 0;
 }
 
@@ -97,7 +98,8 @@ static json_t *await_state(struct draw *d, const char *state)
             return a.json;
         }
         if (is_late(d)) {
-            fprintf(stderr, "the draw is not '%s' after %d s, but '%s'\n", state,
+            fprintf(stderr,
+                    "the draw did not reach the state '%s' within %d s; its state is '%s'\n", state,
                     (int)(d->options.limit_ms / 1000), json_member_text(a.json, "state"));
             answer_close(&a);
             return NULL;
@@ -118,8 +120,8 @@ static int enter_value(struct draw *d)
     int rc = target_expect(&d->run.target, TARGET_ADMIN, "POST", path, NULL,
                            json_pack("{s:s}", "value", value), NULL);
     if (rc == 0) {
-        report_tell(&d->run.report, "only now the value is made that gives each entry its rank: %s",
-                    value);
+        report_tell(&d->run.report,
+                    "the random value that determines the ranks is created only now: %s", value);
     }
     return rc;
 }
@@ -139,7 +141,7 @@ int draw_enter(struct draw *d)
     if (sealed == NULL) {
         return -1;
     }
-    report_tell(&d->run.report, "%d people have entered, and the list is sealed: SHA-256 %.16s...",
+    report_tell(&d->run.report, "%d buyers have entered, and the list is sealed: SHA-256 %.16s...",
                 (int)d->entered, json_member_text(sealed, "seal"));
     json_decref(sealed);
     if (enter_value(d) != 0) {
@@ -183,13 +185,12 @@ int draw_sell(struct draw *d)
         rc = look(d);
         if (!told && d->moved_up == 0 && d->paid >= o->payers) {
             told = true;
-            report_tell(&d->run.report,
-                        "places 1 to %d got an order without doing anything; %d have paid",
+            report_tell(&d->run.report, "ranks 1 to %d got an order automatically; %d have paid",
                         (int)o->units, (int)d->paid);
         }
         if (d->moved_up > moved_up) {
             report_tell(&d->run.report,
-                        "%d did not pay in time: their units go to the next in rank",
+                        "%d buyers did not pay in time; their units go to the next ranks",
                         (int)(d->moved_up - moved_up));
             moved_up = d->moved_up;
         }
@@ -197,7 +198,7 @@ int draw_sell(struct draw *d)
     }
     if (rc == 0 && d->paid < o->units && d->out_of_turn == 0) {
         if (is_late(d)) {
-            fprintf(stderr, "not over after %d s: ", (int)(o->limit_ms / 1000));
+            fprintf(stderr, "time limit of %d s reached: ", (int)(o->limit_ms / 1000));
         }
         fprintf(stderr, "%d of %d units paid\n", (int)d->paid, (int)o->units);
         rc = -1;

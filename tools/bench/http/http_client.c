@@ -299,7 +299,10 @@ int http_client_spread(struct http_client *c, unsigned addresses)
 {
     const struct sockaddr_in *to = (const struct sockaddr_in *)&c->address;
     if (to->sin_family != AF_INET || ntohl(to->sin_addr.s_addr) >> 24 != 127) {
-        fprintf(stderr, "%s: several addresses are possible on 127.0.0.1 only\n", c->host);
+        fprintf(
+            stderr,
+            "%s: --addresses requires a gateway on an IPv4 loopback address, such as 127.0.0.1\n",
+            c->host);
         return -1;
     }
     c->addresses = addresses;
@@ -431,7 +434,7 @@ static int url_resolve(struct http_client *c, const char *url)
     const char *scheme = encrypted ? "https://" : "http://";
     const char *from = url;
     if (strncmp(from, scheme, strlen(scheme)) != 0) {
-        fprintf(stderr, "%s: only http:// and https:// URLs are understood\n", url);
+        fprintf(stderr, "%s: only http:// and https:// URLs are supported\n", url);
         return -1;
     }
     from += strlen(scheme);
@@ -451,7 +454,7 @@ static int url_resolve(struct http_client *c, const char *url)
     const char *default_port = encrypted ? ":443" : ":80";
     snprintf(whole, sizeof whole, "%s%s", c->host, has_port ? "" : default_port);
     if (address_parse(whole, name, &port) != 0) {
-        fprintf(stderr, "%s: no host and port\n", url);
+        fprintf(stderr, "%s: invalid host or port\n", url);
         return -1;
     }
     if (encrypted) {

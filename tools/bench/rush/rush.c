@@ -48,7 +48,7 @@ static void read_options(struct rush *r, int argc, char **argv)
         {"seed", 0, OPTION_U64, &r->run.seed, "1", "N",
          "random seed for the buyers' timing and patience", 0, 0},
         {"ask-me", 0, OPTION_FLAG, &o->ask_me, "false", NULL,
-         "buyers poll GET /v1/sales/{sale}/me, as signed-in users do, and not only the sale"},
+         "buyers poll GET /v1/sales/{sale}/me, as signed-in users do, instead of the sale"},
         {"kill-leader", 0, OPTION_FLAG, &r->run.kill_leader, "false", NULL,
          "kill the leader with SIGKILL when half of the units are reserved; requires --state"},
     };
@@ -111,7 +111,9 @@ static int await_sale(struct rush *r)
                             patience_ms < KNOWN_MAX_MS ? patience_ms : KNOWN_MAX_MS);
     text_close(&look);
     if (rc != 0) {
-        fprintf(stderr, "The sale was made through %s: is that a gateway of the same cluster?\n",
+        fprintf(stderr,
+                "The sale was created through %s. Check that all gateways belong to the same "
+                "cluster.\n",
                 r->run.target.admin_url);
     }
     return rc;
@@ -150,7 +152,8 @@ static int prepare(struct rush *r)
     gather_people(r);
     rush_make_forms(r);
     r->refused_known = gateways_count_refused(&r->gateways, &r->run.target, &r->refused_before);
-    report_tell(&r->run.report, "%" PRIu64 " people come within %.0f s, for %" PRIu64 " units",
+    report_tell(&r->run.report,
+                "%" PRIu64 " buyers arrive within %.0f s to compete for %" PRIu64 " units",
                 o->people, (double)o->lead_ms / 1000, o->units);
     return create_sale(r);
 }
@@ -176,7 +179,8 @@ static int tell(struct rush *r)
     r->refused_early = r->refused_known ? refused - r->refused_before : 0;
     rush_report(r);
     int wrong = rush_check(r);
-    report_conclusion(&r->run.report, wrong == 0, wrong, "everybody was served or refused rightly");
+    report_conclusion(&r->run.report, wrong == 0, wrong,
+                      "every buyer was correctly served or refused");
     if (r->run.target.json) {
         rush_print_json(r, wrong);
     }

@@ -62,24 +62,25 @@ int rush_check(struct rush *r)
     int64_t want = (int64_t)(r->options.people - r->cancelled - r->lapsed - r->paid_late);
     int64_t stock = (int64_t)r->options.units;
     const struct report_row rows[] = {
-        REPORT_ROW("everybody was done before the time was over", !r->overdue, true),
-        REPORT_ROW("orders whose outcome stayed unknown", lost, 0),
-        REPORT_ROW("units sold and reserved = min(stock, asked)", f.sold + f.reserved,
+        REPORT_ROW("all buyers finished within the time limit", !r->overdue, true),
+        REPORT_ROW("orders whose outcome is still unknown", lost, 0),
+        REPORT_ROW("units sold and reserved = min(requested, stock)", f.sold + f.reserved,
                    stock < want ? stock : want),
-        REPORT_ROW("units that people held at one moment beyond the stock",
+        REPORT_ROW("most units held at the same time in excess of the stock",
                    witness_count_oversold(&r->witness, r->options.units), 0),
         REPORT_ROW("available + reserved + sold = stock", f.available + f.reserved + f.sold, stock),
         REPORT_ROW("units of listed orders = sold and reserved", l.units, f.sold + f.reserved),
         REPORT_ROW("acknowledged orders that are not listed", l.missing, 0),
-        REPORT_ROW("listed orders that nobody was told of", l.strange,
+        REPORT_ROW("listed orders that were never acknowledged", l.strange,
                    l.strange < lost ? l.strange : lost),
-        REPORT_ROW("people with several orders", l.several, 0),
+        REPORT_ROW("buyers with several paid or pending orders", l.several, 0),
         REPORT_ROW("orders granted before the opening", r->granted_early, 0),
-        REPORT_ROW("told \"not open\" after somebody had found it open", r->not_open_late, 0),
-        REPORT_ROW("moments of \"sold out\" while units were certainly free",
+        REPORT_ROW("SALE_NOT_OPEN refusals after the sale was seen to be open", r->not_open_late,
+                   0),
+        REPORT_ROW("milliseconds with SOLD_OUT while units were provably available",
                    witness_count_wrong(&r->witness, r->options.units), 0),
-        REPORT_ROW("refused for a reason that there was not", tally_sum(&r->unexpected), 0),
+        REPORT_ROW("refusals for an unexpected reason", tally_sum(&r->unexpected), 0),
     };
-    fprintf(r->run.report.out, "\nchecks, by linearizable reads\n");
+    fprintf(r->run.report.out, "\nchecks, using linearizable reads\n");
     return report_checks(&r->run.report, rows, ARRAY_COUNT(rows));
 }

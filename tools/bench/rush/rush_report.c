@@ -56,35 +56,35 @@ static void print_requests(const struct rush *r)
 {
     for (size_t i = 0; i < ARRAY_COUNT(request_names); i++) {
         report_figure(&r->run.report, request_names[i], tally_sum(&r->answers[i]),
-                      "%" PRIu64 " with success", tally_get(&r->answers[i], "OK"));
+                      "%" PRIu64 " succeeded", tally_get(&r->answers[i], "OK"));
         report_tally(&r->run.report, " ", &r->answers[i]);
     }
     if (r->refused_known) {
-        report_figure(&r->run.report, "refused by gateways alone", r->refused_early, NULL);
+        report_figure(&r->run.report, "refused by the gateways themselves", r->refused_early, NULL);
     }
 }
 
 /* Why people could not press as fast as they wanted to. */
 static void print_cause(const struct rush *r)
 {
-    fprintf(r->run.report.out, "  People could not press as fast as they wanted to: ");
+    fprintf(r->run.report.out, "  Orders were sent late: ");
     if (r->full_ns > r->slow_ns) {
         fprintf(r->run.report.out,
-                "all %" PRIu64 " connections were in use: try more (--connections).\n",
+                "all %" PRIu64 " connections were in use. Increase --connections.\n",
                 r->run.connections);
     } else {
-        fprintf(r->run.report.out, "processors were too few, for this program itself was late.\n");
+        fprintf(r->run.report.out, "the load generator did not get enough CPU time.\n");
     }
 }
 
 static void print_times(const struct rush *r)
 {
-    report_times(&r->run.report, "looks, from the intended moment", &r->latency_look);
-    report_times(&r->run.report, "orders, from the intended moment", &r->latency);
-    report_times(&r->run.report, "  granted ones", &r->latency_granted);
+    report_times(&r->run.report, "looks, from the intended time", &r->latency_look);
+    report_times(&r->run.report, "orders, from the intended time", &r->latency);
+    report_times(&r->run.report, "  granted orders only", &r->latency_granted);
     report_times(&r->run.report, "orders, from sending", &r->latency_sent);
     report_times(&r->run.report, "sent later than intended", &r->late);
-    fprintf(r->run.report.out, "  of that, this program itself paused for at most %.1f ms\n",
+    fprintf(r->run.report.out, "  the load generator itself paused for at most %.1f ms\n",
             report_ms(r->paused_max_ns));
     if (report_quantile(&r->late, 0.99) > LATE_MS) {
         print_cause(r);
@@ -94,7 +94,7 @@ static void print_times(const struct rush *r)
                 seconds_after(r, r->gone_ms));
     }
     if (r->run.kill_ns != 0) {
-        fprintf(r->run.report.out, "  fail-over: %.0f ms to the first new order\n",
+        fprintf(r->run.report.out, "  failover: %.0f ms to the first new order\n",
                 report_ms(r->run.failover_ns));
     }
 }
@@ -102,7 +102,7 @@ static void print_times(const struct rush *r)
 static void print_costs(const struct rush *r)
 {
     static const char *const names[] = {"before the opening", "in the rush"};
-    fprintf(r->run.report.out, "processor time for each request, in µs\n");
+    fprintf(r->run.report.out, "CPU time per request, in µs\n");
     for (int i = PHASE_BEFORE; i <= PHASE_RUSH; i++) {
         struct costs c = find_costs(r, (enum rush_phase)i);
         fprintf(r->run.report.out, "  %-20s", names[i]);
@@ -113,24 +113,26 @@ static void print_costs(const struct rush *r)
                 fprintf(r->run.report.out, "%s not known, ", usage_names[kind]);
             }
         }
-        fprintf(r->run.report.out, "this program %.1f (%.0f %% of a processor)\n", c.own_us,
+        fprintf(r->run.report.out, "load generator %.1f (%.0f%% of a core)\n", c.own_us,
                 100 * c.own_share);
     }
-    fprintf(r->run.report.out, "memory of this program: %.0f MB, %.0f of them people and plans\n",
-            (double)process_own_memory() / 1e6, (double)people_memory(&r->run.crowd.people) / 1e6);
+    fprintf(
+        r->run.report.out,
+        "memory of the load generator: %.0f MB, including %.0f MB for buyers and their schedule\n",
+        (double)process_own_memory() / 1e6, (double)people_memory(&r->run.crowd.people) / 1e6);
 }
 
 void rush_report(struct rush *r)
 {
-    fprintf(r->run.report.out, "\n%s: %" PRIu64 " people, %" PRIu64 " units, %u gateway%s\n",
+    fprintf(r->run.report.out, "\n%s: %" PRIu64 " buyers, %" PRIu64 " units, %u gateway%s\n",
             r->run.catalog.sale, r->options.people, r->options.units, r->gateways.count,
             r->gateways.count == 1 ? "" : "s");
     print_requests(r);
-    report_figure(&r->run.report, "people who got an order", r->granted,
+    report_figure(&r->run.report, "buyers who got an order", r->granted,
                   "%" PRIu64 " paid, %" PRIu64 " cancelled, %" PRIu64 " not paid, %" PRIu64
                   " paid too late",
                   r->paid, r->cancelled, r->lapsed, r->paid_late);
-    report_figure(&r->run.report, "people who left without", r->left, NULL);
+    report_figure(&r->run.report, "buyers who left without an order", r->left, NULL);
     print_times(r);
     print_costs(r);
 }

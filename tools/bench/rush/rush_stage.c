@@ -74,7 +74,7 @@ void rush_tick(void *ctx, uint64_t now)
     r->tick_ns = now;
     find_cause(r, now, paused_ns);
     if (r->phase == PHASE_BEFORE && crowd_time_ms(&r->run.crowd, now) >= r->opens_ms) {
-        report_tell(&r->run.report, "the sale opens; %" PRIu64 " people have looked at it",
+        report_tell(&r->run.report, "the sale opens; %" PRIu64 " buyers have viewed it",
                     tally_get(&r->answers[PERSON_LOOKS], "OK"));
         rush_begin_phase(r, PHASE_RUSH);
     }
@@ -98,7 +98,8 @@ static bool play_until_done(struct rush *r)
     }
     r->overdue = true;
     report_tell(&r->run.report,
-                "the time is over: %" PRIu64 " people are not done, orders may be open",
+                "time limit reached: %" PRIu64
+                " buyers have not finished, and orders may still be pending",
                 r->run.crowd.busy);
     return false;
 }
@@ -132,7 +133,8 @@ static int sell_rest(struct rush *r)
         if (f.available <= 0) {
             return 0;
         }
-        report_tell(&r->run.report, "%" PRId64 " free again: people who had left are called",
+        report_tell(&r->run.report,
+                    "%" PRId64 " units are available again; buyers who had left return",
                     f.available);
         call_people(r, (uint64_t)f.available, &next);
         if (!play_until_done(r)) {

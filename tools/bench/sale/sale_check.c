@@ -13,29 +13,28 @@ static void table_print(const struct sale *s, const struct catalog_figures *f)
     const struct report *r = &s->run.report;
     fprintf(r->out, "\n%s: %" PRIu64 " units, %" PRIu64 " buyers\n", s->run.catalog.sale, o->units,
             o->buyers);
-    report_figure(r, "rights to buy asked for", tally_sum(&s->registered), NULL);
+    report_figure(r, "eligibilities requested", tally_sum(&s->registered), NULL);
     report_figure(r, "  granted", tally_get(&s->registered, "OK"), NULL);
     report_tally(r, "  refused", &s->registered);
-    report_figure(r, "orders asked for", tally_sum(&s->ordered),
-                  "each under its own key; %" PRIu64 " retries under the same",
+    report_figure(r, "orders requested", tally_sum(&s->ordered),
+                  "each with its own key; %" PRIu64 " retries with the same key",
                   s->run.crowd.retries);
     report_figure(r, "  granted", tally_get(&s->ordered, "OK"), NULL);
     report_tally(r, "  refused", &s->ordered);
-    report_figure(r, "paid", s->paid,
-                  "%" PRIu64 " of the first %" PRIu64 ", %" PRIu64 " sold again", s->paid_first,
-                  o->units, s->resold);
+    report_figure(r, "paid", s->paid, "%" PRIu64 " of the first %" PRIu64 ", %" PRIu64 " resold",
+                  s->paid_first, o->units, s->resold);
     report_figure(r, "expired", (uint64_t)f->expired, NULL);
     report_figure(r, "resold", s->resold, NULL);
     if (s->late != NULL) {
         report_figure(r, "late payments settled", 1, "%s, then %s", s->late_status,
                       s->refund_status);
     }
-    fprintf(r->out, "  %-34s %8.1f   p99 %.1f ms, from the click to the final answer\n",
+    fprintf(r->out, "  %-34s %8.1f   p99 %.1f ms, from the click to the final response\n",
             "order latency p50, ms", report_quantile(&s->latency_order, 0.5),
             report_quantile(&s->latency_order, 0.99));
     if (s->run.kill_ns != 0) {
-        fprintf(r->out, "  %-34s %8.1f   leader killed with -9 after %" PRIu64 " orders\n",
-                "fail-over, ms", report_ms(s->run.failover_ns), (o->units + 1) / 2);
+        fprintf(r->out, "  %-34s %8.1f   leader killed with SIGKILL after %" PRIu64 " orders\n",
+                "failover, ms", report_ms(s->run.failover_ns), (o->units + 1) / 2);
     }
 }
 
@@ -121,16 +120,18 @@ static int checks_run(const struct sale *s, const struct catalog_figures *f,
                                tally_get(&s->ordered, "SALE_NOT_OPEN")) -
                      not_eligible;
     const struct report_row rows[] = {
-        REPORT_ROW("every buyer has a final answer to each request", s->lost, 0),
-        REPORT_ROW("rights granted = min(asked, limit)", tally_get(&s->registered, "OK"), rights),
-        REPORT_ROW("all others were refused as exhausted",
+        REPORT_ROW("buyers with a request that failed", s->lost, 0),
+        REPORT_ROW("eligibilities granted = min(requested, limit)", tally_get(&s->registered, "OK"),
+                   rights),
+        REPORT_ROW("all others were refused with ELIGIBILITY_EXHAUSTED",
                    tally_get(&s->registered, "ELIGIBILITY_EXHAUSTED"), (int64_t)o->buyers - rights),
-        REPORT_ROW("rights in the cluster = rights granted", f->eligibilities, rights),
-        REPORT_ROW("orders granted = units + units that came back", s->granted, units + lapsed),
-        REPORT_ROW("no order without a right: refused NOT_ELIGIBLE", not_eligible,
+        REPORT_ROW("eligibilities in the cluster = eligibilities granted", f->eligibilities,
+                   rights),
+        REPORT_ROW("orders granted = units + units of expired orders", s->granted, units + lapsed),
+        REPORT_ROW("buyers without eligibility were refused with NOT_ELIGIBLE", not_eligible,
                    (int64_t)o->buyers - rights),
         REPORT_ROW("orders granted before the opening", s->granted_early, 0),
-        REPORT_ROW("orders refused SALE_NOT_OPEN after it", s->refused_late, 0),
+        REPORT_ROW("orders refused with SALE_NOT_OPEN after the opening", s->refused_late, 0),
         REPORT_ROW("all other refusals are SOLD_OUT", others, sold_out),
         REPORT_ROW("units sold = stock, none twice", f->sold, units),
         REPORT_ROW("units available or reserved", f->available + f->reserved, 0),
@@ -138,21 +139,21 @@ static int checks_run(const struct sale *s, const struct catalog_figures *f,
         REPORT_ROW("orders of the first round that were paid", s->paid_first, o->payers),
         REPORT_ROW("orders expired = orders not paid", f->expired, lapsed),
         REPORT_ROW("acknowledged orders that are missing", c->missing, 0),
-        REPORT_ROW("acknowledged orders that are somebody else's", c->other_user, 0),
-        REPORT_ROW("acknowledged orders with another status than was told", c->other_status, 0),
+        REPORT_ROW("acknowledged orders that belong to another user", c->other_user, 0),
+        REPORT_ROW("acknowledged orders with an unexpected status", c->other_status, 0),
         REPORT_ROW("orders acknowledged twice", c->twice, 0),
-        REPORT_ROW("orders that nobody was told of", unknown_orders, 0),
-        REPORT_ROW("granted keys asked again that gave another answer", replays_wrong, 0),
-        REPORT_ROW("money taken - money returned = amounts of paid orders",
+        REPORT_ROW("orders that were never acknowledged", unknown_orders, 0),
+        REPORT_ROW("retries of granted orders that were not replayed", replays_wrong, 0),
+        REPORT_ROW("money received - money refunded = amounts of paid orders",
                    s->money_taken - s->money_returned, money_of_paid),
     };
-    fprintf(s->run.report.out, "\nchecks, by linearizable reads\n");
+    fprintf(s->run.report.out, "\nchecks, using linearizable reads\n");
     int wrong = report_checks(&s->run.report, rows, ARRAY_COUNT(rows));
     if (s->late != NULL) {
-        wrong += report_check(
-            &s->run.report, "the late payment is for an order that is not paid, and is paid back",
-            strcmp(s->late_status, "refund_due") == 0 && strcmp(s->refund_status, "refunded") == 0,
-            1);
+        wrong += report_check(&s->run.report, "the late payment became refund_due and was refunded",
+                              strcmp(s->late_status, "refund_due") == 0 &&
+                                  strcmp(s->refund_status, "refunded") == 0,
+                              1);
     }
     if (s->run.kill_leader) {
         wrong += report_check(&s->run.report, "the leader was killed and another node took over",

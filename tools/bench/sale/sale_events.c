@@ -31,7 +31,8 @@ int sale_events_open(struct sale *s)
     s->webhook = fdopen(ends[0], "r");
     CHECK(s->webhook != NULL);
     if (!good || fgets(said, sizeof said, s->webhook) == NULL) {
-        fprintf(stderr, "the webhook was not registered: events need a cluster with PostgreSQL\n");
+        fprintf(stderr,
+                "cannot register the webhook; --events requires a cluster with PostgreSQL\n");
         return -1;
     }
     return 0;
@@ -74,11 +75,12 @@ int sale_events_check(struct sale *s)
         real += delivered < told ? delivered : told;
     }
     fprintf(s->run.report.out,
-            "\nevents, as a webhook got them: %" PRId64 ", and %" PRId64 " repetitions\n", total,
+            "\nevents received by the webhook: %" PRId64 ", plus %" PRId64 " duplicates\n", total,
             json_member_int(account, "repeated"));
     const struct report_row rows[] = {
         {"events of the sale that did not arrive", missing, 0},
-        {"events of what did not happen", total - real + json_member_int(account, "unreadable"), 0},
+        {"unexpected or unreadable events", total - real + json_member_int(account, "unreadable"),
+         0},
         {"events whose signature is wrong", json_member_int(account, "badly_signed"), 0},
         {"events that came before an earlier one of the same order",
          json_member_int(account, "out_of_order"), 0},

@@ -92,7 +92,9 @@ int sale_play(struct sale *s)
     }
     crowd_stop(&s->run.crowd);
     if (!over) {
-        fprintf(stderr, "not over after %d s: %d of %d units paid, %d buyers without an answer\n",
+        fprintf(stderr,
+                "time limit of %d s reached: %d of %d units paid, %d buyers with a request that "
+                "failed\n",
                 (int)(s->options.limit_ms / 1000), (int)s->paid, (int)s->options.units,
                 (int)s->lost);
         return -1;
@@ -141,8 +143,7 @@ int sale_pay_late(struct sale *s)
     if (status_read(s, b->order, s->late_status, sizeof s->late_status) != 0) {
         return -1;
     }
-    report_tell(&s->run.report,
-                "a payment comes for an order that has expired and whose unit is sold: %s",
+    report_tell(&s->run.report, "a payment arrives for an expired order whose unit was resold: %s",
                 s->late_status);
     char id[ORDER_ID_TEXT_SIZE];
     char path[128];
@@ -156,6 +157,6 @@ int sale_pay_late(struct sale *s)
         return -1;
     }
     s->money_returned += strcmp(s->refund_status, "refunded") == 0 ? b->amount : 0;
-    report_tell(&s->run.report, "its money is paid back: %s", s->refund_status);
+    report_tell(&s->run.report, "the late payment is refunded: %s", s->refund_status);
     return 0;
 }
