@@ -113,14 +113,31 @@ static int head_parse(struct http_reply *r, const char *data, size_t size)
     return length_seen || bodyless ? 0 : -1;
 }
 
+/* Returns the size of the head with its empty last line, or 0 if it is incomplete. It goes from
+ * line to line, because memmem takes several times as many instructions. */
+static size_t head_measure(const char *data, size_t size)
+{
+    size_t at = 0;
+    while (at < size) {
+        const char *feed = memchr(data + at, '\n', size - at);
+        if (feed == NULL) {
+            break;
+        }
+        at = (size_t)(feed - data) + 1;
+        if (at >= 4 && memcmp(data + at - 4, "\r\n\r\n", 4) == 0) {
+            return at;
+        }
+    }
+    return 0;
+}
+
 long http_reply_parse(struct http_reply *r, const char *data, size_t size)
 {
     if (r->head_size == 0) {
-        const char *end = memmem(data, size, "\r\n\r\n", 4);
-        if (end == NULL) {
+        size_t head_size = head_measure(data, size);
+        if (head_size == 0) {
             return size > HTTP_REPLY_HEAD_SIZE_MAX ? -1 : 0;
         }
-        size_t head_size = (size_t)(end - data) + 4;
         if (head_size > HTTP_REPLY_HEAD_SIZE_MAX || head_parse(r, data, head_size - 2) != 0) {
             return -1;
         }
