@@ -8,7 +8,7 @@
 
 #include "base/str.h"
 
-#define NEW_ID_RULE "nothing new can be called . or .., because URLs cannot name it"
+#define NEW_ID_RULE "the names . and .. are not allowed, because they cannot be used in a URL"
 
 struct command;
 

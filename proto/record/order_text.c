@@ -16,12 +16,13 @@ bool order_text_take(int i, struct str *s, char why[static ORDER_TEXT_WHY_SIZE])
         return true;
     }
     if (s->len > r->size_max) {
-        snprintf(why, ORDER_TEXT_WHY_SIZE, "A %s has at most %u bytes of UTF-8; this one has %u.",
-                 r->name, r->size_max, s->len);
+        snprintf(why, ORDER_TEXT_WHY_SIZE,
+                 "A %s can have at most %u bytes of UTF-8; this one has %u.", r->name, r->size_max,
+                 s->len);
     } else {
-        snprintf(why, ORDER_TEXT_WHY_SIZE, "A %s is visible text in one line%s.", r->name,
-                 r->by_buyers ? ": this one has a line break or an invisible character in it"
-                              : ", not empty, without a blank at either end");
+        snprintf(why, ORDER_TEXT_WHY_SIZE, "A %s must be one line of visible text%s.", r->name,
+                 r->by_buyers ? ": this one contains a line break or an invisible character"
+                              : ", not empty, and without leading or trailing spaces");
     }
     return false;
 }

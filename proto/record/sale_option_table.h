@@ -24,11 +24,11 @@
 #define SALE_LATER_OPTIONS(X) \
     X(DURATION, pending_payment_timeout_ms, "pending-payment-timeout", "PENDING PAYMENT TIMEOUT", 5, \
       1000, 60 * INT64_C(86400000), \
-      "how long a payment under way can hold an order, from 1 second to 60 days (default: it does not)") \
+      "how long a pending payment can hold an order, from 1 second to 60 days (default: off)") \
     X(DURATION, line_hold_ms, "line-hold", "LINE HOLD", 5, 1, 86400000, \
-      "how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: they are not)") \
+      "how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: off)") \
     X(TIME, buyer_exchange_until, "buyer-exchange-until", "BUYER EXCHANGE UNTIL", 5, 1, TIME_MS_MAX, \
-      "until when buyers can exchange their units for others at the same price, also after the sale (default: they cannot)")
+      "until when buyers can exchange their units for others at the same price, also after the sale (default: off)")
 
 /* The options of formats 1 to 3; this list is closed. They are validated in this order. Their encoding (command_sale.c),
  * their JSON output (records.c) and their flags and columns (commands_sales.c) each have a released order of their own,

@@ -83,11 +83,12 @@ static const char *trouble_of_url(struct str s)
 {
     if (url_origin(s).len > 0) {
         bool good = is_text(s, "") && memchr(s.ptr, ' ', s.len) == NULL;
-        return good ? NULL : "an address without blanks: write %20 for each";
+        return good ? NULL : "a URL without spaces: write each space as %20";
     }
     return s.len > 8 && (begins(s, "https://") || begins(s, "http://"))
-               ? "an address with a host, without a password; write umlauts in a host as xn--…"
-               : "a whole address on the web, such as https://shop.example/help";
+               ? "a URL with a host and without a password; write a non-ASCII host name in "
+                 "Punycode (xn--…)"
+               : "a complete URL, such as https://shop.example/help";
 }
 
 /* NULL, or what it must be. */
@@ -103,7 +104,7 @@ static const char *trouble_of(const struct page_rule *r, struct str s)
     case PAGE_IS_COLOUR:
         return is_colour(s) ? NULL : "a colour in hex digits, such as #7a1f5c";
     case PAGE_IS_LANGUAGE:
-        return language_is_tag(s) ? NULL : "the code of a language, such as de or pt-BR";
+        return language_is_tag(s) ? NULL : "a language code, such as de or pt-BR";
     case PAGE_IS_ROBOTS:
         return str_equal(s, STR_LITERAL("index")) || str_equal(s, STR_LITERAL("noindex"))
                    ? NULL
