@@ -199,7 +199,7 @@ static void ask(struct archive *a, const struct archive_question *question, bool
         return;
     }
     request->of_shard = false; /* the others are not asked instead */
-    request->answer = archive_answer_away("too many questions for PostgreSQL wait");
+    request->answer = archive_answer_away("too many queries are waiting for PostgreSQL");
     request->next = a->refused;
     a->refused = request;
     CHECK(uv_async_send(&a->async) == 0);
@@ -286,14 +286,14 @@ void archive_write_metrics(const struct archive *a, struct text *t)
         }
     }
     metrics_single(t, "holdfast_archive_away", "gauge",
-                   "1 while orders that have left memory cannot be read from PostgreSQL.", away);
+                   "1 while archived orders cannot be read from PostgreSQL.", away);
     metrics_family(t, "holdfast_archive_failures_total", "counter",
-                   "Reads of past orders that PostgreSQL did not answer.");
+                   "Reads of archived orders that PostgreSQL did not answer.");
     for (int kind = 0; kind < KINDS; kind++) {
         metrics_sample_u64(t, "holdfast_archive_failures_total", labels[kind], a->away[kind]);
     }
     metrics_family(t, "holdfast_archive_read_duration_seconds", "histogram",
-                   "Reads of past orders, with the time that they waited for the connection.");
+                   "Duration of reads of archived orders, including the wait for the connection.");
     for (int kind = 0; kind < KINDS; kind++) {
         metrics_histogram_seconds(t, "holdfast_archive_read_duration_seconds", labels[kind],
                                   &a->answered_ns[kind]);

@@ -162,7 +162,7 @@ static struct archive_answer *refuse_rows(const struct archive_history *h,
                                           const uint8_t cluster_id[16], const PGresult *rows)
 {
     if (PQnfields(rows) <= COLUMN_ENTRY || PQntuples(rows) == 0) {
-        return archive_answer_away("PostgreSQL answered something else than was asked");
+        return archive_answer_away("PostgreSQL returned an unexpected result");
     }
     if (h->kind != HISTORY_SINKS && !PQgetisnull(rows, 0, COLUMN_CLUSTER) &&
         PQgetisnull(rows, 0, COLUMN_PERSISTED)) {

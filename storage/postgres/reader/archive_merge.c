@@ -8,7 +8,7 @@
 #include "proto/node.pb-c.h"
 #include "storage/postgres/reader/archive_sql.h"
 
-#define SOME_AWAY "a PostgreSQL server is away: the events that lie there wait, and are not counted"
+#define SOME_AWAY "a PostgreSQL server is unavailable: its events are waiting and are not counted"
 
 /* What ARCHIVE_SHARD_SUM gives for all shards. */
 static uint64_t sum_all(uint32_t shards)

@@ -193,7 +193,7 @@ static void disconnect(struct archive_reader *r)
 static void go_away(struct archive_reader *r, const char *reason)
 {
     if (!r->away) {
-        log_warn("orders that have left memory cannot be read: %s", reason);
+        log_warn("archived orders cannot be read: %s", reason);
     }
     str_copy(r->reason, sizeof r->reason, str_from(reason));
     set_away(r, true);
@@ -209,7 +209,7 @@ static void connect_now(struct archive_reader *r)
         .url = r->url, .application_name = "holdfast archive", .purpose = CONNECT_READ};
     struct connect_job *job = connect_start(&config);
     if (job == NULL) {
-        go_away(r, "no thread or descriptor is left to connect to PostgreSQL");
+        go_away(r, "no thread or file descriptor is available to connect to PostgreSQL");
         return;
     }
     while (!connect_finish(job, &r->conn, error)) {
@@ -228,7 +228,7 @@ static void connect_now(struct archive_reader *r)
         return;
     }
     if (r->away) {
-        log_info("orders that have left memory can be read again");
+        log_info("archived orders can be read again");
     }
     set_away(r, false);
     r->backoff_ms = 0;
@@ -272,12 +272,12 @@ static struct archive_answer *answer_of(const struct archive_reader *r,
     const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
     if (sqlstate != NULL && strcmp(sqlstate, "42P01") == 0) { /* undefined_table */
-        return archive_answer_away("the database has no tables of holdfast: run "
-                                   "holdfastctl migrate up");
+        return archive_answer_away(
+            "the database has no holdfast tables: run holdfastctl migrate up");
     } else if (sqlstate != NULL && (strcmp(sqlstate, "42703") == 0 ||  /* undefined_column */
                                     strcmp(sqlstate, "42883") == 0)) { /* undefined_function */
-        return archive_answer_away("the database's tables are those of an older release: run "
-                                   "holdfastctl migrate up");
+        return archive_answer_away(
+            "the database's tables are from an older release: run holdfastctl migrate up");
     } else if (sqlstate != NULL && strcmp(sqlstate, "57014") == 0) { /* query_canceled */
         return archive_answer_away("PostgreSQL is too slow");
     }
@@ -316,7 +316,7 @@ static void ask(struct archive_reader *r, struct archive_request *request)
         pthread_mutex_unlock(&r->mutex);
         return;
     }
-    finish(r, request, archive_answer_away("the connection to PostgreSQL broke"));
+    finish(r, request, archive_answer_away("the connection to PostgreSQL was lost"));
 }
 
 static bool has_requests(struct archive_reader *r)

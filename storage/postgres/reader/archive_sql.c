@@ -250,9 +250,9 @@ struct archive_answer *archive_answer_away(const char *reason)
 
 struct archive_answer *archive_answer_elsewhere(void)
 {
-    struct archive_answer *a = archive_answer_away("the shard is on none of the PostgreSQL servers "
-                                                   "that this node knows: it is being moved, or "
-                                                   "postgres-servers-file lacks one");
+    struct archive_answer *a =
+        archive_answer_away("the shard is on none of the PostgreSQL servers that this node knows: "
+                            "it is being moved, or a server is missing from postgres-servers-file");
     a->is_elsewhere = true;
     return a;
 }
@@ -286,7 +286,8 @@ const char *archive_find_trouble(const uint8_t cluster_id[16], const char *clust
     } else if (strcmp(cluster, mine) != 0) {
         return "the database belongs to another cluster";
     } else if (has < needed) {
-        return "the database lacks orders that it had: it is a standby that lags, or was restored";
+        return "the database lacks orders that it once had: it is a lagging standby, or was "
+               "restored";
     }
     return NULL;
 }
@@ -296,7 +297,7 @@ static const char *find_trouble(const struct archive_question *q, const uint8_t 
                                 const PGresult *rows)
 {
     if (PQnfields(rows) <= COLUMN_FIELDS || PQntuples(rows) == 0) {
-        return "PostgreSQL answered something else than was asked";
+        return "PostgreSQL returned an unexpected result";
     }
     bool empty = number(rows, 0, COLUMN_SHARDS) == 0; /* the merged list needs it all the same */
     return archive_find_trouble(cluster_id, PQgetvalue(rows, 0, COLUMN_CLUSTER),
@@ -463,7 +464,8 @@ struct archive_answer *archive_read_rows(const struct archive_question *q,
     }
     if (!sound) {
         archive_answer_free(a);
-        return archive_answer_away("the database has an order that holdfast did not write so");
+        return archive_answer_away(
+            "an order in the database has values that holdfast did not write");
     }
     return a;
 }

@@ -161,8 +161,8 @@ static bool compare(struct migrate_run *run, struct migrate_state *states)
         ok = false;
         if ((size_t)i >= migrations_count) {
             fail(run, MIGRATE_NEWER,
-                 "the database has migration %s (%s), this binary knows %zu: "
-                 "use the newer binary",
+                 "the database has migration %s (%s), but this binary knows only %zu migrations: "
+                 "use a newer binary",
                  version, name, migrations_count);
         } else if (strtoul(version, NULL, 10) != migrations[i].version) {
             fail(run, MIGRATE_DRIFT, "migration %u is not recorded, but %s (%s) is",
@@ -170,8 +170,7 @@ static bool compare(struct migrate_run *run, struct migrate_state *states)
         } else if (strcmp(name, migrations[i].name) != 0 ||
                    strcmp(PQgetvalue(rows, i, 2), migrations[i].sha256) != 0) {
             fail(run, MIGRATE_DRIFT,
-                 "migration %s (%s) was applied with another content than this "
-                 "binary's",
+                 "migration %s (%s) was applied with different content than this binary has",
                  version, name);
         } else {
             states[i].applied = true;
@@ -199,11 +198,10 @@ static PGresult *query_patiently(struct migrate_run *run, const char *sql, const
             return NULL;
         }
         if (run->locked_out) {
-            log_repeated(
-                &waiting, LOG_LEVEL_WARN,
-                "%s waits until a backup, a VACUUM or another long transaction ends; nodes "
-                "go on writing",
-                what);
+            log_repeated(&waiting, LOG_LEVEL_WARN,
+                         "migration step '%s' is waiting for a backup, a VACUUM or another long "
+                         "transaction to end; the nodes continue to write",
+                         what);
             nanosleep(&(struct timespec){.tv_sec = PAUSE_S}, NULL);
         }
         run->result = MIGRATE_OK;
@@ -374,7 +372,7 @@ static enum migrate_result run_migrate(const char *url, uint64_t timeout_ms, boo
         if (run.applied == migrations_count && run.other_functions) {
             snprintf(
                 error, error_size,
-                "the database has the functions of another release: run holdfastctl migrate up");
+                "the database's functions are from another release: run holdfastctl migrate up");
         }
     }
     PQfinish(run.conn); /* and with the session, the lock */

@@ -93,7 +93,7 @@ static void judge(const struct schema_look *l, size_t server, struct schema_seen
         seen->away = true;
         seen->format = FORMAT_INITIAL;
         snprintf(seen->why, sizeof seen->why,
-                 "PostgreSQL%s does not say whether it has the migrations of format %" PRIu32
+                 "cannot check whether PostgreSQL%s has the migrations of format %" PRIu32
                  ": %.100s",
                  name, l->format, error[0] != '\0' ? error : "no answer in time");
         return;

@@ -75,12 +75,12 @@ static void try_again(struct audit_writer *w, uint64_t now_ms)
     const struct lane *lane = &w->lane;
     if (lane->sqlstate[0] != '\0') {
         log_repeated(&w->trouble, LOG_LEVEL_WARN,
-                     "PostgreSQL refuses the audit log: %s. If a right is missing, holdfastctl "
-                     "migrate up gives it. Until then the nodes keep the newest entries",
+                     "PostgreSQL refuses the audit log: %s. If a privilege is missing, holdfastctl "
+                     "migrate up grants it. Meanwhile, the nodes keep the newest entries",
                      lane->error);
     } else if (w->backoff_ms > 0) {
         log_repeated(&w->trouble, LOG_LEVEL_WARN,
-                     "cannot copy the audit log to PostgreSQL: %s. Until then the nodes keep the "
+                     "cannot copy the audit log to PostgreSQL: %s. Meanwhile, the nodes keep the "
                      "newest entries",
                      lane->error);
     }
@@ -96,7 +96,8 @@ static void look_again(struct audit_writer *w, uint64_t now_ms)
 {
     (void)str_copy(
         w->error, sizeof w->error,
-        STR_LITERAL("the database lacks the table holdfast.audit_log, or is not this cluster's"));
+        STR_LITERAL(
+            "the database lacks the table holdfast.audit_log, or does not belong to this cluster"));
     w->step = STEP_ASK;
     w->not_before_ms = now_ms + LOOK_AGAIN_MS;
 }
@@ -230,7 +231,7 @@ void audit_writer_put(struct audit_writer *w, const struct audit_view *entries, 
     struct text *json = &w->entries.values[0];
     CHECK(w->step == STEP_READY && count <= AUDIT_WRITER_ENTRIES_MAX);
     if (count == 0) {
-        log_repeated_over(&w->trouble, "PostgreSQL has the audit log again");
+        log_repeated_over(&w->trouble, "the audit log is being copied to PostgreSQL again");
         return;
     }
     text_clear(json);

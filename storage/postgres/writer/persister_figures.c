@@ -59,11 +59,11 @@ void persister_figures_write(const struct persister_figures *figures, size_t cou
     } families[] = {
         [CONNECTED] = {"holdfast_persist_connected", "gauge", "1 while writing to PostgreSQL."},
         [FENCED] = {"holdfast_persist_fenced", "gauge",
-                    "1 when a later leader writes to PostgreSQL."},
+                    "1 when a newer leader has taken over writing to PostgreSQL."},
         [QUEUE] = {"holdfast_persist_queue_events", "gauge",
                    "Events handed to the persister and not committed."},
         [SHARDS] = {"holdfast_persist_shards", "gauge",
-                    "Shards that lie on the PostgreSQL server, as the leader saw them last."},
+                    "Shards on the PostgreSQL server, as last seen by the leader."},
         [SEQUENCE] = {"holdfast_persist_sequence", "gauge",
                       "All events up to this sequence are committed."},
         [EVENTS] = {"holdfast_persist_events_total", "counter", "Events committed."},
@@ -84,7 +84,7 @@ void persister_figures_write(const struct persister_figures *figures, size_t cou
     }
     write_rows(figures, count, t);
     metrics_family(t, "holdfast_persist_transaction_duration_seconds", "histogram",
-                   "From BEGIN to the answer to COMMIT.");
+                   "Duration of a transaction, from BEGIN to the response to COMMIT.");
     for (size_t i = 0; i < count; i++) {
         metrics_histogram_seconds(t, "holdfast_persist_transaction_duration_seconds",
                                   label(&figures[i], "", labels), &figures[i].duration);

@@ -140,8 +140,9 @@ static bool check_cluster(struct stream *s)
     }
     if (number(lane, 0, 1) != s->shards) {
         char error[128];
-        snprintf(error, sizeof error, "the database has %" PRIu64 " shards, this cluster %u",
-                 number(lane, 0, 1), s->shards);
+        snprintf(error, sizeof error,
+                 "the database has %" PRIu64 " shards, but this cluster has %u", number(lane, 0, 1),
+                 s->shards);
         stream_fail(s, error);
         return false;
     }
@@ -169,8 +170,8 @@ static bool check_watermarks(struct stream *s)
     if (held != s->shards && s->place == PERSISTER_ONLY) {
         char error[160];
         snprintf(error, sizeof error,
-                 "%u of %u shards lie on other PostgreSQL servers, which this node does not know: "
-                 "name them in postgres-servers-file",
+                 "%u of %u shards are on PostgreSQL servers that this node does not know: list "
+                 "them in postgres-servers-file",
                  s->shards - held, s->shards);
         stream_fail(s, error);
         return false;
@@ -237,7 +238,7 @@ static void answered(struct stream *s, uint64_t now_ms)
                START_EVICT) { /* it may lack the right to: then the fence waits its turn */
         send_step(s, START_FENCE, now_ms);
     } else if (s->step == START_CREATE && strcmp(refused, "55P03") == 0) {
-        stream_fail(s, "tables are created once holdfastctl migrate up is done");
+        stream_fail(s, "the tables will be created when holdfastctl migrate up has finished");
     } else if (s->step == START_SCHEMA) {
         if (check_schema(s)) {
             send_step(s, START_CLUSTER, now_ms);

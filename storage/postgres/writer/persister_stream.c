@@ -121,7 +121,8 @@ bool stream_needs_schema(struct stream *s, uint32_t version)
     }
     char error[160];
     snprintf(error, sizeof error,
-             "the database is at migration %" PRIu64 ", %u is needed: run holdfastctl migrate up",
+             "the database is at migration %" PRIu64
+             ", but %u is needed: run holdfastctl migrate up",
              s->schema, version);
     stream_fail(s, error);
     return false;
@@ -201,8 +202,8 @@ static bool check_covered(struct stream *s, const struct persister_event *e)
     }
     char error[sizeof s->error];
     snprintf(error, sizeof error,
-             PERSISTER_AHEAD ": it has another event %" PRIu64 " (log index up to %" PRIu64
-                             ", here %" PRIu64 "). Nothing is written; events wait in memory",
+             PERSISTER_AHEAD ": it has a different event %" PRIu64 " (log index up to %" PRIu64
+                             " there, %" PRIu64 " here). Nothing is written; events wait in memory",
              e->sequence, s->indexes[e->shard], e->index);
     stream_fail(s, error);
     s->ahead = true;
@@ -463,7 +464,7 @@ static void look(struct stream *s, struct lane_run *run, uint64_t now_ms)
     s->looked = true;
     if (!same || held != found) {
         s->moved = true;
-        stream_fail(s, "shards have moved: looking where they are");
+        stream_fail(s, "shards have moved: looking up their servers");
     }
 }
 
