@@ -1,8 +1,9 @@
 // The plug-in in a real Vendure, against a real cluster. Only the payment platform is simulated.
 import { HoldfastError } from "@holdfast/client"
+import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
 import { after, afterEach, before, test } from "node:test"
-import { admin, Browser, ctl, holdfast, network, platform, start, stop, until } from "./shop.js"
+import { admin, Browser, ctl, holdfast, network, platform, start, stop } from "./shop.js"
 import { available, Buyer, change, createDrop, createVariant, includeTaxInPrices, lateBuyer, refund, ship } from "./steps.js"
 
 let socks: string
@@ -19,7 +20,7 @@ afterEach(() => void Object.assign(network, { away: false, loseRequests: "", los
 after(stop)
 
 const refunded = (buyer: Buyer, amount: number) =>
-    until(`holdfast has refunds of ${amount}`, async () => (await buyer.inHoldfast()).refunded_amount === amount)
+    until(`holdfast to have refunds of ${amount}`, async () => (await buyer.inHoldfast()).refunded_amount === amount)
 
 async function paidBuyer(quantity = 1) {
     const drop = await createDrop(quantity)
@@ -203,7 +204,7 @@ test("while holdfast is away nothing is captured or shipped, and afterwards the 
     network.away = false
     await authorized.reaches("PaymentSettled", "paid")
     await direct.reaches("PaymentSettled", "paid")
-    await until("the order ships", () => ship(direct).then(() => true, () => false))
+    await until("the order to ship", () => ship(direct).then(() => true, () => false))
 })
 
 test("after a lost confirmation, one order is captured once and a cancelled one is voided and restocked", async () => {

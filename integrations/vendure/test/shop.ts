@@ -1,43 +1,21 @@
 // A holdfast cluster and a Vendure on loopback ports, with a proxy between them that can lose requests and answers.
 import { Holdfast } from "@holdfast/client"
+import { Demo, until } from "@holdfast/fixture"
 import * as vendure from "@vendure/core"
-import assert from "node:assert/strict"
-import { execFile, spawnSync } from "node:child_process"
-import { randomBytes } from "node:crypto"
 import { once } from "node:events"
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import http from "node:http"
 import type { AddressInfo } from "node:net"
-import { tmpdir } from "node:os"
-import { join, resolve } from "node:path"
-import { setTimeout as sleep } from "node:timers/promises"
-import { promisify } from "node:util"
-import pg from "pg"
 import { HoldfastPlugin } from "../src/index.js"
 
 process.env.VENDURE_DISABLE_TELEMETRY = "true"
 /** Vendure's public address in the gateway's configuration. A Browser goes to Vendure's port instead. */
 const SHOP = "https://shop.example"
-const program = resolve(process.env.BUILD_DIR ?? "../../build-test", "tools/ctl/holdfastctl")
-const dir = mkdtempSync(join(tmpdir(), "vendure-"))
-const env: NodeJS.ProcessEnv = {
-    PATH: process.env.PATH, HOLDFAST_DEMO_DIR: join(dir, "cluster"),
-    HOLDFAST_USERS_MAX: "500000", HOLDFAST_ELIGIBILITIES_MAX: "1000000",
-    HOLDFAST_ORDERS_MAX: "500000", HOLDFAST_IDEMPOTENCY_MAX: "1000000", HOLDFAST_SEGMENT_SIZE: "8MiB",
-}
+const cluster = new Demo()
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the answers of GraphQL and holdfastctl
 export type Json = any
 
-export async function ctl(...args: string[]): Promise<Json> {
-    return JSON.parse((await promisify(execFile)(program, [...args, "-o", "json"], { env })).stdout)
-}
-
-export async function until<T>(what: string, probe: () => T | Promise<T>): Promise<NonNullable<T>> {
-    for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(200)) {
-        const result = await probe()
-        if (result) return result
-    }
-    assert.fail(`timed out waiting until ${what}`)
+export function ctl(...args: string[]): Promise<Json> {
+    return cluster.ctl(...args)
 }
 
 /** What the payment platform was asked to do, by order code. */
@@ -108,44 +86,29 @@ async function listen(server: http.Server): Promise<number> {
 }
 
 export async function start(): Promise<void> {
-    const gatewayConfig = join(dir, "gateway.conf")
-    const checkoutSecret = randomBytes(32).toString("hex")
-    writeFileSync(join(dir, "checkout.secret"), checkoutSecret, { mode: 0o600 })
-    writeFileSync(gatewayConfig, `[holdfast-gateway]
-sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}
-checkout-url = ${SHOP}/holdfast/checkout?order={token}
-checkout-secret-file = ${join(dir, "checkout.secret")}
-`)
-    const cluster = await ctl("demo", "up", "--no-backup", "--gateway-config", gatewayConfig)
-    Object.assign(env, {
-        HOLDFAST_ENDPOINTS: cluster.endpoints, HOLDFAST_CLUSTER_KEY_FILE: cluster.secrets.cluster_key_file,
-        HOLDFAST_POSTGRES_URL: cluster.postgres_url, HOLDFAST_API_KEYS_FILE: cluster.secrets.api_keys_file,
+    await cluster.up({
+        nodes: 3,
+        gatewayConfig: [`sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}`, `checkout-url = ${SHOP}/holdfast/checkout?order={token}`],
     })
     const { key } = await ctl("key", "add", "vendure", "shop")
-    const processes: Json[] = await ctl("demo", "status")
-    process.kill(processes.find(({ name }) => name === "gateway").pid, "SIGHUP")
-    const database = new pg.Client(cluster.postgres_url)
-    await database.connect()
-    await database.query("CREATE DATABASE vendure").finally(() => database.end())
+    process.kill(cluster.pidOf("gateway"), "SIGHUP")
+    await cluster.createDatabase("vendure")
     app = await vendure.bootstrap({
         apiOptions: { hostname: "127.0.0.1", port: 0 },
         authOptions: { requireVerification: false, superadminCredentials: { identifier: "anna", password: "test" } },
-        dbConnectionOptions: {
-            type: "postgres", host: database.host, port: database.port, username: database.user, password: database.password,
-            database: "vendure", synchronize: true,
-        },
+        dbConnectionOptions: { type: "postgres", url: cluster.postgresUrl("vendure"), synchronize: true },
         paymentOptions: { paymentMethodHandlers: [card] },
         schedulerOptions: { runTasksInWorkerOnly: false },
         logger: new vendure.DefaultLogger({ level: vendure.LogLevel.Error }),
         plugins: [vendure.DefaultSchedulerPlugin.init(), HoldfastPlugin.init({
             url: cluster.url, apiUrl: `http://127.0.0.1:${await listen(proxy)}`, key,
-            userSecret: readFileSync(cluster.secrets.user_token_secret_file, "utf8").trim(),
-            checkoutSecret, signInUrl: "/storefront/sign-in?next={next}", checkoutUrl: "/storefront/checkout",
+            userSecret: cluster.secret("user-token"), checkoutSecret: cluster.secret("checkout"),
+            signInUrl: "/storefront/sign-in?next={next}", checkoutUrl: "/storefront/checkout",
         })],
     })
     Object.assign(urls, { holdfast: cluster.url, vendure: await app.getUrl() })
     holdfast = new Holdfast({ url: cluster.url, token: key })
-    await until("the gateway knows the key", () =>
+    await until("the gateway to accept the new key", () =>
         holdfast.call("listPayments", { query: { state: "to_return" } }).catch(() => undefined))
 
     await app.get(vendure.Populator).populateInitialData({
@@ -160,11 +123,5 @@ checkout-secret-file = ${join(dir, "checkout.secret")}
 export async function stop(): Promise<void> {
     await app?.close()
     proxy.close().closeAllConnections()
+    await cluster.stop()
 }
-
-// Vendure ends the process if it cannot start, so the cluster is stopped here and not in `stop`.
-process.on("exit", () => {
-    spawnSync(program, ["demo", "down", "--wipe", "--yes"], { env })
-    rmSync(dir, { recursive: true })
-})
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1))

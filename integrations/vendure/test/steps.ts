@@ -1,7 +1,8 @@
 // What buyers and staff do, through Vendure's Shop and Admin APIs and holdfast's public listener.
 import { Holdfast, type Schemas } from "@holdfast/client"
+import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
-import { admin, Browser, ctl, holdfast, type Json, until, urls } from "./shop.js"
+import { admin, Browser, ctl, holdfast, type Json, urls } from "./shop.js"
 
 const RESULT = "{ __typename ... on ErrorResult { errorCode message } }"
 let serial = 0
@@ -102,17 +103,17 @@ export class Buyer extends Browser {
     }
 
     async reaches(state: string, status: string): Promise<void> {
-        await until(`the order is ${state} and ${status}`, async () =>
+        await until(`the order to be ${state} and ${status}`, async () =>
             (await this.inVendure()).state === state && (await this.inHoldfast()).status === status)
     }
 
     async noted(text: RegExp): Promise<void> {
-        await until(`the order has the note ${text}`, async () =>
+        await until(`the order to have the note ${text}`, async () =>
             (await this.inVendure()).history.items.some((entry: Json) => text.test(entry.data.note ?? "")))
     }
 
     async expired(): Promise<void> {
-        await until("the reservation has expired", async () => (await this.inHoldfast()).status === "expired")
+        await until("the reservation to expire", async () => (await this.inHoldfast()).status === "expired")
     }
 }
 

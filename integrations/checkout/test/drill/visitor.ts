@@ -3,8 +3,8 @@ import assert from "node:assert/strict"
 import path from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { Holdfast, HoldfastError } from "@holdfast/client"
+import { PATIENCE_MS } from "@holdfast/fixture"
 import { type Checkout, type Shop, until } from "../support/index.js"
-import { PATIENCE_MS } from "../support/wait.js"
 import { untilDespiteKills } from "./faults.js"
 
 const AGAIN_MS = 300

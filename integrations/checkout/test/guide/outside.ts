@@ -3,9 +3,9 @@
 import assert from "node:assert/strict"
 import { createInterface } from "node:readline"
 import { Holdfast } from "@holdfast/client"
+import { until } from "@holdfast/fixture"
 import { MailServer } from "../support/mail.js"
 import { StripeStandIn } from "../support/stripe/stand-in.js"
-import { until } from "../support/wait.js"
 
 const SHOP = "https://shop.example"
 const [endpoint = "", ...types] = process.argv.slice(2)

@@ -3,8 +3,8 @@ import assert from "node:assert/strict"
 import { existsSync, readFileSync } from "node:fs"
 import path from "node:path"
 import { fileURLToPath } from "node:url"
+import { PATIENCE_MS } from "@holdfast/fixture"
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core"
-import { PATIENCE_MS } from "./wait.js"
 
 const FLAGS = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
     "--disable-component-update", "--disable-sync", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]

@@ -1,9 +1,9 @@
 // A real SMTP server on loopback, with an inbox.
 import { EventEmitter, once } from "node:events"
+import { PATIENCE_MS } from "@holdfast/fixture"
 import { type ParsedMail, simpleParser } from "mailparser"
 import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from "smtp-server"
 import { listen } from "./ports.js"
-import { PATIENCE_MS } from "./wait.js"
 
 export interface Mail {
     /** The recipients of the envelope. */

@@ -1,9 +1,9 @@
 // What the tests of money share: situations of a purchase, and its outcome on all sides.
 import assert from "node:assert/strict"
 import type { Schemas } from "@holdfast/client"
+import { Signal, until } from "@holdfast/fixture"
 import { parse } from "csv-parse/sync"
 import { locationOf, type Purchase, type SaleOptions, type Shop, STAFF } from "./shop.js"
-import { Signal, until } from "./wait.js"
 
 export interface Outcome {
     status: Schemas["OrderStatus"]

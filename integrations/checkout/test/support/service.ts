@@ -4,8 +4,7 @@ import { once } from "node:events"
 import { createInterface } from "node:readline"
 import { text } from "node:stream/consumers"
 import { fileURLToPath } from "node:url"
-import { ENVIRONMENT } from "./cluster.js"
-import { until } from "./wait.js"
+import { ENVIRONMENT, until } from "@holdfast/fixture"
 
 const BUILT = fileURLToPath(new URL("../../src/main.js", import.meta.url))
 

@@ -3,16 +3,16 @@ import assert from "node:assert/strict"
 import { mkdirSync, writeFileSync } from "node:fs"
 import path from "node:path"
 import { Holdfast, type Schemas } from "@holdfast/client"
+import { type DemoOptions, until } from "@holdfast/fixture"
 import pg from "pg"
 import { stringify } from "smol-toml"
 import { z } from "zod"
-import { Cluster, type ClusterOptions } from "./cluster.js"
+import { Cluster } from "./cluster.js"
 import { MailServer } from "./mail.js"
 import { reservePort } from "./ports.js"
 import { Service } from "./service.js"
 import type { Checkout, Choices } from "./stripe/sessions.js"
 import { StripeStandIn } from "./stripe/stand-in.js"
-import { until } from "./wait.js"
 
 export const STAFF = "ops@shop.example"
 
@@ -22,7 +22,7 @@ const STRIPE_UNITS: Record<string, number> = { ISK: 100, UGX: 100, MGA: 0.01 }
 /** A part of the configuration file. Tables are merged with the defaults, and `undefined` removes an option. */
 export type Settings = Record<string, unknown>
 
-export interface ShopOptions extends ClusterOptions {
+export interface ShopOptions extends DemoOptions {
     config?: Settings
     /** Files beside the configuration file, by name. */
     files?: Record<string, string>
@@ -129,7 +129,7 @@ export class Shop {
     }
 
     /** Another shop on the same cluster, with its own service and stand-ins. The sale page knows only the first. */
-    async sibling(options: Omit<ShopOptions, keyof ClusterOptions> = {}): Promise<Shop> {
+    async sibling(options: Omit<ShopOptions, keyof DemoOptions> = {}): Promise<Shop> {
         return Shop.open(this.cluster, this.family, await reservePort(), options)
     }
 

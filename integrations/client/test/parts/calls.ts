@@ -21,7 +21,7 @@ export function calls(cluster: Cluster): void {
         for (const user of ["a", "b", "c", "d", "e"]) {
             placed.push((await cluster.admin.placeOrder(wish(user))).order_id)
         }
-        const { url, seen } = await proxy(t, cluster.url)
+        const { url, seen } = await proxy(t, cluster.adminUrl)
         const listed = []
         const holdfast = new Holdfast({ url, token: cluster.secret("backend.key") })
         for await (const order of holdfast.list("listOrders", { query: { sale_id: "list", limit: 2 } })) {

@@ -101,8 +101,8 @@ export function events(cluster: Cluster): void {
     after(async () => (await listening).close())
 
     test("every type and every field is sent as openapi.json describes it", async () => {
-        const added = await cluster.ctl("webhook", "add", "all", (await listening).url, "--from-start", "-o", "json")
-        secret = (JSON.parse(added) as { secret: string }).secret
+        const added = await cluster.ctl("webhook", "add", "all", (await listening).url, "--from-start")
+        secret = (added as { secret: string }).secret
         for (const scenario of [delivery, eligibilities, paidOrders, paymentsToReturn, unpaidOrders]) {
             await scenario(cluster)
         }

@@ -17,7 +17,7 @@ function keysOf(seen: Received[]): Set<unknown> {
 export function silence(cluster: Cluster): void {
     test("one order after an answer that never comes", async t => {
         const wish = await cluster.sale("silence", 5)
-        const { url, seen } = await proxy(t, cluster.url, forward => forward())
+        const { url, seen } = await proxy(t, cluster.adminUrl, forward => forward())
         await new Holdfast({ url, token: cluster.secret("backend.key"), timeoutMs: 60_000 }).placeOrder(wish("ann"))
         assert.deepEqual([seen.length > 1, (await cluster.ordersOf("silence")).length], [true, 1])
     })
@@ -25,7 +25,7 @@ export function silence(cluster: Cluster): void {
 
 export function retries(cluster: Cluster): void {
     async function through(t: TestContext, ...steps: Step[]): Promise<{ holdfast: Holdfast, seen: Received[] }> {
-        const { url, seen } = await proxy(t, cluster.url, ...steps)
+        const { url, seen } = await proxy(t, cluster.adminUrl, ...steps)
         return { holdfast: new Holdfast({ url, token: cluster.secret("admin.key") }), seen }
     }
 
@@ -137,7 +137,7 @@ export function retries(cluster: Cluster): void {
 
     test("a timeout or a signal ends a write with an unknown outcome, unless nothing was sent", async t => {
         const end = new AbortController()
-        const { url, seen } = await proxy(t, cluster.url, () => end.abort(), () => undefined)
+        const { url, seen } = await proxy(t, cluster.adminUrl, () => end.abort(), () => undefined)
         const options = { path: { sale: "none" }, idempotencyKey: "ended" }
         const unknown = { ...UNKNOWN, idempotencyKey: "ended" }
         await assert.rejects(new Holdfast({ url }).call("pauseSale", { ...options, signal: end.signal }), unknown)
@@ -152,9 +152,9 @@ export function retries(cluster: Cluster): void {
 export function frozenNode(cluster: Cluster): void {
     test("one order although the node hangs", async t => {
         const wish = await cluster.sale("frozen", 5)
-        const pid = cluster.nodePid()
+        const pid = cluster.pidOf("node-1")
         let status = 0
-        const { url } = await proxy(t, cluster.url, async (forward, to) => {
+        const { url } = await proxy(t, cluster.adminUrl, async (forward, to) => {
             process.kill(pid, "SIGSTOP")
             const answer = await forward({ prefer: "wait=1" }).finally(() => process.kill(pid, "SIGCONT"))
             status = answer.status

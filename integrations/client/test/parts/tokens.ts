@@ -7,7 +7,7 @@ const OTHER_SECRET = "x".repeat(32)
 
 export function tokens(cluster: Cluster): void {
     const buyer = async (...token: Parameters<typeof signUserToken>): Promise<Holdfast> =>
-        new Holdfast({ url: cluster.url, token: await signUserToken(...token) })
+        new Holdfast({ url: cluster.adminUrl, token: await signUserToken(...token) })
 
     test("the gateway accepts a user token with its claims, until it expires", async () => {
         const { sale_id, lines } = (await cluster.sale("members", 5, { token_claims: [{ name: "member" }] }))("")

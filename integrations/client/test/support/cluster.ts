@@ -1,71 +1,21 @@
-// A demo cluster of one node with PostgreSQL and a relay.
-import { execFile, spawn } from "node:child_process"
-import { once } from "node:events"
-import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-import { promisify } from "node:util"
+// A cluster of one node, and the sales that the tests open in it.
+import { readFileSync } from "node:fs"
+import { Demo } from "@holdfast/fixture"
 import { Holdfast, type Schemas } from "../../src/index.js"
-import { BUILD_DIR } from "../../tools/generated.js"
-
-const NODE_OPTIONS = `shards = 2
-users-max = 500000
-eligibilities-max = 1000000
-orders-max = 500000
-idempotency-max = 1000000
-segment-size = 8MiB
-`
-
-/** Waits for the end of its input, which also comes when the test is killed. */
-const JANITOR = `read -r _; "$1" demo down --dir "$2/demo" --wipe --yes && rm -r "$2"`
 
 export const PRICE = 1000
 
-export class Cluster {
-    readonly #folder = mkdtempSync(join(tmpdir(), "holdfast-client-"))
-    readonly #demo = join(this.#folder, "demo")
-    readonly #env: Record<string, string> = {}
-    readonly #janitor = spawn("sh", ["-c", JANITOR, "sh", join(BUILD_DIR, "tools/ctl/holdfastctl"), this.#folder],
-        { detached: true, stdio: ["pipe", "ignore", "inherit"] })
-    /** The administration listener, which has every route. */
-    url = ""
+export class Cluster extends Demo {
     admin!: Holdfast
 
     async start(): Promise<void> {
-        chmodSync(this.#folder, 0o755) // PostgreSQL runs as another user if the test runs as root
-        const [node, gateway] = [join(this.#folder, "node.ini"), join(this.#folder, "gateway.ini")]
-        writeFileSync(node, NODE_OPTIONS)
-        writeFileSync(gateway, "checkout-url = https://shop.example/pay?order={token}\n" +
-            `checkout-secret-file = ${join(this.#demo, "secrets/checkout")}\n`)
-        await this.ctl("demo", "up", "--dir", this.#demo, "--nodes", "1", "--no-backup", "--node-config", node,
-            "--gateway-config", gateway)
-        for (const [, name, value] of readFileSync(join(this.#demo, "env"), "utf8").matchAll(/^export (\w+)='?(.*?)'?$/gm)) {
-            this.#env[name!] = value!
-        }
-        this.url = this.#env.HOLDFAST_ADMIN_URL!
-        this.admin = new Holdfast({ url: this.url, token: this.secret("admin.key") })
-    }
-
-    async stop(): Promise<void> {
-        this.#janitor.stdin.end()
-        await once(this.#janitor, "exit")
-    }
-
-    async ctl(...words: string[]): Promise<string> {
-        const outside = Object.entries(process.env).filter(([name]) => !name.startsWith("HOLDFAST_"))
-        const env = { ...Object.fromEntries(outside), ...this.#env }
-        return (await promisify(execFile)(join(BUILD_DIR, "tools/ctl/holdfastctl"), words, { env })).stdout
+        await this.up({ nodeConfig: ["shards = 2"], gatewayConfig: ["checkout-url = https://shop.example/pay?order={token}"] })
+        this.admin = new Holdfast({ url: this.adminUrl, token: this.secret("admin.key") })
     }
 
     /** The file's content as a user reads it, with its line feed. */
-    secret(name: string): string {
-        return readFileSync(join(this.#demo, "secrets", name), "utf8")
-    }
-
-    nodePid(): number {
-        const state = JSON.parse(readFileSync(join(this.#demo, "demo.json"), "utf8")) as
-            { processes: { "node-1": { pid: number } } }
-        return state.processes["node-1"].pid
+    override secret(name: Parameters<Demo["secret"]>[0]): string {
+        return readFileSync(this.secretFile(name), "utf8")
     }
 
     /** Opens a sale with a SKU of the same ID, and returns an order of one unit for a user. */
