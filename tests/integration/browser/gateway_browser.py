@@ -5,17 +5,13 @@
 import contextlib
 import http.server
 import json
-import signal
-import sys
+import pathlib
 import threading
 
-from selenium import webdriver
-from selenium.webdriver.chrome.options import Options
-from selenium.webdriver.chrome.service import Service
-
 import harness  # noqa: F401
-import gateway_harness
-from processes import free_port
+from buyers import browser
+from clusters.gateway import run_gateway_tests
+from clusters.signals import reload
 
 ORDER = {"sale_id": "open", "lines": [{"sku": "A", "quantity": 1}]}
 
@@ -63,23 +59,6 @@ def shop_page():
     finally:
         server.shutdown()
         server.server_close()
-
-
-@contextlib.contextmanager
-def browser():
-    """A Chromium that reaches nothing but this machine."""
-    options = Options()
-    options.binary_location = "/usr/bin/chromium"
-    for flag in ("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--no-first-run",
-                 "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                 "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):
-        options.add_argument(flag)
-    driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver", port=free_port()), options=options)
-    driver.set_script_timeout(gateway_harness.PATIENCE_S)
-    try:
-        yield driver
-    finally:
-        driver.quit()
 
 
 def preflight(stage, origin, method="POST", path="/v1/orders", listener="public", **headers):
@@ -196,20 +175,15 @@ def test_no_page_without_an_origin(stage):
 
 
 def test_origins_are_reloaded(stage):
-    file = stage.path("gateway.ini")
-    with open(file, "w") as f:
-        f.write("allow-origin = https://one.example\n")
-    stage.restart("--config", file)
+    file = pathlib.Path(stage.path("gateway.ini"))
+    file.write_text("allow-origin = https://one.example\n")
+    stage.restart("--config", str(file))
     assert preflight(stage, "https://one.example").headers.get("access-control-allow-origin")
-    with open(file, "w") as f:
-        f.write("allow-origin = https://two.example/\n")
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("'https://two.example/' is not an origin")
+    file.write_text("allow-origin = https://two.example/\n")
+    reload(stage.gateway, "'https://two.example/' is not an origin")
     assert preflight(stage, "https://one.example").headers.get("access-control-allow-origin")
-    with open(file, "w") as f:
-        f.write("allow-origin = https://two.example\n")
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("reloaded")
+    file.write_text("allow-origin = https://two.example\n")
+    reload(stage.gateway)
     assert preflight(stage, "https://two.example").headers.get("access-control-allow-origin")
     assert not preflight(stage, "https://one.example").headers.get("access-control-allow-origin")
 
@@ -220,4 +194,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

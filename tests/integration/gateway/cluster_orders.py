@@ -3,16 +3,15 @@
 
     cluster_orders.py BUILD
 """
-import sys
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster
 
 ORDERS = 7
 
 
 def main():
-    with Cluster(sys.argv[1], nodes=1, gateway_options=["--workers", "2"]) as c:
+    with Cluster(harness.build(), nodes=1, gateway_options=["--workers", "2"]) as c:
         stage = c.stage
         stage.wait_ready()
         c.shop("drop", "A", ORDERS)
@@ -28,8 +27,7 @@ def main():
             return orders if sum(orders["cluster_placed"]) >= ORDERS else None
         orders = c.wait("the orders of the other gateway", counted)
         assert sum(orders["cluster_placed"]) == ORDERS and sum(orders["placed"]) == 0, orders
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

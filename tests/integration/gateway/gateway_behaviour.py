@@ -2,7 +2,6 @@
 
     gateway_behaviour.py GATEWAY NODE [--https-workers] [NAME …]        only the tests with these names
 """
-import datetime
 import hashlib
 import hmac
 import itertools
@@ -18,12 +17,14 @@ import struct
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 
-import harness  # noqa: F401
-import gateway_harness
-from processes import children
+import harness
+from clients.metrics import metric
+from clients.times import unix_time
+from clients.web import fetch
+from clusters.gateway import run_gateway_tests
+from clusters.signals import frozen, reload
+from processes import PATIENCE_S, children, free_port, wait
 
 SEED = int(os.environ.get("SEED", "1"))
 
@@ -36,13 +37,6 @@ def order_body(user, sku="A", quantity=1):
 def order_request(stage, user, key, **headers):
     return stage.request_bytes("POST", "/v1/orders", order_body(user),
                                {**stage.authorization("backend"), "Idempotency-Key": key, **headers})
-
-
-def eventually(what, check):
-    end = time.monotonic() + gateway_harness.PATIENCE_S
-    while not check():
-        assert time.monotonic() < end, what
-        time.sleep(0.02)
 
 
 def stock(stage, sku):
@@ -79,11 +73,10 @@ def test_slow_and_fast_requests_keep_their_order(stage):
 def test_the_time_goes_on(stage):
     """Also while nothing happens, and near the clock of this machine, which the only node has, too."""
     def now():
-        text = stage.expect(200, "GET", "/v1/time").json["time"]
-        return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+        return unix_time(stage.expect(200, "GET", "/v1/time").json["time"])
     first = now()
-    assert abs(first - time.time()) < gateway_harness.PATIENCE_S
-    eventually("the time stands still", lambda: now() > first + 0.3)
+    assert abs(first - time.time()) < PATIENCE_S
+    wait("the time goes on", lambda: now() > first + 0.3)
 
 
 def test_patches_at_the_same_time_are_all_kept(stage):
@@ -237,12 +230,9 @@ def test_refused_orders_of_many(stage):
         assert (answer.status, answer.json["field"]) == (400, field), answer.body
     assert stage.expect(404, "GET", "/v1/order-requests/x", who="backend").code == "NOT_FOUND", "nothing happened"
     assert batch(stage, orders, "user:some1").status == 403
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         answer = stage.call("POST", "/v1/orders/batch", {"orders": [batch_order("late", "late-1")]}, who="backend",
                             headers={"Prefer": "wait=1"})
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     assert answer.json["results"][0]["status"] in (503, 504), answer.body
     assert batch(stage, [batch_order("late", "late-1")]).json["results"][0]["status"] == 201
 
@@ -255,13 +245,13 @@ def client_environment(stage):
 
 def page_example(name, page):
     """The Python program of this name in that page of docs/."""
-    page = pathlib.Path(__file__).resolve().parents[3] / "docs" / page
+    page = harness.ROOT / "docs" / page
     return re.search(rf"^```python\n(# {re.escape(name)} .*?)^```$", page.read_text(), re.M | re.S)[1]
 
 
 def test_examples_of_the_page(stage):
     user_token = ["-c", page_example("user_token.py", "guides/ordering.md")]
-    report_payment = ["-B", pathlib.Path(__file__).resolve().parents[3] / "examples/payments/report_payment.py"]
+    report_payment = ["-B", harness.ROOT / "examples/payments/report_payment.py"]
 
     def example(program, *arguments, wrong=None):
         return subprocess.run([sys.executable, *program, *arguments], check=True, text=True, timeout=60,
@@ -293,7 +283,7 @@ def run_commands_of(stage, path, sale="launch", sku="phone-x"):
     for who in ("backend", "admin"):
         environment[f"HOLDFAST_{who.upper()}_KEY_FILE"] = stage.path(who + ".key")
         pathlib.Path(stage.path(who + ".key")).write_text(stage.keys[who] + "\n")
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs" / path).read_text()
+    page = (harness.ROOT / "docs" / path).read_text()
     page = page.replace("launch", sale).replace("phone-x", sku)
     commands = [c for block in re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)
                 for c in re.split(r"^(?=curl )", block, flags=re.M) if "/v1/" in c]
@@ -327,15 +317,10 @@ def test_commands_of_the_ordering_guide(stage):
     assert (request["state"], request["order_id"]) == ("placed", placed["order_id"]), request
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as s:
-        return s.getsockname()[1]
-
-
 def test_payment_adapter_of_the_page(stage):
     """A platform of its own kind, its events through the adapter that docs/guides/payments.md describes."""
     port = free_port()
-    program = pathlib.Path(__file__).resolve().parents[3] / "examples/payments/payment_adapter.py"
+    program = harness.ROOT / "examples/payments/payment_adapter.py"
     adapter = subprocess.Popen(
         [sys.executable, program, str(port)], stderr=subprocess.DEVNULL,
         env={**client_environment(stage), "HOLDFAST_URL": stage.url("public"), "PLATFORM_SECRET": "platform",
@@ -343,20 +328,16 @@ def test_payment_adapter_of_the_page(stage):
 
     def tell(event, secret=b"platform"):
         body = json.dumps(event).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{port}/", body, {
-            "X-Platform-Signature": hmac.new(secret, body, hashlib.sha256).hexdigest()})
-        try:
-            with urllib.request.urlopen(request, timeout=gateway_harness.PATIENCE_S) as answer:
-                return answer.status, json.load(answer)
-        except urllib.error.HTTPError as e:
-            return e.code, None
+        signature = hmac.new(secret, body, hashlib.sha256).hexdigest()
+        answer = fetch(f"http://127.0.0.1:{port}/", body=body, headers={"X-Platform-Signature": signature}, status=None)
+        return answer.status, json.loads(answer.body) if answer.status == 200 else None
 
     def listens():
         with socket.socket() as s:
             return s.connect_ex(("127.0.0.1", port)) == 0
 
     try:
-        eventually("the adapter does not listen", listens)
+        wait("the adapter listens", listens)
         order = stage.expect(201, "POST", "/v1/orders", order_body("petra"), who="backend", key="adapter-1").json
         charge = {"id": "ch_1", "reference": order["order_id"], "amount": str(order["amount"] / 100), "currency": "eur"}
         assert tell({"id": "ev_1", "event": "charge.captured", "charge": charge}, b"another")[0] == 401
@@ -415,7 +396,7 @@ def crowd(stage, path, wires=40, each=50, others=0, **headers):
     all_wires = [stage.connect("public") for _ in range(wires)]
     for wire in all_wires:
         wire.send(request * each)
-    eventually("the crowd does not wait", lambda: in_flight(stage) == others + wires * each)
+    wait("the crowd waits", lambda: in_flight(stage) == others + wires * each)
     return all_wires, each
 
 
@@ -424,7 +405,7 @@ def vanish(stage, wires):
     for wire in wires:
         wire.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         wire.socket.close()
-    eventually("requests of callers that vanished still wait", lambda: in_flight(stage) == 0)
+    wait("requests of callers that vanished end", lambda: in_flight(stage) == 0)
 
 
 def crowd_costs_nothing(stage, path, **options):
@@ -445,13 +426,10 @@ def test_who_waits_costs_nothing(stage):
     # For a log index: each waits at a node.
     vanish(stage, crowd_costs_nothing(stage, "/v1/skus?min_index=99999999999", Prefer="wait=60")[0])
     # For the end of an order that is on its way: it wakes them.
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         stage.expect(202, "POST", "/v1/orders", order_body("crowd"), who="backend", key="crowd-1",
                      headers={"Prefer": "respond-async"})
         wires, each = crowd_costs_nothing(stage, "/v1/order-requests/crowd-1?wait=60", others=1)
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     states = {wire.read().json["state"] for wire in wires for _ in range(each)}
     assert states == {"placed"}, states
     for wire in wires:
@@ -493,12 +471,8 @@ def test_the_next_page_is_a_uri(stage):
     stage.put_sale("a|b", ["A"])
     for user in ("page1", "page2"):
         stage.expect(201, "POST", "/v1/sales/a%7Cb/eligibilities", {"user_id": user}, who="backend")
-    wire = stage.connect("admin")
-    wire.send(stage.request_bytes("GET", "http://h/v1/sales/a|b/eligibilities?limit=1", None,
-                                  stage.authorization("backend")))
-    link = wire.read().headers["link"]
+    link = stage.call("GET", "http://h/v1/sales/a|b/eligibilities?limit=1", who="backend", listener="admin").headers["link"]
     assert re.fullmatch(r'</v1/sales/a%7Cb/eligibilities\?cursor=[\w.~%-]+&limit=1>; rel="next"', link), link
-    wire.close()
 
 
 def test_reading_what_was_written(stage):
@@ -547,7 +521,7 @@ def test_slow_reader_harms_nobody(stage):
             sent += request
     except (TimeoutError, BlockingIOError):
         pass
-    wire.socket.settimeout(gateway_harness.PATIENCE_S)
+    wire.socket.settimeout(PATIENCE_S)
     for i in range(20):
         assert stage.call("GET", "/livez").status == 200
     sizes = {len(wire.read().body) for _ in range(len(sent) // len(request))}
@@ -562,7 +536,7 @@ def test_a_slow_line_gets_the_whole_answer(stage):
     line = socket.socket()
     line.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
     line.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # as in a real network: the kernel keeps little
-    line.settimeout(gateway_harness.PATIENCE_S)
+    line.settimeout(PATIENCE_S)
     line.connect(("127.0.0.1", stage.ports["public"]))
     line = stage.tls.wrap_socket(line, server_hostname="127.0.0.1") if stage.tls else line
     line.sendall(stage.request_bytes("GET", "/openapi.json", None, {"Connection": "close"}))
@@ -582,19 +556,11 @@ def test_callers_that_vanish(stage):
     for i in range(50):
         answer = stage.place("open", f"gone{i}", f"gone-{i}")
         assert answer.status == 201, answer.body
-    eventually("requests of callers that vanished are still held",
-               lambda: metric(stage, "holdfast_http_requests_in_flight") == 1)
-
-
-def metric(stage, name):
-    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    found = re.search(rf"^{re.escape(name)} ([0-9.e+]+)$", page, re.M)
-    assert found, f"no {name} in the metrics"
-    return float(found[1])
+    wait("requests of callers that vanished end", lambda: in_flight(stage) == 0)
 
 
 def test_metrics(stage):
-    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
+    page = stage.metrics_text()
     families = set()
     for line in page.splitlines():
         if line.startswith("# TYPE "):
@@ -639,14 +605,11 @@ def test_changes_say_who_made_them(stage):
 def access_lines(path, wanted, part=""):
     """So many lines, at the least: the log is written a few times a second. Without those of wait_ready,
     which asks as often as the machine is slow."""
-    end = time.monotonic() + gateway_harness.PATIENCE_S
-    while True:
-        lines = [line for line in (path.read_text().splitlines() if path.exists() else [])
-                 if part in line and "/readyz" not in line]
-        if len(lines) >= wanted:
-            return lines
-        assert time.monotonic() < end, lines
-        time.sleep(0.02)
+    def lines():
+        return [line for line in (path.read_text().splitlines() if path.exists() else [])
+                if part in line and "/readyz" not in line]
+    wait(f"{wanted} lines in {path}", lambda: len(lines()) >= wanted)
+    return lines()
 
 
 def test_access_log(stage):
@@ -676,8 +639,7 @@ def test_access_log(stage):
     keys = pathlib.Path(stage.path("api-keys"))
     right = keys.read_text()
     keys.write_text(right + "a mistake\n")
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("not reloaded")
+    reload(stage.gateway, "not reloaded")
     keys.write_text(right)
     stage.expect(200, "GET", "/livez")
     assert json.loads(access_lines(log, 1)[0])["path"] == "/livez"
@@ -735,37 +697,29 @@ def test_noise(stage):
 
 def test_idle_connection_is_closed(stage):
     stage.restart("--idle-timeout", "300ms")
-    wire = stage.connect("public")
-    wire.send(stage.request_bytes("GET", "/livez"))
-    assert wire.read().status == 200
-    assert wire.at_end() == b""
-    wire.close()
+    with stage.connect("public") as wire:
+        stage.expect(200, "GET", "/livez", wire=wire)
+        assert wire.at_end() == b""
 
 
 def test_asking_without_waiting(stage):
     """?wait=0 is answered at once, however long the gateway waits by default."""
     stage.restart("--wait", "60s")
-    wire = stage.connect("public")
-    wire.socket.settimeout(30)
-    wire.send(stage.request_bytes("GET", "/v1/order-requests/never?wait=0", None, stage.authorization("backend")))
-    assert wire.read().status == 404
-    wire.close()
+    with stage.connect("public") as wire:
+        wire.socket.settimeout(30)
+        stage.expect(404, "GET", "/v1/order-requests/never?wait=0", who="backend", wire=wire)
 
 
 def test_limits(stage):
     stage.restart("--connections-max", "4", "--requests-max", "2" if stage.https_workers else "1")  # one for each worker
     wires = [stage.connect("public") for _ in range(4)]
-    wait = stage.request_bytes("GET", "/v1/order-requests/none?wait=60", None,
-                               stage.authorization("backend"))
-    wires[0].send(wait)
+    wires[0].send(stage.request_bytes("GET", "/v1/order-requests/none?wait=60", None, stage.authorization("backend")))
 
     others = itertools.cycle(wires[1:])  # one of them has the same worker
 
     def second_is_refused():
-        wire = next(others)
-        wire.send(stage.request_bytes("GET", "/livez"))
-        return wire.read().code == "QUEUE_FULL"
-    eventually("a request beyond --requests-max is run", second_is_refused)
+        return stage.call("GET", "/livez", wire=next(others)).code == "QUEUE_FULL"
+    wait("a request beyond --requests-max is refused", second_is_refused)
     for w in wires:
         w.close()
 
@@ -784,8 +738,7 @@ def test_same_bytes_after_a_restart(stage):
 
 def test_outcome_unknown_is_settled_by_the_key(stage):
     before = stock(stage, "A")
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         wire = stage.connect("public")
         head, body = order_request(stage, "patient", "patient-1", Prefer="wait=1").split(b"\r\n\r\n", 1)
         wire.send(head + b"\r\n\r\n")
@@ -797,14 +750,12 @@ def test_outcome_unknown_is_settled_by_the_key(stage):
         assert (unknown.status, unknown.code) == (504, "OUTCOME_UNKNOWN"), unknown.body
         assert unknown.headers["retry-after"] == "1"
         wire.close()
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     settled = []
 
     def placed():
         settled.append(stage.place("open", "patient", "patient-1"))
         return settled[-1].status == 201
-    eventually("the order is never placed", placed)
+    wait("the order is placed", placed)
     assert stage.place("open", "patient", "patient-1").body == settled[-1].body
     after = stock(stage, "A")
     assert after["reserved"] == before["reserved"] + 1, "not exactly one order"
@@ -818,7 +769,7 @@ def test_node_dies_with_an_order_on_its_way(stage):
     stage.node.child.send_signal(signal.SIGSTOP)
     wire = stage.connect("public")
     wire.send(order_request(stage, "orphan", "orphan-1", Prefer="wait=3"))
-    eventually("the order is never sent", lambda: metric(stage, "holdfast_proposals_pending") == 1)
+    wait("the order is sent", lambda: metric(stage, "holdfast_proposals_pending") == 1)
     stage.node.stop(signal.SIGKILL)
     unknown = wire.read()
     wire.close()
@@ -834,7 +785,7 @@ def test_no_node(stage):
         return  # it keeps nothing
     first = stage.place("open", "steady", "steady-1")
     stage.node.stop(signal.SIGKILL)
-    eventually("readyz stays ready without a node", lambda: stage.call("GET", "/readyz").status == 503)
+    wait("readyz reports the missing node", lambda: stage.call("GET", "/readyz").status == 503)
     refused = stage.call("POST", "/v1/orders", order_body("steady"), who="backend", key="steady-2",
                          headers={"Prefer": "wait=1"})
     assert (refused.status, refused.code) == (503, "NO_LEADER"), refused.body
@@ -863,19 +814,15 @@ def test_orders_wait_for_a_leader(stage):
 
 def test_end_finishes_what_was_taken(stage):
     idle = stage.connect("public")
-    idle.send(stage.request_bytes("GET", "/readyz"))
-    assert idle.read().status == 200
+    stage.expect(200, "GET", "/readyz", wire=idle)
     unused = stage.connect("public")
     busy = stage.connect("public")
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         busy.send(b"".join(order_request(stage, "last", f"last-{i}", Prefer="wait=60") for i in range(3)))
-        eventually("the requests do not run",
-                   lambda: metric(stage, "holdfast_http_requests_in_flight") >= 4)
+        wait("the requests run", lambda: metric(stage, "holdfast_http_requests_in_flight") >= 4)
         stage.gateway.child.send_signal(signal.SIGTERM)
         stage.gateway.wait_for("draining")
-        idle.send(stage.request_bytes("GET", "/livez"))  # as a proxy does that has not heard of the end
-        answer = idle.read()
+        answer = stage.call("GET", "/livez", wire=idle)  # as a proxy does that has not heard of the end
         assert answer.status == 200 and answer.headers["connection"] == "close"
         assert idle.at_end() == unused.at_end() == b""
 
@@ -885,17 +832,14 @@ def test_end_finishes_what_was_taken(stage):
                 return False
             except ConnectionRefusedError:
                 return True
-        eventually("it goes on accepting", refuses)
+        wait("it stops accepting", refuses)
         assert stage.gateway.child.poll() is None, "it ended before its last answer"
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     answers = [busy.read() for _ in range(3)]
     assert [a.status for a in answers] == [201] * 3, answers[0].body
     assert [a.headers.get("connection") for a in answers] == [None, None, "close"]
     assert busy.at_end() == b""
-    assert stage.gateway.child.wait(gateway_harness.PATIENCE_S) == 0
-    stage.start_gateway()
-    stage.wait_ready()
+    assert stage.gateway.child.wait(PATIENCE_S) == 0
+    stage.restart()
     assert stage.place("open", "last", "last-2").body == answers[2].body
 
 
@@ -904,11 +848,10 @@ def test_end_does_not_wait_for_a_log_index(stage):
     (gone, waiting), each = crowd(stage, "/v1/skus?min_index=99999999999", wires=2, each=2, Prefer="wait=60")
     gone.close()
     stage.gateway.child.send_signal(signal.SIGTERM)
-    assert stage.gateway.child.wait(gateway_harness.PATIENCE_S) == 0  # 1 after --drain-timeout
+    assert stage.gateway.child.wait(PATIENCE_S) == 0  # 1 after --drain-timeout
     assert [waiting.read().code for _ in range(each)] == ["INDEX_NOT_REACHED"] * each
     waiting.close()
-    stage.start_gateway()
-    stage.wait_ready()
+    stage.restart()
 
 
 def test_not_ready_before_the_end(stage):
@@ -921,7 +864,7 @@ def test_not_ready_before_the_end(stage):
     # A stream has an end then: who listens connects again, and finds another gateway.
     assert b"event: sale\n" in stage.expect(200, "GET", "/v1/sales/open/events").body
     stage.gateway.child.send_signal(signal.SIGTERM)  # a second signal
-    assert stage.gateway.child.wait(gateway_harness.PATIENCE_S) == 128 + signal.SIGTERM
+    assert stage.gateway.child.wait(PATIENCE_S) == 128 + signal.SIGTERM
 
 
 def prepare(stage):
@@ -933,4 +876,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

@@ -5,25 +5,19 @@
 import concurrent.futures
 import os
 import pathlib
-import re
-import signal
 import ssl
 import subprocess
-import sys
 import threading
 import time
 
 import harness  # noqa: F401
-import gateway_harness
 from certificates import DAY_S, RSA
+from clients.metrics import metric
+from clusters.gateway import run_gateway_tests
+from clusters.signals import reload
 from processes import PATIENCE_S, wait_until
 
-LIVE = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"
-
-
-def metric(stage, name):
-    text = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    return float(re.search(rf"^holdfast_tls_certificate_{name} (\S+)$", text, re.M)[1])
+RELOAD_FAILED = "holdfast_tls_certificate_reload_failed"
 
 
 def issue(stage, **how):
@@ -39,11 +33,8 @@ def install(stage, chain, key, name="tls"):
 
 
 def served(stage):
-    wire = stage.connect("public")
-    try:
+    with stage.connect("public") as wire:
         return ssl.DER_cert_to_PEM_cert(wire.socket.getpeercert(True)).encode()
-    finally:
-        wire.close()
 
 
 def openssl(data, *arguments):
@@ -119,8 +110,7 @@ def test_renewal_loses_no_request(stage):
         count = 0
         while not stop.is_set() or count == 0:
             stage.expect(200, "GET", "/livez")
-            kept.send(LIVE)
-            assert kept.read().status == 200
+            stage.expect(200, "GET", "/livez", wire=kept)
             count += 1
             time.sleep(0.005)
 
@@ -131,7 +121,8 @@ def test_renewal_loses_no_request(stage):
                 chain, key = issue(stage, expires_in_s=days * DAY_S, **how)
                 install(stage, chain, key)
                 assert wait_until(lambda: served(stage) == chain, every_s=0.1)
-                assert abs(metric(stage, "expiry_timestamp_seconds") - time.time() - days * DAY_S) < DAY_S
+                expiry = metric(stage, "holdfast_tls_certificate_expiry_timestamp_seconds")
+                assert abs(expiry - time.time() - days * DAY_S) < DAY_S
         finally:
             stop.set()
         pressing.result()
@@ -142,15 +133,14 @@ def test_wrong_renewal_keeps_the_old_certificate(stage):
     chain, key = issue(stage)
     install(stage, chain, issue(stage)[1])
     stage.gateway.wait_for("does not belong.*the previous certificate stays in use")
-    assert served(stage) == old and wait_until(lambda: metric(stage, "reload_failed") == 1)
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("not reloaded: the certificate")
+    assert served(stage) == old and wait_until(lambda: metric(stage, RELOAD_FAILED) == 1)
+    reload(stage.gateway, "not reloaded: the certificate")
     install(stage, *issue(stage, begins_in_s=-2 * DAY_S, expires_in_s=-DAY_S))
     stage.gateway.wait_for("expired at.*the previous certificate stays in use")
     assert served(stage) == old
     install(stage, chain, key)
-    assert wait_until(lambda: served(stage) == chain and metric(stage, "reload_failed") == 0, every_s=0.1)
+    assert wait_until(lambda: served(stage) == chain and metric(stage, RELOAD_FAILED) == 0, every_s=0.1)
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), lambda stage: None, https=True)))
+    run_gateway_tests(globals(), https=True)

@@ -3,25 +3,26 @@ changes, and the opening, soon.
 
     gateway_hot_sales.py GATEWAY NODE [NAME …]        only the tests with these names
 """
-import datetime
 import gzip
 import json
 import re
 import signal
-import sys
 import time
 
 import harness  # noqa: F401
-import gateway_harness
+from clients.metrics import metric, metrics
+from clients.times import timestamp, unix_time
+from clusters.gateway import run_gateway_tests
 from gateway_harness import Wire
+from processes import PATIENCE_S, wait
 from timing import attempts, in_time, within
 
 PATH = "/v1/sales/open"
 
 
 def counts(stage):
-    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    return [int(re.search(rf"^holdfast_hot_sale_{name}_total (\d+)", page, re.M)[1]) for name in ("answers", "renewals")]
+    samples = metrics(stage)
+    return [samples[f"holdfast_hot_sale_{name}_total"] for name in ("answers", "renewals")]
 
 
 def storm(stage, seconds, path=PATH, least=30, **headers):
@@ -88,11 +89,10 @@ def compare_encodings(stage):
 def test_the_opening_is_seen_in_time(stage):
     """Nothing happens in the cluster before the opening; the phase changes all the same."""
     opens = time.time() + 2
-    text = datetime.datetime.fromtimestamp(opens, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
-    stage.put_sale("soon", ["A"], opens_at=text)
+    stage.put_sale("soon", ["A"], opens_at=timestamp(opens))
     late = None
-    for answer in storm(stage, gateway_harness.PATIENCE_S, "/v1/sales/soon"):
-        shown = datetime.datetime.fromisoformat(answer.headers["holdfast-time"].replace("Z", "+00:00")).timestamp()
+    for answer in storm(stage, PATIENCE_S, "/v1/sales/soon"):
+        shown = unix_time(answer.headers["holdfast-time"])
         if answer.json["phase"] == "open":
             late = shown - opens
             break
@@ -183,7 +183,7 @@ def test_listeners_hear_of_changes(stage):
                and "Content-Length" not in listener.head for listener in listeners)
     first = [listener.event() for listener in listeners]
     assert all(sale["id"] == "open" for _, sale in first)
-    assert stage.expect(200, "GET", "/metrics", listener="admin").body.decode().count("holdfast_sale_listeners 300") == 1
+    assert metric(stage, "holdfast_sale_listeners") == 300
     stage.expect(200, "PATCH", PATH, {"title": "Heard"}, who="manager", listener="admin")
     for listener in listeners:
         while listener.event()[1]["title"] != "Heard":
@@ -214,7 +214,7 @@ def test_a_listener_comes_back(stage):
     stage.expect(200, "GET", "/livez")
     stage.gateway.child.send_signal(signal.SIGTERM)
     assert again.wire.at_end() is not None and late.at_end().count(b"HTTP/1.1 ") == 2
-    assert stage.gateway.child.wait(gateway_harness.PATIENCE_S) == 0
+    assert stage.gateway.child.wait(PATIENCE_S) == 0
 
 
 def test_too_many_listeners(stage):
@@ -223,14 +223,10 @@ def test_too_many_listeners(stage):
     listeners = [Listener(stage, source=f"127.0.0.{2 + i}") for i in range(4)]
     wire = Wire(stage.ports["public"])
     for i in range(70):  # more than a gateway listens to at once
-        wire.send(stage.request_bytes("GET", f"/v1/sales/other{i}/events"))
-        answer = wire.read()  # an EventSource comes back after nothing else
+        answer = stage.call("GET", f"/v1/sales/other{i}/events", wire=wire)  # an EventSource comes back after nothing else
         assert answer.status == 200 and answer.body == b": QUEUE_FULL\nretry: 10000\n\n", answer.body
     listeners.pop().wire.close()
-    end = time.monotonic() + gateway_harness.PATIENCE_S
-    while stage.call("GET", "/v1/sales/nowhere/events").status != 404:
-        assert time.monotonic() < end, "nobody can listen to another sale"
-        time.sleep(0.02)
+    wait("room for a listener of another sale", lambda: stage.call("GET", "/v1/sales/nowhere/events").status == 404)
     for listener in listeners:
         listener.wire.close()
 
@@ -265,4 +261,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

@@ -22,17 +22,17 @@ Each case is one connection. Its fields:
     format      1: in a cluster that was upgraded and is still in that data format
 $NAME in path, body and headers is what the stage calls that: $order, $paid, $expired, $foreign, …
 """
+import functools
 import json
-import os
 import pathlib
 import re
-import sys
-import time
 
-import harness  # noqa: F401
+import harness
 import first_format
-import gateway_harness
 import openapi_schema
+from clusters.gateway import arguments
+from gateway_harness import Stage
+from processes import wait
 
 
 def set_the_stage(stage):
@@ -68,11 +68,8 @@ def set_the_stage(stage):
     lease = stage.expect(201, "POST", "/v1/leases", {"name": "lock", "owner": "me", "ttl_ms": 3600000},
                          who="backend", key="stage-lease")
     names["token"] = str(lease.json["fencing_token"])
-    end = time.monotonic() + gateway_harness.PATIENCE_S
-    while stage.expect(200, "GET", f"/v1/orders/{names['expired']}?consistency=strong",
-                       who="backend").json["status"] != "expired":
-        assert time.monotonic() < end, "an unpaid order does not expire"
-        time.sleep(0.02)
+    wait("an unpaid order expires", lambda: stage.expect(
+        200, "GET", f"/v1/orders/{names['expired']}?consistency=strong", who="backend").json["status"] == "expired")
     return names
 
 
@@ -152,8 +149,7 @@ def check_links(stage, case, answer):
 
 
 def run_case(stage, case, answers, description):
-    wire = stage.connect(case.get("to", "public"))
-    try:
+    with stage.connect(case.get("to", "public")) as wire:
         wire.send(bytes_of(stage, case))
         if case.get("half"):
             wire.end()
@@ -180,47 +176,29 @@ def run_case(stage, case, answers, description):
         if case.get("closed"):
             assert wire.at_end() == b"", "something comes after the last answer"
         answers[case["name"]] = answer
-    finally:
-        wire.close()
+    assert stage.call("GET", "/livez").status == 200, "the gateway is dead"
 
 
-def run_cases(gateway, node, cases):
-    """Returns what failed."""
-    stage = gateway_harness.Stage(gateway, node, ("--head-timeout", "1s", "--body-timeout", "1s"))
-    failed = []
-    try:
-        stage.start_node()
-        stage.start_gateway()
-        stage.wait_ready()
-        names = set_the_stage(stage)
-        answers = {}
+def run_table(gateway, node, cases):
+    with Stage(gateway, node, ("--head-timeout", "1s", "--body-timeout", "1s")) as stage:
+        stage.start()
+        names, answers = set_the_stage(stage), {}
         description = openapi_schema.Description(stage.call("GET", "/openapi.json").json)
-        for case in cases:
-            try:
-                run_case(stage, fill(case, names), answers, description)
-            except (AssertionError, EOFError, OSError, ValueError, KeyError) as e:
-                failed.append(f"{case['name']}: {type(e).__name__} {e}")
-            assert stage.call("GET", "/livez").status == 200, f"dead after {case['name']}"
-    finally:
-        failed += stage.close()
-    return failed
+        harness.run_cases({case["name"]: functools.partial(run_case, stage, fill(case, names), answers, description)
+                           for case in cases}, names=[])
 
 
-def run(gateway, node, only):
-    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "http_cases.json"),
-              encoding="utf-8") as f:
-        cases = json.load(f)
+def main():
+    gateway, node, only = arguments()
+    cases = json.loads(pathlib.Path(__file__).with_name("http_cases.json").read_text(encoding="utf-8"))
     assert len({c["name"] for c in cases}) == len(cases), "two cases have the same name"
     cases = [c for c in cases if not only or c["name"] in only]
-    failed = []
+    assert cases, "there is no such case"
     for program, data_format in ((node, None), (first_format.program(pathlib.Path(node).resolve().parents[1]), 1)):
         chosen = [c for c in cases if c.get("format") == data_format]
-        failed += run_cases(gateway, program, chosen) if chosen else []
-    for line in failed:
-        print("FAILED", line)
-    print(f"{len(cases)} cases, {len(failed)} failures; again: {' '.join(sys.argv)}")
-    return 1 if failed or not cases else 0
+        if chosen:
+            run_table(gateway, program, chosen)
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(run))
+    main()

@@ -2,18 +2,17 @@
 
     gateway_https.py GATEWAY NODE [NAME …]        only the tests with these names
 """
-import contextlib
 import json
 import os
 import pathlib
 import signal
 import subprocess
-import sys
 
 import harness  # noqa: F401
-import gateway_harness
-import programs
 from certificates import DAY_S
+from clients.metrics import metric
+from clusters.gateway import run_gateway_tests
+from gateway_harness import Wire
 from processes import PATIENCE_S, free_port, wait_until
 
 CHALLENGES = "/.well-known/acme-challenge/"
@@ -26,7 +25,7 @@ def start_redirect(stage, *options):
 
 
 def plain(stage, target, host="shop.example", method="GET", more="", listener="redirect"):
-    with contextlib.closing(gateway_harness.Wire(stage.ports[listener])) as wire:
+    with Wire(stage.ports[listener]) as wire:
         wire.send(f"{method} {target} HTTP/1.1\r\nHost: {host}\r\n{more}\r\n".encode("latin-1"))
         return wire.read(head_only=method == "HEAD")
 
@@ -62,7 +61,7 @@ def test_a_post_is_redirected_without_effect(stage):
     order = json.dumps({"sale_id": "launch", "user_id": "ann", "lines": [{"sku": "A", "quantity": 1}]}).encode()
     request = stage.request_bytes("POST", "/v1/orders", order, {**stage.authorization("backend"), "Idempotency-Key": '"a"'})
     for data in request, request[:-10], request * 2, stage.request_bytes("GET", "/") + request:
-        with contextlib.closing(gateway_harness.Wire(stage.ports["redirect"])) as wire:
+        with Wire(stage.ports["redirect"]) as wire:
             wire.send(data)
             assert wire.read().status == 308 and wire.at_end() == b""
     assert stage.place("launch", "bob", "b").status == 201
@@ -132,8 +131,7 @@ def issue(stage, name, lifetime_days, left_days):
 
 def test_the_gateway_warns_before_expiry(stage):
     def expires_soon(value):
-        metrics = stage.call("GET", "/metrics", listener="admin").body.decode()
-        return f"\nholdfast_tls_certificate_expires_soon {value}\n" in metrics
+        return metric(stage, "holdfast_tls_certificate_expires_soon") == value
 
     assert expires_soon(0)
     issue(stage, "tls", 90, 13)
@@ -151,10 +149,8 @@ def check(stage, chain, key, more=""):
                     f"user-token-secret-file = {stage.path('user.secret')}\n"
                     f"payment-secret-file = {stage.path('payment.secret')}\n"
                     f"tls-cert-file = {chain}\ntls-key-file = {key}\n{more}\n")
-    program = programs.path(pathlib.Path(stage.gateway_path).resolve().parents[1], "holdfastctl")
-    done = subprocess.run([program, "check", "--config", file, "-o", "json"], capture_output=True, text=True,
-                          timeout=PATIENCE_S, check=False)
-    return {subject: "\n".join(f"{v['verdict']} {v['detail']}" for v in json.loads(done.stdout) if v["subject"] == subject)
+    verdicts = stage.ctl_json("check", "--config", file, status=None)
+    return {subject: "\n".join(f"{v['verdict']} {v['detail']}" for v in verdicts if v["subject"] == subject)
             for subject in ("configuration", "certificate", "ports")}
 
 
@@ -191,4 +187,4 @@ def test_check_separates_warnings_from_errors(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), lambda stage: None, https=True)))
+    run_gateway_tests(globals(), https=True)

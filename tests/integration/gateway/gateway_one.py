@@ -4,6 +4,7 @@
 
 Every test has a connection to each worker. The kernel tells which process holds a connection.
 """
+import functools
 import itertools
 import json
 import os
@@ -12,12 +13,13 @@ import select
 import signal
 import sys
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[3] / "tools" / name) for name in ("chaos", "local")]
-from gateway_harness import Stage  # noqa: E402
-from processes import PATIENCE_S, Process, free_port, is_stopped, wait_until  # noqa: E402
+import harness
+from clusters.signals import frozen, reload
+from gateway_harness import Stage
+from processes import PATIENCE_S, Process, children, free_port, wait_until
 
 LIMITS = ["--limit", "user GET /v1/orders 1/h burst 6", "--limit", "key waits at-once 1"]
-WITH_FAKE_NODE = {"reads_do_not_go_back", "a_refusal_is_noted_once"}  # it cuts its follower off, and prints notes
+WITH_FAKE_NODE = {"test_reads_do_not_go_back", "test_a_refusal_is_noted_once"}  # it cuts its follower off, and prints notes
 ASYNC = {"Prefer": "respond-async"}
 
 
@@ -30,8 +32,7 @@ class Worker:
         ends = [f":{stage.ports['public']:04X}", f":{self.wire.socket.getsockname()[1]:04X}"]
         rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
         name = next(f"socket:[{r[9]}]" for r in rows if [r[1][-5:], r[2][-5:]] == ends and r[3] == "01")
-        children = pathlib.Path(f"/proc/{stage.gateway.pid}/task/{stage.gateway.pid}/children").read_text().split()
-        self.pid = next(int(pid) for pid in children
+        self.pid = next(pid for pid in children(stage.gateway.pid)
                         if any(os.path.realpath(fd).endswith(name) for fd in pathlib.Path(f"/proc/{pid}/fd").iterdir()))
 
     def send(self, method, path, body=None, who=None, key=None, headers=None):
@@ -115,8 +116,7 @@ def test_one_burst(stage, a, b):
         return [w.call("GET", "/v1/orders", who="user:ann").status for w in workers]
 
     assert statuses(a, b, a, b) == [200] * 4
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("reloaded")
+    reload(stage.gateway)
     a.kill()
     a = other_than(b)
     assert statuses(a, b, a, b) == [200, 200, 429, 429]
@@ -129,8 +129,7 @@ def test_at_once_until_the_worker_dies(stage, a, b):
     assert ready, "both were admitted"
     refused, holder = (a, b) if a.wire.socket in ready else (b, a)
     assert refused.wire.read().code == "TOO_MANY_IN_FLIGHT"
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("reloaded")
+    reload(stage.gateway)
     assert refused.call("GET", "/v1/skus/A?min_index=1", who="backend").code == "TOO_MANY_IN_FLIGHT"
     holder.kill()
     assert refused.call("GET", "/v1/skus/A?min_index=1", who="backend").status == 200
@@ -138,15 +137,11 @@ def test_at_once_until_the_worker_dies(stage, a, b):
 
 def test_asynchronous_orders(stage, a, b):
     stage.put_sale("guarded", ["A"], token_claims=[{"name": "human"}])
-    stage.node.child.send_signal(signal.SIGSTOP)
-    assert wait_until(lambda: is_stopped(stage.node.child.pid))
-    try:
+    with frozen(stage.node.pid):
         assert a.order("ann", "one", ASYNC).status == a.order("ann", "two", ASYNC, sale="guarded").status == 202
         assert b.call("GET", "/v1/order-requests/one", who="user:ann").json.get("state") == "pending"
         for key in ("one", "two"):
             b.send("GET", f"/v1/order-requests/{key}?wait=60", who="user:ann")
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     assert b.wire.read().json["state"] == "placed"
     assert b.wire.read().json["problem"]["claim"] == "human"  # the cluster does not keep this refusal
     a.kill()
@@ -154,14 +149,10 @@ def test_asynchronous_orders(stage, a, b):
 
 
 def test_an_asynchronous_order_of_a_dead_worker(stage, a, b):
-    stage.node.child.send_signal(signal.SIGSTOP)
-    assert wait_until(lambda: is_stopped(stage.node.child.pid))
-    try:
+    with frozen(stage.node.pid):
         assert a.order("ann", "one", ASYNC).status == 202
         assert b.call("GET", "/v1/order-requests/one", who="user:ann").json.get("state") == "pending"
         a.kill()
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     answer = b.call("GET", "/v1/order-requests/one", who="user:ann")
     assert answer.status == 404 or answer.json["state"] == "placed", answer.body  # it may have reached the node
     assert b.order("ann", "one", ASYNC).status == 202
@@ -177,9 +168,10 @@ def test_a_refusal_is_noted_once(stage, a, b):
     assert len([line for line in stage.node.lines if "http GET /v1/orders" in line]) == 1, stage.node.lines
 
 
-def run(gateway, node, test, has_follower):
-    stage = Stage(gateway, node)
-    try:
+def run(name, test):
+    has_follower = name in WITH_FAKE_NODE
+    node = sys.argv[3 if has_follower else 2]
+    with Stage(sys.argv[1], node) as stage:
         ports = [stage.node_port]
         if has_follower:
             ports.append(free_port())
@@ -193,13 +185,8 @@ def run(gateway, node, test, has_follower):
         stage.put_sku("A", 10)
         stage.put_sale("S", ["A"])
         test(stage, a, b)
-    finally:
-        wrong = stage.close()
-    assert not wrong, wrong
 
 
 if __name__ == "__main__":
-    for name in sys.argv[4:] or [n[5:] for n in globals() if n.startswith("test_")]:
-        is_fake = name in WITH_FAKE_NODE
-        run(sys.argv[1], sys.argv[3 if is_fake else 2], globals()["test_" + name], is_fake)
-        print("ok", name)
+    harness.run_cases({name: functools.partial(run, name, test) for name, test in harness.tests_of(globals()).items()},
+                      names=sys.argv[4:])

@@ -2,25 +2,22 @@
 
     gateway_people.py BUILD
 """
-import json
-import pathlib
-import sys
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster
 
 
 def entries(c: Cluster) -> list[list[str]]:
     """The oldest first, without those of holdfastctl."""
-    found = json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)
+    found = c.ctl_json("audit-log", "--all")
     return [[e["who"], e["action"], e["subject"], e["outcome"], e["reason"]] for e in reversed(found)
             if e["who"] in c.stage.keys and e["address"] == "127.0.0.1"]
 
 
-def main(build: str) -> None:
-    with Cluster(pathlib.Path(build).resolve(), nodes=1) as c:
+def main() -> None:
+    with Cluster(harness.build(), nodes=1) as c:
         stage = c.stage
-        if json.loads(c.ctl("cluster", "format", "-o", "json").stdout)["format"] < 4:
+        if c.ctl_json("cluster", "format")["format"] < 4:
             c.ctl("cluster", "format", "raise", "--to", 4, "--yes")
         c.ctl("cluster", "database", "none", "--yes")
         c.wait("the gateway knows the format", lambda: stage.call(
@@ -41,7 +38,7 @@ def main(build: str) -> None:
         # Entries come through the gateway's queue, as that refusal did, or through the node's, as this backup does.
         c.ctl("snapshot", "save", c.path("marker.snapshot"))
         c.wait("the backup is noted", lambda: any(
-            e["action"].startswith("snapshot") for e in json.loads(c.ctl("audit-log", "--all", "-o", "json").stdout)))
+            e["action"].startswith("snapshot") for e in c.ctl_json("audit-log", "--all")))
         assert entries(c)[1:] == [
             ["manager", "sku.put", "A", "OK", None],
             ["warehouse", "stock.adjust", "A", "OK", "delivery"],
@@ -51,4 +48,4 @@ def main(build: str) -> None:
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    main()

@@ -4,22 +4,20 @@
 
 It runs in a network of its own, where a setting of the kernel can be changed. Exit status 77: that needs root.
 """
-import concurrent.futures
-import http.client
+import contextlib
 import json
 import pathlib
-import signal
 import socket
 import struct
-import sys
-import threading
-import time
 
 import harness  # noqa: F401
-import gateway_harness
 import own_network
-from gateway_harness import PATIENCE_S, Wire
-from processes import Process, free_port, wait_until
+from clients.metrics import metric, metrics, parse_metrics
+from clusters.gateway import run_gateway_tests
+from clusters.signals import reload
+from further_gateway import FurtherGateway, ordering
+from gateway_harness import Wire
+from processes import PATIENCE_S, Process, free_port, wait, wait_until
 from skips import skip_all
 
 PROXY = "127.0.0.2"  # the address from which connections begin with a header
@@ -35,53 +33,25 @@ def enter():
 
 # ---- one port ----
 
-class Gateway:
-    """One of several at the same port."""
+def expect_taken(stage, port, *options):
+    """A gateway ends, because somebody else has the port."""
+    process = FurtherGateway(stage, port, *options).process
+    process.wait_for("cannot listen at .*address already in use")
+    assert process.child.wait(PATIENCE_S) == 1
 
-    def __init__(self, stage, port, *options):
-        self.argv = [stage.gateway_path, "--listen", f"127.0.0.1:{port}", "--listen-admin", "127.0.0.1:0",
-                     "--nodes", f"127.0.0.1:{stage.node_port}", "--cluster-key-file", stage.link_keys.gateway(),
-                     "--api-keys-file", stage.path("api-keys"), *options]
-        self.stage = stage
-        self.start()
 
-    def start(self):
-        self.process = Process("gateway", self.argv)
-        self.stage.processes.append(self.process)
-
-    def listens(self):
-        self.admin = int(self.process.wait_for(r"listening kind=admin .*port=(\d+)")[1])
-        return self
-
-    def refused(self):
-        """It ends, for somebody else has the port."""
-        self.process.wait_for("cannot listen at .*address already in use")
-        assert self.process.child.wait(PATIENCE_S) == 1
-
-    def restart(self):
-        self.process.child.send_signal(signal.SIGTERM)
-        assert self.process.child.wait(PATIENCE_S) == 0, self.process.lines[-5:]
-        self.start()
-        self.listens()
-
-    def orders(self):
-        """How many it has answered."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.admin, timeout=PATIENCE_S)
-        connection.request("GET", "/metrics")
-        page = connection.getresponse().read().decode()
-        connection.close()
-        return sum(int(line.rpartition(" ")[2]) for line in page.splitlines()
-                   if line.startswith("holdfast_orders_total{"))
+def total(samples, family):
+    return sum(value for name, value in samples.items() if name.startswith(family + "{"))
 
 
 def test_a_port_is_shared_by_consent(stage):
     port = free_port()
-    alone = Gateway(stage, port).listens()
-    Gateway(stage, port, "--reuse-port").refused()
-    Gateway(stage, port).refused()
+    alone = FurtherGateway(stage, port).listens()
+    expect_taken(stage, port, "--reuse-port")
+    expect_taken(stage, port)
     alone.process.stop()
-    sharing = [Gateway(stage, port, "--reuse-port").listens() for _ in range(2)]
-    Gateway(stage, port).refused()
+    sharing = [FurtherGateway(stage, port, "--reuse-port").listens() for _ in range(2)]
+    expect_taken(stage, port)
     for gateway in sharing:
         gateway.process.stop()
 
@@ -89,46 +59,13 @@ def test_a_port_is_shared_by_consent(stage):
 def test_restarts_lose_no_answer(stage):
     """Orders on kept and on new connections, while one gateway after the other is restarted."""
     port = free_port()
-    gateways = [Gateway(stage, port, "--reuse-port").listens() for _ in range(2)]
-    over, placed = threading.Event(), []
-
-    def buy(buyer):
-        connection, number = None, 0
-        while not over.is_set():
-            number += 1
-            if connection is None or buyer % 2 == 0:
-                connection = http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
-            connection.request("POST", "/v1/orders", json.dumps(
-                {"sale_id": "open", "user_id": f"b{buyer}", "lines": [{"sku": "A", "quantity": 1}]}),
-                {"Content-Type": "application/json", "Idempotency-Key": f"port-{buyer}-{number}",
-                 **stage.authorization("backend")})
-            response = connection.getresponse()
-            body = response.read()
-            assert response.status == 201, (response.status, body)
-            placed.append(json.loads(body)["order_id"])
-            if response.will_close or buyer % 2 == 0:
-                connection.close()
-                connection = None
-
-    def wait_for_orders(count):
-        target = len(placed) + count
-        assert wait_until(lambda: len(placed) >= target), [buyer.exception() for buyer in buyers if buyer.done()]
-
-    before = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
-    with concurrent.futures.ThreadPoolExecutor(16) as pool:
-        buyers = [pool.submit(buy, i) for i in range(16)]
-        try:
-            assert wait_until(lambda: all(gateway.orders() > 0 for gateway in gateways)), "the kernel spreads connections"
-            for gateway in gateways * 3:
-                wait_for_orders(50)
-                gateway.restart()
+    gateways = [FurtherGateway(stage, port, "--reuse-port").listens() for _ in range(2)]
+    with ordering(stage, lambda: Wire(port), keeps_connection=lambda buyer: buyer % 2 == 1) as wait_for_orders:
+        wait("the kernel spreads connections", lambda: all(total(metrics(g), "holdfast_orders_total") > 0 for g in gateways))
+        for gateway in gateways * 3:
             wait_for_orders(50)
-        finally:
-            over.set()
-        for buyer in buyers:
-            buyer.result()
-    after = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
-    assert after - before == len(set(placed)) == len(placed) > 200, (after - before, len(placed))
+            gateway.restart()
+        wait_for_orders(50)
     for gateway in gateways:
         gateway.process.stop()
 
@@ -150,14 +87,10 @@ def tcp6(address):
 
 def clients_in(path, name):
     """Whom the access log names as the client of requests for this sale."""
-    end = time.monotonic() + PATIENCE_S
-    while True:
+    def clients():
         with open(path) as f:
-            found = [line["client"] for line in map(json.loads, f) if line.get("path") == f"/v1/sales/{name}"]
-        if found:
-            return found
-        assert time.monotonic() < end, f"the access log has no request for {name}"
-        time.sleep(0.05)
+            return [line["client"] for line in map(json.loads, f) if line.get("path") == f"/v1/sales/{name}"]
+    return wait(f"a request for {name} in the access log", clients)
 
 
 def test_headers_of_proxies(stage):
@@ -217,16 +150,13 @@ def test_wrong_headers_end_the_connection(stage):
         wire.send(header + (b"" if "time" in why else get))
         assert wire.at_end() == b"", "nobody knows whom an answer would reach"
         wire.close()
-        page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-        assert f'holdfast_http_connections_closed_total{{reason="proxy_header"}} {number + 1}\n' in page, why
+        assert metric(stage, 'holdfast_http_connections_closed_total{reason="proxy_header"}') == number + 1, why
         if number == 0:  # further ones are counted, not logged
             stage.gateway.wait_for(f"proxy {PROXY} must begin with a PROXY protocol header: {why}")
     # Only the named one, and only the public listener.
     assert stage.call("GET", "/livez").status == 200
-    wire = Wire(stage.ports["admin"], PROXY)
-    wire.send(get)
-    assert wire.read().status == 200
-    wire.close()
+    with Wire(stage.ports["admin"], PROXY) as wire:
+        stage.expect(200, "GET", "/livez", wire=wire)
     wire = Wire(stage.ports["public"])
     wire.send(b"PROXY TCP4 192.0.2.1 127.0.0.1 56324 443\r\n" + get)
     assert wire.read().status == 400, "who is no proxy cannot choose an address"
@@ -234,9 +164,14 @@ def test_wrong_headers_end_the_connection(stage):
 
 
 def connections_closed(stage, wire):
-    wire.send(stage.request_bytes("GET", "/metrics"))
-    return sum(int(line.rpartition(" ")[2]) for line in wire.read().body.decode().splitlines()
-               if line.startswith("holdfast_http_connections_closed_total{"))
+    page = stage.expect(200, "GET", "/metrics", wire=wire).body.decode()
+    return total(parse_metrics(page), "holdfast_http_connections_closed_total")
+
+
+def ask_through(stage, port, path):
+    """Returns None while the proxy at that port is starting."""
+    with contextlib.suppress(OSError, EOFError), Wire(port, "127.0.0.7") as wire:
+        return stage.expect(404, "GET", path, wire=wire)
 
 
 def test_haproxy(stage):
@@ -252,24 +187,13 @@ def test_haproxy(stage):
     haproxy = Process("haproxy", ["haproxy", "-db", "-f", stage.path("haproxy.cfg")])
     try:
         for option, port in ports.items():
-            end = time.monotonic() + PATIENCE_S
-            while True:
-                try:
-                    wire = Wire(port, "127.0.0.7")
-                    wire.send(stage.request_bytes("GET", f"/v1/sales/{option}"))
-                    assert wire.read().status == 404
-                    wire.close()
-                    break
-                except (OSError, EOFError):  # it starts
-                    assert time.monotonic() < end, haproxy.lines[-5:]
-                    time.sleep(0.05)
+            assert wait_until(lambda: ask_through(stage, port, f"/v1/sales/{option}"), every_s=0.05), haproxy.lines[-5:]
             assert clients_in(log, option) == ["127.0.0.7"], option
         wire = stage.connect("admin")  # kept open, so that only the checks of HAProxy are counted
         before = connections_closed(stage, wire)
         assert wait_until(lambda: connections_closed(stage, wire) >= before + 6), "HAProxy does not check the gateway"
         wire.close()
-        stage.gateway.child.send_signal(signal.SIGHUP)
-        stage.gateway.wait_for("reloaded")  # all earlier lines of the log have been read
+        reload(stage.gateway)  # all earlier lines of the log have been read
         assert not any("must begin with" in line for line in stage.gateway.lines), "its checks are no fault"
     finally:
         haproxy.stop()
@@ -282,4 +206,4 @@ def prepare(stage):
 
 if __name__ == "__main__":
     enter()
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

@@ -3,20 +3,19 @@ unit (gateway/api/sales/early_refusal.h).
 
     gateway_refuses.py GATEWAY NODE [--https-workers] [NAME …]        only the tests with these names
 """
-import contextlib
-import datetime
 import email.utils
 import itertools
 import pathlib
-import re
-import signal
-import sys
 import time
 
 import harness  # noqa: F401
-import gateway_harness
+from clients.metrics import metric
+from clients.times import timestamp
+from clusters.gateway import run_gateway_tests
+from clusters.signals import frozen
 from faultclock import FaultClock
-from gateway_harness import PATIENCE_S
+from gateway_harness import Stage
+from processes import PATIENCE_S
 from timing import attempts, in_time
 
 FIRST = {"Holdfast-First-Try": "1"}
@@ -26,8 +25,7 @@ SOON_S = 1.5  # no request that is sent this long after a change may be refused 
 
 
 def refused_early(stage):
-    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    return int(re.search(r"^holdfast_orders_refused_early_total (\d+)", page, re.M)[1])
+    return metric(stage, "holdfast_orders_refused_early_total")
 
 
 def press(stage, sale, user="eve", key=None, sku="A", headers=FIRST, who=None, **more):
@@ -40,7 +38,7 @@ def crowd(stage, sale, sku="A"):
     time at which its request was sent (sent_s)."""
     wire, end = stage.connect("public"), time.monotonic() + PATIENCE_S
     who, body = stage.authorization("user:crowd"), f'{{"sale_id":"{sale}","lines":[{{"sku":"{sku}","quantity":1}}]}}'.encode()
-    with contextlib.closing(wire):
+    with wire:
         while time.monotonic() < end:
             sent_s = time.monotonic()
             for _ in range(BATCH):
@@ -81,10 +79,6 @@ def check_sells_again(stage, sale, sku="A"):
         if answer.status == 201:
             return
         assert answer.sent_s < changed_s + SOON_S, f"still refused: {answer.body}"
-
-
-def shown(seconds):
-    return datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3] + "Z"
 
 
 def test_sold_out(stage):
@@ -173,7 +167,7 @@ def test_paused_and_over(stage):
 
 def test_no_refusal_after_a_newer_response(stage):
     """Once a gateway has shown anybody that a sale sells again, it refuses no first try from its older copy."""
-    other = gateway_harness.Stage(stage.gateway_path, stage.node_path, folder=stage.folder, secrets=stage.secrets())
+    other = Stage(stage.gateway_path, stage.node_path, folder=stage.folder, secrets=stage.secrets())
     other.processes = stage.processes
     other.start_gateway(nodes=[f"127.0.0.1:{stage.node_port}"])
     other.wait_ready()
@@ -249,21 +243,21 @@ def check_opening(stage, sale, meanwhile=lambda: None):
 
 def watch_opening(stage, sale, meanwhile):
     opens = time.time() + 3
-    stage.put_sale(sale, ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
+    stage.put_sale(sale, ["A"], opens_at=timestamp(opens), orders_per_user_max=1000000)
     before, codes, first = refused_early(stage), set(), None
     for answer in crowd(stage, sale):
         meanwhile()
         if answer.status == 201:
             first = first or answer.json["created_at"]
-            if answer.json["created_at"] > shown(opens + 0.5):
+            if answer.json["created_at"] > timestamp(opens + 0.5):
                 break
         else:
             assert first is None, f"refused after the opening: {answer.body}"
             codes.add(answer.code)
             until_ms = answer.json.get("retry_after_ms", 0)
             assert until_ms < 5000, answer.body
-    assert codes <= {"SALE_NOT_OPEN"} and shown(opens) <= first, (codes, first, shown(opens))
-    in_time(first < shown(opens + 0.2), f"the first order is of {first}, the opening of {shown(opens)}")
+    assert codes <= {"SALE_NOT_OPEN"} and timestamp(opens) <= first, (codes, first, timestamp(opens))
+    in_time(first < timestamp(opens + 0.2), f"the first order is of {first}, the opening of {timestamp(opens)}")
     in_time(refused_early(stage) - before > 100, "the gateway refused few orders by itself")
 
 
@@ -298,13 +292,10 @@ def test_without_nodes_it_does_not_know(stage):
     stage.put_sku("nothing", 0)
     stage.put_sale("lost", ["nothing"])
     warm(stage, "lost", "SOLD_OUT", "nothing")
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         time.sleep(0.5)  # at least: the copy becomes too old
         answer = press(stage, "lost", sku="nothing", headers={**FIRST, "Prefer": "wait=1"})
         assert answer.status in (503, 504), answer.body
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     stage.wait_ready()
 
 
@@ -313,4 +304,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

@@ -10,11 +10,11 @@ import re
 import resource
 import signal
 import ssl
-import sys
-import time
 
-import harness  # noqa: F401
-import gateway_harness
+import harness
+from clients.metrics import metric
+from clusters.gateway import run_gateway_tests
+from clusters.signals import reload
 from processes import children, wait_until
 
 MIB = 1 << 20
@@ -31,11 +31,8 @@ def memory_bytes(pids, kind="VmRSS"):
 
 
 def get(stage, path, source="127.0.0.1", who=None, **headers):
-    wire = stage.connect("public", source)
-    wire.send(stage.request_bytes("GET", path, None, {**stage.authorization(who), **headers}))
-    answer = wire.read()
-    wire.close()
-    return answer
+    with stage.connect("public", source) as wire:
+        return stage.call("GET", path, who=who, headers=headers, wire=wire)
 
 
 def test_idle_connections_keep_nobody_out(stage):
@@ -108,11 +105,6 @@ def test_answers_that_nobody_reads(stage):
     assert grown < 130e6, f"{grown / 1e6:.0f} MB for {len(crowd)} connections"
     for wire in crowd:
         wire.close()
-
-
-def metric(stage, name):
-    page = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    return float(re.search(rf"^{re.escape(name)} (\S+)$", page, re.M)[1])
 
 
 @contextlib.contextmanager
@@ -213,7 +205,7 @@ def test_refused_bodies_are_not_kept_as_trees(stage):
 
 def limits_of_the_page():
     """Those that limits.md has as an example, as options."""
-    page = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/limits.md"
+    page = harness.ROOT / "docs/reference/limits.md"
     limits = re.findall(r"^limit = (.+)$", page.read_text(encoding="utf-8"), re.M)
     assert len(limits) > 2, limits
     return [word for limit in limits for word in ("--limit", limit)]
@@ -260,21 +252,14 @@ def test_limits_of_the_operator(stage):
 
 
 def test_limits_change_without_a_restart(stage):
-    config = stage.path("gateway.ini")
+    config = pathlib.Path(stage.path("gateway.ini"))
 
-    def set_limits(lines, says=" reloaded "):  # the spaces keep a late "not reloaded:" from counting
-        with open(config, "w") as f:
-            f.write("[holdfast-gateway]\n" + lines)
-        before = sum(says in line for line in stage.gateway.lines)
-        stage.gateway.child.send_signal(signal.SIGHUP)
-        end = time.monotonic() + gateway_harness.PATIENCE_S
-        while sum(says in line for line in stage.gateway.lines) == before:
-            assert time.monotonic() < end, stage.gateway.lines[-5:]
-            time.sleep(0.01)
+    def set_limits(lines, says=" reloaded "):
+        config.write_text("[holdfast-gateway]\n" + lines)
+        reload(stage.gateway, says)
 
-    with open(config, "w"):
-        pass
-    stage.restart("--config", config)
+    config.write_text("")
+    stage.restart("--config", str(config))
     assert all(get(stage, "/v1/sales/open").status == 200 for _ in range(5))
     set_limits("limit = address GET /v1/sales/{sale} 1/h burst 2\n"
                "trusted-proxies = 127.0.0.1\n")
@@ -299,4 +284,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

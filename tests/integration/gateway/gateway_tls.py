@@ -7,27 +7,21 @@ import contextlib
 import fcntl
 import pathlib
 import random
-import re
-import signal
 import socket
 import ssl
 import struct
-import sys
 import termios
 
 import harness  # noqa: F401
-import gateway_harness
+from clients.metrics import metric, parse_metrics
+from clusters.gateway import run_gateway_tests
+from clusters.signals import frozen
 from gateway_harness import Wire
-from processes import PATIENCE_S, is_stopped, wait_until
+from processes import PATIENCE_S, wait_until
 
 SO_TIMESTAMPNS = 35
 LIVE = b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"
 OPENAPI = b"GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n"
-
-
-def metric(stage, name):
-    text = stage.expect(200, "GET", "/metrics", listener="admin").body.decode()
-    return float(re.search(rf"^{re.escape(name)} (\S+)$", text, re.M)[1])
 
 
 def closed(stage, reason):
@@ -101,16 +95,6 @@ def context_for(stage, version):
     return context
 
 
-@contextlib.contextmanager
-def stopped(stage):
-    stage.gateway.child.send_signal(signal.SIGSTOP)
-    try:
-        assert wait_until(lambda: is_stopped(stage.gateway.child.pid))
-        yield
-    finally:
-        stage.gateway.child.send_signal(signal.SIGCONT)
-
-
 def is_delivered(wire):
     """Whether the gateway's kernel has acknowledged everything."""
     return fcntl.ioctl(wire.socket, termios.TIOCOUTQ, bytes(4)) == bytes(4)
@@ -129,8 +113,7 @@ def test_both_versions_and_resumption(stage):
         for visit in range(3):
             wire = Wire(stage.ports["public"])
             wire.socket = context.wrap_socket(wire.socket, server_hostname="localhost", session=session)
-            wire.send(LIVE)
-            assert wire.read().status == 200
+            stage.expect(200, "GET", "/livez", wire=wire)
             assert wire.socket.selected_alpn_protocol() == "http/1.1"
             assert wire.socket.session_reused == (visit > 0)
             session = wire.socket.session
@@ -156,12 +139,10 @@ def test_weak_clients_get_an_alert(stage):
 def test_plain_http(stage):
     """It is refused with the cure, except at the administration listener from loopback."""
     wire = Wire(stage.ports["public"])
-    wire.send(LIVE)
-    answer = wire.read()
+    answer = stage.call("GET", "/livez", wire=wire)
     assert answer.status == 400 and "https://" in answer.json["detail"] and wire.at_end() == b""
     wire = Wire(stage.ports["admin"])
-    wire.send(LIVE)
-    assert wire.read().status == 200
+    stage.expect(200, "GET", "/livez", wire=wire)
 
 
 def test_any_split_of_the_bytes(stage):
@@ -191,7 +172,7 @@ def test_request_and_end_arrive_with_the_handshake(stage):
         data = client.encrypt(stage.request_bytes("GET", "/v1/sales/S"))
         if close_notify:
             data += client.close_notify()
-        with stopped(stage):
+        with frozen(stage.gateway.pid):
             client.send(data)
             client.end()
         assert client.read().status == 200
@@ -323,8 +304,7 @@ def test_stalled_handshakes_cannot_take_all_places(stage):
     assert all(s.recv(1) for s in stalled[-40:])
     wires = [stage.connect("public", "127.0.0.3") for _ in range(10)]
     for wire in wires:
-        wire.send(LIVE)
-        assert wire.read().status == 200
+        stage.expect(200, "GET", "/livez", wire=wire)
     assert closed(stage, "displaced") >= 9
 
 
@@ -349,13 +329,12 @@ def test_handshakes_wait_behind_requests_and_take_turns(stage):
     hello = Client(stage).hello()
     for wire in newcomer, flood[300]:
         wire.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
-    with stopped(stage):
+    with frozen(stage.gateway.pid):
         for wires, data in (flood, hello), ([newcomer], newcomer.hello()), ([established], scrape):
             for wire in wires:
                 wire.send(data)
             assert wait_until(lambda: all(map(is_delivered, wires)))
-    waiting = re.search(rb"^holdfast_tls_handshakes_waiting (\d+)", established.read().body, re.M)
-    assert int(waiting[1]) >= 600
+    assert parse_metrics(established.read().body.decode())["holdfast_tls_handshakes_waiting"] >= 600
     assert arrival(newcomer) < arrival(flood[300])
     assert all(wire.socket.recv(1) for wire in flood if wire is not flood[300])
 
@@ -367,4 +346,4 @@ def arrival(wire):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare, https=True)))
+    run_gateway_tests(globals(), prepare, https=True)

@@ -5,13 +5,13 @@
 import json
 import os
 import pathlib
-import signal
 import subprocess
-import sys
 import time
 
 import harness  # noqa: F401
-import gateway_harness
+from clusters.gateway import run_gateway_tests
+from clusters.signals import reload
+from gateway_harness import base64url
 
 ISSUER = "https://login.shop.example/"
 
@@ -42,19 +42,19 @@ class Key:
     def jwk(self):
         if self.alg == "RS256":
             modulus = openssl("rsa", "-in", self.file, "-noout", "-modulus").strip().partition(b"=")[2]
-            numbers = {"kty": "RSA", "n": gateway_harness.base64url(bytes.fromhex(modulus.decode())), "e": "AQAB"}
+            numbers = {"kty": "RSA", "n": base64url(bytes.fromhex(modulus.decode())), "e": "AQAB"}
         else:
             point = openssl("pkey", "-in", self.file, "-pubout", "-outform", "DER")[-64:]
-            numbers = {"kty": "EC", "crv": "P-256", "x": gateway_harness.base64url(point[:32]),
-                       "y": gateway_harness.base64url(point[32:])}
+            numbers = {"kty": "EC", "crv": "P-256", "x": base64url(point[:32]),
+                       "y": base64url(point[32:])}
         return {**numbers, "kid": self.kid, "use": "sig", "alg": self.alg}
 
     def token(self, user, **changes):
         claims = {"iss": ISSUER, "aud": ["shop", "other"], "sub": user, "exp": time.time() + 3600.5, **changes}
-        text = ".".join(gateway_harness.base64url(json.dumps(part).encode())
+        text = ".".join(base64url(json.dumps(part).encode())
                         for part in ({"alg": self.alg, "typ": "at+jwt", "kid": self.kid, "x5t": "x"}, claims))
         signature = openssl("dgst", "-sha256", "-sign", self.file, data=text.encode())
-        return text + "." + gateway_harness.base64url(raw_ecdsa(signature) if self.alg == "ES256" else signature)
+        return text + "." + base64url(raw_ecdsa(signature) if self.alg == "ES256" else signature)
 
 
 def publish(stage, *keys):
@@ -120,8 +120,7 @@ def test_a_broken_file_changes_nothing(stage):
             f.write(text)
         stage.gateway.wait_for(complaint)
         assert ask(stage, token)[0] == 200
-    stage.gateway.child.send_signal(signal.SIGHUP)
-    stage.gateway.wait_for("not reloaded")
+    reload(stage.gateway, "not reloaded")
     assert ask(stage, token)[0] == 200
     os.remove(stage.path("jwks.json"))
     stage.gateway.wait_for("no such file or directory")
@@ -136,22 +135,17 @@ def test_secret_is_changed(stage):
     path, old, new = pathlib.Path(stage.path("user.secret")), stage.user_secret, "n" * 40
     stage.restart()
 
-    def reload(*secrets):
-        before = sum("reloaded" in line for line in stage.gateway.lines)
+    def use(*secrets):
         path.write_text("".join(secret + "\n" for secret in secrets))
-        stage.gateway.child.send_signal(signal.SIGHUP)
-        end = time.monotonic() + gateway_harness.PATIENCE_S
-        while sum("reloaded" in line for line in stage.gateway.lines) == before:
-            assert time.monotonic() < end
-            time.sleep(0.01)
+        reload(stage.gateway)
 
     before, after = stage.user_token("alice"), stage.user_token("alice", secret=new)
     assert [ask(stage, token)[0] for token in (before, after)] == [200, 401]
-    reload(new, old)
+    use(new, old)
     assert [ask(stage, token)[0] for token in (before, after)] == [200, 200]
-    reload(new)
+    use(new)
     assert [ask(stage, token)[0] for token in (before, after)] == [401, 200]
-    reload(old)
+    use(old)
 
 
 def test_an_issuer_is_needed(stage):
@@ -168,4 +162,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

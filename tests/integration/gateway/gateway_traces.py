@@ -5,13 +5,13 @@
 import json
 import os
 import pathlib
-import signal
-import sys
 import time
 
 import harness  # noqa: F401
-import gateway_harness
-from gateway_harness import PATIENCE_S
+from clusters.gateway import run_gateway_tests
+from clusters.signals import reload
+from gateway_harness import Wire
+from processes import wait
 
 TRACE, PARENT = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 ASKED = {"traceparent": f"00-{TRACE}-{PARENT}-01"}
@@ -26,15 +26,9 @@ def order(stage, key, who="backend", **headers):
 
 def read(path, count):
     """The traces in the file, as {name: (process, start, end, span)}, when there are so many."""
-    end = time.monotonic() + PATIENCE_S
-    while True:
-        lines = path.read_text().splitlines() if path.exists() else []
-        if len(lines) >= count:
-            break
-        assert time.monotonic() < end, f"{len(lines)} traces, not {count}"
-        time.sleep(0.02)
+    wait(f"{count} traces", lambda: path.exists() and len(path.read_text().splitlines()) >= count)
     traces = []
-    for line in lines:
+    for line in path.read_text().splitlines():
         spans = {}
         for process in json.loads(line)["resourceSpans"]:
             names = [a["value"]["stringValue"] for a in process["resource"]["attributes"]]
@@ -88,7 +82,7 @@ def test_share(stage):
     """One in ten, whoever sends them; the trace has the name that the answer has."""
     path = pathlib.Path(stage.path("share.json"))
     stage.restart("--trace-file", str(path), "--trace-one-in", "10")
-    wire = gateway_harness.Wire(stage.ports["public"])
+    wire = Wire(stage.ports["public"])
     ids = set()
     for _ in range(20):
         wire.send(stage.request_bytes("GET", "/livez") * 50)
@@ -138,14 +132,9 @@ def test_switched(stage):
     config.write_text("")
     stage.restart("--config", str(config))
 
-    def configure(text, says=" reloaded "):  # the spaces keep a late "not reloaded:" from counting
-        before = sum(says in line for line in stage.gateway.lines)
+    def configure(text, says=" reloaded "):
         config.write_text(text)
-        stage.gateway.child.send_signal(signal.SIGHUP)
-        end = time.monotonic() + PATIENCE_S
-        while sum(says in line for line in stage.gateway.lines) == before:
-            assert time.monotonic() < end, f"the gateway never said {says!r} again"
-            time.sleep(0.01)
+        reload(stage.gateway, says)
 
     def livez():
         stage.expect(200, "GET", "/livez")
@@ -173,4 +162,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

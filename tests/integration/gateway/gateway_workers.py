@@ -16,34 +16,23 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import threading
 
 import harness  # noqa: F401
-import gateway_harness
+from clients.metrics import metric, metrics, parse_metrics
+from clusters.gateway import run_gateway_tests
+from clusters.signals import frozen, reload
 from gateway_harness import Wire
 from gateway_tokens import ISSUER, Key, publish
-from processes import PATIENCE_S, Process, is_stopped, start_time, wait_until
+from processes import PATIENCE_S, Process, children, is_stopped, start_time, wait_until
 
 
 def start(stage, *options, workers=2):
     stage.restart("--workers", str(workers), *options)
 
 
-def pids(process):
-    """Of its workers."""
-    found = []
-    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        with contextlib.suppress(OSError):
-            state, parent = path.read_text("latin-1").rpartition(")")[2].split()[:2]
-            if int(parent) == process.pid and state != "Z":
-                found.append(int(path.parent.name))
-    return sorted(found)
-
-
-def ask(stage, wire, path="/livez", headers=None):
-    wire.send(stage.request_bytes("GET", path, headers=headers))
-    return wire.read()
+def ask(stage, wire, path="/livez"):
+    return stage.call("GET", path, wire=wire)
 
 
 def worker_of(answer):
@@ -63,12 +52,8 @@ def ask_each(stage, path, headers=None, listener="public"):
     return list(answers.values())
 
 
-def parse_metrics(answer):
-    return {name: float(value) for name, value in re.findall(r"^([^#].*) (\S+)$", answer.body.decode(), re.M)}
-
-
-def metrics(stage):
-    return parse_metrics(stage.expect(200, "GET", "/metrics", listener="admin"))
+def connections(stage, wire):
+    return parse_metrics(ask(stage, wire, "/metrics").body.decode())["holdfast_http_connections"]
 
 
 def logged(stage, pattern):
@@ -76,16 +61,10 @@ def logged(stage, pattern):
 
 
 def replace_all(stage):
-    for pid in pids(stage.gateway):
+    for pid in children(stage.gateway.pid):
         os.kill(pid, signal.SIGKILL)
         assert wait_until(lambda pid=pid: logged(stage, f"a worker has ended .*pid={pid} signal=9"))
-    assert wait_until(lambda: metrics(stage)["holdfast_workers"] == 2)
-
-
-def reload(stage, message):
-    before = len(logged(stage, message))
-    os.kill(stage.gateway.pid, signal.SIGHUP)
-    assert wait_until(lambda: len(logged(stage, message)) > before), stage.gateway.lines[-5:]
+    assert wait_until(lambda: metric(stage, "holdfast_workers") == 2)
 
 
 def launch(stage, *options, prefix=(), **addresses):
@@ -98,14 +77,14 @@ def launch(stage, *options, prefix=(), **addresses):
 # ---- start ----
 
 def test_number_of_workers(stage):
-    assert pids(stage.gateway) == [] and metrics(stage)["holdfast_workers"] == 1
+    assert children(stage.gateway.pid) == [] and metric(stage, "holdfast_workers") == 1
     start(stage, "--listen-monitoring", "127.0.0.1:0", workers=3)
     stage.gateway.wait_for("listening kind=monitoring")  # start waits only for the other two lines
-    assert len(pids(stage.gateway)) == 3 and metrics(stage)["holdfast_workers"] == 3
+    assert len(children(stage.gateway.pid)) == 3 and metric(stage, "holdfast_workers") == 3
     assert len(logged(stage, "listening kind=")) == 3 and len(logged(stage, "starting|loaded the TLS")) == 2
     pinned = launch(stage, "--workers", "auto", prefix=["taskset", "-c", str(min(os.sched_getaffinity(0)))])
     pinned.wait_for("listening kind=admin")
-    assert pids(pinned) == [] and pinned.stop() == 0
+    assert children(pinned.pid) == [] and pinned.stop() == 0
     for wrong in "0", "65", "-1", "2x", "", "Auto", "18446744073709551618":
         refused = launch(stage, f"--workers={wrong}")
         refused.wait_for("must be a number from 1 to 64, or auto")
@@ -138,8 +117,8 @@ def test_gateways_with_workers_share_a_port(stage):
 def test_connections_spread_evenly(stage):
     for workers, count in (2, 2), (2, 128), (4, 4), (4, 32):
         start(stage, workers=workers)
-        with contextlib.closing(Wire(stage.ports["admin"])) as wire:
-            assert wait_until(lambda wire=wire: parse_metrics(ask(stage, wire, "/metrics"))["holdfast_http_connections"] == 1)
+        with Wire(stage.ports["admin"]) as wire:
+            assert wait_until(lambda wire=wire: connections(stage, wire) == 1)
             wires = [wire, *(Wire(stage.ports["admin"]) for _ in range(count - 1))]
             spread = collections.Counter(worker_of(ask(stage, each)) for each in wires)
         for each in wires:
@@ -174,7 +153,7 @@ def test_a_worker_is_killed_under_load(stage):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         buyers = [pool.submit(buy, buyer) for buyer in range(4)]
         try:
-            for victim in pids(stage.gateway):
+            for victim in children(stage.gateway.pid):
                 await_orders()
                 os.kill(victim, signal.SIGKILL)
             await_orders()
@@ -184,13 +163,13 @@ def test_a_worker_is_killed_under_load(stage):
         buyer.result()
     stored = {order["order_id"] for order in stage.items("/v1/orders?sale_id=load")}
     assert len(set(placed)) == len(placed) and set(placed) <= stored and len(stored) <= len(placed) + len(buyers)
-    assert wait_until(lambda: metrics(stage)["holdfast_worker_replacements_total"] == 2)
-    assert metrics(stage)['holdfast_orders_total{result="OK"}'] >= len(placed)
+    assert wait_until(lambda: metric(stage, "holdfast_worker_replacements_total") == 2)
+    assert metric(stage, 'holdfast_orders_total{result="OK"}') >= len(placed)
 
 
 def test_connections_wait_for_a_replacement(stage):
     start(stage)
-    workers = pids(stage.gateway)
+    workers = children(stage.gateway.pid)
     for pid in workers:
         os.kill(pid, signal.SIGSTOP)
     assert wait_until(lambda: all(map(is_stopped, workers)))
@@ -204,7 +183,7 @@ def test_connections_wait_for_a_replacement(stage):
 
 def test_a_crash_loop_is_paced(stage):
     start(stage)
-    victim = pids(stage.gateway)[0]
+    victim = children(stage.gateway.pid)[0]
     for count in range(1, 5):
         os.kill(victim, signal.SIGKILL)
         assert wait_until(lambda count=count: len(logged(stage, "replaced a worker")) == count)
@@ -221,13 +200,13 @@ def test_a_worker_that_hangs(stage):
     stage.put_sale("history", ["history"])
     for number in range(6):
         assert stage.place("history", f"u{number}", f"history-{number}", "history").status == 201
-    victim = pids(stage.gateway)[0]
+    victim = children(stage.gateway.pid)[0]
     os.kill(victim, signal.SIGSTOP)
     assert wait_until(lambda: is_stopped(victim))
-    assert wait_until(lambda: metrics(stage)["holdfast_workers"] == 1)
+    assert wait_until(lambda: metric(stage, "holdfast_workers") == 1)
     stage.expect(200, "GET", "/readyz")
     stage.gateway.wait_for(f"has not responded for 10 seconds and is killed .*pid={victim}")
-    assert wait_until(lambda: metrics(stage)["holdfast_workers"] == 2)
+    assert wait_until(lambda: metric(stage, "holdfast_workers") == 2)
     for answer in ask_each(stage, "/v1/cluster", stage.authorization("admin"), "admin"):
         history = answer.json["orders"]
         assert sum(history["placed"]) == 6 and max(history["p99_us"]) > 0 and history["leader_id"][-1] == 1, history
@@ -235,7 +214,7 @@ def test_a_worker_that_hangs(stage):
 
 def test_workers_end_with_the_supervisor(stage):
     start(stage)
-    workers = pids(stage.gateway)
+    workers = children(stage.gateway.pid)
     stage.gateway.stop(signal.SIGKILL)
     assert wait_until(lambda: all(start_time(pid) is None for pid in workers))
 
@@ -259,7 +238,7 @@ def test_a_signal_to_all_processes_counts_once(stage):
     for number in signal.SIGINT, signal.SIGTERM:
         start(stage)
         wires = [begin_request(stage) for _ in range(4)]
-        for pid in *pids(stage.gateway), stage.gateway.pid:
+        for pid in *children(stage.gateway.pid), stage.gateway.pid:
             os.kill(pid, number)
         assert wait_until(lambda: is_refused(stage.ports["public"]))
         for wire in wires:
@@ -277,17 +256,17 @@ def test_drain_delay_and_a_second_signal(stage):
     assert wait_until(lambda: [answer.status for answer in ask_each(stage, "/readyz")] == [503, 503])
     replace_all(stage)
     assert wait_until(lambda: all(b"[-]serving" in answer.body for answer in ask_each(stage, "/readyz?verbose")))
-    workers = pids(stage.gateway)
+    workers = children(stage.gateway.pid)
     assert stage.gateway.stop(signal.SIGINT) == 128 + signal.SIGINT
     assert all(start_time(pid) is None for pid in workers)
 
 
 def test_drain_timeout(stage):
     start(stage, "--drain-timeout", "100ms", "--head-timeout", "5m")
-    with contextlib.closing(begin_request(stage)):
+    with begin_request(stage):
         assert stage.gateway.stop() == 1
     start(stage, "--drain-timeout", "100ms")
-    os.kill(pids(stage.gateway)[0], signal.SIGSTOP)
+    os.kill(children(stage.gateway.pid)[0], signal.SIGSTOP)
     assert stage.gateway.stop() == 1 and logged(stage, "drain-timeout reached, killing workers")
 
 
@@ -298,7 +277,7 @@ def certificates(stage):
     found = {}
 
     def connect():
-        with contextlib.closing(stage.connect("public")) as wire:
+        with stage.connect("public") as wire:
             found[worker_of(ask(stage, wire))] = ssl.DER_cert_to_PEM_cert(wire.socket.getpeercert(True))
         return len(found) == 2
     assert wait_until(connect)
@@ -329,25 +308,25 @@ def test_replacements_get_the_settings_in_force(stage):
         start(stage, "--config", str(config))
         expect(1)
         write(2)
-        reload(stage, " reloaded ")
+        reload(stage.gateway)
         expect(2)
         write(3)
         replace_all(stage)
         expect(2)
         words.write_text("{")
-        reload(stage, "not reloaded")
+        reload(stage.gateway, "not reloaded")
         expect(2)
         replace_all(stage)
         expect(2)
         assert len(logged(stage, " reloaded ")) == len(logged(stage, "not reloaded")) == 1
-        assert metrics(stage)["holdfast_worker_replacements_total"] == 4
+        assert metric(stage, "holdfast_worker_replacements_total") == 4
     finally:
         stage.write_secrets()
 
 
 def test_a_late_worker_reloads_what_the_supervisor_read(stage):
     start(stage)
-    late, secret = pids(stage.gateway)[0], pathlib.Path(stage.path("user.secret"))
+    late, secret = children(stage.gateway.pid)[0], pathlib.Path(stage.path("user.secret"))
     headers = {"Authorization": "Bearer " + stage.user_token("alice", secret="n" * 40)}
     try:
         os.kill(late, signal.SIGSTOP)
@@ -362,7 +341,7 @@ def test_a_late_worker_reloads_what_the_supervisor_read(stage):
         finally:
             os.rename(stage.folder + ".away", stage.folder)
         assert [answer.status for answer in ask_each(stage, "/v1/orders?sale_id=open", headers)] == [200, 200]
-        assert late in pids(stage.gateway)
+        assert late in children(stage.gateway.pid)
     finally:
         stage.write_secrets()
 
@@ -388,8 +367,8 @@ def test_files_that_are_watched(stage):
         stage.gateway.wait_for("previous certificate stays")
         stage.gateway.wait_for("keys that were read before stay")
         replace_all(stage)
-        assert in_force() and metrics(stage)["holdfast_tls_certificate_reload_failed"] == 1
-        assert metrics(stage)["holdfast_worker_replacements_total"] == 2
+        assert in_force() and metric(stage, "holdfast_tls_certificate_reload_failed") == 1
+        assert metric(stage, "holdfast_worker_replacements_total") == 2
         assert len(logged(stage, "loaded the TLS certificate")) == 2
         assert len(logged(stage, "previous certificate stays")) == len(logged(stage, "user tokens have changed")) == 1
     finally:
@@ -400,7 +379,7 @@ def test_sessions_resume_at_every_worker(stage):
     start(stage)
 
     def visit(context, session):
-        with contextlib.closing(Wire(stage.ports["public"])) as wire:
+        with Wire(stage.ports["public"]) as wire:
             wire.socket = context.wrap_socket(wire.socket, server_hostname="localhost", session=session)
             worker = worker_of(ask(stage, wire))
             assert wire.socket.session_reused == (session is not None)
@@ -422,16 +401,16 @@ def test_metrics_cover_all_workers(stage):
     wires = [stage.connect("public") for _ in range(6)]
     assert len({worker_of(ask(stage, wire, "/version")) for wire in wires}) == 2
     for answer in ask_each(stage, "/metrics", listener="admin"):
-        before = parse_metrics(answer)
+        before = parse_metrics(answer.body.decode())
         assert before['holdfast_http_requests_total{route="GET /version",code="200"}'] == 6
         assert before['holdfast_http_request_duration_seconds_bucket{route="GET /version",le="+Inf"}'] == 6
         assert before["holdfast_http_connections"] >= 7
         assert before["holdfast_has_leader"] == before["holdfast_leader_changes_total"] == 1
-    processes = stage.gateway.pid, *pids(stage.gateway)
+    processes = stage.gateway.pid, *children(stage.gateway.pid)
     most = max(len(os.listdir(f"/proc/{pid}/fd")) for pid in processes)
     assert before["process_open_fds"] > 1.5 * most and before["process_cpu_seconds_total"] > 0
     replace_all(stage)
-    assert wait_until(lambda: metrics(stage)["holdfast_http_connections"] == 1)
+    assert wait_until(lambda: metric(stage, "holdfast_http_connections") == 1)
     stage.wait_ready()
     after = metrics(stage)
     counters = [name for name in before if re.match(r"\w+_(total|bucket|sum|count)\b", name)]
@@ -444,7 +423,7 @@ def test_readiness_follows_the_cluster(stage):
     stage.node.stop()
     try:
         assert wait_until(lambda: [answer.status for answer in ask_each(stage, "/readyz")] == [503, 503])
-        assert metrics(stage)["holdfast_has_leader"] == 0
+        assert metric(stage, "holdfast_has_leader") == 0
     finally:
         stage.start_node()
     assert wait_until(lambda: [answer.status for answer in ask_each(stage, "/readyz")] == [200, 200])
@@ -478,7 +457,7 @@ def test_access_log_is_rotated(stage):
     send_many(stage, 200, stage.ports["admin"])
     assert wait_until(lambda: log.read_text().count("/version") == 200)
     log.rename(old)
-    reload(stage, " reloaded ")
+    reload(stage.gateway)
     send_many(stage, 300, stage.ports["admin"])
     stage.gateway.stop()
     assert len(entries(old.read_text())) == 200 and len(entries(log.read_text())) == 300
@@ -513,16 +492,14 @@ def test_lines_stay_whole_in_a_pipe(stage):
 
 def test_connections_max_is_the_total(stage):
     start(stage, "--connections-max", "5", "--head-timeout", "5m")
-    with contextlib.closing(Wire(stage.ports["admin"])) as admin:
-        def count():
-            return parse_metrics(ask(stage, admin, "/metrics"))["holdfast_http_connections"]
-        assert wait_until(lambda: count() == 1)
+    with Wire(stage.ports["admin"]) as admin:
+        assert wait_until(lambda: connections(stage, admin) == 1)
         wires = [begin_request(stage) for _ in range(4)]
-        assert count() == 5
+        assert connections(stage, admin) == 5
         for _ in range(10):
             with contextlib.suppress(OSError, EOFError):
                 wires.append(begin_request(stage))
-    assert wait_until(lambda: metrics(stage)["holdfast_http_connections"] <= 5 + 1)  # the reserve lets this one in
+    assert wait_until(lambda: metric(stage, "holdfast_http_connections") <= 5 + 1)  # the reserve lets this one in
     for wire in wires:
         wire.close()
 
@@ -535,9 +512,7 @@ def test_queue_max_and_requests_max_are_totals(stage):
             if len({worker_of(ask(stage, wire)) for wire in wires}) == 2:
                 break
             wires[1] = stage.connect("public")
-        os.kill(stage.node.pid, signal.SIGSTOP)
-        assert wait_until(lambda: is_stopped(stage.node.pid))
-        try:
+        with frozen(stage.node.pid):
             for number in range(40):
                 order = json.dumps({"sale_id": "open", "user_id": f"u{number}", "lines": [{"sku": "A", "quantity": 1}]})
                 headers = {**stage.authorization("backend"), "Idempotency-Key": f'"total-{limit}-{number}"'}
@@ -545,8 +520,6 @@ def test_queue_max_and_requests_max_are_totals(stage):
             assert wait_until(lambda admitted=admitted: sum(
                 value for name, value in metrics(stage).items() if name.startswith("holdfast_shed_total")) == 40 - admitted,
                 every_s=0.05), option
-        finally:
-            os.kill(stage.node.pid, signal.SIGCONT)
         for wire in wires:
             wire.close()
 
@@ -567,10 +540,10 @@ def test_buffers_are_a_total_whose_default_grows(stage):
             for _ in range(1500):
                 stack.enter_context(socket.create_connection(("127.0.0.1", stage.ports["public"]))).sendall(b"\x16")
             if fits:
-                assert wait_until(lambda: metrics(stage)["holdfast_http_buffered_bytes"] >= 1500 * 48 << 10)
-                assert metrics(stage)[evicted] == 0
+                assert wait_until(lambda: metric(stage, "holdfast_http_buffered_bytes") >= 1500 * 48 << 10)
+                assert metric(stage, evicted) == 0
             else:
-                assert wait_until(lambda: metrics(stage)[evicted] > 0)
+                assert wait_until(lambda: metric(stage, evicted) > 0)
 
 
 def prepare(stage):
@@ -579,4 +552,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare, https=True)))
+    run_gateway_tests(globals(), prepare, https=True)

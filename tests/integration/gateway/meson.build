@@ -63,7 +63,7 @@ test('nginx_front', find_program('python3'), args: [files('nginx_front.py'), hol
 
 # The same arguments.
 test('token_claims', find_program('python3'),
-  args: [files('token_claims.py'), holdfast_gateway, holdfastd, holdfastctl],
+  args: [files('token_claims.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])
 
 test('gateway_workers', find_program('python3'), args: [files('gateway_workers.py'), holdfast_gateway, holdfastd],

@@ -11,21 +11,21 @@ import json
 import os
 import pathlib
 import re
-import signal
 import ssl
 import subprocess
-import sys
 import threading
-import time
 
-import harness  # noqa: F401
-import gateway_harness
-from gateway_harness import PATIENCE_S
+import harness
+from clients.web import fetch
+from clusters.gateway import run_gateway_tests
+from clusters.signals import frozen
+from further_gateway import FurtherGateway, ordering
+from gateway_harness import Wire
 from gateway_refuses import FIRST, warm
-from processes import Process, free_port, wait_until
+from processes import PATIENCE_S, Process, free_port, wait
 
-EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/nginx/holdfast.conf"
-GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/guides/sale-page.md"
+EXAMPLE = harness.ROOT / "packaging/examples/nginx/holdfast.conf"
+GUIDE = harness.ROOT / "docs/guides/sale-page.md"
 SHOPS = ("https://one.example", "https://two.example")
 
 
@@ -56,74 +56,39 @@ class Front:
             f"events {{ worker_connections 1024; }}\nhttp {{ access_log off;\n{temporary}{text}}}\n")
         self.process = Process("nginx", ["nginx", "-p", self.folder, "-c", "nginx.conf"])
         stage.processes.append(self.process)
-        eventually(lambda: self.get("/livez")[0] == 200)
+        self.tls = ssl.create_default_context(cafile=f"{self.folder}/crt")
+        self.url = f"https://localhost:{self.port}"
+        wait("nginx answers", self.is_live)
+
+    def is_live(self):
+        with contextlib.suppress(OSError):
+            return self.get("/livez").status == 200
 
     def connect(self):
-        context = ssl.create_default_context(cafile=f"{self.folder}/crt")
-        return http.client.HTTPSConnection("localhost", self.port, context=context, timeout=PATIENCE_S)
+        return Wire(self.port, host="localhost", tls=self.tls)
 
     def get(self, path, **headers):
-        connection = self.connect()
-        connection.request("GET", path, headers=headers)
-        response = connection.getresponse()
-        body = response.read()
-        connection.close()
-        return response.status, {k.lower(): v for k, v in response.getheaders()}, body
-
-
-def eventually(check):
-    """nginx and gateways begin in their own time."""
-    end = time.monotonic() + PATIENCE_S
-    while True:
-        try:
-            if check():
-                return
-        except OSError:
-            pass
-        assert time.monotonic() < end, "nginx does not answer"
-        time.sleep(0.05)
+        return fetch(self.url + path, headers=headers, status=None, tls=self.tls)
 
 
 def front_of(stage):
     """Once for all tests: two gateways, and nginx before them."""
     if not hasattr(stage, "front"):
-        stage.behind = [Gateway(stage), Gateway(stage)]
+        options = "--trusted-proxies", "127.0.0.1", "--limit", "address GET /v1/sales 1/h burst 3"
+        stage.behind = [FurtherGateway(stage, free_port(), *options).listens() for _ in range(2)]
         stage.front = Front(stage, [gateway.port for gateway in stage.behind])
     return stage.front
 
 
-class Gateway:
-    """One that can be restarted at the same address."""
-
-    def __init__(self, stage):
-        self.stage, self.port = stage, free_port()
-        self.start()
-
-    def start(self):
-        s = self.stage
-        self.process = Process("gateway", [
-            s.gateway_path, "--listen", f"127.0.0.1:{self.port}", "--listen-admin", "127.0.0.1:0",
-            "--nodes", f"127.0.0.1:{s.node_port}", "--cluster-key-file", s.link_keys.gateway(),
-            "--api-keys-file", s.path("api-keys"), "--user-token-secret-file", s.path("user.secret"),
-            "--payment-secret-file", s.path("payment.secret"), "--trusted-proxies", "127.0.0.1",
-            "--limit", "address GET /v1/sales 1/h burst 3"])
-        s.processes.append(self.process)
-        self.process.wait_for("listening kind=admin")
-
-    def restart(self):
-        self.process.child.send_signal(signal.SIGTERM)
-        assert self.process.child.wait(PATIENCE_S) == 0
-        self.start()
-
-
 def test_http2_and_compression(stage):
     front = front_of(stage)
-    status, headers, body = front.get("/v1/sales/open", **{"Accept-Encoding": "gzip"})
-    assert status == 200 and headers["content-encoding"] == "gzip", headers
-    assert json.loads(gzip.decompress(body))["id"] == "open"
+    answer = front.get("/v1/sales/open", **{"Accept-Encoding": "gzip"})
+    headers = answer.headers
+    assert answer.status == 200 and headers["content-encoding"] == "gzip", headers
+    assert json.loads(gzip.decompress(answer.body))["id"] == "open"
     assert headers["etag"].startswith('W/"'), "what nginx compresses has another tag"
-    assert front.get("/v1/sales/open", **{"Accept-Encoding": "gzip", "If-None-Match": headers["etag"]})[0] == 304
-    curl = subprocess.run(["curl", "-sv", "--http2", "--cacert", f"{front.folder}/crt", f"https://localhost:{front.port}/readyz"],
+    assert front.get("/v1/sales/open", **{"Accept-Encoding": "gzip", "If-None-Match": headers["etag"]}).status == 304
+    curl = subprocess.run(["curl", "-sv", "--http2", "--cacert", f"{front.folder}/crt", front.url + "/readyz"],
                           capture_output=True, text=True, timeout=PATIENCE_S)
     assert re.search(r"^< HTTP/2 200", curl.stderr, re.M) and curl.stdout == "ok\n", curl.stderr
 
@@ -131,7 +96,7 @@ def test_http2_and_compression(stage):
 def test_clients_are_told_apart(stage):
     """Behind the proxy each address has a limit of its own, whatever a client writes into the header."""
     front = front_of(stage)
-    statuses = [front.get("/v1/sales", **{"X-Forwarded-For": f"192.0.2.{i}"})[0] for i in range(12)]
+    statuses = [front.get("/v1/sales", **{"X-Forwarded-For": f"192.0.2.{i}"}).status for i in range(12)]
     assert 429 in statuses and statuses.count(200) <= 6, statuses
 
 
@@ -141,9 +106,9 @@ def test_patient_readers_are_no_fault(stage):
     with concurrent.futures.ThreadPoolExecutor(12) as pool:
         waits = [pool.submit(front.get, "/v1/sales/open?min_index=99999999999", Prefer="wait=2") for _ in range(12)]
         while not all(w.done() for w in waits):
-            assert front.get("/v1/sales/open")[0] == 200
-    assert {w.result()[0] for w in waits} == {503}
-    assert all(front.get("/v1/sales/open")[0] == 200 for _ in range(20))
+            assert front.get("/v1/sales/open").status == 200
+    assert {w.result().status for w in waits} == {503}
+    assert all(front.get("/v1/sales/open").status == 200 for _ in range(20))
 
 
 def test_any_gateway_knows_an_order_request(stage):
@@ -152,12 +117,8 @@ def test_any_gateway_knows_an_order_request(stage):
     ports = [gateway.port for gateway in stage.behind]
 
     def call(port, method, path, body=None, **headers):
-        wire = gateway_harness.Wire(port)
-        wire.send(stage.request_bytes(method, path, body and json.dumps(body).encode(),
-                                      {**stage.authorization("backend"), **headers}))
-        answer = wire.read()
-        wire.close()
-        return answer
+        with Wire(port) as wire:
+            return stage.call(method, path, body, "backend", headers=headers, wire=wire)
 
     def place(key, sku, port):
         return call(port, "POST", "/v1/orders", {"sale_id": "open", "user_id": "async", "lines": [{"sku": sku, "quantity": 1}]},
@@ -171,11 +132,8 @@ def test_any_gateway_knows_an_order_request(stage):
         done = call(other, "GET", f"/v1/order-requests/{key}?wait=30")
         assert done.status == 200 and done.json["state"] == state, done.body
         assert state == "placed" or done.json["problem"]["code"] == "SOLD_OUT"
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         taken = place("any-late", "A", ports[0])
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     assert call(ports[1], "GET", "/v1/order-requests/any-late?wait=30").json["state"] == "placed"
     never = f"/v1/order-requests/any-never?until={taken.json['until']}"
     assert call(ports[1], "GET", never).json["state"] == "pending"
@@ -186,43 +144,11 @@ def test_any_gateway_knows_an_order_request(stage):
 def test_restarts_lose_nothing(stage):
     """Orders all the time while one gateway after the other is restarted: each is placed, once."""
     front = front_of(stage)
-    placed, wrong, over = [], [], threading.Event()
-
-    def buy(buyer):
-        connection, number = front.connect(), 0
-        while not over.is_set():
-            number += 1
-            connection.request("POST", "/v1/orders", json.dumps(
-                {"sale_id": "open", "user_id": f"b{buyer}", "lines": [{"sku": "A", "quantity": 1}]}),
-                {"Content-Type": "application/json", "Idempotency-Key": f"{buyer}-{number}", **stage.authorization("backend")})
-            response = connection.getresponse()
-            body = response.read()
-            if response.status == 201:
-                placed.append(json.loads(body)["order_id"])
-            else:
-                wrong.append((response.status, body[:200]))
-
-    def wait_for_answers(count):
-        target = len(placed) + len(wrong) + count
-        assert wait_until(lambda: len(placed) + len(wrong) >= target), [b.exception() for b in buyers if b.done()]
-
-    before = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
-    with concurrent.futures.ThreadPoolExecutor(16) as pool:
-        buyers = [pool.submit(buy, i) for i in range(16)]
-        try:
-            for gateway in [*stage.behind] * 2:
-                wait_for_answers(100)
-                gateway.restart()
-            wait_for_answers(100)
-        finally:
-            over.set()
-        for buyer in buyers:
-            buyer.result()
-    assert not wrong, f"{len(wrong)} of {len(wrong) + len(placed)} failed: {wrong[:3]}"
-    assert len(set(placed)) == len(placed) > 200
-    eventually(lambda: stage.call("GET", "/readyz").status == 200)
-    after = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="viewer").json["reserved"]
-    assert after - before == len(placed), "an order was placed twice, or not at all"
+    with ordering(stage, front.connect) as wait_for_orders:
+        for gateway in stage.behind * 2:
+            wait_for_orders(100)
+            gateway.restart()
+        wait_for_orders(100)
 
 
 @contextlib.contextmanager
@@ -262,15 +188,11 @@ def test_a_retry_is_no_first_try(stage):
     stage.put_sku("last", 1)
     stage.put_sale("last", ["last"], orders_per_user_max=2)
     with losing_first_response(stage, lambda: warm(stage, "last", "SOLD_OUT", "last")) as (ports, marks):
-        connection = Front(stage, ports).connect()
-        connection.request("POST", "/v1/orders", json.dumps({"sale_id": "last", "lines": [{"sku": "last", "quantity": 1}]}),
-                           {"Content-Type": "application/json", "Idempotency-Key": "lost", **FIRST,
-                            **stage.authorization("user:ann")})
-        response = connection.getresponse()
-        body = json.load(response)
-        connection.close()
+        front = Front(stage, ports)
+        answer = fetch(front.url + "/v1/orders", body={"sale_id": "last", "lines": [{"sku": "last", "quantity": 1}]},
+                       headers={"Idempotency-Key": "lost", **FIRST, **stage.authorization("user:ann")}, status=201, tls=front.tls)
     order, = stage.items("/v1/orders?sale_id=last")
-    assert response.status == 201 and body["order_id"] == order["order_id"], body
+    assert json.loads(answer.body)["order_id"] == order["order_id"], answer.body
     assert marks == ["1", None], marks
 
 
@@ -298,31 +220,31 @@ def check_buyers_are_kept_apart(stage, cdn, sale):
     stage.put_sale(sale, ["A"])
     orders = {user: stage.place(sale, user, f"{sale}-{user}").json["order_id"] for user in ("ann", "bob")}
     for user, order in orders.items():
-        status, _, body = cdn.get(f"/v1/sales/{sale}/me", **stage.authorization(f"user:{user}"))
-        assert status == 200 and json.loads(body)["order"]["order_id"] == order, (user, body)
-    assert cdn.get(f"/v1/sales/{sale}/me")[0] == 401
+        answer = cdn.get(f"/v1/sales/{sale}/me", **stage.authorization(f"user:{user}"))
+        assert answer.status == 200 and answer.json["order"]["order_id"] == order, (user, answer.body)
+    assert cdn.get(f"/v1/sales/{sale}/me").status == 401
 
 
 def test_the_cdn_rules_of_the_guide(stage):
     """Through a cache that heeds nothing but these rules, each caller gets what the gateway itself would return."""
     cdn = cdn_with(stage, rules_of_the_guide())
     check_buyers_are_kept_apart(stage, cdn, "cached")
-    script = "/pages/" + re.search(r"sale-\w+\.js", cdn.get("/holdfast-sale.js")[2].decode())[0]
+    script = "/pages/" + re.search(r"sale-\w+\.js", cdn.get("/holdfast-sale.js").body.decode())[0]
     callers = [stage.authorization("backend"), {}, *({"Origin": shop} for shop in SHOPS), {"Accept-Language": "de"}]
     for path in ("/holdfast-sale.js", script, "/pages/words-xx.json", "/s/cached", "/s/cached?lang=fr", "/v1/sales/cached",
                  "/v1/sales/cached/page"):
         cdn.get(path, **{"Accept-Encoding": "gzip"})
         for headers in callers:
             direct = stage.call("GET", path, headers=headers)
-            status, fields, body = cdn.get(path, **headers)
-            assert (status, body) == (200, direct.body), (path, headers)
+            cached = cdn.get(path, **headers)
+            assert (cached.status, cached.body) == (200, direct.body), (path, headers)
             if not path.startswith("/s/"):  # browsers navigate to it
-                allowed = fields.get("access-control-allow-origin")
+                allowed = cached.headers.get("access-control-allow-origin")
                 assert allowed == (headers.get("Origin") if path.startswith("/v1/") else "*"), (path, headers, allowed)
-            assert cdn.get(path, **headers)[1]["x-cache"] == "HIT", (path, headers)
+            assert cdn.get(path, **headers).headers["x-cache"] == "HIT", (path, headers)
     for path in ("/v1/time", "/v1/orders", "/v1/sales/cached/me"):
-        status, fields, _ = cdn.get(path, **stage.authorization("user:ann"))
-        assert status == 200 and "x-cache" not in fields, (path, status, fields)
+        answer = cdn.get(path, **stage.authorization("user:ann"))
+        assert answer.status == 200 and "x-cache" not in answer.headers, (path, answer.status, answer.headers)
 
 
 def test_a_cache_rule_that_is_too_wide(stage):
@@ -344,4 +266,4 @@ def prepare(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

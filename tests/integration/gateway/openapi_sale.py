@@ -5,22 +5,17 @@
 import json
 import shutil
 import subprocess
-import sys
 
 import harness  # noqa: F401
-import gateway_harness
 import openapi_client
-from gateway_harness import Wire
+from clusters.gateway import run_gateway_tests
 from skips import skip_part
 
 
 def connect(stage, module, openapi, who):
     """A client with this caller's token."""
     def send(listener, method, target, headers, body):
-        wire = Wire(stage.ports[listener])
-        wire.send(stage.request_bytes(method, target, body, {**stage.authorization(who), **headers}))
-        answer = wire.read()
-        wire.close()
+        answer = stage.call(method, target, body, who, headers=headers, listener=listener)
         return answer.status, answer.headers, answer.body
     return module.Client(openapi, send)
 
@@ -102,9 +97,5 @@ def test_a_whole_sale(stage):
     assert alice.live() == "ok\n" and alice.get_time()["time"]
 
 
-def prepare(stage):
-    """The client does it."""
-
-
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals())

@@ -2,11 +2,10 @@
 
     order_exchanges.py GATEWAY NODE [NAME …]        only the tests with these names
 """
-import sys
 
 import harness  # noqa: F401
-import gateway_harness
 from clients.shop_api import Shop, event, expect, lines
+from clusters.gateway import run_gateway_tests
 
 ROUNDS = 10  # of a race: each request is sent first in half of them
 
@@ -62,8 +61,7 @@ def test_another_size_after_the_sale(stage):
     assert (shop.stock("s43"), shop.stock("gold")) == ((0, 0, 0), (0, 0, 1))
     shop.call(200, "POST", f"/v1/orders/{third}/refund", {})
     expect(shop.call(409, *exchange(third, user_id="bob")), code="ORDER_NOT_EXCHANGEABLE", order_status="refunded")
-    metrics = stage.expect(200, "GET", "/metrics", listener="admin").body
-    assert b'route="POST /v1/orders/{order}/exchange"' in metrics
+    assert 'route="POST /v1/orders/{order}/exchange"' in stage.metrics_text()
 
 
 def test_a_guest_becomes_an_account(stage):
@@ -196,4 +194,4 @@ def test_a_kit_against_its_own_part(stage):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

@@ -6,13 +6,13 @@ import base64
 import datetime
 import json
 import pathlib
-import subprocess
-import sys
 
 import harness  # noqa: F401
 import first_format
-import gateway_harness
+from clients.metrics import metric, metrics
 from clients.shop_api import Shop, event, expect, extras, lines
+from clusters.gateway import run_gateway_tests
+from gateway_harness import Stage
 from processes import wait_until
 from timing import attempts, in_time
 
@@ -96,7 +96,7 @@ def test_every_way_to_place(stage):
     expect(results[2]["order"], amount=8 * 10**11 + 1000, extras=largest)
     expect(results[3]["order"], amount=0, status="paid")
     expect(results[4]["problem"], code="TOTAL_BELOW_ZERO", amount=-1)
-    assert b'holdfast_orders_total{result="TOTAL_BELOW_ZERO"} 1\n' in stage.expect(200, "GET", "/metrics", listener="admin").body
+    assert metric(stage, 'holdfast_orders_total{result="TOTAL_BELOW_ZERO"}') == 1
     expect(shop.call(409, "POST", "/v1/orders", post("bob", extras=DELIVERY, amount_max=1000)), code="PRICE_CHANGED", amount=1490)
 
 
@@ -199,8 +199,7 @@ def test_a_debit_is_under_way_and_fails(stage):
     shop.call(200, "POST", path + "/extend", {"extend_ms": 1000})
     expect(shop.report("succeeded", "sepa-2", order_id=order, amount=1000), outcome="paid")
     expect(shop.report("pending", "sepa-2", order_id=order), outcome="ignored", reason="ORDER_NOT_PAYABLE", status="paid")
-    metrics = stage.expect(200, "GET", "/metrics", listener="admin").body
-    assert all(b'holdfast_payment_events_total{outcome="%s"} ' % outcome in metrics for outcome in (b"pending", b"failed"))
+    assert all(f'holdfast_payment_events_total{{outcome="{outcome}"}}' in metrics(stage) for outcome in ("pending", "failed"))
 
 
 def test_a_failed_debit_frees_the_unit(stage):
@@ -233,20 +232,11 @@ def test_ignored_progress(stage):
 
 
 def test_an_older_format(stage):
-    build = pathlib.Path(stage.node_path).parents[1]
-    old = gateway_harness.Stage(stage.gateway_path, first_format.program(build))
-    try:
-        old.start_node()
-        old.start_gateway()
-        old.wait_ready()
+    with Stage(stage.gateway_path, first_format.program(pathlib.Path(stage.node_path).parents[1])) as old:
+        old.start()
         check_older_format(Shop(old), "one")
-        subprocess.run([build / "tools/ctl/holdfastctl", "cluster", "format", "raise", "--to", "4", "--yes"], check=True,
-                       env={"HOLDFAST_ENDPOINTS": f"127.0.0.1:{old.node_port}",
-                            "HOLDFAST_CLUSTER_KEY_FILE": old.link_keys.admin()})
+        old.ctl("cluster", "format", "raise", "--to", "4", "--yes")
         check_older_format(Shop(old), "four")
-    finally:
-        wrong = old.close()
-    assert not wrong, wrong
 
 
 def check_older_format(shop, name):
@@ -269,4 +259,4 @@ def check_older_format(shop, name):
 
 
 if __name__ == "__main__":
-    sys.exit(gateway_harness.main(gateway_harness.run_tests(globals(), prepare)))
+    run_gateway_tests(globals(), prepare)

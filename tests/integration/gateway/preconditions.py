@@ -4,15 +4,15 @@
 Usage: preconditions.py BUILD [NAME …]
 """
 import concurrent.futures
+import contextlib
 import itertools
 import json
-import sys
 
 import harness
 import first_format
 from cluster import Cluster
 
-BUILD = None
+BUILD = harness.build()
 NUMBERS = itertools.count(1)
 
 
@@ -126,24 +126,22 @@ def other_routes(shop):
     return writes - known
 
 
-def cluster(data_format):
-    made = Cluster(BUILD, nodes=1)
-    made.holdfastd = first_format.program(BUILD)
-    made.__enter__()
-    made.ctl("cluster", "format", "raise", "--to", data_format, "--yes")
-    made.stage.gateway.stop()
-    made.start_gateway()  # the other one hears of it within a quarter of a second
-    made.wait("a ready gateway", lambda: made.stage.call("GET", "/readyz").status == 200)
-    return made
+@contextlib.contextmanager
+def shop_in_format(data_format):
+    cluster = Cluster(BUILD, nodes=1)
+    cluster.holdfastd = first_format.program(BUILD)
+    with cluster:
+        cluster.ctl("cluster", "format", "raise", "--to", data_format, "--yes")
+        cluster.stage.gateway.stop()
+        cluster.start_gateway()  # the other one hears of it within a quarter of a second
+        cluster.stage.wait_ready()
+        yield Shop(cluster)
 
 
 def test_every_route():
     for data_format in (5, 3, 2):
-        c = cluster(data_format)
-        try:
-            check_all(Shop(c), data_format)
-        finally:
-            c.__exit__(*sys.exc_info())
+        with shop_in_format(data_format) as shop:
+            check_all(shop, data_format)
 
 
 def check_all(shop, data_format):
@@ -192,9 +190,7 @@ def check_all(shop, data_format):
 
 def test_two_at_once():
     """Of those that name the same version one succeeds. A repeated request gets its answer all the same."""
-    c = cluster(3)
-    try:
-        shop = Shop(c)
+    with shop_in_format(3) as shop:
         path = shop.order()
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             for _ in range(20):
@@ -205,8 +201,6 @@ def test_two_at_once():
         answers = [shop.stage.call("PATCH", path, {"reference": "again"}, who="admin", key="again", headers={"If-Match": tag})
                    for _ in range(2)]
         assert [a.status for a in answers] == [200, 200] and answers[0].body == answers[1].body, answers[1].body
-    finally:
-        c.__exit__(*sys.exc_info())
 
 
 def race(shop, make, tail, body, **headers):
@@ -219,9 +213,7 @@ def race(shop, make, tail, body, **headers):
 
 def test_stock():
     """Of changes of stock for the same units one succeeds. Orders change nothing of that, nor does a repeated request."""
-    c = cluster(3)
-    try:
-        shop = Shop(c)
+    with shop_in_format(3) as shop:
         for tail, body in (("/adjustments", {"delta": 5}), ("/count", {"counted": 100}), ("/write-off", {"units": 1})):
             path = shop.sku()
             tag = shop.stage.expect(200, "GET", path, who="admin").headers["etag"]
@@ -236,20 +228,14 @@ def test_stock():
                                    headers={"If-Match": tag}) for _ in range(2)]
         assert tag != sold and [a.status for a in answers] == [201, 201], answers[1].body
         assert shop.ask("put", path, {"title": "A radio"}, If_Match=tag).status == 200  # which is not about its units
-    finally:
-        c.__exit__(*sys.exc_info())
 
 
 def test_gone_at_once():
     """Of those who remove what has no ETag, and expect it to be there, one succeeds."""
-    c = cluster(3)
-    try:
-        shop = Shop(c)
+    with shop_in_format(3) as shop:
         for make, tail, body, _missing in shop.things().values():
             if body is None:
                 assert race(shop, make, tail, body, If_Match="*") == [204] + [412] * 7, make
-    finally:
-        c.__exit__(*sys.exc_info())
 
 
 if __name__ == "__main__":

@@ -9,18 +9,11 @@ import threading
 import time
 
 import harness
-from cluster import Cluster
+from clusters.networked import Networked
 from gateway_harness import Wire
-from network import Network
 
-BUILD = None
+BUILD = harness.build()
 DRAW_STATES = ["open", "sealed", "done"]
-
-
-class Networked(Cluster):
-    def __init__(self):
-        super().__init__(BUILD)
-        self.network = Network(self)
 
 
 class Shop:
@@ -97,8 +90,7 @@ class Reader(threading.Thread):
 
     def read(self, path, who="backend"):
         began = time.monotonic()
-        self.wire.send(self.shop.stage.request_bytes("GET", path, None, self.shop.stage.authorization(who)))
-        answer = self.wire.read()
+        answer = self.shop.stage.call("GET", path, who=who, wire=self.wire)
         self.slowest_s = max(self.slowest_s, time.monotonic() - began)
         if answer.status != 200:
             self.wrong.append(f"{path}: {answer.status} {answer.body!r}")
@@ -132,7 +124,7 @@ class Reader(threading.Thread):
 
 
 def test_nothing_goes_back():
-    with Networked() as c:
+    with Networked(BUILD) as c:
         shop = Shop(c)
         reader = Reader(shop)
         reader.start()

@@ -3,27 +3,23 @@
 
 Usage: refusals.py BUILD [NAME …]      NAME: of a test, e.g. test_a_slow_network
 """
-import sys
 import time
 
-import harness  # noqa: F401
-from cluster import Cluster
+import harness
+from clients.times import timestamp
+from clusters.networked import Networked
 from gateway_harness import Wire
-from gateway_refuses import FIRST, crowd, refused_early, shown, warm
-from network import CLIENT, Network
+from gateway_refuses import FIRST, crowd, refused_early, warm
+from network import CLIENT
 from timing import attempts, in_time
 
-
-class Networked(Cluster):
-    def __init__(self):
-        super().__init__(sys.argv[1])
-        self.network = Network(self)
+BUILD = harness.build()
 
 
 def test_a_slow_network():
     """What the gateway hears of the cluster's time is old: nobody is refused after the opening all the same."""
     for delay_ms, refuses in ((50, True), (400, False)):
-        with Networked() as c:
+        with Networked(BUILD) as c:
             c.stage.put_sku("A", 1000000)
             nodes = [n.id for n in c.nodes]
             c.network._add([CLIENT], nodes, delay_ms=delay_ms)
@@ -35,22 +31,22 @@ def test_a_slow_network():
 
 def watch_opening(stage, sale, refuses):
     opens, sold = time.time() + 6, None
-    stage.put_sale(sale, ["A"], opens_at=shown(opens), orders_per_user_max=1000000)
+    stage.put_sale(sale, ["A"], opens_at=timestamp(opens), orders_per_user_max=1000000)
     before = refused_early(stage)
     for answer in crowd(stage, sale):
         sold = sold or (answer.json["created_at"] if answer.status == 201 else None)
         assert sold is None or answer.status == 201, f"refused after the opening: {answer.body}"
         if sold and time.time() > opens + 3:
             break
-    assert shown(opens) <= sold, (sold, shown(opens))
+    assert timestamp(opens) <= sold, (sold, timestamp(opens))
     assert refuses or refused_early(stage) == before, "the gateway refused by a copy that is too old"
-    in_time(sold < shown(opens + 1.5), f"the first order is of {sold}, the opening of {shown(opens)}")
+    in_time(sold < timestamp(opens + 1.5), f"the first order is of {sold}, the opening of {timestamp(opens)}")
     in_time(not refuses or refused_early(stage) > before, "the gateway refused nothing by itself")
 
 
 def test_a_node_that_is_cut_off():
     """It tells the gateway of a sale that was sold out a while ago. The gateway must not believe it."""
-    with Networked() as c:
+    with Networked(BUILD) as c:
         c.stage.put_sku("A", 0)
         c.stage.put_sale("gone", ["A"])
         leader = c.wait("a leader", c.leader)
@@ -71,12 +67,5 @@ def test_a_node_that_is_cut_off():
         assert refused_early(c.stage) == before
 
 
-def main():
-    tests = {name: test for name, test in globals().items() if name.startswith("test_")}
-    for name in sys.argv[2:] or tests:
-        tests[name]()
-        print("ok", name, flush=True)
-
-
 if __name__ == "__main__":
-    main()
+    harness.run_tests(globals())

@@ -1,36 +1,27 @@
 """What sales ask of users' tokens, and what they hide from them, at two gateways in front of one node.
 
-    token_claims.py GATEWAY NODE HOLDFASTCTL [NAME …]        only the tests with these names
+    token_claims.py GATEWAY NODE [NAME …]        only the tests with these names
 """
+import contextlib
 import datetime
 import itertools
 import json
-import os
 import pathlib
-import signal
-import subprocess
-import sys
 import time
-import traceback
 
-import harness  # noqa: F401
+import harness
 import first_format
-import gateway_harness
-from gateway_behaviour import eventually, metric
-from processes import PATIENCE_S
+from clients.metrics import metric
+from clients.times import at
+from clusters.gateway import arguments
+from clusters.signals import frozen
+from gateway_harness import Stage, Wire
+from holdfastctl import USAGE
+from processes import PATIENCE_S, wait
 
-GATEWAY, NODE, CTL = sys.argv[1:4]
 CAPTCHA = {"name": "captcha_at", "max_age_ms": 600000}
 NAMESPACED = "https://shop.example/captcha.at"
 LATER = {"Prefer": "respond-async"}
-
-
-def ctl(stage, *arguments, status=0):
-    run = subprocess.run([CTL, *arguments], capture_output=True, text=True, timeout=PATIENCE_S, check=False, env={
-        "HOLDFAST_ENDPOINTS": f"localhost:{stage.node_port}", "HOLDFAST_CLUSTER_KEY_FILE": stage.link_keys.admin(),
-        "PATH": os.environ["PATH"]})
-    assert run.returncode == status, run
-    return run.stdout + run.stderr
 
 
 def at_gateway(stage, number):
@@ -154,12 +145,9 @@ def test_answered_later(stage):
 def test_two_attempts_at_once(stage):
     """The first is refused, and the second is still on its way: nobody is told of a refusal."""
     stage.put_sale("both", ["A"], token_claims=[CAPTCHA])
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         for claims in ({}, {"captcha_at": time.time()}):
             assert order(stage, "both", "ann", "both", headers=LATER, **claims).status == 202
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
     assert outcome(stage, "ann", "both") == ("placed", None)
 
 
@@ -185,16 +173,13 @@ def test_the_first_attempt_is_on_its_way(stage):
     body = json.dumps({"sale_id": "slow", "lines": [{"sku": "A", "quantity": 1}]}).encode()
     wires = []
     ask(stage, "GET", "/v1/sales/slow/me", "ann")  # the gateway knows what the sale asks for
-    stage.node.child.send_signal(signal.SIGSTOP)
-    try:
+    with frozen(stage.node.pid):
         for claims in ({"captcha_at": time.time()}, {"captcha_at": time.time() - 4000}):
-            wires.append(gateway_harness.Wire(stage.ports["public"]))
+            wires.append(Wire(stage.ports["public"]))
             wires[-1].send(stage.request_bytes("POST", "/v1/orders", body, {
                 "Authorization": "Bearer " + stage.user_token("ann", **claims), "Idempotency-Key": "slow",
                 "Prefer": "wait=60"}))
-            eventually("the order is never taken", lambda: metric(stage, "holdfast_http_requests_in_flight") > len(wires))
-    finally:
-        stage.node.child.send_signal(signal.SIGCONT)
+            wait("the order is taken", lambda: metric(stage, "holdfast_http_requests_in_flight") > len(wires))
     first, second = (wire.read() for wire in wires)
     assert (first.status, second.status, second.body) == (201, 201, first.body), (first.body, second.body)
 
@@ -208,7 +193,7 @@ def test_no_place_for_the_second_attempt(stage):
     other = stage.request_bytes("POST", "/v1/orders", json.dumps(
         {"sale_id": "nowhere", "user_id": "bob", "lines": [{"sku": "A", "quantity": 1}]}).encode(),
         {**stage.authorization("backend"), "Idempotency-Key": "other"})
-    wires = [gateway_harness.Wire(small["public"]) for _ in range(3)]
+    wires = [Wire(small["public"]) for _ in range(3)]
     end = time.monotonic() + PATIENCE_S
     for i in itertools.count():
         change(at_gateway(stage, 0), "full", token_claims=[{**CAPTCHA, "max_age_ms": 600000 + i}])
@@ -235,7 +220,7 @@ def test_the_client_has_gone(stage):
     for i in range(20):
         change(at_gateway(stage, 0), "gone", token_claims=[{**CAPTCHA, "max_age_ms": 600000 + i}])
         body = json.dumps({"sale_id": "gone", "lines": [{"sku": "A", "quantity": 1}]}).encode()
-        wire = gateway_harness.Wire(stage.gateways[1]["public"])
+        wire = Wire(stage.gateways[1]["public"])
         wire.send(stage.request_bytes("POST", "/v1/orders", body, {
             "Authorization": "Bearer " + stage.user_token("ann", captcha_at=time.time()), "Prefer": "respond-async",
             "Idempotency-Key": f"gone-{i}"}))
@@ -250,9 +235,6 @@ def test_the_page_knows_early(stage):
         answer = ask(stage, "GET", f"/v1/sales/{sale}/me", "mia", **claims)
         assert answer.status == 200, answer.body
         return answer.json["claim_needed"]
-
-    def at(seconds):
-        return datetime.datetime.fromtimestamp(time.time() + seconds, datetime.timezone.utc).isoformat()
 
     now = time.time()
     stage.put_sale("page", ["A"], token_claims=[CAPTCHA])
@@ -284,14 +266,14 @@ def test_the_field(stage):
                           ([{"name": "a", "age": 1}], "/token_claims/0/age")):
         answer = stage.call("PATCH", "/v1/sales/field", {"token_claims": claims}, who="admin", listener="admin")
         assert (answer.status, answer.json["field"]) == (400, field), answer.body
-    shown = ctl(stage, "sale", "put", "field", "--token-claim", NAMESPACED + "=5m", "--token-claim", "human")
-    assert "field" in shown
-    assert f"{NAMESPACED}=5m human" in ctl(stage, "sale", "get", "field")
-    assert "such as captcha_at=10m" in ctl(stage, "sale", "put", "field", "--token-claim", "a=soon", status=2)
-    record = json.loads(ctl(stage, "sale", "get", "field", "-o", "json"))
+    put = stage.ctl("sale", "put", "field", "--token-claim", NAMESPACED + "=5m", "--token-claim", "human")
+    assert "field" in put.stdout
+    assert f"{NAMESPACED}=5m human" in stage.ctl("sale", "get", "field", "--endpoints", f"localhost:{stage.node_port}").stdout
+    stage.ctl("sale", "put", "field", "--token-claim", "a=soon", status=USAGE, says="such as captcha_at=10m")
+    record = stage.ctl_json("sale", "get", "field")
     assert record["token_claims"][0] == {"name": NAMESPACED, "max_age_ms": 300000}, record
-    ctl(stage, "sale", "put", "field", "--reset", "token-claims")
-    assert json.loads(ctl(stage, "sale", "get", "field", "-o", "json"))["token_claims"] == []
+    stage.ctl("sale", "put", "field", "--reset", "token-claims")
+    assert stage.ctl_json("sale", "get", "field")["token_claims"] == []
     assert "token_claims" not in stage.expect(200, "GET", "/v1/sales/field?consistency=strong").json
 
 
@@ -332,32 +314,16 @@ def prepare(stage):
     answer = stage.call("PATCH", "/v1/sales/format-1", {"token_claims": [CAPTCHA]}, who="admin", listener="admin")
     assert (answer.status, answer.code) == (501, "UNSUPPORTED"), answer.body
     assert order(stage, "format-1", "ann", "format-1").status == 201
-    ctl(stage, "cluster", "format", "raise", "--to", "3", "--yes")
-    ctl(stage, "cluster", "database", "none", "--yes")
+    stage.ctl("cluster", "format", "raise", "--to", "3", "--yes")
+    stage.ctl("cluster", "database", "none", "--yes")
 
 
 def main():
-    tests = {n[5:]: f for n, f in globals().items() if n.startswith("test_")}
-    failed = []
-    stage = gateway_harness.Stage(GATEWAY, first_format.program(pathlib.Path(NODE).parents[1]))
-    try:
+    gateway, node, names = arguments()
+    with Stage(gateway, first_format.program(pathlib.Path(node).parents[1])) as stage:
         prepare(stage)
-        for name, test in tests.items():
-            if sys.argv[4:] and name not in sys.argv[4:]:
-                continue
-            try:
-                test(at_gateway(stage, 0))
-                print("ok", name)
-            except Exception:  # any failure of one test lets the others run
-                failed.append(name)
-                print("FAILED", name)
-                traceback.print_exc(file=sys.stdout)
-    finally:
-        wrong = stage.close()
-    for line in wrong:
-        print("FAILED", line)
-    return 1 if failed or wrong else 0
+        harness.run_tests(globals(), names=names, fixture=lambda _: contextlib.nullcontext(at_gateway(stage, 0)))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
