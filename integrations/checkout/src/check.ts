@@ -62,7 +62,7 @@ export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
             const detail = await run?.()
             return { option, result: "ok", detail: typeof detail === "string" ? detail : "" }
         } catch (error) {
-            const detail = messageOf(error).replace(/^Peer authentication.*/, "$&. Use runuser to be that user.")
+            const detail = messageOf(error).replace(/^Peer authentication.*/, "$&. Run the command as that user, with runuser.")
             return { option, result: isRefusal(error) ? "wrong" : "unavailable", detail }
         }
     })

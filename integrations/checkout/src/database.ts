@@ -117,7 +117,9 @@ export function migrate(pool: pg.Pool): Promise<string> {
         const read = async () => (await client.query<{ id: string, version: number }>(
             "SELECT id, version FROM checkout.installation")).rows[0]
         const version = (found?.table ? await read() : undefined)?.version ?? 0
-        if (version > MIGRATIONS.length) throw new ConfigError("The schema checkout was made by a newer holdfast-checkout.")
+        if (version > MIGRATIONS.length) {
+            throw new ConfigError("The schema checkout was created by a newer version of holdfast-checkout.")
+        }
         for (const migration of MIGRATIONS.slice(version)) await client.query(migration)
         await client.query("UPDATE checkout.installation SET version = $1 WHERE version < $1", [MIGRATIONS.length])
         return (await read())!.id

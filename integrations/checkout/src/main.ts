@@ -16,7 +16,7 @@ const DEFAULT_CONFIG = "/etc/holdfast-checkout/checkout.toml"
 const USAGE = `Usage: holdfast-checkout [--config FILE] COMMAND
 
   serve                run the service
-  check                try the configuration against PostgreSQL, holdfast, Stripe and the mail server
+  check                test the configuration against PostgreSQL, holdfast, Stripe and the mail server
   warehouse SALE       print the orders to ship, with their addresses, as CSV
   show ADDRESS         print what is stored about a mail address, with its user ID and orders, as JSON
   erase ADDRESS --yes  delete the personal data of the buyer with this mail address
@@ -31,7 +31,7 @@ function print(text: string): Promise<void> {
 async function printFindings(service: Service): Promise<void> {
     const findings = await Promise.all(check(service, new Mailer(service)))
     for (const { result, option, detail } of findings) await print(`${result.padEnd(12)}${option}${detail && `: ${detail}`}\n`)
-    if (findings.some(finding => finding.result === "wrong")) throw new ConfigError("Correct the options that are wrong.")
+    if (findings.some(finding => finding.result === "wrong")) throw new ConfigError("Correct the options that are marked wrong.")
     if (findings.some(finding => finding.result !== "ok")) throw new Error("Not all options could be checked.")
 }
 
@@ -63,7 +63,7 @@ async function eraseBuyer(service: Service, address: string, confirmed: boolean)
     await migrate(service.db)
     const erased = await erase(service.db, email)
     if (!erased) throw new Error(`Nothing is stored about ${email}.`)
-    console.error(`The data of ${email} is erased.${erased.userId ? " Their user ID in holdfast was:" : ""}`)
+    console.error(`The data of ${email} was erased.${erased.userId ? " Their user ID in holdfast was:" : ""}`)
     if (erased.userId) await print(`${erased.userId}\n`)
 }
 

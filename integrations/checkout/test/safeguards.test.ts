@@ -44,7 +44,7 @@ describe("safeguards", () => {
         purchase.checkout.session.amount_total = 11_999
         await assertOutcome(shop, purchase,
             { status: "pending_payment", kept: 1, refunds: [11_999], mails: ["refunded"], alerts: 1 })
-        assert.match(alertsOf(shop, purchase).join(), /does not equal the order/)
+        assert.match(alertsOf(shop, purchase).join(), /does not match the order's total/)
     })
 
     test("a dispute whose events are lost is found by a recheck, and rechecks become rarer and end", async () => {
@@ -84,7 +84,7 @@ describe("safeguards", () => {
         await recheck(purchase.checkout.id, 0)
         const payment = purchase.checkout.paymentMade()
         assert.deepEqual(payment.refunds, [])
-        assert.match(alertsOf(shop, { order }).find(text => text.includes(payment.id)) ?? "", /has lost the order/)
+        assert.match(alertsOf(shop, { order }).find(text => text.includes(payment.id)) ?? "", /no longer has this payment's order/)
     })
 
     test("a lost payment whose order has ended since is left to the staff too", async () => {
@@ -103,7 +103,7 @@ describe("safeguards", () => {
         await recordRefund(shop, purchase.order, { amount: 3000 })
         await assertOutcome(shop, purchase,
             { status: "paid", refunded: 3000, kept: 7800, refunds: [3000], mails: ["receipt", "refunded"], alerts: 1 })
-        assert.match(alertsOf(shop, purchase).join(), /recorded by hand/)
+        assert.match(alertsOf(shop, purchase).join(), /recorded manually/)
     })
 
     test("a buyer is found by address; erasure needs --yes, and reaches the labels of extras", async () => {

@@ -45,7 +45,7 @@ export class Holdfast {
         this.#token = token?.trim()
         this.#timeoutMs = timeoutMs
         if (this.#token !== undefined && !/^[!-~]+$/.test(this.#token)) {
-            throw new TypeError("token must be one word of visible ASCII characters")
+            throw new TypeError("token must consist of printable ASCII characters, without spaces")
         }
         if (!(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX)) {
             throw new RangeError(`timeoutMs must be above 0 and at most ${TIMEOUT_MS_MAX}`)

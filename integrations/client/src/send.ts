@@ -75,7 +75,7 @@ function judgeProblem(problem: Schemas["Problem"]): Failure {
 
 /** A proxy or another server has answered. Unless it turned the request away, it may have passed it on. */
 function judgeForeign({ status, url }: Response): Failure {
-    const what = status >= 300 && status < 400 ? "a redirect, which is not followed" : "not an answer of holdfast"
+    const what = status >= 300 && status < 400 ? "a redirect, which is not followed" : "not a response from holdfast"
     return {
         error: new Error(`status ${status} from ${new URL(url).origin} is ${what}`),
         outcome: status >= 300 && status < 500 ? "not executed" : "unknown",

@@ -28,7 +28,7 @@ export async function signUserToken(
     { expiresInSeconds = 3600, claims }: { expiresInSeconds?: number, claims?: Record<string, unknown> } = {},
 ): Promise<string> {
     if (typeof userId !== "string" || userId === "") {
-        throw new TypeError("userId must be a string that is not empty")
+        throw new TypeError("userId must be a non-empty string")
     }
     return await new SignJWT(claims)
         .setProtectedHeader({ alg: "HS256", typ: "JWT" })

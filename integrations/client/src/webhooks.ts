@@ -25,7 +25,7 @@ export function verifyWebhook(
         "webhook-timestamp": headerOf(headers, "webhook-timestamp"),
         "webhook-signature": headerOf(headers, "webhook-signature"),
     }
-    let failure: unknown = new TypeError("there is no secret")
+    let failure: unknown = new TypeError("no secret was given")
     for (const webhook of [secret].flat().map(one => new Webhook(one))) {
         try {
             return { id: signed["webhook-id"], event: webhook.verify(body, signed) as HoldfastEvent }

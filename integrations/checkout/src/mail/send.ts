@@ -75,7 +75,7 @@ export class Mailer {
     async verify(): Promise<void> {
         await this.transport.verify().catch((error: Error) => {
             if (!/wrong version number/.test(error.message)) throw error
-            throw new ConfigError("The server does not begin with TLS at this port. Try smtp:// instead of smtps://.")
+            throw new ConfigError("The server does not use implicit TLS on this port. Try smtp:// instead of smtps://.")
         })
     }
 

@@ -144,7 +144,9 @@ export async function reconcile(service: Service, { key, db }: Job): Promise<Dat
         await settle(service, db, row, session)
         return recheckAt(row)
     }
-    if (row.state !== "open" && row.state !== "pending") throw new Error(`A payment that had succeeded is ${intent?.status}.`)
+    if (row.state !== "open" && row.state !== "pending") {
+        throw new Error(`A payment that had succeeded now has the status ${intent?.status}.`)
+    }
     const failed = intent?.status === "canceled" || intent?.status === "requires_payment_method"
     await report(service, row, { type: failed ? "payment.failed" : "payment.pending" })
     await updateSession(db, row, { state: failed ? "ended" : "pending" })

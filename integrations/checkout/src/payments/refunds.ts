@@ -36,15 +36,15 @@ const ADVICE = {
     refused: `Stripe has refused a refund. ${NO_MORE} Refund it in Stripe's dashboard, or pay the buyer by other means. `
         + IN_ALL,
     disputed: "A refund has not been made, because the payment is disputed. Do not pay the buyer by other means: the dispute "
-        + "may do that. If you win it and holdfast no longer shows the refund, record it again.",
+        + "may return the money. If you win it and holdfast no longer shows the refund, record the refund again.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
         + "money. Unless you have delivered something for it, refund it in Stripe's dashboard.",
-    lost: "holdfast has lost the order of this payment or its units, as happens after a restore. The service has not refunded "
-        + "it. Either ship the order, or refund the payment in Stripe's dashboard.",
-    differs: "This payment was recorded by hand with another amount than Stripe has taken, which is given below. A full refund "
-        + "in holdfast will not return the difference.",
-    mismatch: "The payment does not equal the order with the delivery, tax and discount that Stripe names, so it is being "
-        + "refunded. If this happens to other orders too, pause the sale and check the options for tax and delivery.",
+    lost: "holdfast no longer has this payment's order or its units, which can happen after a restore. The service has not "
+        + "refunded the payment. Either ship the order, or refund the payment in Stripe's dashboard.",
+    differs: "This payment was recorded manually with a different amount than Stripe charged. Stripe's amount is given below. "
+        + "A full refund in holdfast will not return the difference.",
+    mismatch: "The amount paid does not match the order's total with the delivery, tax and discount that Stripe reports, so "
+        + "it is being refunded. If this happens to other orders too, pause the sale and check the tax and delivery options.",
 }
 
 const sum = (items: { amount: number }[]) => items.reduce((total, item) => total + item.amount, 0)

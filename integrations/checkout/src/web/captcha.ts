@@ -32,10 +32,10 @@ export async function solvedCaptcha(captcha: Captcha, request: Request): Promise
         body: new URLSearchParams({ secret: captcha.secret_file.newest, response: token, remoteip: request.ip ?? "" }),
     })
     if (response.status >= 500 || response.status === 429) {
-        throw new Error(`The captcha's provider responds with the status ${response.status}.`)
+        throw new Error(`The captcha provider responded with status ${response.status}.`)
     }
     const result = await response.json() as { "success"?: unknown, "error-codes"?: string[] }
     const fault = result["error-codes"]?.find(code => /secret|internal/.test(code))
-    if (fault) throw new Error(`The captcha's provider responds with ${fault}.`)
+    if (fault) throw new Error(`The captcha provider responded with ${fault}.`)
     return result.success === true
 }

@@ -24,12 +24,12 @@ function verifyStripeEvent(service: Service, request: Request): Stripe.Event | u
 export async function receiveStripeEvent(service: Service, request: Request, response: Response): Promise<void> {
     const event = verifyStripeEvent(service, request)
     if (!event) {
-        service.log.warn("An event has no valid signature of Stripe. If Stripe sent it, check stripe.webhook_secret_file.")
+        service.log.warn("An event has no valid signature from Stripe. If Stripe sent it, check stripe.webhook_secret_file.")
         // Only Stripe and the session's buyer know its ID, so a scanner cannot cause this mail.
         const id = /\bcs_\w+/.exec(bodyOf(request).toString())?.[0]
         if (id && (await findSessions(service.db, "id", id)).length > 0) await warnStaff(service, "signature",
             "An event about a payment had no valid signature. If Stripe's dashboard shows failed deliveries, correct "
-            + "stripe.webhook_secret_file and restart the service. Until then, payments and refunds are noticed late.")
+            + "stripe.webhook_secret_file and restart the service. Until then, payments and refunds are recorded with a delay.")
         return void response.status(400).type("text").send("The signature is not valid.\n")
     }
     const object = event.data.object as Partial<Stripe.Checkout.Session>
@@ -59,7 +59,7 @@ export async function receiveHoldfastEvent(service: Service, request: Request, r
     try {
         event = verifyWebhook(bodyOf(request), request.headers, service.config.holdfast.webhook_secret_file.all).event
     } catch {
-        service.log.warn("An event has no valid signature of holdfast. Check holdfast.webhook_secret_file.")
+        service.log.warn("An event has no valid signature from holdfast. Check holdfast.webhook_secret_file.")
         return void response.status(400).type("text").send("The signature is not valid.\n")
     }
     await handle(service, event)

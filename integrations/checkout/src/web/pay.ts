@@ -37,7 +37,7 @@ async function pay(service: Service, request: Request, response: Response): Prom
         return sendPage(response, 400, { language, heading: WORDS[language].page.payEnded })
     }
     const claims = await verifyOrderToken(token, service.config.holdfast.checkout_secret_file.all).catch((error: Error) => {
-        service.log.info(`An order token was refused. If all are, check holdfast.checkout_secret_file. ${error.message}`)
+        service.log.info(`An order token was rejected. If every token is, check holdfast.checkout_secret_file. ${error.message}`)
     })
     const order = claims && await service.order(claims.order_id)
     if (!order || !isPayable(order) || order.user_id !== claims.sub) return response.redirect(303, service.salePage(sale.id))
