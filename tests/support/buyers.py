@@ -3,15 +3,12 @@
 The shop verifies order tokens with the code of docs/guides/checkout.md, and reports payments as a payment platform does.
 """
 import contextlib
-import datetime
 import functools
 import http.server
 import pathlib
 import re
-import sys
 import threading
 import time
-import traceback
 import urllib.parse
 
 from selenium import webdriver
@@ -21,6 +18,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 
 import harness
+from clients.times import at
 from cluster import Cluster
 from processes import free_port
 
@@ -197,6 +195,14 @@ class Buyer:
         return self.run("const r = $('.act .main').getBoundingClientRect(); return [r.left, r.top, r.width, r.height]")
 
 
+def visit(driver, stage, sale, user=None, size=PHONE, query="", *, sees):
+    """Returns a buyer who has opened the sale's page, once it is in the state `sees`."""
+    buyer = Buyer(driver, stage)
+    buyer.open(sale, user, size, query)
+    buyer.wait(sees)
+    return buyer
+
+
 @contextlib.contextmanager
 def browser(language="en-GB", font_px=16, scripts=True):
     """A Chromium that reaches nothing but this machine. Each page has a wrong clock. font_px: what its owner has set."""
@@ -216,12 +222,6 @@ def browser(language="en-GB", font_px=16, scripts=True):
         yield driver
     finally:
         driver.quit()
-
-
-def at(seconds):
-    """A time as the API has it, so many seconds from now."""
-    moment = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)
-    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def put_sale(cluster, sale, **changes):
@@ -319,25 +319,11 @@ def run(names, sign_in=False):
 
     sign_in: the gateway has a sign-in-url.
     """
-    build, only = sys.argv[1], sys.argv[2:]
-    tests = {name: test for name, test in names.items() if name.startswith("test_")}
-    assert set(only) <= set(tests), f"no such test: {set(only) - set(tests)}"
-    failed = []
-    cluster = Cluster(build)
+    cluster = Cluster(harness.build())
     shop = Shop(cluster.stage)
     cluster.stage.options = shop.options + (["--sign-in-url", f"{shop.url}/sign-in?sale={{sale}}"] if sign_in else [])
     with cluster, browsers, browser() as driver:
         cluster.stage.put_sku("A", 1000)
-        for name, test in tests.items():
-            if only and name not in only:
-                continue
-            began = time.monotonic()
-            try:
-                test(cluster, driver, shop)
-                print(f"ok {name} {time.monotonic() - began:.1f} s", flush=True)
-            except Exception:  # any failure of one test lets the others run
-                failed.append(name)
-                print("FAILED", name, flush=True)
-                traceback.print_exc(file=sys.stdout)
-    print(f"{len(failed)} failed; again: {sys.argv[0]} {build} {' '.join(failed)}")
-    return 1 if failed else 0
+        # Each test has a sale of its own, so the others still run after a failure.
+        tests = harness.tests_of(names)
+        harness.run_cases({name: functools.partial(test, cluster, driver, shop) for name, test in tests.items()})

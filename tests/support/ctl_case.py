@@ -7,6 +7,7 @@ import contextlib
 import glob
 import json
 import os
+import pathlib
 import shutil
 import signal
 import sys
@@ -14,7 +15,7 @@ import tempfile
 import unittest
 
 from demo_options import demo_options
-from holdfastctl import OK, FAILURE, USAGE, UNREACHABLE, REFUSED, UNKNOWN, Holdfastctl, clean_environment  # noqa: F401
+from holdfastctl import OK, Holdfastctl, clean_environment
 from private_pg import psql
 
 CTL = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 else "holdfastctl"
@@ -24,29 +25,39 @@ BASE = tempfile.mkdtemp(prefix="holdfast-ctl-")
 os.chmod(BASE, 0o711)
 ENVIRONMENT = clean_environment()
 CLEANUP = contextlib.ExitStack()
+OPEN = ("--currency", "EUR", "--opens", "now", "--closes", "+1h")  # options of a sale
 
 
-def run(*arguments, environment=None, timeout=180, stdin=None):
-    """Returns (exit status, standard output, standard error)."""
-    done = Holdfastctl(CTL).ctl(*arguments, status=None, environment=environment, timeout=timeout, stdin=stdin)
-    return done.returncode, done.stdout, done.stderr
-
-
-class Demo(Holdfastctl):
-    """A cluster of `demo up` in a directory of its own."""
+class Cli(Holdfastctl):
+    """holdfastctl with ENVIRONMENT, which a script may change."""
     ctl_timeout_s = 180
+
+    def ctl_environment(self):
+        return ENVIRONMENT
+
+
+CLI = Cli(CTL)
+
+
+class Demo(Cli):
+    """A cluster of `demo up` in a directory of its own."""
 
     def __init__(self, name, *options):
         super().__init__(CTL)
         self.dir = os.path.join(BASE, name)
         self.options = options
 
+    def demo(self, action, *options, **how):
+        """`holdfastctl demo ACTION` for this directory."""
+        return CLI.ctl("demo", action, "--dir", self.dir, *options, **how)
+
     def up(self):
-        status, out, err = run("demo", "up", "--dir", self.dir, *self.options, "-o", "json", "--wait", "120s")
-        if status != OK:
-            raise AssertionError(f"demo up: {status}\n{out}\n{err}")
-        self.info = json.loads(out)
+        self.info = json.loads(self.demo("up", *self.options, "-o", "json", "--wait", "120s").stdout)
         return self
+
+    def processes(self, status=OK):
+        """The rows of `demo status`."""
+        return json.loads(self.demo("status", "-o", "json", status=status).stdout)
 
     def state(self):
         with open(os.path.join(self.dir, "demo.json")) as f:
@@ -66,55 +77,58 @@ class Demo(Holdfastctl):
     def ctl_environment(self):
         return {**super().ctl_environment(), **self.environment()}
 
-    def run(self, *arguments, **more):
-        return run(*arguments, environment=self.environment(), **more)
-
-    json = Holdfastctl.ctl_json
-
     def sql(self, statement):
         return psql(self.info["postgres_url"], statement)
 
     def leader(self):
-        return [n["id"] for n in self.json("member", "list") if n["leader"]][0]
+        return [n["id"] for n in self.ctl_json("member", "list") if n["leader"]][0]
 
     def down(self):
-        return run("demo", "down", "--dir", self.dir, "--wipe", "--yes")
+        self.demo("down", "--wipe", "--yes")
 
 
 CLUSTER = Demo("main")
 
 
 def start(nodes, *options):
-    try:
-        CLUSTER.options = ("--nodes", str(nodes), *options, *CLEANUP.enter_context(demo_options(BASE)))
-        CLUSTER.up()
-    except BaseException:
-        remove_all()
-        raise
+    CLUSTER.options = ("--nodes", str(nodes), *options, *CLEANUP.enter_context(demo_options(BASE)))
+    CLUSTER.up()
 
 
-def remove_all():
-    for directory in glob.glob(os.path.join(BASE, "*/")):
-        run("demo", "down", "--dir", directory, "--wipe", "--yes")
-    CLEANUP.close()
-    shutil.rmtree(BASE, ignore_errors=True)
+def write(name, text, mode=0o644, encoding="utf-8"):
+    """Returns the path of the new file in BASE."""
+    path = pathlib.Path(BASE, name)
+    path.write_text(text, encoding=encoding, newline="")
+    path.chmod(mode)
+    return str(path)
+
+
+def stock(sku, units):
+    CLUSTER.ctl("sku", "put", sku)
+    CLUSTER.ctl("sku", "adjust", sku, units)
 
 
 class Case(unittest.TestCase):
-    def expect(self, status, *arguments, says=None, cluster=CLUSTER, stdin=None):
-        got, out, err = cluster.run(*arguments, stdin=stdin)
-        message = f"holdfastctl {' '.join(map(str, arguments))}: {got} instead of {status}\n{out}\n{err}"
-        self.assertEqual(got, status, message)
-        if says is not None:
-            self.assertIn(says, out + err, message)
+    def expect(self, status, *arguments, says="", stdin=None):
+        """Returns standard output and standard error. One of them contains `says`."""
+        done = CLUSTER.ctl(*arguments, status=status, stdin=stdin)
+        self.assertIn(says, done.stdout + done.stderr, arguments)
         if status == OK:
-            self.assertNotIn("refused", err)
+            self.assertNotIn("refused", done.stderr)
         else:
-            self.assertTrue(err.startswith("holdfastctl: ") or "\nholdfastctl: " in err, message)
-        return out, err
+            self.assertRegex(done.stderr, "(?m)^holdfastctl: ")
+        return done.stdout, done.stderr
 
 
-def main():
+def main(set_up=lambda: None):
+    """Calls set_up, runs the tests, and removes every cluster in BASE."""
     for number in (signal.SIGTERM, signal.SIGHUP):  # a test runner that gives up: clean up all the same
         signal.signal(number, lambda *_: sys.exit(1))
-    unittest.main(verbosity=2)
+    try:
+        set_up()
+        unittest.main(verbosity=2)
+    finally:
+        for directory in glob.glob(os.path.join(BASE, "*/")):
+            CLI.ctl("demo", "down", "--dir", directory, "--wipe", "--yes", status=None)
+        CLEANUP.close()
+        shutil.rmtree(BASE, ignore_errors=True)

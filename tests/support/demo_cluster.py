@@ -1,6 +1,7 @@
 """A cluster of `holdfastctl demo up` for tests whose first argument is the build directory."""
 import contextlib
 import os
+import pathlib
 import shlex
 import sys
 import tempfile
@@ -53,14 +54,29 @@ def rows(statement: str) -> list[str]:
 
 
 @contextlib.contextmanager
-def demo(*options: object, node_options: Sequence[str] = (), backup: bool = False) -> Iterator[str]:
-    """Runs it meanwhile, with its addresses and secrets in ENVIRONMENT. Gives the directory above its own."""
-    with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base, \
-            demo_options(base, *node_options, backup=backup) as quick:
-        ctl("demo", "up", "--dir", base + "/demo", "--wait", "120s", *quick, *options)
+def bare_demo(*options: object) -> Iterator[str]:
+    """Runs `demo up` with these options only, and puts its addresses and secrets in ENVIRONMENT.
+
+    Yields a temporary directory, in which `demo` is the cluster's own."""
+    with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base:
+        folder = pathlib.Path(base, "demo")
         try:
-            with open(base + "/demo/env") as file:
-                ENVIRONMENT.update(word.split("=", 1) for word in shlex.split(file.read(), comments=True) if "=" in word)
+            ctl("demo", "up", "--dir", folder, "--wait", "120s", *options)
+            words = shlex.split((folder / "env").read_text(), comments=True)
+            ENVIRONMENT.update(word.split("=", 1) for word in words if "=" in word)
             yield base
+        except Exception:
+            for log in sorted(folder.glob("log/*.log")):
+                print(f"--- {log.name} ---", *log.read_text(errors="replace").splitlines()[-25:], sep="\n", flush=True)
+            raise
         finally:
-            ctl("demo", "down", "--dir", base + "/demo", "--wipe", "--yes")
+            if (folder / "demo.json").exists():
+                ctl("demo", "down", "--dir", folder, "--wipe", "--yes")
+
+
+@contextlib.contextmanager
+def demo(*options: object, node_options: Sequence[str] = (), backup: bool = False) -> Iterator[str]:
+    """bare_demo with the options of demo_options, which make it start quickly."""
+    with tempfile.TemporaryDirectory(prefix="holdfast-options-") as folder, \
+            demo_options(folder, *node_options, backup=backup) as quick, bare_demo(*quick, *options) as base:
+        yield base

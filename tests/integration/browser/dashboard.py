@@ -515,12 +515,9 @@ def test_roles(driver):
 
 
 def main(module):
-    tests = {name: test for name, test in module.items() if name.startswith("test_")}
     with browser() as driver:
         resize(driver, 1440, "light")
-        for name in sys.argv[1:] or tests:
-            tests[name](driver)
-            print("ok", name, flush=True)
+        harness.run_tests(module, driver, names=sys.argv[1:])
 
 
 if __name__ == "__main__":

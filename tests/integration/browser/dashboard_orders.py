@@ -3,24 +3,18 @@
 Usage: dashboard_orders.py BUILD
 """
 import json
-import pathlib
-import sys
 
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import Select
 
-import harness  # noqa: F401
+import harness
 import axe
 from buyers import browser, check_log
 from cluster import Cluster
 from dashboard import eventually, press_with_keys, resize, text_of
 
 LABEL = "<b>Voucher</b>"
-
-
-def ctl(c, *arguments):
-    return json.loads(c.ctl(*arguments, "-o", "json").stdout)
 
 
 def facts(driver):
@@ -52,14 +46,14 @@ def exchange(driver, c, order, skus, user, button):
     eventually(driver, lambda: text_of(driver, ".ask .go") == button, f"no button says {button}")
     question = text_of(driver, ".ask p")
     press_with_keys(driver, button)
-    new = c.wait("the order is exchanged", lambda: ctl(c, "order", "get", order)["replaced_by"])
+    new = c.wait("the order is exchanged", lambda: c.ctl_json("order", "get", order)["replaced_by"])
     wait_for_card(driver, new, "paid")
     return question, new
 
 
 def check_exchanges(driver, c):
-    first = ctl(c, "order", "place", "show", "--user", "ann", "--line", "adult=2", "--extra", "Delivery=490",
-                "--extra", f"{LABEL}=-600")["id"]
+    first = c.ctl_json("order", "place", "show", "--user", "ann", "--line", "adult=2", "--extra", "Delivery=490",
+                       "--extra", f"{LABEL}=-600")["id"]
     c.ctl("order", "pay", first)
     look_up(driver, first, "paid")
     shown = facts(driver)
@@ -84,7 +78,7 @@ def check_exchanges(driver, c):
 
 
 def check_payment_under_way(driver, c):
-    order = ctl(c, "order", "place", "show", "--user", "cat", "--line", "child")["id"]
+    order = c.ctl_json("order", "place", "show", "--user", "cat", "--line", "child")["id"]
     body = json.dumps({"type": "payment.pending", "payment_id": "debit-1", "order_id": order}).encode()
     c.stage.expect(200, "POST", "/v1/payments/events", body, headers=c.stage.signature("debit-1", body))
     look_up(driver, order, "payment under way")
@@ -113,4 +107,4 @@ def main(build):
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]).resolve())
+    main(harness.build())

@@ -6,14 +6,14 @@ sale before any script runs.
 import html.parser
 import json
 import pathlib
-import signal
 import subprocess
-import sys
 import tempfile
 
 import harness  # noqa: F401
 import axe
-from buyers import DESKTOP, PATIENCE_S, STRANGE_TITLE, Buyer, at, browser, check_log, put_sale, run
+from buyers import DESKTOP, PATIENCE_S, STRANGE_TITLE, Buyer, browser, check_log, put_sale, run, visit
+from clients.times import at
+from clusters.signals import frozen, reload
 from gateway_harness import Wire
 
 PAID = {"states": {"paid": ["Danke! Es gehört Ihnen."], "open": [None, "Grüß Gott: {price}"]}}
@@ -81,13 +81,13 @@ def test_what_is_refused(cluster, driver, shop):
             ("description", "x" * 1001, "1000 bytes"), ("language", "German", "de or pt-BR"), ("robots", "yes", "index or")):
         problem = set_page(cluster, "strict", 400, **{name: value}).json
         assert problem["field"] == f"/{name}" and said in problem["detail"], (name, problem)
-        done = cluster.ctl("page", "set", "strict", f"--{name.replace('_', '-')}", value, check=False)
+        done = cluster.ctl("page", "set", "strict", f"--{name.replace('_', '-')}", value, status=None)
         assert done.returncode == 2 and said in done.stderr, (name, done.stderr)
     assert set_page(cluster, "strict", 400, shop="Halden", acent="#fff").json["field"] == "/acent"
     set_page(cluster, "strict", 400)
     set_page(cluster, "nowhere", 404, shop="Halden")
     set_page(cluster, "strict", 403, who="warehouse", shop="Halden")
-    assert cluster.ctl("page", "set", "nowhere", "--shop", "Halden", check=False).returncode == 4
+    assert cluster.ctl("page", "set", "nowhere", "--shop", "Halden", status=None).returncode == 4
     assert cluster.stage.expect(200, "GET", "/v1/sales/strict/page").json == {}
 
 
@@ -128,9 +128,7 @@ def test_texts_stay_texts(cluster, driver, shop):
     assert page.texts.count(strange) == 3 and page.meta["og:title"] == strange, page.texts
     assert page.all("img") == [{"slot": "picture", "src": picture, "alt": strange}] and len(page.all("script")) == 1
     assert json.loads(page.all("holdfast-sale")[0]["page"])["shop"] == strange
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("odd", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "odd", "ann", sees="open")
     assert buyer.text("h1") == buyer.text(".home") == buyer.text(".about") == strange and strange in driver.title
     assert buyer.run("return e.shadowRoot.querySelectorAll('script, h1 *').length") == 0
     check_log(driver)
@@ -164,15 +162,10 @@ def test_without_nodes(cluster, driver, shop):
     put_sale(cluster, "asleep")
     set_page(cluster, "asleep", shop="Halden")
     buyer = Buyer(driver, cluster.stage)
-    for node in cluster.nodes:
-        node.signal(signal.SIGSTOP)
-    try:
+    with frozen(*(node.process.pid for node in cluster.nodes)):
         assert page_of(cluster, "asleep").headers["cache-control"] == "public, max-age=1"
         buyer.open("asleep", "ann")
         buyer.wait("asking")
-    finally:
-        for node in cluster.nodes:
-            node.signal(signal.SIGCONT)
     buyer.wait("open")
     cluster.wait("the page has the shop's name", lambda: buyer.text(".home") == "Halden")
     cluster.wait_ready()
@@ -184,9 +177,7 @@ def test_in_a_browser(cluster, driver, shop):
     put_sale(cluster, "element", opens_at=at(-1))
     set_page(cluster, "element", shop="Halden", accent="#7a1f5c", picture_url=f"{shop.url}/t7.svg", picture_text="A radio",
              logo_url=f"{shop.url}/logo.svg", description="Of 1962.", price_note="VAT included", **links)
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("element", "ann", DESKTOP)
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "element", "ann", DESKTOP, sees="open")
     cluster.wait("the pictures are there",
                  lambda: buyer.run("return $('.logo').naturalWidth && e.querySelector('img').naturalWidth"))
     assert buyer.run("return $('.picture').getBoundingClientRect().right < $('.panel').getBoundingClientRect().left")
@@ -214,9 +205,7 @@ def test_from_a_shared_link(cluster, driver, shop):
     put_sale(cluster, "shared")
     set_page(cluster, "shared", home_url=f"{shop.url}/product")
     with browser() as other:
-        buyer = Buyer(other, cluster.stage)
-        buyer.open("shared")
-        buyer.wait("signin")
+        buyer = visit(other, cluster.stage, "shared", sees="signin")
         assert buyer.text(".act .main") == "Go to the shop"
         cluster.wait("the visitor is in the shop", lambda: other.current_url == f"{shop.url}/product" or buyer.press())
 
@@ -226,10 +215,7 @@ def reload_words(cluster, shop, files, said="reloaded api_keys"):
         old.unlink()
     for name, words in files.items():
         (shop.words / name).write_bytes(words if isinstance(words, bytes) else json.dumps(words).encode())
-    gateway = cluster.stage.gateway
-    before = len(gateway.lines)
-    gateway.child.send_signal(signal.SIGHUP)
-    cluster.wait("the gateway has read them", lambda: any(said in line for line in gateway.lines[before:]))
+    reload(cluster.stage.gateway, said)
 
 
 def words_of(cluster, language):
@@ -248,9 +234,7 @@ def test_own_words(cluster, driver, shop):
     assert words_of(cluster, "de-AT") == now and words_of(cluster, "de-CH")["states"] == now["states"]
     assert words_of(cluster, "de-CH")["help"] == "Hülfe" and words_of(cluster, "pl")["ahead"]["few"] == "osoby przed Tobą"
     with browser("pl-PL,pl") as other:
-        buyer = Buyer(other, cluster.stage)
-        buyer.open("worded", "ann")
-        buyer.wait("open")
+        buyer = visit(other, cluster.stage, "worded", "ann", sees="open")
         assert buyer.text("h2") == "Sprzedaż trwa" and buyer.text(".act .main").startswith("Buy for 2,50"), buyer.text(".sale")
         buyer.node(".lang option[value=de]").click()
         cluster.wait("the page has the shop's German", lambda: buyer.text(".lead") == "Grüß Gott: 2,50\xa0€")
@@ -303,4 +287,4 @@ def test_settings(cluster, driver, shop):
 
 
 if __name__ == "__main__":
-    sys.exit(run(globals()))
+    run(globals())

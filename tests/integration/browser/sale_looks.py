@@ -6,11 +6,11 @@ import contextlib
 import datetime
 import json
 import re
-import sys
 
 import harness  # noqa: F401
 import axe
-from buyers import DESKTOP, Buyer, at, browser, put_sale, run
+from buyers import DESKTOP, Buyer, browser, put_sale, run, visit
+from clients.times import at
 
 STATES = ("soon", "eligibility", "granted", "exhausted", "waiting", "open", "pending", "paid", "sold_out", "expired", "denied",
           "paused", "closed", "line", "turn", "draw", "not_drawn")
@@ -232,9 +232,7 @@ def test_visitors_know_when(cluster, driver, shop):
              r"The sale opens .* \(only with the right to buy\)",
              {"Rights to buy": soon, "Sale opens": later, "Sale ends": end}))):
         put_sale(cluster, f"when-{i}", **fields)
-        buyer = Buyer(driver, cluster.stage)
-        buyer.open(f"when-{i}")
-        buyer.wait("visitor")
+        buyer = visit(driver, cluster.stage, f"when-{i}", sees="visitor")
         seen = dict(buyer.run(
             "return [...e.shadowRoot.querySelectorAll('dl div')].map(fact => [...fact.children].map(part => part.textContent))"))
         fits = all(seen.get(name, "").endswith(clock(moment)) for name, moment in facts.items())
@@ -317,9 +315,7 @@ def test_language_is_changed(cluster, driver, shop):
     """The page begins with that of the browser, and keeps the one that is chosen."""
     put_sale(cluster, "words")
     with browser("de-AT,de") as other:
-        buyer = Buyer(other, cluster.stage)
-        buyer.open("words", "ann", DESKTOP)
-        buyer.wait("open")
+        buyer = visit(other, cluster.stage, "words", "ann", DESKTOP, sees="open")
         assert buyer.text("h2") == "Der Verkauf läuft", buyer.text("h2")
         buyer.node(".lang option[value=zh]").click()
         cluster.wait("the page speaks Chinese", lambda: buyer.text("h2") == "现在可以购买")
@@ -347,9 +343,7 @@ def test_slow_network(cluster, driver, shop):
             requestAnimationFrame(look)"""})
         for _ in range(3):
             other.execute_cdp_cmd("Network.clearBrowserCache", {})
-            buyer = Buyer(other, cluster.stage)
-            buyer.open("far", "ann")
-            buyer.wait("open")
+            visit(other, cluster.stage, "far", "ann", sees="open")
             found.append(other.execute_script("return window.seen"))
     print("milliseconds until there is:", found)
     assert any(seen["text"] < 2000 and seen["button"] < 5000 for seen in found), found
@@ -376,4 +370,4 @@ def test_files(cluster, _, shop):
 
 
 if __name__ == "__main__":
-    sys.exit(run(globals()))
+    run(globals())

@@ -4,13 +4,13 @@
 """
 import datetime
 import json
-import sys
 import time
 import uuid
 
 import harness  # noqa: F401
 import axe
-from buyers import STRANGE_TITLE, Buyer, at, check_log, come_back, orders_of, put_sale, run
+from buyers import STRANGE_TITLE, Buyer, check_log, come_back, orders_of, put_sale, run
+from clients.times import at
 
 DAY_MS = 86400000
 LOSE_FIRST_EXCHANGE = """const real = window.fetch
@@ -306,4 +306,4 @@ def test_kept_units_are_not_for_sale(cluster, driver, shop):
 
 
 if __name__ == "__main__":
-    sys.exit(run(globals()))
+    run(globals())

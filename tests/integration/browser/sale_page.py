@@ -6,13 +6,13 @@ import contextlib
 import functools
 import re
 import subprocess
-import sys
 import threading
 import time
 
 import harness
-from buyers import (DESKTOP, PATIENCE_S, Buyer, at, check_both, check_log, come_back, leader_killed, open_both, open_soon,
-                    orders_of, press_both, put_sale, run, two_buyers)
+from buyers import (DESKTOP, PATIENCE_S, Buyer, check_both, check_log, come_back, leader_killed, open_both, open_soon,
+                    orders_of, press_both, put_sale, run, two_buyers, visit)
+from clients.times import at
 from timing import attempts, in_time
 
 # The first order reaches the gateway, and its answer is lost. The buyer's state comes slowly.
@@ -86,9 +86,7 @@ def test_answer_is_lost(cluster, driver, shop):
     """The order was taken, but the buyer's network fails: asked again, not ordered again. Not even if the shop's page sets
     a new token meanwhile, and the buyer presses and presses."""
     put_sale(cluster, "tunnel")
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("tunnel", "eve")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "tunnel", "eve", sees="open")
     driver.execute_script(LOSE_ANSWER)
     buyer.press()
     driver.execute_script("""const sale = document.querySelector("holdfast-sale")
@@ -275,9 +273,7 @@ def test_payment_under_way(cluster, driver, shop):
     put_sale(cluster, "slow-bank")
     order = stage.expect(201, "POST", "/v1/orders", {"sale_id": "slow-bank", "lines": [{"sku": "A", "quantity": 1}]},
                          who="user:pia", key="slow-bank").json
-    buyer = Buyer(driver, stage)
-    buyer.open("slow-bank", "pia", query=f"?paying={order['order_id']}")
-    buyer.wait("paying")
+    buyer = visit(driver, stage, "slow-bank", "pia", query=f"?paying={order['order_id']}", sees="paying")
     assert not buyer.text(".act .main") and not buyer.text(".figure"), buyer.text(".sale")
     buyer.node(".more").click()  # it was given up at the checkout
     buyer.wait("pending")
@@ -294,9 +290,7 @@ def test_keyboard_alone(cluster, driver, shop):
         driver.execute_cdp_cmd("Input.dispatchKeyEvent", {"type": "keyDown", "key": "Enter", "code": "Enter", "text": "\r",
                                                           "windowsVirtualKeyCode": 13})
     put_sale(cluster, "keys", opens_at=at(3600))
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("keys", "kim")
-    buyer.wait("before")
+    buyer = visit(driver, cluster.stage, "keys", "kim", sees="before")
     buyer.run("$('.act .main').focus()")
     open_soon(cluster, {"kim": buyer}, "keys")
     buyer.wait("open")
@@ -317,9 +311,7 @@ def test_keyboard_alone(cluster, driver, shop):
 def test_calendar(cluster, driver, shop):
     """The opening as a file for the buyer's calendar."""
     put_sale(cluster, "noted", title="Radio; red", opens_at="2100-01-02T03:04:05Z")
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("noted", "kim")
-    buyer.wait("before")
+    buyer = visit(driver, cluster.stage, "noted", "kim", sees="before")
     driver.execute_script("""const real = URL.createObjectURL
         URL.createObjectURL = file => { window.file = file; return real.call(URL, file) }""")
     buyer.node(".more").click()
@@ -335,9 +327,7 @@ def test_choosing(cluster, driver, shop):
     cluster.stage.put_sku("size-s", 1)
     cluster.stage.put_sku("size-m", 5)
     cluster.stage.put_sale("sizes", ["size-s", "size-m"], opens_at=at(3600))
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("sizes", "ann", (1440, 1200))
-    buyer.wait("before")
+    buyer = visit(driver, cluster.stage, "sizes", "ann", (1440, 1200), sees="before")
     assert buyer.run("return $('.kind :checked')") is None
     assert [text.split("\n") for text in buyer.run("return [...$('.choice').children].map(kind => kind.innerText)")] == [
         ["size-s", "1 left"], ["size-m", "5 left"]]
@@ -374,9 +364,7 @@ def test_waiting_for_one_size(cluster, driver, shop):
     cluster.stage.put_sku("many", 5)
     cluster.stage.put_sale("one-gone", ["few", "many"], figures_hidden=True)
     taken = cluster.stage.place("one-gone", "fast", "few-1", "few").json
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("one-gone", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "one-gone", "ann", sees="open")
     assert buyer.text(".act .main") == "Choose one first"
     buyer.choose("few")
     assert buyer.text("h2") == "few is sold out" and buyer.text(".act .main") == "Wait for few"
@@ -395,9 +383,7 @@ def test_several(cluster, driver, shop):
     for sku in ("adult", "child"):
         cluster.stage.put_sku(sku, 9)
     cluster.stage.put_sale("tickets", ["adult", "child"], units_per_user_max=3)
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("tickets", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "tickets", "ann", sees="open")
     assert "Pieces per person\n3" in buyer.run("return $('dl').innerText")
     more = buyer.run("return [...e.shadowRoot.querySelectorAll('.counted button:last-child')]")
     for button in (0, 0, 1):
@@ -420,9 +406,7 @@ def test_a_part_is_sold_out(cluster, driver, shop):
     cluster.stage.put_sku("cap", 1)
     cluster.stage.put_sku("scarf", 9)
     cluster.stage.put_sale("outfit", ["cap", "scarf"], units_per_user_max=5)
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("outfit", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "outfit", "ann", sees="open")
     choose_both = "e.shadowRoot.querySelectorAll('.counted button:last-child').forEach(more => more.click())"
     buyer.run(choose_both)
     buyer.open("outfit", "bob")
@@ -447,9 +431,7 @@ def test_a_part_is_sold_out(cluster, driver, shop):
 def test_limit(cluster, driver, shop):
     """Another one is offered as long as the sale allows it, and no longer."""
     put_sale(cluster, "two-each", units_per_user_max=2)
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("two-each", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "two-each", "ann", sees="open")
     assert "Pieces per person\n2" in buyer.run("return $('dl').innerText")
     buyer.run("$('.counted button:last-child').click()")
     buyer.press()
@@ -474,9 +456,7 @@ def test_after_buying(cluster, driver, shop):
     stage.pay(order["order_id"], "evt-receipt", order["amount"], order["currency"])
     home = f"{shop.url}/product"
     stage.expect(204, "PATCH", "/v1/sales/receipt/page", {"home_url": home}, who="admin", listener="admin")
-    buyer = Buyer(driver, stage)
-    buyer.open("receipt", "ann")
-    buyer.wait("paid")
+    buyer = visit(driver, stage, "receipt", "ann", sees="paid")
     assert "Order numberHS-3001" in buyer.text("dl") and "T7 pocket radio" in buyer.text(".receipt"), buyer.text(".now")
     driver.execute_script("window.print = () => window.printed = true")
     buyer.node(".print").click()
@@ -533,9 +513,7 @@ def test_who_and_what_is_not_known(cluster, driver, shop):
 def test_order_of_an_expired_token(cluster, driver, shop):
     """What is held does not vanish from the page."""
     put_sale(cluster, "held")
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("held", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "held", "ann", sees="open")
     buyer.press()
     buyer.wait("pending")
     driver.execute_script("document.querySelector('holdfast-sale').token = arguments[0]",
@@ -673,9 +651,7 @@ def test_no_proof_needed_any_more(cluster, driver, shop):
 def test_price_changes(cluster, driver, shop):
     """Nobody buys at another price than the button has shown, unless it is a lower one."""
     put_sale(cluster, "dearer")
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("dearer", "mia")
-    buyer.wait("open")
+    buyer = visit(driver, cluster.stage, "dearer", "mia", sees="open")
     shown = buyer.run("return e.offers[0].unit_price")
 
     def change_unseen(price):
@@ -701,9 +677,7 @@ def test_waiting_list(cluster, driver, shop):
         cluster.stage.put_sku(sku, 1)
     cluster.stage.put_sale("last", ["W", "V"])
     _, first = [cluster.stage.place("last", f"fast-{sku}", sku, sku).json for sku in ("W", "V")]
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("last", "slow", DESKTOP)
-    buyer.wait("sold_out")
+    buyer = visit(driver, cluster.stage, "last", "slow", DESKTOP, sees="sold_out")
     buyer.choose("V")
     buyer.press()
     buyer.wait("line")
@@ -749,9 +723,7 @@ def test_members_first(cluster, driver, shop):
     """Who was not invited is offered nothing that would be refused, and is told when everybody can buy."""
     put_sale(cluster, "invited", eligibility_required=True, open_to_all_at=at(3600))
     cluster.stage.expect(201, "POST", "/v1/sales/invited/eligibilities", {"user_id": "ann"}, who="backend")
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("invited", "eve")
-    buyer.wait("before")
+    buyer = visit(driver, cluster.stage, "invited", "eve", sees="before")
     assert "Some customers can buy first" in buyer.text(".lead")
     change = functools.partial(cluster.stage.expect, 200, "PATCH", "/v1/sales/invited", who="admin", listener="admin")
     change({"open_to_all_at": at(7200), "closes_at": at(7100)})
@@ -770,4 +742,4 @@ def test_members_first(cluster, driver, shop):
 
 
 if __name__ == "__main__":
-    sys.exit(run(globals()))
+    run(globals())

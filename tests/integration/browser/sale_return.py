@@ -3,11 +3,11 @@
     sale_return.py BUILD [NAME …]       only the tests with these names
 """
 import subprocess
-import sys
 import time
 
 import harness  # noqa: F401
-from buyers import PATIENCE_S, Buyer, at, check_log, come_back, orders_of, put_sale, run
+from buyers import PATIENCE_S, Buyer, check_log, come_back, orders_of, put_sale, run, visit
+from clients.times import at
 
 
 def place(cluster, sale, user, sku="A"):
@@ -40,9 +40,7 @@ def test_pre_orders(cluster, driver, shop):
     stage.put_sale("pre", [], units_per_user_max=5, offers=[
         {"sku": "pre-S", "unit_price": 1000, "units_per_order_max": 5, "oversell_allowance": 2},
         {"sku": "pre-M", "unit_price": 1000, "units_per_order_max": 5, "oversell_allowance": 1}])
-    buyer = Buyer(driver, stage)
-    buyer.open("pre", "ann")
-    buyer.wait("open")
+    buyer = visit(driver, stage, "pre", "ann", sees="open")
     for _ in range(3):  # the third is one too many
         buyer.node(".kind button:last-child").click()
     buyer.press()
@@ -92,9 +90,7 @@ def test_payment_after_the_deadline(cluster, driver, shop):
     """The page stops promising a confirmation, and reports a rejection that comes later."""
     put_sale(cluster, "deadline", payment_timeout_ms=1000)
     order = place(cluster, "deadline", "pia")
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("deadline", "pia", query=f"?paying={order['order_id']}")
-    buyer.wait("expired")
+    buyer = visit(driver, cluster.stage, "deadline", "pia", query=f"?paying={order['order_id']}", sees="expired")
     assert buyer.text("h2") == "The time to pay is over", buyer.text(".sale")
     cluster.stage.pay(order["order_id"], "evt-deadline", order["amount"], "USD")
     wait_for_headline(cluster, buyer, "Your payment was not accepted")
@@ -106,9 +102,7 @@ def test_back_in_another_browser(cluster, driver, shop):
     cluster.stage.put_sale("bank", ["last"])
     order = place(cluster, "bank", "mia", "last")
     forget_token(cluster, driver)
-    buyer = Buyer(driver, cluster.stage)
-    buyer.open("bank", query=f"?paying={order['order_id']}")
-    buyer.wait("signin")
+    buyer = visit(driver, cluster.stage, "bank", query=f"?paying={order['order_id']}", sees="signin")
     assert buyer.text("h2") == "Your order is kept with your account", buyer.text(".sale")
     sign_in(buyer, "paying")
 
@@ -118,9 +112,7 @@ def test_token_expires_in_the_line(cluster, driver, shop):
     stage.put_sku("none", 0)
     stage.put_sale("queue", ["none"])
     stage.expect(201, "POST", "/v1/sales/queue/entries", {"sku": "none", "quantity": 1}, who="user:mia")
-    buyer = Buyer(driver, stage)
-    buyer.open("queue", "mia")
-    buyer.wait("line")
+    buyer = visit(driver, stage, "queue", "mia", sees="line")
     driver.execute_script("location.hash = 'token=' + arguments[0]", stage.user_token("mia", exp=int(time.time()) - 60))
     buyer.wait("signin")
     assert buyer.text("h2") == "Your place is kept", buyer.text(".sale")
@@ -164,4 +156,4 @@ def test_sign_in_url_is_validated(cluster, _, shop):
 
 
 if __name__ == "__main__":
-    sys.exit(run(globals(), sign_in=True))
+    run(globals(), sign_in=True)

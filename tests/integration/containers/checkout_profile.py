@@ -6,7 +6,6 @@ It needs root, and the images of tests/support/container/images.py.
 import pathlib
 import re
 import shutil
-import sys
 
 import harness
 from container import runtime
@@ -60,9 +59,7 @@ def test(machine: runtime.Machine) -> None:
 
 
 def main() -> None:
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    with runtime.machine(pathlib.Path(sys.argv[1]).resolve()) as machine:
+    with runtime.machine(harness.build()) as machine:
         test(machine)
 
 

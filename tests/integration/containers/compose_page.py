@@ -8,7 +8,6 @@ import json
 import pathlib
 import shutil
 import subprocess
-import sys
 import urllib.request
 
 import harness
@@ -132,9 +131,7 @@ class Installation:
 
 
 def main() -> None:
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    with runtime.machine(pathlib.Path(sys.argv[1]).resolve()) as machine:
+    with runtime.machine(harness.build()) as machine:
         validate_file()
         installation = Installation(machine)
         for name in [name for name in vars(Installation) if name.startswith("check_")]:

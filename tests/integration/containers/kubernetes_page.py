@@ -6,10 +6,8 @@ kubectl in PATH. The control plane is real; tests/support/container/kubelet.py r
 """
 import json
 import os
-import pathlib
 import shutil
 import subprocess
-import sys
 
 import harness
 from container import control_plane, runtime
@@ -199,13 +197,11 @@ class Installation:
 
 
 def main() -> None:
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
     for program in control_plane.PROGRAMS:
         if not shutil.which(program):
             skip_all(f"{program} is not installed")
     os.umask(0o022)
-    with runtime.machine(pathlib.Path(sys.argv[1]).resolve()) as machine:
+    with runtime.machine(harness.build()) as machine:
         installation = Installation(machine)
         for name in [name for name in vars(Installation) if name.startswith("check_")]:
             getattr(installation, name)()

@@ -7,51 +7,39 @@ import json
 import os
 import pathlib
 import re
-import subprocess
 import sys
 import unittest
 
-import harness  # noqa: F401
+import harness
 import node_link
 from cluster import Cluster
+from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
 from faultclock import FaultClock
-from private_pg import PrivatePostgres
 from skips import require_postgres
 
-BUILD = pathlib.Path(".")
-PATIENCE_S = 90  # on a busy machine
+BUILD = harness.build()
 
 
 class AuditEntries(unittest.TestCase):
     def ctl(self, credential, *words, status=0, **variables):
-        environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG", "SUDO_"))}
-        environment.update({"HOLDFAST_ENDPOINTS": ",".join(self.cluster.endpoints()), "HOLDFAST_TIMEOUT": "60s",
-                            "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.credential(credential),
-                            **self.variables, **variables})
-        done = subprocess.run([self.cluster.holdfastctl, *map(str, words)], capture_output=True, text=True, env=environment,
-                              stdin=subprocess.DEVNULL, timeout=PATIENCE_S)
-        self.assertEqual(done.returncode, status, done)
-        return done
+        environment = {"HOLDFAST_TIMEOUT": "60s", "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.credential(credential),
+                       **self.variables, **variables}
+        return self.cluster.ctl(*words, status=status, environment=environment, timeout=PATIENCE_S)
 
     def entries(self, *options, count=0):
         """The oldest first. Waits for this many, because a node writes some entries after its response."""
         def read():
-            return json.loads(self.cluster.ctl("audit-log", "--all", *options, "-o", "json").stdout)[::-1]
+            return self.cluster.ctl_json("audit-log", "--all", *options)[::-1]
         if count:
             self.cluster.wait(f"{count} entries of {options}", lambda: len(read()) >= count, PATIENCE_S)
         return read()
 
     def test_changes_outside_the_state_machine(self):
-        server = self.enterContext(PrivatePostgres())
-        url = server.database("shop")
-        subprocess.run([BUILD / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
-                       stdout=subprocess.DEVNULL)
-        c = self.cluster = Cluster(BUILD, nodes=1, gateway=False,
-                                   node_options=["--shards", "4", "--postgres-url", url, "--log-write-deadline", "1h"])
+        c = self.cluster = ClusterWithPostgres(BUILD, 1, ["--log-write-deadline", "1h"], gateway=False)
         clock = FaultClock(BUILD / "tests/faults/libfaultclock.so", c.path(""))
         c.node(1).environment.update(clock.environment)
         self.enterContext(c)
-        self.variables = {"HOLDFAST_POSTGRES_URL": url, "HOLDFAST_API_KEYS_FILE": c.path("more-keys"),
+        self.variables = {"HOLDFAST_POSTGRES_URL": c.url, "HOLDFAST_API_KEYS_FILE": c.path("more-keys"),
                           "HOLDFAST_ROOT_KEY_FILE": c.link_keys.node_file}
 
         # Behind sudo, the host's credential names the user. Any other kind of credential names its owner.
@@ -60,10 +48,10 @@ class AuditEntries(unittest.TestCase):
         self.ctl("warehouse/tom", "sku", "adjust", "A", 1, SUDO_USER="ann")
         self.assertEqual([(e["who"], e["credential"]) for e in self.entries("--about", "A")],
                          [("ann", "admin/host-1"), ("host-1", "admin/host-1"), ("tom", "warehouse/tom")])
-        c.wait("the audit log is copied", lambda: int(server.sql("SELECT count(*) FROM holdfast.audit_log", url=url)) >= 3)
+        c.wait("the audit log is copied", lambda: int(c.sql("SELECT count(*) FROM holdfast.audit_log")) >= 3)
 
         # The database accepts events, but no further audit entries.
-        server.sql("ALTER TABLE holdfast.audit_log ADD CONSTRAINT broken CHECK (false) NOT VALID", url=url)
+        c.sql("ALTER TABLE holdfast.audit_log ADD CONSTRAINT broken CHECK (false) NOT VALID")
 
         key = json.loads(self.ctl("operator/ole", "key", "add", "anna", "support", "-o", "json").stdout)
         stopped = pathlib.Path(c.path("stopped"))
@@ -105,7 +93,7 @@ class AuditEntries(unittest.TestCase):
 
         # The node reports the copy after 20 seconds of its own time.
         def reported():
-            done = c.ctl("status", check=False)
+            done = c.ctl("status", status=None)
             if re.search("(?s)degraded.*audit log is not being copied[^\n]*broken", done.stdout + done.stderr):
                 return True
             clock.set(monotonic_ppm=50_000_000, wall_ppm=50_000_000)
@@ -158,5 +146,5 @@ class AuditEntries(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
+    os.environ.pop("SUDO_USER", None)
     unittest.main(argv=sys.argv[:1] + [f"AuditEntries.{name}" for name in sys.argv[2:]])

@@ -6,43 +6,39 @@ Usage: audit_log.py BUILD [TEST]
 """
 import json
 import pathlib
-import subprocess
 import sys
 import unittest
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster
-from private_pg import PrivatePostgres
+from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
+from holdfastctl import REFUSED, USAGE
 from skips import require_postgres
 
-BUILD = pathlib.Path(".")
-PATIENCE_S = 90  # on a busy machine
+BUILD = harness.build()
 
 
 class AuditLog(unittest.TestCase):
-    def start(self, nodes, *options):
-        self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=["--shards", "4", *options]))
+    def start(self, nodes):
+        self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=["--shards", "4"]))
 
     def start_with_database(self, nodes):
-        self.server = self.enterContext(PrivatePostgres())
-        self.url = self.server.database("shop")
-        subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
-                       stdout=subprocess.DEVNULL)
-        self.start(nodes, "--postgres-url", self.url)
+        self.cluster = self.enterContext(ClusterWithPostgres(BUILD, nodes))
+        self.url = self.cluster.url
 
     def raise_format(self):
-        if json.loads(self.cluster.ctl("cluster", "format", "-o", "json").stdout)["format"] < 4:
+        if self.cluster.ctl_json("cluster", "format")["format"] < 4:
             self.cluster.ctl("cluster", "format", "raise", "--to", 4, "--yes")
 
     def entries(self, *options):
-        return json.loads(self.cluster.ctl("audit-log", "--all", *options, "-o", "json").stdout)
+        return self.cluster.ctl_json("audit-log", "--all", *options)
 
     def did(self, *options):
         """What was done, and to what; the oldest first."""
         return [(e["action"], e["subject"]) for e in reversed(self.entries(*options))]
 
     def stored(self):
-        return [int(n) for n in self.server.sql("SELECT number FROM holdfast.audit_log ORDER BY id", url=self.url).split()]
+        return [int(n) for n in self.cluster.sql("SELECT number FROM holdfast.audit_log ORDER BY id").split()]
 
     def wait_stored(self, last):
         """Every entry, once."""
@@ -52,7 +48,7 @@ class AuditLog(unittest.TestCase):
     def test_everything(self):
         self.start_with_database(3)
         ctl = self.cluster.ctl
-        refused = ctl("audit-log", check=False)
+        refused = ctl("audit-log", status=None)
         if refused.returncode != 0:  # of format 3
             self.assertEqual(refused.returncode, 4, refused.stderr)
             self.assertIn("format 4", refused.stderr)
@@ -60,7 +56,7 @@ class AuditLog(unittest.TestCase):
         begun = len(self.entries())
         ctl("sku", "put", "A", "--title", "a mug\twith\x1b[31m red")
         ctl("sku", "adjust", "A", 5, "--reason", "delivery")
-        ctl("sku", "adjust", "A", -50, check=False)
+        ctl("sku", "adjust", "A", -50, status=None)
         ctl("denylist", "add", "bob", "--reason", "resale", "--yes")
         entries = self.entries()
         new = entries[:len(entries) - begun]
@@ -87,15 +83,15 @@ class AuditLog(unittest.TestCase):
         self.assertNotIn("\x1b", table.stdout)
 
         # PostgreSQL is away, and then the leader.
-        self.server.run("crash")
+        self.cluster.server.run("crash")
         for i in range(20):
             ctl("sku", "adjust", "A", 1, "--reason", f"away {i}")
-        away = ctl("audit-log", check=False)
+        away = ctl("audit-log", status=None)
         self.assertEqual((away.returncode, away.stdout), (3, ""), away.stderr)
         self.cluster.leader().kill()
         ctl("sku", "adjust", "A", 1, "--reason", "another leader")
-        self.server.run("start")
-        self.cluster.wait("the log can be read", lambda: ctl("audit-log", check=False).returncode == 0, PATIENCE_S)
+        self.cluster.server.run("start")
+        self.cluster.wait("the log can be read", lambda: ctl("audit-log", status=None).returncode == 0, PATIENCE_S)
         entries = self.entries()
         self.assertEqual([e["reason"] for e in entries[:21]], ["another leader", *(f"away {i}" for i in reversed(range(20)))])
         self.assertEqual([e["number"] for e in entries], list(range(len(entries), 0, -1)))
@@ -113,7 +109,7 @@ class AuditLog(unittest.TestCase):
         self.wait_stored(len(entries) + 30)
 
         # Lost before PostgreSQL had them: the numbers tell.
-        self.server.sql("DELETE FROM holdfast.audit_log WHERE number IN (7, 8, 12)", url=self.url)
+        self.cluster.sql("DELETE FROM holdfast.audit_log WHERE number IN (7, 8, 12)")
         self.assertIn("3 entries between ", ctl("audit-log", "--all").stderr)
         self.assertEqual(ctl("audit-log", "--all", "--action", "stock").stderr, "")
 
@@ -127,21 +123,20 @@ class AuditLog(unittest.TestCase):
         ctl("sku", "put", "shoe/42")
         ctl("denylist", "add", "42", "--yes")
         ctl("denylist", "remove", "42", "--yes")
-        erased = json.loads(ctl("user", "erase", "42", "--postgres-url", self.url, "--yes", "-o", "json").stdout)
+        erased = self.cluster.ctl_json("user", "erase", "42", "--postgres-url", self.url, "--yes")
         self.assertEqual(erased["audit_entries"], 2)
         self.assertEqual(self.did("--about", "shoe/42"), [("sku.put", "shoe/42")])
         erase = ("user", "erase", "tom", "--postgres-url", self.url)
-        unknown = ctl("user", "erase", "tim", "--postgres-url", self.url, "--yes", check=False)
-        self.assertEqual(unknown.returncode, 4, unknown.stderr)
-        self.assertEqual(json.loads(ctl(*erase, "--dry-run", "-o", "json").stdout)["audit_entries"], 2)
+        ctl("user", "erase", "tim", "--postgres-url", self.url, "--yes", status=REFUSED)
+        self.assertEqual(self.cluster.ctl_json(*erase, "--dry-run")["audit_entries"], 2)
         self.assertEqual(self.did("--about", "tom"), [("denylist.put", "tom"), ("denylist.remove", "tom")])
-        new = json.loads(ctl(*erase, "--yes", "-o", "json").stdout)
+        new = self.cluster.ctl_json(*erase, "--yes")
         self.assertEqual((new["changes"], new["audit_entries"]), (0, 2))
         name = new["pseudonym"]
         self.assertEqual(self.did("--about", "tom"), [])
         self.assertEqual(self.did("--about", name), [("denylist.put", name), ("denylist.remove", name), ("person.erase", name)])
         # Memory forgot the name, too: what PostgreSQL lost comes from there.
-        self.server.sql("DELETE FROM holdfast.audit_log", url=self.url)
+        self.cluster.sql("DELETE FROM holdfast.audit_log")
         self.assertEqual(self.did("--about", name), [("denylist.put", name), ("denylist.remove", name), ("person.erase", name)])
         self.assertEqual(self.did("--about", "shoe/42"), [("sku.put", "shoe/42")])
         ctl("sku", "adjust", "A", 1)
@@ -150,11 +145,11 @@ class AuditLog(unittest.TestCase):
         # An employee and a buyer have the same name.
         who = self.entries("--limit", 1)[0]["who"]
         ctl("denylist", "add", who, "--yes")
-        self.assertIn("denylist", ctl("user", "erase", who, "--postgres-url", self.url, "--yes", check=False).stderr)
-        erase = ("user", "erase", who, "--only", "staff", "--postgres-url", self.url, "-o", "json")
-        dry = json.loads(ctl(*erase, "--dry-run").stdout)
+        self.assertIn("denylist", ctl("user", "erase", who, "--postgres-url", self.url, "--yes", status=None).stderr)
+        erase = ("user", "erase", who, "--only", "staff", "--postgres-url", self.url)
+        dry = self.cluster.ctl_json(*erase, "--dry-run")
         self.assertEqual(dry["changes"], 1)
-        done = json.loads(ctl(*erase, "--yes").stdout)
+        done = self.cluster.ctl_json(*erase, "--yes")
         self.assertEqual((done["changes"], done["audit_entries"]), (1, dry["audit_entries"]), done)
         self.assertEqual(self.did("--about", who), [("denylist.put", who)])
         self.assertEqual(self.did("--by", who), [])
@@ -170,11 +165,11 @@ class AuditLog(unittest.TestCase):
         self.cluster.ctl("cluster", "database", "none", "--yes")
         self.raise_format()
 
-        def ctl_of(name, *words):
+        def ctl_of(name, *words, **how):
             file = root.with_name(name.replace("/", "-"))
             if not file.exists():
                 self.cluster.ctl("credential", "create", name, file, "--root-key-file", root)
-            return self.cluster.ctl(*words, "--cluster-key-file", file, check=False)
+            return self.cluster.ctl(*words, "--cluster-key-file", file, **how)
         return ctl_of
 
     def noted(self, count, *options):
@@ -184,17 +179,14 @@ class AuditLog(unittest.TestCase):
 
     def test_refusals_have_their_details(self):
         ctl_of = self.start_with_credentials()
-        longest = ctl_of("manager/" + "x" * 71, "sku", "put", "B")  # longer than a person's name can be
-        self.assertEqual(longest.returncode, 0, longest.stderr)
+        ctl_of("manager/" + "x" * 71, "sku", "put", "B")  # longer than a person's name can be
         self.cluster.shop("sale", "A", 10)
-        placed = self.cluster.ctl("order", "place", "sale", "--user", "u", "--line", "A=1", "-o", "json")
-        order = json.loads(placed.stdout)["order_id"]
+        order = self.cluster.ctl_json("order", "place", "sale", "--user", "u", "--line", "A=1")["order_id"]
         reason = "the buyer has called twice, and says that the parcel was wet, open and empty"
         for words in (("order", "refund", order, "--amount", 100, "--reason", reason),
                       ("denylist", "add", "bob", "--reason", "resale", "--yes"),
                       ("sku", "adjust", "A", -3, "--reason", "broken")):
-            refused = ctl_of("viewer/vera", *words)
-            self.assertIn("does not allow this", refused.stderr)
+            ctl_of("viewer/vera", *words, status=REFUSED, says="does not allow this")
         entries = self.noted(3, "--by", "vera")
         self.assertEqual([(e["action"], e["subject"], e["amount"], e["outcome"], e["reason"]) for e in entries],
                          [("order.refund", order, 100, "FORBIDDEN", reason),
@@ -204,8 +196,8 @@ class AuditLog(unittest.TestCase):
         # Without the other follower, too few voters would be left. The node's reason is longer than an entry's can be.
         dead, alive = (node for node in self.cluster.nodes if node is not self.cluster.leader())
         dead.kill()
-        self.cluster.wait("the leader misses it", lambda: self.cluster.ctl("endpoint", "health", check=False).returncode != 0)
-        refused = ctl_of("operator/ole", "member", "remove", alive.id, "--yes")
+        self.cluster.wait("the leader misses it", lambda: self.cluster.ctl("endpoint", "health", status=None).returncode != 0)
+        refused = ctl_of("operator/ole", "member", "remove", alive.id, "--yes", status=None)
         entry = self.noted(1, "--by", "ole")[0]
         self.assertEqual((entry["action"], entry["subject"], entry["outcome"]), ("member.remove", f"node {alive.id}", "REFUSED"))
         self.assertEqual(len(entry["reason"]), 120)
@@ -227,23 +219,21 @@ class AuditLog(unittest.TestCase):
 
         # A read is noted once, a change each time.
         for _ in range(2):
-            self.assertEqual(ctl_of("warehouse/tom", "order", "list").returncode, 4)
+            ctl_of("warehouse/tom", "order", "list", status=REFUSED)
             for _, _, words in forbidden:
-                refused = ctl_of("warehouse/tom", *words)
-                self.assertEqual(refused.returncode, 4, refused)
+                ctl_of("warehouse/tom", *words, status=REFUSED)
         expected = 2 * [(action, f"node {node}", "FORBIDDEN") for action, node, _ in forbidden]
         expected.append(("read", "list_orders", "FORBIDDEN"))
         self.assertEqual(seen("tom", len(expected)), sorted(expected))
 
         for _, _, words in changes:
-            done = ctl_of("operator/ole", *words)
-            self.assertEqual(done.returncode, 0, done)
+            ctl_of("operator/ole", *words)
         self.assertEqual(seen("ole", len(changes)), sorted((action, f"node {node}", "OK") for action, node, _ in changes))
 
         # What the owner of a revoked credential tries to change is no read, either.
         self.cluster.ctl("credential", "revoke", "admin/mia", "--yes")
         for _ in range(2):
-            self.assertIn("was revoked", ctl_of("admin/mia", "denylist", "add", "bob", "--yes").stderr)
+            ctl_of("admin/mia", "denylist", "add", "bob", "--yes", status=None, says="was revoked")
         self.assertEqual([(e["subject"], e["outcome"]) for e in self.noted(2, "--by", "mia", "--action", "denylist.put")],
                          2 * [("bob", "FORBIDDEN")])
 
@@ -257,9 +247,7 @@ class AuditLog(unittest.TestCase):
         self.assertEqual(self.did("--action", "SKU.Put", "--since", "24h"), self.did("--action", "sku"))
         for wrong, says in ((("--action", "sku.pu"), "sku.put, "),
                             (("--since", "-1h", "--until", "-1w"), "after --since")):
-            refused = self.cluster.ctl("audit-log", *wrong, check=False)
-            self.assertEqual((refused.returncode, refused.stdout), (2, ""), refused)
-            self.assertIn(says, refused.stderr)
+            self.assertEqual(self.cluster.ctl("audit-log", *wrong, status=USAGE, says=says).stdout, "")
         for option in ("--by", "--about"):
             self.assertIn(f"{option} takes", self.cluster.ctl("audit-log", option, "nobody").stderr)
 
@@ -270,16 +258,15 @@ class AuditLog(unittest.TestCase):
         row = self.cluster.ctl("audit-log", "--action", "order.place").stdout.splitlines()[1]
         self.assertIn(f" {placed['amount'] / 100:.2f}  EUR ", row)
         who = self.entries()[0]["who"]
-        erase = ("user", "erase", who, "--only", "staff", "-o", "json")
-        entries = json.loads(self.cluster.ctl(*erase, "--dry-run").stdout)["audit_entries"]
+        erase = ("user", "erase", who, "--only", "staff")
+        entries = self.cluster.ctl_json(*erase, "--dry-run")["audit_entries"]
         self.assertEqual(entries, len(self.entries("--by", who)))
-        self.assertEqual(json.loads(self.cluster.ctl(*erase, "--yes").stdout)["audit_entries"], entries)
+        self.assertEqual(self.cluster.ctl_json(*erase, "--yes")["audit_entries"], entries)
         self.assertEqual(self.did("--by", who), [])
-        self.assertEqual(self.cluster.ctl(*erase, "--yes", check=False).returncode, 4)
+        self.cluster.ctl(*erase, "--yes", status=REFUSED)
         self.assertEqual(len(self.cluster.ctl("audit-log", "--limit", 2, "-o", "plain").stdout.splitlines()), 2)
 
 
 if __name__ == "__main__":
     require_postgres()
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
     unittest.main(argv=sys.argv[:1] + [f"AuditLog.{name}" for name in sys.argv[2:]])

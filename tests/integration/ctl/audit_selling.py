@@ -17,13 +17,13 @@ import tempfile
 import threading
 import unittest
 
-import harness  # noqa: F401
+import harness
 from cluster import Cluster, Load
+from holdfastctl import FAILURE, OK
 from private_pg import PrivatePostgres
 from skips import require_postgres
 
-BUILD = pathlib.Path(".")
-OK, FAILURE = 0, 1
+BUILD = harness.build()
 
 
 class Proxy:
@@ -93,13 +93,13 @@ class AuditWhileSelling(unittest.TestCase):
 
     @classmethod
     def ctl(cls, *words):
-        return json.loads(cls.cluster.ctl(*words, "-o", "json").stdout)
+        return cls.cluster.ctl_json(*words)
 
     @classmethod
     def wait_persisted(cls):
         """Until PostgreSQL has the events so far."""
         def status():
-            return json.loads(cls.cluster.ctl("persist", "status", "-o", "json", check=False).stdout)
+            return cls.cluster.ctl_json("persist", "status", status=None)
         end = status()["events_next"]
         cls.cluster.wait("the events are in PostgreSQL", lambda: status()["events_first"] >= end)
 
@@ -121,10 +121,8 @@ class AuditWhileSelling(unittest.TestCase):
     def audit(self, status, *steps):
         """Runs the first step before the first database's snapshot, and so on. Returns the checks that failed."""
         self.proxy.steps = [lambda step=step: (step(), self.wait_persisted()) for step in steps]
-        done = self.cluster.ctl("audit", *self.proxied, "-o", "json", check=False, timeout=120)
+        verdicts = self.cluster.ctl_json("audit", *self.proxied, status=status, timeout=120)
         self.assertEqual((self.proxy.errors, self.proxy.steps), ([], []))
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        verdicts = json.loads(done.stdout)
         self.assertEqual([v for v in verdicts if v["ok"] is None and v["check"] != "stock equal"], [])
         self.assertIn("stock by SKU", [v["check"] for v in verdicts])
         return {v["check"] for v in verdicts if v["ok"] is False}
@@ -217,10 +215,10 @@ class AuditWhileSelling(unittest.TestCase):
         before = self.sql(f"SELECT quote_nullable({column}) FROM holdfast.{table} {where}")
         self.sql(f"UPDATE holdfast.{table} SET {column} = {value} {where}")
         try:
-            done = self.cluster.ctl("audit", *self.direct, "-o", "json", check=False)
+            verdicts = self.cluster.ctl_json("audit", *self.direct, status=None)
         finally:
             self.sql(f"UPDATE holdfast.{table} SET {column} = {before} {where}")
-        wrong = {v["check"]: v["detail"] for v in json.loads(done.stdout) if v["ok"] is False}
+        wrong = {v["check"]: v["detail"] for v in verdicts if v["ok"] is False}
         self.assertIn(detail, wrong.get(check, ""), (column, wrong))
 
     def test_differences_in_extras_and_kits(self):
@@ -235,13 +233,13 @@ class AuditWhileSelling(unittest.TestCase):
         sale, large, _, kit = self.open_sale_of_kits()
         first = self.place(sale, kit)
         self.cluster.wait("the sale gets an end that is still ahead",
-                          lambda: self.cluster.ctl("sale", "put", sale, "--closes", "+1s", check=False).returncode == OK)
+                          lambda: self.cluster.ctl("sale", "put", sale, "--closes", "+1s", status=None).returncode == OK)
         self.ctl("order", "pay", first, "--extra", "Delivery=490")
         middle = self.hand_over(first, "--line", f"{large}=3")
         newest = self.hand_over(middle)
         for user in [self.ctl("order", "get", order)["user_id"] for order in (first, middle, newest)]:
             self.cluster.wait("the user has left memory, and is erased", lambda user=user: self.cluster.ctl(
-                "user", "erase", user, "--yes", *self.direct, check=False).returncode == OK)
+                "user", "erase", user, "--yes", *self.direct, status=None).returncode == OK)
         self.tamper(first, "extras", "jsonb_set(extras, '{0,amount}', '491')", "orders row by row", "its lines and extras")
         for order, column, value, detail in (
                 (first, "replaced_by", f"holdfast.order_id('{middle}')", "does not name the order that holds"),
@@ -264,7 +262,7 @@ class AuditWhileSelling(unittest.TestCase):
         self.ctl("sale", "put", "past", "--payment-timeout", "1s")
         late = [self.place("past", "P") for _ in range(2)]
         self.cluster.wait("the sale gets an end that is still ahead",
-                          lambda: self.cluster.ctl("sale", "put", "past", "--closes", "+1s", check=False).returncode == OK)
+                          lambda: self.cluster.ctl("sale", "put", "past", "--closes", "+1s", status=None).returncode == OK)
         self.cluster.wait("the orders expire", lambda: self.ctl("order", "get", late[1])["status"] == "expired")
         self.assertEqual([self.ctl("order", "pay", order)["status"] for order in (refunded, noted, *late)],
                          ["paid", "paid", "refund_due", "refund_due"])
@@ -326,6 +324,5 @@ class AuditWhileSelling(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BUILD = pathlib.Path(sys.argv.pop(1))
     require_postgres()
-    unittest.main(verbosity=2)
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)

@@ -1,20 +1,12 @@
 #!/usr/bin/env python3
 """holdfastctl audit: green after orders of every kind, red after each way of tampering. One test: ctl_case.py tells how."""
-import os
-import signal
-import time
 
 import harness  # noqa: F401
-from ctl_case import CLUSTER, FAILURE, OK, Case, main, remove_all, run, start
+from clusters.signals import frozen
+from ctl_case import CLI, CLUSTER, OPEN, Case, main, start, stock
 from demo_options import SHARDS
-
-
-def setUpModule():
-    start(3)
-
-
-def tearDownModule():
-    remove_all()
+from holdfastctl import FAILURE, OK
+from processes import wait
 
 
 class TheAudit(Case):
@@ -22,14 +14,11 @@ class TheAudit(Case):
 
     @classmethod
     def setUpClass(cls):
-        j = CLUSTER.json
+        j = CLUSTER.ctl_json
         for sku in ("a-1", "a-2"):
-            j("sku", "put", sku)
-            j("sku", "adjust", sku, "20")
-        j("sale", "put", "a-sale", "--currency", "EUR", "--offer", "a-1=100,max=5", "--offer", "a-2=250,max=5",
-          "--opens", "now", "--closes", "+1h", "--eligibility-required")
-        j("sale", "put", "a-late", "--currency", "EUR", "--offer", "a-1=100,max=5", "--opens", "now", "--closes",
-          "+1h", "--payment-timeout", "1s", "--late-payment", "refund")
+            stock(sku, 20)
+        j("sale", "put", "a-sale", "--offer", "a-1=100,max=5", "--offer", "a-2=250,max=5", *OPEN, "--eligibility-required")
+        j("sale", "put", "a-late", "--offer", "a-1=100,max=5", *OPEN, "--payment-timeout", "1s", "--late-payment", "refund")
         for user in "vwxyz":
             j("eligibility", "grant", "a-sale", f"a-{user}")
         j("eligibility", "grant", "a-sale", "a-u")
@@ -41,16 +30,13 @@ class TheAudit(Case):
         j("order", "pay", cls.orders["y"])
         j("order", "refund", cls.orders["y"])
         late = j("order", "place", "a-late", "--user", "a-late", "--line", "a-1")["id"]
-        deadline = time.monotonic() + 60
-        while j("order", "get", late)["status"] != "expired":
-            assert time.monotonic() < deadline, "the order does not expire"
-            time.sleep(0.1)
+        wait("the order expires", lambda: j("order", "get", late)["status"] == "expired", every_s=0.1)
         assert j("order", "pay", late)["status"] == "refund_due"
-        CLUSTER.run("order", "pay", late, "--idempotency-key", "again")  # rejected: an event, too
+        CLUSTER.ctl("order", "pay", late, "--idempotency-key", "again", status=None)  # rejected: an event, too
         j("audit")
 
     def audit(self, status):
-        return {(v["check"], v["subject"]): v for v in CLUSTER.json("audit", status=status)}
+        return {(v["check"], v["subject"]): v for v in CLUSTER.ctl_json("audit", status=status)}
 
     def green(self):
         verdicts = self.audit(OK)
@@ -94,24 +80,22 @@ class TheAudit(Case):
         self.expect(OK, "audit", "--no-postgres", says="all green")
         environment = CLUSTER.environment()
         del environment["HOLDFAST_POSTGRES_URL"]
-        status, out, _ = run("audit", environment=environment)
-        self.assertEqual(status, FAILURE)
-        self.assertIn("give --postgres-url", out)
+        self.assertIn("give --postgres-url", CLI.ctl("audit", environment=environment, status=FAILURE).stdout)
 
     def test_an_error_of_postgres_is_one_line(self):
         CLUSTER.sql("CREATE ROLE stranger; GRANT USAGE ON SCHEMA holdfast TO stranger;"
                     "GRANT SELECT ON ALL TABLES IN SCHEMA holdfast TO stranger;"
                     "REVOKE SELECT ON holdfast.orders FROM stranger")
         self.addCleanup(CLUSTER.sql, "DROP OWNED BY stranger; DROP ROLE stranger")
-        status, out, err = run("audit", environment={**CLUSTER.environment(), "PGOPTIONS": "-c role=stranger"})
-        self.assertEqual(status, FAILURE, out + err)
-        self.assertIn("permission denied for table orders", out)
-        self.assertNotIn("\\n", out + err)
+        stranger = {"PGOPTIONS": "-c role=stranger"}
+        done = CLUSTER.ctl("audit", environment=stranger, status=FAILURE)
+        self.assertIn("permission denied for table orders", done.stdout)
+        self.assertNotIn("\\n", done.stdout + done.stderr)
         CLUSTER.sql("REVOKE USAGE ON SCHEMA holdfast FROM stranger")  # For this error, libpq quotes the statement.
-        status, out, err = run("audit", environment={**CLUSTER.environment(), "PGOPTIONS": "-c role=stranger"})
-        self.assertNotEqual(status, OK)
-        self.assertIn("permission denied for schema holdfast", out + err)
-        self.assertNotRegex(out + err, r"\\n|LINE \d|\^")
+        done = CLUSTER.ctl("audit", environment=stranger, status=None)
+        self.assertNotEqual(done.returncode, OK)
+        self.assertIn("permission denied for schema holdfast", done.stdout + done.stderr)
+        self.assertNotRegex(done.stdout + done.stderr, r"\\n|LINE \d|\^")
 
     def test_a_deleted_order(self):
         self.save("orders", f"id = {self.id('w')}")
@@ -208,24 +192,17 @@ class TheAudit(Case):
         if CLUSTER.leader() == 1:
             self.expect(OK, "member", "move-leader", "2", "--yes")
         follower = 1  # the first that is asked: those behind it are asked all the same
-        pid = CLUSTER.pid(f"node-{follower}")
-        os.kill(pid, signal.SIGSTOP)
-        try:
+        with frozen(CLUSTER.pid(f"node-{follower}")):
             verdicts = {(v["check"], v["subject"]): v for v in
-                        CLUSTER.json("audit", "--timeout", "3s", status=FAILURE)}
+                        CLUSTER.ctl_json("audit", "--timeout", "3s", status=FAILURE)}
             self.assertEqual([verdicts["digest", f"node {i}"]["ok"] for i in (1, 2, 3)], [False, True, True])
-            equal = CLUSTER.json("endpoint", "hash", "--timeout", "3s", status=FAILURE)
+            equal = CLUSTER.ctl_json("endpoint", "hash", "--timeout", "3s", status=FAILURE)
             self.assertEqual([n["equal"] for n in equal], [False, True, True])
             self.expect(FAILURE, "endpoint", "health", "--timeout", "3s")
             self.expect(FAILURE, "status", "--timeout", "3s", says="does not answer")
-        finally:
-            os.kill(pid, signal.SIGCONT)
-        deadline = time.monotonic() + 60
-        while CLUSTER.run("endpoint", "health")[0] != OK:
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.1)
+        wait("all nodes are healthy", lambda: CLUSTER.ctl("endpoint", "health", status=None).returncode == OK, every_s=0.1)
         self.green()
 
 
 if __name__ == "__main__":
-    main()
+    main(lambda: start(3))

@@ -6,30 +6,17 @@ import os
 import time
 
 import harness  # noqa: F401
-from ctl_case import BASE, CLUSTER, CTL, ENVIRONMENT, FAILURE, OK, REFUSED, USAGE, Case, main, remove_all, start
+from clients.times import at, timestamp
+from ctl_case import CLUSTER, CTL, OPEN, Case, main, start, write
+from holdfastctl import FAILURE, OK, REFUSED, USAGE
 from terminal import Terminal
 
 SHOPIFY = ("Handle,Title,Option1 Name,Option1 Value,SKU,Location,Unavailable (not editable),"
            "Committed (not editable),Available (not editable),On hand (current),On hand (new)\r\n")
 
 
-def setUpModule():
-    start(1)
-
-
-def tearDownModule():
-    remove_all()
-
-
-def write(name, text, encoding="utf-8"):
-    path = os.path.join(BASE, name)
-    with open(path, "w", encoding=encoding, newline="") as f:
-        f.write(text)
-    return path
-
-
 def log_entries():
-    return max(node["applied_index"] for node in CLUSTER.json("endpoint", "status"))
+    return max(node["applied_index"] for node in CLUSTER.ctl_json("endpoint", "status"))
 
 
 def children_cpu_s():
@@ -39,36 +26,34 @@ def children_cpu_s():
 class Counts(Case):
     def sell(self, sale, sku, users):
         for user in users:
-            order = CLUSTER.json("order", "place", sale, "--user", user, "--line", sku)
+            order = CLUSTER.ctl_json("order", "place", sale, "--user", user, "--line", sku)
             self.order = order["order_id"]
             self.expect(OK, "order", "pay", order["order_id"], "--amount", 100, "--currency", "EUR")
 
     def open_sale(self, sale, sku, more=""):
-        self.expect(OK, "sale", "put", sale, "--currency", "EUR", "--offer", f"{sku}=100{more}", "--opens", "now",
-                    "--closes", "+1h")
+        self.expect(OK, "sale", "put", sale, "--offer", f"{sku}=100{more}", *OPEN)
 
     def figures(self, sku):
-        s = CLUSTER.json("sku", "get", sku)
+        s = CLUSTER.ctl_json("sku", "get", sku)
         return s["received"], s["available"], s["sold"]
 
     def add(self, path, *options):
         """How many units came in, and how many were taken."""
-        done = CLUSTER.json("sku", "import", path, *options)
+        done = CLUSTER.ctl_json("sku", "import", path, *options)
         return done["units_added"], done["units_taken"]
 
     def test_kits_and_exchanges(self):
         self.add(write("parts.csv", "sku,stock\ncup,10\nsaucer,10\n"))
         self.expect(OK, "sku", "put", "tea-set", "--part", "cup", "--part", "saucer=2")
-        self.expect(OK, "sale", "put", "tea", "--currency", "EUR", "--offer", "tea-set=100", "--offer", "cup=100",
-                    "--opens", "now", "--closes", "+1h")
+        self.expect(OK, "sale", "put", "tea", "--offer", "tea-set=100", "--offer", "cup=100", *OPEN)
         self.sell("tea", "tea-set", ["tea-1", "tea-2"])
         shelf = write("shelf.csv", "sku,stock\ncup,10\ntea-set,3\nsaucer,10\n")
         self.expect(OK, "sku", "import", shelf, "--shipped-until", "-1h", says="left out 1 row whose SKU is made of parts")
         self.assertEqual([self.figures(sku) for sku in ("cup", "saucer")], [(10, 8, 2), (10, 6, 4)])
 
         # Both kits were shipped. One comes back, and the cup that replaces it is shipped later, whatever else changes.
-        paid_at = CLUSTER.json("order", "get", self.order)["changed_at"]
-        new = CLUSTER.json("order", "get", CLUSTER.json("order", "exchange", self.order, "--line", "cup")["id"])
+        paid_at = CLUSTER.ctl_json("order", "get", self.order)["changed_at"]
+        new = CLUSTER.ctl_json("order", "get", CLUSTER.ctl_json("order", "exchange", self.order, "--line", "cup")["id"])
         self.expect(OK, "order", "set", new["id"], "--note", "fragile")
         for cups, until in ((9, paid_at), (8, new["created_at"])):
             self.assertEqual(self.add(write("shelf.csv", f"sku,stock\ncup,{cups}\nsaucer,8\n"), "--shipped-until", until), (0, 0))
@@ -76,10 +61,9 @@ class Counts(Case):
         for text in ("sku,received\ntea-set,4\n", "sku,received,add\ntea-set,0,4\n"):
             self.expect(REFUSED, "sku", "import", write("kit.csv", text), says="'tea-set' is made of parts")
         self.assertEqual(self.add(write("kit.csv", "sku,title,received\ntea-set,Tea set,\n")), (0, 0))
-        self.assertEqual(CLUSTER.json("sku", "get", "tea-set")["title"], "Tea set")
-        status, exported, said = CLUSTER.run("sku", "export")
-        self.assertEqual((status, "tea-set" in exported, "saucer" in exported), (OK, False, True))
-        self.assertIn("left out 1 SKU with parts", said)
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "tea-set")["title"], "Tea set")
+        exported = CLUSTER.ctl("sku", "export", says="left out 1 SKU with parts").stdout
+        self.assertEqual(("tea-set" in exported, "saucer" in exported), (False, True))
 
     def test_shopify(self):
         def shop(on_hand, committed):  # of lamp-0 in Vienna; 5 are in Graz
@@ -95,7 +79,7 @@ class Counts(Case):
         self.assertLess(children_cpu_s() - cpu_s, 20)
         self.assertLess(log_entries() - entries, 2500, "the rows are sent in batches, not one per round trip")
         self.assertEqual(self.add(first), (0, 0))
-        self.assertEqual(CLUSTER.json("sku", "get", "lamp-1")["title"], "Lamp 1 - Red")
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "lamp-1")["title"], "Lamp 1 - Red")
         self.open_sale("lamps", "lamp-0")
         self.sell("lamps", "lamp-0", ["u1", "u2", "u3"])
         self.assertEqual(self.add(first), (0, 0))
@@ -114,7 +98,7 @@ class Counts(Case):
         def erp(berlin, graz):
             return write("bestand.csv", "Lagerbestand zum 30.11.2026;;;\r\n;;;\r\nArtikelnummer;Bezeichnung;Lagerort;"
                          f"Bestand\r\n00900;T\u00fcrgriff;Berlin;{berlin}\r\n00900;T\u00fcrgriff;Graz;{graz}\r\n"
-                         f"00901;Scharnier;Graz;1.200\r\n;;Summe;{berlin + graz + 1200}\r\n", "cp1252")
+                         f"00901;Scharnier;Graz;1.200\r\n;;Summe;{berlin + graz + 1200}\r\n", encoding="cp1252")
 
         e(OK, "sku", "import", erp(7, 5), "--dry-run", says="2 of 2 rows would change something")
         for units in (1212, 0):
@@ -130,11 +114,9 @@ class Counts(Case):
         for _ in range(2):
             self.assertEqual(self.add(shipped, "--shipped-until", "now"), (0, 0))
             self.assertEqual(self.figures("00900"), (12, 8, 4))
-        self.assertEqual(CLUSTER.json("sku", "get", "00900")["title"], "Handle")
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "00900")["title"], "Handle")
         # Ten more came in, and nothing else was shipped; then two are gone.
-        until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 60))
-        until_first = os.stat(shipped).st_mtime_ns // 1000000
-        until_first = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(until_first / 1000)) + f".{until_first % 1000:03}Z"
+        until, until_first = at(60), timestamp(os.stat(shipped).st_mtime_ns // 1000000 / 1000)
         for units in (10, 0):
             self.assertEqual(self.add(erp(14, 5), "--shipped-until", until_first), (units, 0))
         gone = erp(12, 5)
@@ -152,7 +134,7 @@ class Counts(Case):
         self.assertEqual(self.add(erp(11, 5), "--shipped-until", until), (0, 0))
 
     def count(self, text, *options):
-        done = CLUSTER.json("sku", "import", "-", *options, stdin=text)
+        done = CLUSTER.ctl_json("sku", "import", "-", *options, stdin=text)
         return done["units_added"], done["units_taken"]
 
     def test_a_negative_count_adds_no_units(self):
@@ -229,7 +211,7 @@ class Counts(Case):
         self.expect(USAGE, "sku", "import", "-", stdin=file.replace("title,stock", "stock,title"), says=shown)
         self.count(file)
         self.expect(OK, "sku", "get", "turned", says=shown)
-        self.assertEqual(CLUSTER.json("sku", "get", "turned")["title"], "a\u202eb\u2067c")
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "turned")["title"], "a\u202eb\u2067c")
 
     def test_what_is_told(self):
         e = self.expect
@@ -256,7 +238,7 @@ class LastUnits(Case):
 
     def at_terminal(self, command, answer=None):
         """Returns the exit status. `command` is the rest of a shell's line."""
-        terminal = Terminal(["sh", "-c", f'"$0" sku {command}', CTL], {**ENVIRONMENT, **CLUSTER.environment()})
+        terminal = Terminal(["sh", "-c", f'"$0" sku {command}', CTL], CLUSTER.ctl_environment())
         if answer is not None:
             self.asked = terminal.wait_for("to go on: ")
         terminal.type(f"{answer or 'unexpected question'}\n")
@@ -265,7 +247,7 @@ class LastUnits(Case):
         return status
 
     def available(self, sku):
-        return CLUSTER.json("sku", "get", sku)["available"]
+        return CLUSTER.ctl_json("sku", "get", sku)["available"]
 
     def fill(self, sku):
         self.expect(OK, "sku", "put", sku)
@@ -299,7 +281,7 @@ class LastUnits(Case):
 
     def test_units_that_orders_hold(self):
         self.fill("held")
-        self.expect(OK, "sale", "put", "held", "--currency", "EUR", "--offer", "held=100", "--opens", "now", "--closes", "+1h")
+        self.expect(OK, "sale", "put", "held", "--offer", "held=100", *OPEN)
         self.expect(OK, "order", "place", "held", "--user", "ann", "--line", "held")
         self.assertEqual(self.at_terminal("count held 0"), REFUSED)
         for command in ("count held 1", "write-off held 9", "write-off held 10"):
@@ -317,4 +299,4 @@ class LastUnits(Case):
 
 
 if __name__ == "__main__":
-    main()
+    main(lambda: start(1))

@@ -9,7 +9,7 @@ import tempfile
 
 import harness
 
-BUILD = None  # set by harness.run_tests
+BUILD = harness.build()
 MIB = 1 << 20
 OUT_OF_MEMORY = "holdfastctl: out of memory\n"
 

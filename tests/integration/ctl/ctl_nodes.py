@@ -2,53 +2,37 @@
 """holdfastctl's commands for nodes, members, snapshots and the database's schema, with good and bad input. One test:
 ctl_case.py tells how."""
 import concurrent.futures
-import contextlib
 import os
-import signal
 import time
 import uuid
 
 import harness  # noqa: F401
 import first_format
-from ctl_case import (BASE, BUILD, CLUSTER, FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE, Case, main, remove_all, run, start)
+from clusters.signals import frozen
+from ctl_case import BASE, BUILD, CLI, CLUSTER, Case, main, start, stock, write
 from demo_options import SHARDS
+from holdfastctl import FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE
 from skips import skip_part
 
 
-def setUpModule():
-    start(3, "--bin", first_format.folder(BUILD))
-
-
-def tearDownModule():
-    remove_all()
-
-
 class Nodes(Case):
-    @contextlib.contextmanager
     def frozen_followers(self):
         leader = CLUSTER.leader()
-        followers = [CLUSTER.pid(f"node-{i}") for i in (1, 2, 3) if i != leader]
-        for pid in followers:
-            os.kill(pid, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            for pid in followers:
-                os.kill(pid, signal.SIGCONT)
+        return frozen(*(CLUSTER.pid(f"node-{i}") for i in (1, 2, 3) if i != leader))
 
     def test_status(self):
-        self.assertEqual(CLUSTER.json("status")["status"], "healthy")
-        nodes = CLUSTER.json("endpoint", "status")
+        self.assertEqual(CLUSTER.ctl_json("status")["status"], "healthy")
+        nodes = CLUSTER.ctl_json("endpoint", "status")
         self.assertEqual([n["id"] for n in nodes], [1, 2, 3])
         self.assertEqual(sorted(n["role"] for n in nodes), ["follower", "follower", "leader"])
-        self.assertTrue(all(n["healthy"] for n in CLUSTER.json("endpoint", "health")))
-        self.assertEqual([m["role"] for m in CLUSTER.json("member", "list")], ["voter"] * 3)
-        persist = CLUSTER.json("persist", "status")
+        self.assertTrue(all(n["healthy"] for n in CLUSTER.ctl_json("endpoint", "health")))
+        self.assertEqual([m["role"] for m in CLUSTER.ctl_json("member", "list")], ["voter"] * 3)
+        persist = CLUSTER.ctl_json("persist", "status")
         self.assertTrue(persist["connected"])
         self.assertEqual(len(persist["shards"]), SHARDS)
 
     def test_hash(self):
-        rows = CLUSTER.json("endpoint", "hash")
+        rows = CLUSTER.ctl_json("endpoint", "hash")
         self.assertEqual(len(rows), 3)
         self.assertEqual(len({(r["index"], r["digest"]) for r in rows}), 1)
 
@@ -70,7 +54,7 @@ class Nodes(Case):
         self.assertNotEqual(CLUSTER.leader(), leader)
         for look in (["status"], ["endpoint", "status"], ["endpoint", "health"]):
             self.expect(OK, *look, says=f"node {leader} is drained")
-        self.assertEqual([n["id"] for n in CLUSTER.json("endpoint", "status") if n["draining"]], [leader])
+        self.assertEqual([n["id"] for n in CLUSTER.ctl_json("endpoint", "status") if n["draining"]], [leader])
         self.expect(REFUSED, "member", "move-leader", leader, "--yes", says=f"node undrain {leader}")
         self.expect(REFUSED, "member", "move-leader", "8", "--yes", says="node 8 is not a member")
         self.expect(OK, "node", "undrain", leader)
@@ -98,37 +82,37 @@ class Nodes(Case):
         e(REFUSED, "member", "demote", "4", "--yes", says="not a member")
         e(REFUSED, "member", "replace", "4", "5", "127.0.0.1:1", "127.0.0.1:2", "--yes", says="neither")
         e(OK, "member", "remove", "4", "--yes", says="not a member")
-        members = {m["id"]: m for m in CLUSTER.json("member", "list")}
+        members = {m["id"]: m for m in CLUSTER.ctl_json("member", "list")}
         self.assertTrue(all(m["node_address"] and m["raft_address"] for m in members.values()))
         e(REFUSED, "member", "add", "4", members[1]["raft_address"], "127.0.0.1:2", says="another member uses")
         e(REFUSED, "member", "add", "1", "127.0.0.1:1", "127.0.0.1:2", says="remove node 1 first")
-        added = CLUSTER.json("member", "add", "4", "127.0.0.1:1", "[::1]:2", "--as", "spare")
+        added = CLUSTER.ctl_json("member", "add", "4", "127.0.0.1:1", "[::1]:2", "--as", "spare")
         self.assertEqual((added["role"], added["raft_address"], added["node_address"]),
                          ("spare", "127.0.0.1:1", "[::1]:2"))
         self.all_is_well_with_a_spare(4)
         e(REFUSED, "member", "demote", "4", "--yes", says="member promote 4")
         e(FAILURE, "member", "promote", "4", "--wait", "200ms", says="is not connected yet")
-        self.assertEqual(CLUSTER.json("member", "demote", "4", "--to", "spare", "--yes")["role"], "spare")
-        self.assertEqual(CLUSTER.json("member", "add", "4", "127.0.0.1:1", "[::1]:2")["role"], "standby")
-        self.assertEqual(CLUSTER.json("member", "remove", "4", "--confirm", "4")["role"], "removed")
+        self.assertEqual(CLUSTER.ctl_json("member", "demote", "4", "--to", "spare", "--yes")["role"], "spare")
+        self.assertEqual(CLUSTER.ctl_json("member", "add", "4", "127.0.0.1:1", "[::1]:2")["role"], "standby")
+        self.assertEqual(CLUSTER.ctl_json("member", "remove", "4", "--confirm", "4")["role"], "removed")
         e(OK, "member", "remove", "9", "--confirm", "9", says="If it was not removed before, the id is wrong")
         leader = CLUSTER.leader()
-        self.assertEqual(CLUSTER.json("member", "demote", leader, "--yes")["role"], "standby")  # it hands over first
+        self.assertEqual(CLUSTER.ctl_json("member", "demote", leader, "--yes")["role"], "standby")  # it hands over first
         self.assertNotEqual(CLUSTER.leader(), leader)
-        self.assertEqual(CLUSTER.json("member", "promote", leader)["role"], "voter")
+        self.assertEqual(CLUSTER.ctl_json("member", "promote", leader)["role"], "voter")
         e(OK, "member", "move-leader", leader, "--yes")
-        self.assertEqual([m["role"] for m in CLUSTER.json("member", "list")], ["voter"] * 3)
-        self.assertEqual(CLUSTER.json("member", "demote", leader % 3 + 1, "--to", "spare", "--yes")["role"], "spare")
+        self.assertEqual([m["role"] for m in CLUSTER.ctl_json("member", "list")], ["voter"] * 3)
+        self.assertEqual(CLUSTER.ctl_json("member", "demote", leader % 3 + 1, "--to", "spare", "--yes")["role"], "spare")
         time.sleep(2)  # it runs, and no longer hears of a leader
         self.all_is_well_with_a_spare(leader % 3 + 1)
-        self.assertEqual(CLUSTER.json("member", "promote", leader % 3 + 1)["role"], "voter")
+        self.assertEqual(CLUSTER.ctl_json("member", "promote", leader % 3 + 1)["role"], "voter")
 
     def all_is_well_with_a_spare(self, spare):
         """It gets no log, and need not run."""
-        self.assertEqual(CLUSTER.json("status")["status"], "healthy")
-        self.assertEqual({n["id"]: n["role"] for n in CLUSTER.json("endpoint", "status")}[spare], "spare")
+        self.assertEqual(CLUSTER.ctl_json("status")["status"], "healthy")
+        self.assertEqual({n["id"]: n["role"] for n in CLUSTER.ctl_json("endpoint", "status")}[spare], "spare")
         self.expect(OK, "endpoint", "health", says="spare: it gets no log")
-        self.assertNotIn(spare, [n["id"] for n in CLUSTER.json("endpoint", "hash")])
+        self.assertNotIn(spare, [n["id"] for n in CLUSTER.ctl_json("endpoint", "hash")])
         self.expect(OK, "audit", says="all green")
 
     def test_a_removal_while_leadership_is_lost(self):
@@ -136,13 +120,13 @@ class Nodes(Case):
         self.expect(OK, "member", "add", "5", "127.0.0.1:1", "127.0.0.1:2", "--as", "spare")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             with self.frozen_followers():
-                removing = pool.submit(CLUSTER.json, "member", "remove", "5", "--yes")
+                removing = pool.submit(CLUSTER.ctl_json, "member", "remove", "5", "--yes")
                 time.sleep(4)
             self.assertEqual(removing.result()["role"], "removed")
 
     def test_the_format(self):
         e = self.expect
-        before = CLUSTER.json("cluster", "format")
+        before = CLUSTER.ctl_json("cluster", "format")
         newest = before["raise_to"]
         self.assertGreater(newest, 2)
         self.assertEqual([m["format_newest"] for m in before["members"]], [newest] * 3)
@@ -158,32 +142,30 @@ class Nodes(Case):
         e(REFUSED, "cluster", "format", "raise", "--to", newest, "--yes",
           says="node 4 has not reported its version yet: upgrade and start it")
         e(OK, "member", "remove", "4", "--yes")
-        self.assertEqual(CLUSTER.json("cluster", "format"), before)
+        self.assertEqual(CLUSTER.ctl_json("cluster", "format"), before)
         e(REFUSED, "sku", "import", "-", stdin="sku,received\na/b,1\n", says="need data format 2")
         self.raise_without_a_majority(newest)
-        raised = CLUSTER.json("cluster", "format", "raise", "--to", newest, "--confirm", newest)
+        raised = CLUSTER.ctl_json("cluster", "format", "raise", "--to", newest, "--confirm", newest)
         self.assertEqual((raised["format"], raised["raise_to"]), (newest, None))
         self.assertGreater(raised["raised_index"], 0)
-        self.assertEqual(CLUSTER.json("cluster", "format", "raise", "--to", newest, "--yes"), raised)  # once
-        self.assertEqual({n["format"] for n in CLUSTER.json("endpoint", "status")}, {newest})
+        self.assertEqual(CLUSTER.ctl_json("cluster", "format", "raise", "--to", newest, "--yes"), raised)  # once
+        self.assertEqual({n["format"] for n in CLUSTER.ctl_json("endpoint", "status")}, {newest})
 
     def raise_without_a_majority(self, newest):
         """What is in the leader's log may be committed later: nobody shall believe that it was not raised."""
         for _ in range(10):
             with self.frozen_followers():
-                status, _, err = CLUSTER.run("cluster", "format", "raise", "--to", newest, "--yes", "--timeout", "1s")
-            self.assertIn(status, (UNREACHABLE, UNKNOWN), err)
-            if status == UNKNOWN:
+                done = CLUSTER.ctl("cluster", "format", "raise", "--to", newest, "--yes", "--timeout", "1s", status=None)
+            self.assertIn(done.returncode, (UNREACHABLE, UNKNOWN), done.stderr)
+            if done.returncode == UNKNOWN:
                 break  # else the leader had noticed that it was alone
-        self.assertEqual(status, UNKNOWN)
-        self.assertIn("it may still happen", err)
-        self.assertNotIn("was not raised", err)
+        self.assertEqual(done.returncode, UNKNOWN)
+        self.assertIn("it may still happen", done.stderr)
+        self.assertNotIn("was not raised", done.stderr)
 
     def test_unreachable(self):
         key = CLUSTER.info["secrets"]["cluster_key_file"]
-        wrong = os.path.join(BASE, "wrong-key")
-        with open(os.open(wrong, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as f:
-            f.write("ab" * 32)
+        wrong = write("wrong-key", "ab" * 32, 0o600)
         for endpoints, key_file in (("127.0.0.1:1", key), (CLUSTER.info["endpoints"], wrong)):
             for command in (["sku", "list"], ["sku", "put", "u-sku"], ["status"], ["audit", "--no-postgres"]):
                 self.expect(UNREACHABLE, *command, "--endpoints", endpoints, "--cluster-key-file", key_file,
@@ -194,22 +176,21 @@ class Nodes(Case):
         self.expect(USAGE, "status", "--cluster-key-file", wrong)
 
     def test_an_unknown_outcome_can_be_settled(self):
-        CLUSTER.json("sku", "put", "k-sku")
-        CLUSTER.json("sku", "adjust", "k-sku", "1000")
+        stock("k-sku", 1000)
         expected = 1000
         for attempt in range(10):
             with self.frozen_followers():
-                status, _, err = CLUSTER.run("sku", "adjust", "k-sku", "-1", "--timeout", "1s")
-            self.assertIn(status, (UNREACHABLE, UNKNOWN), err)
-            if status == UNKNOWN:
+                done = CLUSTER.ctl("sku", "adjust", "k-sku", "-1", "--timeout", "1s", status=None)
+            self.assertIn(done.returncode, (UNREACHABLE, UNKNOWN), done.stderr)
+            if done.returncode == UNKNOWN:
                 break
             # The leader had noticed that it was alone: certainly nothing happened.
-            self.assertEqual(CLUSTER.json("sku", "get", "k-sku")["available"], expected)
-        self.assertEqual(status, UNKNOWN)
-        key = err.split("--idempotency-key ")[1].split(":")[0].strip()
-        CLUSTER.json("sku", "adjust", "k-sku", "-1", "--idempotency-key", key)
-        self.assertTrue(CLUSTER.json("sku", "adjust", "k-sku", "-1", "--idempotency-key", key)["replayed"])
-        self.assertEqual(CLUSTER.json("sku", "get", "k-sku")["available"], 999)
+            self.assertEqual(CLUSTER.ctl_json("sku", "get", "k-sku")["available"], expected)
+        self.assertEqual(done.returncode, UNKNOWN)
+        key = done.stderr.split("--idempotency-key ")[1].split(":")[0].strip()
+        CLUSTER.ctl_json("sku", "adjust", "k-sku", "-1", "--idempotency-key", key)
+        self.assertTrue(CLUSTER.ctl_json("sku", "adjust", "k-sku", "-1", "--idempotency-key", key)["replayed"])
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "k-sku")["available"], 999)
 
 
 class Snapshots(Case):
@@ -221,9 +202,9 @@ class Snapshots(Case):
         e(USAGE, "snapshot", "save", says="FILE")
         e(USAGE, "snapshot", "save", path, "--node", "first")
         e(FAILURE, "snapshot", "save", os.path.join(BASE, "no", "such", "place"), says="No such file")
-        saved = CLUSTER.json("snapshot", "save", path)
-        self.assertEqual(CLUSTER.json("snapshot", "inspect", path), saved)
-        self.assertTrue(CLUSTER.json("snapshot", "verify", path)["whole"])
+        saved = CLUSTER.ctl_json("snapshot", "save", path)
+        self.assertEqual(CLUSTER.ctl_json("snapshot", "inspect", path), saved)
+        self.assertTrue(CLUSTER.ctl_json("snapshot", "verify", path)["whole"])
         e(REFUSED, "snapshot", "save", path, says="--force")
         os.mkfifo(pipe := os.path.join(BASE, "a.pipe"))
         for place in ("-", pipe, BASE):  # nothing but a file is replaced
@@ -264,13 +245,13 @@ class Snapshots(Case):
         e(USAGE, *adopt, "--cluster-id", "mine", "--dry-run", says="nothing was changed")
         e(REFUSED, *adopt, "--cluster-id", saved["cluster_id"], "--dry-run", says="has it already")
         e(OK, *adopt, *new, "--dry-run")
-        self.assertEqual(CLUSTER.json("persist", "status")["connected"], True)
+        self.assertEqual(CLUSTER.ctl_json("persist", "status")["connected"], True)
 
 
 class Migrations(Case):
     def test_status_and_up(self):
-        self.assertTrue(all(m["applied"] for m in CLUSTER.json("migrate", "status")))
-        self.assertFalse(any(m["applied_now"] for m in CLUSTER.json("migrate", "up")))
+        self.assertTrue(all(m["applied"] for m in CLUSTER.ctl_json("migrate", "status")))
+        self.assertFalse(any(m["applied_now"] for m in CLUSTER.ctl_json("migrate", "up")))
 
     def test_a_new_database(self):
         CLUSTER.sql("DROP DATABASE IF EXISTS m_one")
@@ -286,10 +267,8 @@ class Migrations(Case):
                     f"postgresql://x@/x?host={BASE}", "--timeout", "2s")
         self.expect(USAGE, "migrate", "up", "--postgres-url", "postgresql://x:secret@127.0.0.1:1/x",
                     says="PGPASSFILE")
-        status, _, err = run("migrate", "status")
-        self.assertEqual(status, USAGE)
-        self.assertIn("--postgres-url", err)
+        CLI.ctl("migrate", "status", status=USAGE, says="--postgres-url")
 
 
 if __name__ == "__main__":
-    main()
+    main(lambda: start(3, "--bin", first_format.folder(BUILD)))

@@ -1,32 +1,24 @@
 #!/usr/bin/env python3
 """What helps administrators of a cluster that runs: questions that name it, `check`, `top`. One test: ctl_case.py tells how."""
-import json
 import os
 import re
 import signal
 import time
 
 import harness  # noqa: F401
-from ctl_case import (BASE, CLUSTER, CTL, ENVIRONMENT, FAILURE, OK, Case, main, remove_all, run, start)
+from clusters.signals import frozen
+from ctl_case import BASE, CLI, CLUSTER, CTL, ENVIRONMENT, OPEN, Case, main, start, stock, write
+from holdfastctl import FAILURE, OK
 from terminal import Terminal
 from timing import attempts, within
-
-
-def setUpModule():
-    start(3)
-
-
-def tearDownModule():
-    remove_all()
 
 
 class Contexts(Case):
     def test_a_question_names_the_cluster(self):
         home = {"HOME": BASE}
         known = CLUSTER.environment()
-        status, out, err = run("context", "add", "shop", "--endpoints", known["HOLDFAST_ENDPOINTS"], "--cluster-key-file",
-                               known["HOLDFAST_CLUSTER_KEY_FILE"], environment=home)
-        self.assertEqual(status, OK, out + err)
+        CLI.ctl("context", "add", "shop", "--endpoints", known["HOLDFAST_ENDPOINTS"], "--cluster-key-file",
+                known["HOLDFAST_CLUSTER_KEY_FILE"], environment=home)
         terminal = Terminal([CTL, "--context", "shop", "node", "drain", "1"], {**ENVIRONMENT, **home})
         asked = terminal.wait_for("to go on: ")
         self.assertIn(f"this changes context shop, cluster {CLUSTER.state()['cluster_id']}, at ", asked)
@@ -45,12 +37,9 @@ class Check(Case):
                   "member": ", ".join(f"{n['id']}=127.0.0.1:{n['raft_port']}/127.0.0.1:{n['node_port']}" for n in state["nodes"]),
                   "postgres-url": f'"{CLUSTER.info["postgres_url"]}"'}
         values.update({name.replace("_", "-"): value for name, value in changed.items()})
-        path = os.path.join(BASE, "checked.ini")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write("[holdfastd]\n" + "".join(f"{name} = {value}\n" for name, value in values.items()))
-        got, out, err = run("check", "--config", path, "-o", "json", *more)
-        self.assertEqual(got, status, out + err)
-        return {subject: [(v["verdict"], v["detail"]) for v in json.loads(out) if v["subject"] == subject]
+        path = write("checked.ini", "[holdfastd]\n" + "".join(f"{name} = {value}\n" for name, value in values.items()))
+        verdicts = CLI.ctl_json("check", "--config", path, *more, status=status)
+        return {subject: [(v["verdict"], v["detail"]) for v in verdicts if v["subject"] == subject]
                 for subject in ("cluster", "ports", "postgresql")}
 
     def test_a_member(self):
@@ -62,10 +51,7 @@ class Check(Case):
     def test_another_cluster(self):
         found = self.check(FAILURE, cluster_id="6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001")
         self.assertIn("belongs to cluster", found["cluster"][0][1])
-        key = os.path.join(BASE, "other.key")
-        with open(key, "w", encoding="utf-8") as file:
-            file.write("ab" * 32)
-        os.chmod(key, 0o600)
+        key = write("other.key", "ab" * 32, 0o600)
         self.assertIn("cannot be used", self.check(FAILURE, root_key_file=key)["cluster"][0][1])
 
     def test_databases(self):
@@ -84,12 +70,11 @@ class Check(Case):
 class Top(Case):
     @classmethod
     def setUpClass(cls):
-        CLUSTER.json("sku", "put", "seat")
-        CLUSTER.json("sku", "adjust", "seat", "+100")
-        CLUSTER.json("sale", "put", "concert", "--currency", "EUR", "--offer", "seat=100", "--opens", "now", "--closes", "+1h")
+        stock("seat", 100)
+        CLUSTER.ctl_json("sale", "put", "concert", "--offer", "seat=100", *OPEN)
 
     def open(self, *options, **size):
-        return Terminal([CTL, "top", *options], {**ENVIRONMENT, **CLUSTER.environment()}, **size)
+        return Terminal([CTL, "top", *options], CLUSTER.ctl_environment(), **size)
 
     def fits(self, seen, width, height):
         """Looks at the last whole picture."""
@@ -143,15 +128,9 @@ class Top(Case):
     def test_the_cluster_is_away(self):
         terminal = self.open()
         terminal.wait_for("concert")
-        pids = [CLUSTER.pid(f"node-{i}") for i in (1, 2, 3)]
-        for pid in pids:
-            os.kill(pid, signal.SIGSTOP)
-        try:
+        with frozen(*(CLUSTER.pid(f"node-{i}") for i in (1, 2, 3))):
             terminal.wait_for("no answer for 5 s; before that: healthy")
             terminal.wait_for("concert")
-        finally:
-            for pid in pids:
-                os.kill(pid, signal.SIGCONT)
         terminal.wait_for("\x1b[H\x1b[1;32mhealthy", 60)
         terminal.type("q")
         self.assertEqual(terminal.finish()[0], OK)
@@ -165,10 +144,10 @@ class Top(Case):
         self.assertNotIn("\x1b[?1049h", said)
         self.assertIn("concert", said)
         for i in range(3):
-            CLUSTER.json("order", "place", "concert", "--user", f"user-{i}", "--line", "seat")
+            CLUSTER.ctl_json("order", "place", "concert", "--user", f"user-{i}", "--line", "seat")
         for attempt in attempts():
             with attempt, within(30, "top prints one record and ends"):
-                record = CLUSTER.json("top")
+                record = CLUSTER.ctl_json("top")
         sale = record["sales"][0]
         self.assertEqual((sale["available"], sale["reserved"], sale["sold"]), (97, 3, 0))
         self.assertEqual((record["status"], record["sales_running"], len(record["members"])), ("healthy", 1, 3))
@@ -177,4 +156,4 @@ class Top(Case):
 
 
 if __name__ == "__main__":
-    main()
+    main(lambda: start(3))

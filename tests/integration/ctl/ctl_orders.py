@@ -7,12 +7,11 @@ import json
 import pathlib
 import re
 import shlex
-import sys
 
 import harness
 from cluster import Cluster
+from holdfastctl import REFUSED, USAGE
 
-USAGE, REFUSED = 2, 4
 GUIDE = harness.ROOT / "docs/guides/kits.md"
 OPEN = "--currency EUR --opens now --closes +2h"
 
@@ -22,10 +21,8 @@ class Staff:
         self.cluster = cluster
 
     def run(self, kind, text, status=0):
-        done = self.cluster.ctl(*shlex.split(text), "--cluster-key-file", self.cluster.link_keys.credential(f"{kind}/sam"),
-                                check=False)
-        assert done.returncode == status, (text, done.returncode, done.stdout, done.stderr)
-        return done
+        credential = self.cluster.link_keys.credential(f"{kind}/sam")
+        return self.cluster.ctl(*shlex.split(text), "--cluster-key-file", credential, status=status)
 
     def json(self, kind, text, status=0):
         return json.loads(self.run(kind, text + " -o json", status).stdout)
@@ -189,4 +186,4 @@ def main(build):
 
 
 if __name__ == "__main__":
-    main(pathlib.Path(sys.argv[1]).resolve())
+    main(harness.build())

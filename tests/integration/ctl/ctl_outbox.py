@@ -5,50 +5,37 @@ here, so that every state can be had.
 Usage: ctl_outbox.py HOLDFASTCTL [unittest arguments]
 One test: ctl_outbox.py build/tools/ctl/holdfastctl Refused.test_skip
 """
-import base64
-import hmac
-import http.server
 import json
 import os
 import pathlib
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 import unittest
 
-import harness  # noqa: F401
+import harness
+from clients.webhooks import WebhookServer
+from holdfastctl import FAILURE, OK, REFUSED, UNREACHABLE, USAGE, Holdfastctl
 from private_pg import PrivatePostgres
 
 CTL = os.path.abspath(sys.argv.pop(1))
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
-DEMO = str(pathlib.Path(__file__).resolve().parents[3] / "tools/demo")
+DEMO = str(harness.ROOT / "tools/demo")
 MIGRATIONS = pathlib.Path(__file__).resolve().parents[2] / "golden/migrations"
+CLI = Holdfastctl(CTL)
 SHARDS = 4
 SERVER = PrivatePostgres()
 
 
 def setUpModule():
     url = SERVER.__enter__().database("migrated")
-    status, _, err = ctl("migrate", "up", url=url)
-    assert status == OK, err
+    CLI.ctl("migrate", "up", environment={"HOLDFAST_POSTGRES_URL": url})
     SERVER.sql(f"INSERT INTO holdfast.cluster (cluster_id, shards) VALUES (gen_random_uuid(), {SHARDS});"
                f"SELECT holdfast.create_shards(0, {SHARDS - 1})", url)
 
 
 def tearDownModule():
     SERVER.__exit__()
-
-
-def ctl(*arguments, url=None):
-    """Returns (exit status, standard output, standard error)."""
-    environment = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
-    if url:
-        environment["HOLDFAST_POSTGRES_URL"] = url
-    done = subprocess.run([CTL, *map(str, arguments)], capture_output=True, text=True, timeout=60, env=environment,
-                          stdin=subprocess.DEVNULL, check=False)
-    return done.returncode, done.stdout, done.stderr
 
 
 class Case(unittest.TestCase):
@@ -70,16 +57,13 @@ class Case(unittest.TestCase):
     def sql(self, statement):
         return SERVER.sql(statement, self.url)
 
-    def expect(self, status, *arguments, says=None, url=None):
-        got, out, err = ctl(*arguments, url=url or self.url)
-        message = f"holdfastctl {' '.join(map(str, arguments))}: {got} instead of {status}\n{out}\n{err}"
-        self.assertEqual(got, status, message)
-        if says is not None:
-            self.assertIn(says, out + err, message)
+    def expect(self, status, *arguments, says="", url=None):
+        done = CLI.ctl(*arguments, status=status, environment={"HOLDFAST_POSTGRES_URL": url or self.url})
+        self.assertIn(says, done.stdout + done.stderr, done)
         if status != OK:
-            self.assertTrue(err.startswith("holdfastctl: "), message)
-            self.assertTrue("\ntry: " in err or "--confirm" in err, message)
-        return out, err
+            self.assertTrue(done.stderr.startswith("holdfastctl: "), done)
+            self.assertTrue("\ntry: " in done.stderr or "--confirm" in done.stderr, done)
+        return done.stdout, done.stderr
 
     def json(self, *arguments):
         return json.loads(self.expect(OK, *arguments, "-o", "json")[0])
@@ -220,49 +204,24 @@ class Sinks(Case):
         for path in sorted(MIGRATIONS.glob("000[1-3]_*.sql")):
             SERVER.sql(path.read_text(), old)
         for command in commands:
-            status, _, err = ctl(*command)
-            self.assertEqual(status, USAGE, err)
-            self.assertIn("--postgres-url", err)
+            CLI.ctl(*command, status=USAGE, says="--postgres-url")
             self.expect(USAGE, *command, "--postgres-url", "postgresql://x:secret@127.0.0.1:1/x", says="PGPASSFILE")
             self.expect(UNREACHABLE, *command, url=self.url.replace("host=/tmp", "host=/nowhere"))
             self.expect(REFUSED, *command, url=empty, says="holdfastctl migrate up")
             self.expect(REFUSED, *command, url=old, says="holdfastctl migrate up")
 
 
-class Receiver(http.server.BaseHTTPRequestHandler):
-    """Answers what its URL says: /500."""
-    requests = []
-
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.requests.append((self.headers, body))
-        self.send_response(int(self.path[1:]))
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
-
-
 class Probes(Case):
     def test_a_receiver(self):
-        server = http.server.HTTPServer(("127.0.0.1", 0), Receiver)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        url = f"http://127.0.0.1:{server.server_port}"
-        try:
-            secret = self.json("webhook", "add", "good", f"{url}/204")["secret"]
+        with WebhookServer(lambda request: int(request.path[1:])) as server:
+            secret = self.json("webhook", "add", "good", f"{server.url}/204")["secret"]
             answer = self.json("webhook", "test", "good")
             self.assertEqual((answer["delivered"], answer["status"]), (True, 204))
-            headers, body = Receiver.requests[-1]
-            self.assertEqual((headers["webhook-id"], headers["ce-type"]), (answer["id"], "holdfast.test"))
-            signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
-            mac = hmac.digest(base64.b64decode(secret.removeprefix("whsec_")), signed, "sha256")
-            self.assertEqual(headers["webhook-signature"], "v1," + base64.b64encode(mac).decode())
-            self.expect(OK, "webhook", "add", "bad", f"{url}/500")
+            request = server.requests[-1]
+            self.assertEqual((request.headers["webhook-id"], request.headers["ce-type"]), (answer["id"], "holdfast.test"))
+            self.assertEqual(request.headers["webhook-signature"], request.signature_by(secret))
+            self.expect(OK, "webhook", "add", "bad", f"{server.url}/500")
             self.expect(FAILURE, "webhook", "test", "bad", says="500")
-        finally:
-            server.shutdown()
-            server.server_close()
         self.expect(FAILURE, "webhook", "test", "good", "--timeout", "2s", says="did not take it")
 
 

@@ -8,16 +8,9 @@ import re
 import time
 
 import harness  # noqa: F401
-from ctl_case import BASE, CLUSTER, OK, REFUSED, USAGE, Case, main, remove_all, start
+from ctl_case import BASE, CLUSTER, OPEN, Case, main, start, stock, write
+from holdfastctl import OK, REFUSED, USAGE
 from link_keys import LinkKeys
-
-
-def setUpModule():
-    start(1)
-
-
-def tearDownModule():
-    remove_all()
 
 
 class StockFiles(Case):
@@ -25,26 +18,24 @@ class StockFiles(Case):
         """A file counts once, whatever was done of it before."""
         e = self.expect
         rows = "".join(f"f-{i};Gr\u00f6\u00dfe {i};{i}\r\n" for i in range(2000))
-        path = os.path.join(BASE, "stock.csv")
-        with open(path, "w", encoding="cp1252", newline="") as f:
-            f.write("SKU;Title;Received\r\n" + rows)
+        path = write("stock.csv", "SKU;Title;Received\r\n" + rows, encoding="cp1252")
         e(OK, "sku", "import", path, "--dry-run", says="2000 of 2000 rows would change")
         e(REFUSED, "sku", "get", "f-7")
         e(OK, "sku", "put", "f-7")  # an import ended between title and units
         e(OK, "sku", "put", "f-8", "--title", "Gr\u00f6\u00dfe 8")
         e(OK, "sku", "adjust", "f-8", 8)
-        done = CLUSTER.json("sku", "import", path)
+        done = CLUSTER.ctl_json("sku", "import", path)
         self.assertEqual((done["created"], done["titles_changed"], done["unchanged"]), (1998, 1, 1))
         self.assertEqual(done["units_added"], sum(range(2000)) - 8)
-        self.assertEqual(CLUSTER.json("sku", "import", path)["unchanged"], 2000)
-        self.assertEqual(CLUSTER.json("sku", "get", "f-1999")["title"], "Gr\u00f6\u00dfe 1999")
+        self.assertEqual(CLUSTER.ctl_json("sku", "import", path)["unchanged"], 2000)
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "f-1999")["title"], "Gr\u00f6\u00dfe 1999")
         exported, _ = e(OK, "sku", "export")
-        self.assertEqual(CLUSTER.json("sku", "import", path)["unchanged"], 2000)
+        self.assertEqual(CLUSTER.ctl_json("sku", "import", path)["unchanged"], 2000)
         _, err = e(OK, "sku", "import", "-", "--dry-run", stdin=exported)
         self.assertIn("0 of", err)
 
     def test_deliveries_in_a_file(self):
-        e, units = self.expect, lambda sku: CLUSTER.json("sku", "get", sku)["received"]
+        e, units = self.expect, lambda sku: CLUSTER.ctl_json("sku", "get", sku)["received"]
         delivery = "sku,received,add\ng-1,0,5\n"
         e(REFUSED, "sku", "import", "-", stdin=delivery, says="--idempotency-key")
         e(REFUSED, "sku", "get", "g-1")
@@ -71,20 +62,19 @@ class StockFiles(Case):
 
     def test_two_deliveries_of_the_same_size(self):
         """Two people export, and each enters as many units: both pallets are there."""
-        e, units = self.expect, lambda sku: CLUSTER.json("sku", "get", sku)["received"]
+        e, units = self.expect, lambda sku: CLUSTER.ctl_json("sku", "get", sku)["received"]
         e(OK, "sku", "put", "p-1")
         e(OK, "sku", "adjust", "p-1", 50)
         files = []
         for name in ("a", "b"):
             export = e(OK, "sku", "export")[0].splitlines()[1].split(",")[-1]
-            files.append(os.path.join(BASE, f"pallet-{name}.csv"))
-            with open(files[-1], "w") as f:
-                f.write(f"sku,received,add,export\np-1,50,20,{export}\np-2,,20,{export}\np-3,,,{export}\n")  # p-2: by hand
+            rows = f"sku,received,add,export\np-1,50,20,{export}\np-2,,20,{export}\np-3,,,{export}\n"  # p-2: by hand
+            files.append(write(f"pallet-{name}.csv", rows))
         for total, path in ((20, files[0]), (40, files[1])):
-            done = CLUSTER.json("sku", "import", path)
+            done = CLUSTER.ctl_json("sku", "import", path)
             self.assertEqual((done["units_added"], units("p-1"), units("p-2")), (40, 50 + total, total))
         for path in files * 2:  # whoever is not sure imports it again
-            done = CLUSTER.json("sku", "import", path)
+            done = CLUSTER.ctl_json("sku", "import", path)
             self.assertEqual((done["units_added"], done["unchanged"], units("p-1"), units("p-2")), (0, 3, 90, 40))
         # What a file took away came in before, too, whatever is left now.
         e(OK, "sku", "adjust", "p-2", -38)
@@ -100,10 +90,10 @@ class StockFiles(Case):
 
     def test_a_delivery_is_known_when_its_products_have_changed(self):
         """By its export or its name, for refunds and other deliveries change the totals."""
-        e, units = self.expect, lambda *skus: [CLUSTER.json("sku", "get", sku)["received"] for sku in skus]
+        e, units = self.expect, lambda *skus: [CLUSTER.ctl_json("sku", "get", sku)["received"] for sku in skus]
 
         def add(file, *options):
-            return CLUSTER.json("sku", "import", "-", *options, stdin=file)["units_added"]
+            return CLUSTER.ctl_json("sku", "import", "-", *options, stdin=file)["units_added"]
 
         e(OK, "sku", "put", "k-1")
         e(OK, "sku", "adjust", "k-1", 50)
@@ -141,11 +131,11 @@ class StockFiles(Case):
         old = f"sku,received,add,export\nl-1,0,20,x{int(time.time()) - 20 * 3600 - 1}-bbbbbbbb\n"
         e(REFUSED, "sku", "import", "-", "--idempotency-key", "l", stdin=old, says="Perhaps this row came in before, at 2")
         e(OK, "sku", "import", "-", "--idempotency-key", "l", stdin=old.replace(",20,", ",21,"))  # never came in
-        self.assertEqual(CLUSTER.json("sku", "get", "l-1")["received"], 40)
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "l-1")["received"], 40)
 
     def test_a_file_from_before_a_delivery(self):
         """Its totals are lower: it does not take the delivery back unless the user says so."""
-        e, units = self.expect, lambda: CLUSTER.json("sku", "get", "m-1")["received"]
+        e, units = self.expect, lambda: CLUSTER.ctl_json("sku", "get", "m-1")["received"]
         first = "sku,received\nm-1,50\n"
         e(OK, "sku", "import", "-", stdin=first)
         e(OK, "sku", "adjust", "m-1", 36)
@@ -167,7 +157,7 @@ class StockFiles(Case):
               says=f"line 3, '{name}' looks like a sum")
         e(OK, "sku", "put", "Total Care")
         e(OK, "sku", "import", "-", stdin="sku,stock\nTOTAL-5,1\nTotal Care,5\n")
-        self.assertEqual(CLUSTER.json("sku", "get", "Total Care")["received"], 5)
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "Total Care")["received"], 5)
         e(REFUSED, "sku", "get", "t-1")
         e(OK, "sku", "put", "gr\u00fcn-x")
         for slip, says in (("GR\u00dcN-X", "'gr\u00fcn-x' is: write it in the same letters"), ("3. Apr", "looks like a date")):
@@ -179,10 +169,10 @@ class StockFiles(Case):
 
     def test_skus_that_a_program_has_changed(self):
         """An ordinary row of a spreadsheet makes no second product."""
-        e, units = self.expect, lambda sku: CLUSTER.json("sku", "get", sku)["received"]
+        e, units = self.expect, lambda sku: CLUSTER.ctl_json("sku", "get", sku)["received"]
         for sku in ("4006381333931", "00412-S"):
             e(OK, "sku", "put", sku)
-        done = CLUSTER.json("sku", "import", "-", stdin="sku,received\n4006381333931.0,7\n'00412-S,3\n")
+        done = CLUSTER.ctl_json("sku", "import", "-", stdin="sku,received\n4006381333931.0,7\n'00412-S,3\n")
         self.assertEqual((done["created"], done["units_added"]), (0, 10))
         self.assertEqual((units("4006381333931"), units("00412-S")), (7, 3))
         for rows, says in (("4006381333931,7\n4006381333931.0,7", "line 3, '4006381333931' stands on line 2 already"),
@@ -198,7 +188,7 @@ class StockFiles(Case):
     def test_more_skus_than_there_is_room_for(self):
         """A list of serial numbers would take the room of all products to come."""
         serials = "sku,received\n" + "".join(f"serial-{i},1\n" for i in range(100001))
-        room = 100000 - len(CLUSTER.json("sku", "list", "--all"))
+        room = 100000 - len(CLUSTER.ctl_json("sku", "list", "--all"))
         self.expect(REFUSED, "sku", "import", "-", stdin=serials,
                     says=f"the file has 100001 new SKUs, and the cluster has room for {room} more")
         self.expect(REFUSED, "sku", "get", "serial-0")
@@ -208,7 +198,7 @@ class StockFiles(Case):
         for kind in ("warehouse", "manager"):
             as_staff = ("--cluster-key-file", keys.credential(f"{kind}/tom"))
             self.expect(OK, "sku", "import", "-", *as_staff, stdin=f"sku,received\nnew-by-{kind},5\n")
-            self.assertEqual(CLUSTER.json("sku", "get", f"new-by-{kind}")["available"], 5)
+            self.assertEqual(CLUSTER.ctl_json("sku", "get", f"new-by-{kind}")["available"], 5)
 
     def test_a_reason_that_is_too_long(self):
         self.expect(USAGE, "sku", "import", "-", "--reason", "r" * 121, stdin="sku,received\nq-1,1\n",
@@ -217,7 +207,7 @@ class StockFiles(Case):
         self.expect(USAGE, "sku", "count", "q-1", "1", "--reason", "r" * 121, says="--reason has too many bytes")
 
     def test_a_delivery_counts_once_whatever_the_stock_is_now(self):
-        e, units = self.expect, lambda: CLUSTER.json("sku", "get", "h-1")["received"]
+        e, units = self.expect, lambda: CLUSTER.ctl_json("sku", "get", "h-1")["received"]
 
         def exported(add):
             table, _ = e(OK, "sku", "export")
@@ -230,15 +220,13 @@ class StockFiles(Case):
         e(OK, "sku", "adjust", "h-1", 1000)
         for _ in range(2):  # next week's file has the same numbers, and counts again
             delivery = exported(1)
-            path = os.path.join(BASE, "delivery.csv")
-            with open(path, "w") as f:
-                f.write(delivery)
-            done = CLUSTER.json("sku", "import", path)
+            path = write("delivery.csv", delivery)
+            done = CLUSTER.ctl_json("sku", "import", path)
             self.assertEqual((done["units_added"], done["unchanged"], units()), (1, 0, 1001))
-            self.assertEqual(CLUSTER.json("sku", "import", path)["unchanged"], 1)
+            self.assertEqual(CLUSTER.ctl_json("sku", "import", path)["unchanged"], 1)
             e(OK, "sku", "adjust", "h-1", -1)  # the total is what it was before the delivery
             for _ in range(2):
-                done = CLUSTER.json("sku", "import", path)
+                done = CLUSTER.ctl_json("sku", "import", path)
                 self.assertEqual((done["units_added"], done["unchanged"], units()), (0, 1, 1000))
             e(OK, "sku", "import", path, says="nothing was added again")
             e(REFUSED, "sku", "import", "-", stdin=delivery.replace(",1,x", ",2,x"), says="enter what is still")
@@ -253,7 +241,7 @@ class StockFiles(Case):
 class Sales(Case):
     def test_sales(self):
         e = self.expect
-        CLUSTER.json("sku", "put", "s-sku")
+        CLUSTER.ctl_json("sku", "put", "s-sku")
         e(USAGE, "sale", "put", "s-1", says="--offer")
         e(USAGE, "sale", "put", "s-1", "--offer", "s-sku=1", says="--currency")
         e(USAGE, "sale", "put", "s-1", "--offer", "s-sku=1", "--currency", "EUR", says="--opens")
@@ -263,11 +251,10 @@ class Sales(Case):
         e(USAGE, *sale, "--offer", "s-sku", "--opens", "now", "--closes", "+1h", says="SKU=PRICE")
         e(USAGE, *sale, "--currency", "EURO", says="given twice")
         e(USAGE, *sale, "--opens", "now", "--closes", "+1h", "--eligibility-opens", "now", says="needs both")
-        e(REFUSED, "sale", "put", "s-1", "--currency", "EUR", "--offer", "s-none=1", "--opens", "now",
-          "--closes", "+1h", says="NOT_FOUND")
+        e(REFUSED, "sale", "put", "s-1", "--offer", "s-none=1", *OPEN, says="NOT_FOUND")
         e(OK, *sale, "--opens", "now", "--closes", "+1h", "--title", "Sale", "--payment-timeout", "2m")
         e(REFUSED, *sale, "--opens", "now", "--closes", "+1h", "--expected-version", "0", says="STALE_VERSION")
-        got = CLUSTER.json("sale", "get", "s-1")
+        got = CLUSTER.ctl_json("sale", "get", "s-1")
         self.assertEqual((got["phase"], got["payment_timeout_ms"], got["offers"][0]["units_per_order_max"]),
                          ("open", 120000, 2))
         e(OK, "sale", "pause", "s-1", says="paused")
@@ -279,12 +266,12 @@ class Sales(Case):
         e(REFUSED, "sale", "pause", "s-none", says="NOT_FOUND")
         e(REFUSED, "sale", "get", "s-none", says="not found")
         for group in ("order", "eligibility"):
-            self.assertEqual(CLUSTER.json(group, "list", "--sale", "s-1"), [])
+            self.assertEqual(CLUSTER.ctl_json(group, "list", "--sale", "s-1"), [])
             e(REFUSED, group, "list", "--sale", "s-none", says="there is no sale 's-none'")
-        self.assertIn("s-1", [s["id"] for s in CLUSTER.json("sale", "list")])
+        self.assertIn("s-1", [s["id"] for s in CLUSTER.ctl_json("sale", "list")])
 
     def test_a_sale_is_changed_as_named(self):
-        e, j = self.expect, CLUSTER.json
+        e, j = self.expect, CLUSTER.ctl_json
         for sku in ("m-a", "m-b", "m-c"):
             j("sku", "put", sku)
         basic = ["sale", "put", "m-1", "--currency", "eur", "--opens", "now", "--closes", "+1h"]
@@ -334,34 +321,31 @@ class Sales(Case):
     def test_a_change_under_a_key_undoes_no_other(self):
         """While one person moves the end of a sale, another corrects its price."""
         put = ["sale", "put", "u-1"]
-        CLUSTER.json("sku", "put", "u-sku")
-        CLUSTER.json(*put, "--currency", "EUR", "--offer", "u-sku=1", "--opens", "now", "--closes", "+1h")
+        CLUSTER.ctl_json("sku", "put", "u-sku")
+        CLUSTER.ctl_json(*put, "--offer", "u-sku=1", *OPEN)
         for i in range(2, 22):
             closes = f"2120-01-01T00:00:{i:02}.000Z"
             with concurrent.futures.ThreadPoolExecutor() as pool:
-                end = pool.submit(CLUSTER.json, *put, "--closes", closes, "--idempotency-key", f"u-{i}")
-                CLUSTER.json(*put, "--offer", f"u-sku={i}")
+                end = pool.submit(CLUSTER.ctl_json, *put, "--closes", closes, "--idempotency-key", f"u-{i}")
+                CLUSTER.ctl_json(*put, "--offer", f"u-sku={i}")
                 end.result()
-            got = CLUSTER.json("sale", "get", "u-1")
+            got = CLUSTER.ctl_json("sale", "get", "u-1")
             self.assertEqual((got["offers"][0]["unit_price"], got["closes_at"]), (i, closes))
 
     def test_a_sale_that_opens_now_is_open(self):
-        CLUSTER.json("sku", "put", "n-sku")
+        CLUSTER.ctl_json("sku", "put", "n-sku")
         for i in range(20):
-            out = CLUSTER.json("sale", "put", f"n-{i}", "--currency", "EUR", "--offer", "n-sku=1", "--opens", "now",
-                               "--closes", "+1h")
+            out = CLUSTER.ctl_json("sale", "put", f"n-{i}", "--offer", "n-sku=1", *OPEN)
             self.assertEqual(out["phase"], "open")
 
     def test_a_sale_from_a_file(self):
-        CLUSTER.json("sku", "put", "f-sku")
+        CLUSTER.ctl_json("sku", "put", "f-sku")
         definition = {"title": "From a file", "currency": "USD", "opens_at": "2026-01-01T00:00:00Z",
                       "closes_at": "2120-01-01T00:00:00Z", "strikes_max": 3,
                       "offers": [{"sku": "f-sku", "unit_price": 500, "units_per_order_max": 1}]}
-        path = os.path.join(BASE, "sale.json")
-        with open(path, "w") as f:
-            json.dump(definition, f)
+        path = write("sale.json", json.dumps(definition))
         self.expect(OK, "sale", "put", "f-1", "--file", path, "--title", "A flag wins")
-        got = CLUSTER.json("sale", "get", "f-1")
+        got = CLUSTER.ctl_json("sale", "get", "f-1")
         for key, value in {**definition, "title": "A flag wins"}.items():
             if key not in ("offers", "opens_at", "closes_at"):
                 self.assertEqual(got[key], value)
@@ -389,39 +373,39 @@ class Resources(Case):
         e(USAGE, "sku", "adjust", "r-sku", "0", says="changes nothing")
         e(USAGE, "sku", "adjust", "r-sku", "1.5")
         e(USAGE, "sku", "adjust", "r-sku", "2000000000000", says="DELTA must be from")
-        CLUSTER.json("sku", "put", "r-sku")
-        sku = CLUSTER.json("sku", "get", "r-sku")
+        CLUSTER.ctl_json("sku", "put", "r-sku")
+        sku = CLUSTER.ctl_json("sku", "get", "r-sku")
         self.assertEqual((sku["title"], sku["available"], sku["received"]), ("The thing", 7, 7))
         e(REFUSED, "sku", "get", "r-none", says="holdfastctl sku list")
-        self.assertEqual(CLUSTER.json("sku", "missing", "r-sku"), [])
-        self.assertIn("r-sku", [s["id"] for s in CLUSTER.json("sku", "list", "--all")])
+        self.assertEqual(CLUSTER.ctl_json("sku", "missing", "r-sku"), [])
+        self.assertIn("r-sku", [s["id"] for s in CLUSTER.ctl_json("sku", "list", "--all")])
         out, _ = e(OK, "sku", "get", "r-sku", "-o", "plain", "--consistency", "local")
         self.assertEqual(out.split("\t")[0], "r-sku")
 
     def test_a_title_that_is_not_named_stays(self):
         """While one person says when stock is low, another corrects the title."""
-        CLUSTER.json("sku", "put", "w-sku")
+        CLUSTER.ctl_json("sku", "put", "w-sku")
         for i in range(1, 21):
             with concurrent.futures.ThreadPoolExecutor() as pool:
-                low = pool.submit(CLUSTER.json, "sku", "put", "w-sku", "--low", i, "--idempotency-key", f"w-{i}")
-                CLUSTER.json("sku", "put", "w-sku", "--title", f"Title {i}")
+                low = pool.submit(CLUSTER.ctl_json, "sku", "put", "w-sku", "--low", i, "--idempotency-key", f"w-{i}")
+                CLUSTER.ctl_json("sku", "put", "w-sku", "--title", f"Title {i}")
                 low.result()
-            got = CLUSTER.json("sku", "get", "w-sku")
+            got = CLUSTER.ctl_json("sku", "get", "w-sku")
             self.assertEqual((got["low_units"], got["title"]), (i, f"Title {i}"))
-            CLUSTER.json("sku", "put", "w-sku", "--low", i, "--idempotency-key", f"w-{i}")  # as after an unknown outcome
+            CLUSTER.ctl_json("sku", "put", "w-sku", "--low", i, "--idempotency-key", f"w-{i}")  # as after an unknown outcome
 
     def test_idempotency(self):
-        CLUSTER.json("sku", "put", "i-sku")
-        first = CLUSTER.json("sku", "adjust", "i-sku", "5", "--idempotency-key", "i-key")
-        again = CLUSTER.json("sku", "adjust", "i-sku", "5", "--idempotency-key", "i-key")
+        CLUSTER.ctl_json("sku", "put", "i-sku")
+        first = CLUSTER.ctl_json("sku", "adjust", "i-sku", "5", "--idempotency-key", "i-key")
+        again = CLUSTER.ctl_json("sku", "adjust", "i-sku", "5", "--idempotency-key", "i-key")
         self.assertEqual((first["replayed"], again["replayed"]), (False, True))
-        self.assertEqual(CLUSTER.json("sku", "get", "i-sku")["available"], 5)
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "i-sku")["available"], 5)
         self.expect(REFUSED, "sku", "adjust", "i-sku", "6", "--idempotency-key", "i-key",
                     says="IDEMPOTENCY_KEY_REUSED")
 
     def test_lists_say_when_there_is_more(self):
         for i in range(3):
-            CLUSTER.json("sku", "put", f"l-sku-{i}")
+            CLUSTER.ctl_json("sku", "put", f"l-sku-{i}")
         out, err = self.expect(OK, "sku", "list", "--limit", "2", "-o", "plain")
         self.assertEqual(len(out.splitlines()), 2)
         self.assertIn("there are more", err)
@@ -430,44 +414,40 @@ class Resources(Case):
 
     def test_eligibilities(self):
         e = self.expect
-        CLUSTER.json("sku", "put", "e-sku")
-        CLUSTER.json("sku", "adjust", "e-sku", "5")
-        e(OK, "sale", "put", "e-1", "--currency", "EUR", "--offer", "e-sku=100", "--opens", "now", "--closes",
-          "+1h", "--eligibility-required", "--eligibility-limit", "1")
+        stock("e-sku", 5)
+        e(OK, "sale", "put", "e-1", "--offer", "e-sku=100", *OPEN, "--eligibility-required", "--eligibility-limit", "1")
         e(REFUSED, "order", "place", "e-1", "--user", "e-ann", "--line", "e-sku", says="NOT_ELIGIBLE")
-        self.assertFalse(CLUSTER.json("eligibility", "grant", "e-1", "e-ann")["existed"])
-        self.assertTrue(CLUSTER.json("eligibility", "grant", "e-1", "e-ann")["existed"])
+        self.assertFalse(CLUSTER.ctl_json("eligibility", "grant", "e-1", "e-ann")["existed"])
+        self.assertTrue(CLUSTER.ctl_json("eligibility", "grant", "e-1", "e-ann")["existed"])
         e(REFUSED, "eligibility", "grant", "e-1", "e-bob", says="ELIGIBILITY_EXHAUSTED")
         e(REFUSED, "eligibility", "grant", "e-none", "e-bob", says="NOT_FOUND")
-        self.assertTrue(CLUSTER.json("eligibility", "get", "e-1", "e-ann")["granted"])
+        self.assertTrue(CLUSTER.ctl_json("eligibility", "get", "e-1", "e-ann")["granted"])
         e(REFUSED, "eligibility", "get", "e-1", "e-nobody", says="eligibility list")
-        self.assertEqual([x["user"] for x in CLUSTER.json("eligibility", "list", "--sale", "e-1")], ["e-ann"])
+        self.assertEqual([x["user"] for x in CLUSTER.ctl_json("eligibility", "list", "--sale", "e-1")], ["e-ann"])
         e(OK, "eligibility", "revoke", "e-1", "e-ann")
         e(REFUSED, "eligibility", "revoke", "e-1", "e-ann", says="NOT_FOUND")
         e(USAGE, "eligibility", "grant", "e-1", "a blank at the end ")
         e(USAGE, "eligibility", "grant", "e-1", "..", says="URLs cannot name it")
         long = "f:0b8c4e6a-3b7e-4f7e-9d0a-2f7a3c1e5d11:maria.gonzalez-fernandez@example.org"  # of another directory
         short = "sha256:dv_ZxTFb0NRlVoixdloc0pJnE6H1l9VkjZe_6OHtdLQ"
-        CLUSTER.json("eligibility", "grant", "e-1", long)
+        CLUSTER.ctl_json("eligibility", "grant", "e-1", long)
         for name in (long, short):
-            self.assertEqual(CLUSTER.json("eligibility", "get", "e-1", name)["user"], short)
+            self.assertEqual(CLUSTER.ctl_json("eligibility", "get", "e-1", name)["user"], short)
         e(OK, "denylist", "add", long, "--confirm", long)
         e(OK, "denylist", "remove", short, "--confirm", short)
 
     def test_orders(self):
         e = self.expect
-        CLUSTER.json("sku", "put", "o-sku")
-        CLUSTER.json("sku", "adjust", "o-sku", "5")
-        CLUSTER.json("sale", "put", "o-1", "--currency", "EUR", "--offer", "o-sku=100,max=3", "--opens", "now",
-                     "--closes", "+1h", "--orders-per-user", "2")
+        stock("o-sku", 5)
+        CLUSTER.ctl_json("sale", "put", "o-1", "--offer", "o-sku=100,max=3", *OPEN, "--orders-per-user", "2")
         place = ["order", "place", "o-1", "--user"]
-        order = CLUSTER.json(*place, "o-ann", "--line", "o-sku=2", "--idempotency-key", "o-ann-1")
+        order = CLUSTER.ctl_json(*place, "o-ann", "--line", "o-sku=2", "--idempotency-key", "o-ann-1")
         self.assertEqual((order["status"], order["amount"]), ("pending_payment", 200))
-        again = CLUSTER.json(*place, "o-ann", "--line", "o-sku=2", "--idempotency-key", "o-ann-1")
+        again = CLUSTER.ctl_json(*place, "o-ann", "--line", "o-sku=2", "--idempotency-key", "o-ann-1")
         self.assertEqual((again["id"], again["replayed"]), (order["id"], True))
         e(REFUSED, *place, "o-bob", "--line", "o-sku=4", says="QUANTITY_LIMIT")
         e(REFUSED, *place, "o-bob", "--line", "o-sku=2", "--line", "o-sku=2", says="QUANTITY_LIMIT")
-        other = CLUSTER.json(*place, "o-bob", "--line", "o-sku=2")
+        other = CLUSTER.ctl_json(*place, "o-bob", "--line", "o-sku=2")
         e(REFUSED, *place, "o-cat", "--line", "o-sku=2", says="SOLD_OUT")
         e(REFUSED, *place, "o-cat", "--line", "o-sku", "--line", "o-none",
           says="line 2: o-none): The SKU in line 2 does not exist, or")
@@ -475,16 +455,16 @@ class Resources(Case):
         e(USAGE, *place, "o-cat", "--line", "o-sku=0", says="SKU=QUANTITY")
         e(USAGE, *place, "o-cat", "--line", "o-sku=many")
         e(USAGE, *place, "o-cat", *sum([["--line", f"o-{i}"] for i in range(17)], []), says="at most 16")
-        self.assertEqual(CLUSTER.json("order", "get", order["id"])["lines"][0]["quantity"], 2)
-        self.assertEqual(CLUSTER.json("order", "get", order["id"].lower())["id"], order["id"])
+        self.assertEqual(CLUSTER.ctl_json("order", "get", order["id"])["lines"][0]["quantity"], 2)
+        self.assertEqual(CLUSTER.ctl_json("order", "get", order["id"].lower())["id"], order["id"])
         e(REFUSED, "order", "get", "0000000000001", says="not found")
         e(USAGE, "order", "get", "abc")
         e(REFUSED, "order", "pay", order["id"], "--amount", "199", "--currency", "EUR", says="AMOUNT_MISMATCH")
         e(USAGE, "order", "pay", order["id"], "--amount", "200", says="belong together")
         e(REFUSED, "order", "pay", "0000000000001", says="not found")
-        paid = CLUSTER.json("order", "pay", order["id"], "--idempotency-key", "o-event")
+        paid = CLUSTER.ctl_json("order", "pay", order["id"], "--idempotency-key", "o-event")
         self.assertEqual(paid["status"], "paid")
-        self.assertTrue(CLUSTER.json("order", "pay", order["id"], "--idempotency-key", "o-event")["replayed"])
+        self.assertTrue(CLUSTER.ctl_json("order", "pay", order["id"], "--idempotency-key", "o-event")["replayed"])
         e(REFUSED, "order", "pay", order["id"], says="ORDER_NOT_PAYABLE")
         e(REFUSED, "order", "cancel", order["id"], says=f"try: holdfastctl order get {order['id']}")
         e(REFUSED, "order", "cancel", other["id"], "--user", "o-ann", says="FORBIDDEN")
@@ -493,33 +473,31 @@ class Resources(Case):
         e(OK, "order", "refund", order["id"], "--restock", "--reason", "returned", says="refunded")
         self.assertRegex(e(OK, "order", "get", order["id"])[0], r"\nREFUNDED +2\.00\n")
         self.assertRegex(e(OK, "order", "list", "--sale", "o-1")[0], r"^ORDER .* REFUNDED  GOODS .*\n(.*\n)*.* - +2\.00 +2\.00 ")
-        self.assertEqual(CLUSTER.json("sku", "get", "o-sku")["available"], 5)
-        listed = CLUSTER.json("order", "list", "--sale", "o-1", "--status", "refunded")
+        self.assertEqual(CLUSTER.ctl_json("sku", "get", "o-sku")["available"], 5)
+        listed = CLUSTER.ctl_json("order", "list", "--sale", "o-1", "--status", "refunded")
         self.assertEqual([o["id"] for o in listed], [order["id"]])
-        listed = CLUSTER.json("order", "list", "--sale", "o-1", "--status", "refunded,cancelled")
+        listed = CLUSTER.ctl_json("order", "list", "--sale", "o-1", "--status", "refunded,cancelled")
         self.assertEqual({o["id"] for o in listed}, {order["id"], other["id"]})
-        self.assertEqual(CLUSTER.json("order", "list", "--sale", "o-1", "--user", "o-nobody"), [])
+        self.assertEqual(CLUSTER.ctl_json("order", "list", "--sale", "o-1", "--user", "o-nobody"), [])
 
     def test_leases(self):
         e = self.expect
-        lease = CLUSTER.json("lease", "acquire", "l-1", "--owner", "w-1", "--ttl", "10m")
+        lease = CLUSTER.ctl_json("lease", "acquire", "l-1", "--owner", "w-1", "--ttl", "10m")
         e(REFUSED, "lease", "acquire", "l-1", "--owner", "w-2", says="LEASE_HELD")
         e(OK, "lease", "renew", "l-1", "--owner", "w-1", "--token", lease["token"], "--ttl", "10m")
         e(REFUSED, "lease", "renew", "l-1", "--owner", "w-1", "--token", lease["token"] + 1,
           says="STALE_FENCING_TOKEN")
-        self.assertIn("l-1", [x["name"] for x in CLUSTER.json("lease", "list")])
+        self.assertIn("l-1", [x["name"] for x in CLUSTER.ctl_json("lease", "list")])
         e(REFUSED, "lease", "release", "l-1", "--owner", "w-2", "--token", lease["token"])
         e(OK, "lease", "release", "l-1", "--owner", "w-1", "--token", lease["token"])
         e(REFUSED, "lease", "release", "l-1", "--owner", "w-1", "--token", lease["token"])
-        self.assertGreater(CLUSTER.json("lease", "acquire", "l-1", "--owner", "w-2")["token"], lease["token"])
+        self.assertGreater(CLUSTER.ctl_json("lease", "acquire", "l-1", "--owner", "w-2")["token"], lease["token"])
         e(USAGE, "lease", "acquire", "l-1", "--owner", "w-2", "--ttl", "0s", says="out of range")
 
     def test_the_denylist(self):
         e = self.expect
-        CLUSTER.json("sku", "put", "d-sku")
-        CLUSTER.json("sku", "adjust", "d-sku", "1")
-        CLUSTER.json("sale", "put", "d-1", "--currency", "EUR", "--offer", "d-sku=100", "--opens", "now",
-                     "--closes", "+1h")
+        stock("d-sku", 1)
+        CLUSTER.ctl_json("sale", "put", "d-1", "--offer", "d-sku=100", *OPEN)
         e(USAGE, "denylist", "add", "d-mal", says="--confirm d-mal")
         e(REFUSED, "denylist", "add", "d-mal", "--until", "-1h", "--yes", says="--until has passed already")
         e(OK, "denylist", "add", "d-mal", "--until", "+1d", "--reason", "many\taccounts\x1b[31m", "--yes")
@@ -532,4 +510,4 @@ class Resources(Case):
 
 
 if __name__ == "__main__":
-    main()
+    main(lambda: start(1))

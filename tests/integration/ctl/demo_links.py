@@ -5,19 +5,18 @@ Run by root, the tests have a network namespace of their own, in which they capt
 """
 import concurrent.futures
 import itertools
-import json
 import os
 import pathlib
 import signal
-import urllib.request
 
 import harness  # noqa: F401
+from clients.web import fetch
 from overheard import enter_network, overheard
 
 CAN_CAPTURE = enter_network()  # before ctl_case takes its argument
 
 from certificates import Authority  # noqa: E402
-from ctl_case import BASE, OK, Case, Demo, main, remove_all  # noqa: E402
+from ctl_case import BASE, Case, Demo, main  # noqa: E402
 from link_keys import LinkKeys  # noqa: E402
 from processes import start_time, wait_until  # noqa: E402
 from programs import write_private  # noqa: E402
@@ -25,18 +24,11 @@ from programs import write_private  # noqa: E402
 BUYER = "buyer-4711"
 
 
-def tearDownModule():
-    remove_all()
-
-
 def place_order(demo, url, number, tls=None):
     key = pathlib.Path(demo.info["secrets"]["backend_key_file"]).read_text().strip()
     body = {"sale_id": "S", "user_id": f"{BUYER}-{number}", "lines": [{"sku": "A", "quantity": 1}]}
-    headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json", "Idempotency-Key": f'"{number}"'}
-    request = urllib.request.Request(url + "/v1/orders", json.dumps(body).encode(), headers)
-    handlers = [urllib.request.ProxyHandler({}), *([urllib.request.HTTPSHandler(context=tls)] if tls else [])]
-    with urllib.request.build_opener(*handlers).open(request, timeout=60) as answer:
-        assert answer.status == 201
+    fetch(url + "/v1/orders", body=body, headers={"Authorization": f"Bearer {key}", "Idempotency-Key": f'"{number}"'},
+          status=201, tls=tls)
 
 
 def kill(demo, name):
@@ -47,11 +39,11 @@ def kill(demo, name):
 
 class Links(Case):
     def start(self, demo):
-        self.addCleanup(lambda: self.assertEqual(demo.down()[0], OK))
+        self.addCleanup(demo.down)
         demo.up()
-        demo.json("sku", "put", "A")
-        demo.json("sku", "adjust", "A", "1000000")
-        demo.json("sale", "put", "S", "--currency", "EUR", "--offer", "A=100", "--opens", "-1m", "--closes", "+1h")
+        demo.ctl_json("sku", "put", "A")
+        demo.ctl_json("sku", "adjust", "A", "1000000")
+        demo.ctl_json("sale", "put", "S", "--currency", "EUR", "--offer", "A=100", "--opens", "-1m", "--closes", "+1h")
         return demo
 
     def capture(self, demo):
@@ -75,7 +67,7 @@ class Links(Case):
         credential = pathlib.Path(demo.info["secrets"]["cluster_key_file"])
         self.assertIn(f"export HOLDFAST_CLUSTER_KEY_FILE={credential}\n", pathlib.Path(demo.info["env"]).read_text())
         keys = LinkKeys.in_folder(os.path.join(demo.dir, "secrets"))
-        demo.json("credential", "create", "admin/local", os.path.join(BASE, "made"), "--root-key-file", keys.node_file)
+        demo.ctl_json("credential", "create", "admin/local", os.path.join(BASE, "made"), "--root-key-file", keys.node_file)
         self.assertEqual(credential.read_text(), pathlib.Path(BASE, "made").read_text())
         for name, row in demo.state()["processes"].items():
             words = pathlib.Path(f"/proc/{row['pid']}/cmdline").read_text().split("\0")
@@ -94,7 +86,7 @@ class Links(Case):
         write_private(key, os.urandom(32).hex())
         self.start(demo)
         self.assertEqual(demo.info["secrets"]["cluster_key_file"], key)
-        self.assertIn("not encrypted", demo.run("demo", "up", "--dir", demo.dir)[2])
+        demo.ctl("demo", "up", "--dir", demo.dir, says="not encrypted")
         for heard in self.capture(demo):
             self.assertTrue(BUYER.encode() in heard)
 
@@ -130,10 +122,10 @@ class Links(Case):
             write_private(config, f"root-key-file = {root}\n")
             demo.up()
             credential = os.path.join(BASE, name + ".credential")
-            demo.json("credential", "create", "admin/own", credential, "--root-key-file", root)
+            demo.ctl_json("credential", "create", "admin/own", credential, "--root-key-file", root)
             os.replace(credential, demo.info["secrets"]["cluster_key_file"])
             kill(demo, "gateway")
-            demo.up().json("sku", "put", "A")
+            demo.up().ctl_json("sku", "put", "A")
             self.assertIn("credential=admin/own", pathlib.Path(demo.dir, "log/gateway.log").read_text())
 
 

@@ -3,11 +3,12 @@
 import json
 import os
 import pathlib
-import urllib.request
 
 import harness  # noqa: F401
-from ctl_case import BASE, FAILURE, OK, USAGE, Case, Demo, main, remove_all, run
+from clients.web import fetch
+from ctl_case import BASE, Case, Demo, main, write
 from demo_shop import listens
+from holdfastctl import FAILURE, OK, USAGE
 from processes import free_port, wait_until
 
 SERVER = """import http.server, os, urllib.parse
@@ -16,33 +17,20 @@ http.server.HTTPServer((own.hostname, own.port), http.server.BaseHTTPRequestHand
 """
 
 
-def tearDownModule():
-    remove_all()
-
-
-def write(name, text, mode=0o644):
-    path = pathlib.Path(BASE, name)
-    path.write_text(text)
-    path.chmod(mode)
-    return str(path)
-
-
 class Shops(Case):
     def setUp(self):
         self.demo = Demo(self._testMethodName, "--nodes", "1", "--no-postgres")
-        self.addCleanup(lambda: self.assertEqual(self.demo.down()[0], OK))
+        self.addCleanup(self.demo.down)
         self.demo.up()
 
     def up(self, shop, status=OK, says=""):
-        got, _, err = run("demo", "up", "--dir", self.demo.dir, "--shop", shop, "--wait", "120s")
-        self.assertEqual((got, says in err), (status, True), err)
+        self.demo.demo("up", "--shop", shop, "--wait", "120s", status=status, says=says)
 
     def assert_running(self, *names):
         """These processes run, and `demo up` without --shop has nothing to do."""
-        status, out, err = run("demo", "status", "--dir", self.demo.dir, "-o", "json")
-        self.assertEqual((status, sorted(p["name"] for p in json.loads(out))), (OK, sorted(["node-1", "backup", *names])), err)
+        self.assertEqual(sorted(p["name"] for p in self.demo.processes()), sorted(["node-1", "backup", *names]))
         self.assertTrue(self.demo.up().info["already_up"])
-        self.assertEqual(urllib.request.urlopen(self.demo.info["url"] + "/readyz", timeout=60).status, 200)
+        fetch(self.demo.info["url"] + "/readyz")
 
     def gateway_options(self):
         return pathlib.Path(f"/proc/{self.demo.pid('gateway')}/cmdline").read_text().split("\0")
@@ -52,7 +40,7 @@ class Shops(Case):
         self.assert_running("gateway", "shop")
         port = int(self.demo.info["shop_url"].rpartition(":")[2])
         self.assertTrue(listens(port))
-        self.assertEqual(run("demo", "down", "--dir", self.demo.dir)[0], OK)
+        self.demo.demo("down")
         self.assertTrue(wait_until(lambda: not listens(port)), "the server that the script started still runs")
         self.demo.up()
         self.assert_running("gateway", "shop")
@@ -61,8 +49,7 @@ class Shops(Case):
         ignore = "import signal\nsignal.signal(signal.SIGTERM, signal.SIG_IGN)\nsignal.alarm(200)\n"
         server = write("stubborn.py", ignore + SERVER)
         self.up(write("stubborn.sh", f"#!/bin/sh\n/usr/bin/python3 {server}\necho ended\n", 0o755))
-        status, _, err = run("demo", "down", "--dir", self.demo.dir)
-        self.assertEqual((status, "were killed" in err), (OK, True), err)
+        self.demo.demo("down", says="were killed")
         self.assertFalse(listens(self.demo.state()["shop-server"]["port"]))
 
     def test_python_files(self):
@@ -93,12 +80,12 @@ class Shops(Case):
     def test_the_shop_of_an_earlier_release_survives_a_failed_start(self):
         working = write("earlier.py", SERVER)
         self.up(working)
-        self.assertEqual(run("demo", "down", "--dir", self.demo.dir)[0], OK)
+        self.demo.demo("down")
         state = self.demo.state()
         del state["shop_started"]
         pathlib.Path(self.demo.dir, "demo.json").write_text(json.dumps(state))
         config = write("node.ini", "no-such-option = 1\n")
-        self.assertEqual(run("demo", "up", "--dir", self.demo.dir, "--node-config", config)[0], FAILURE)
+        self.demo.demo("up", "--node-config", config, status=FAILURE)
         self.assertEqual(self.demo.state().get("shop"), working)
         write("node.ini", "")
         self.demo.up()

@@ -3,7 +3,6 @@
 
 Usage: host_services.py BUILD [NAME …]
 """
-import json
 import os
 import pathlib
 import shutil
@@ -12,13 +11,14 @@ import sys
 import tempfile
 
 import harness
+from holdfastctl import Holdfastctl
 from own_mounts import unshare_mounts
-from processes import PATIENCE_S, Process
+from processes import Process
 from skips import skip_all
 
-BUILD = pathlib.Path()
 FOLDER = "HOLDFAST_TEST_FOLDER"
 ETC, BIN = pathlib.Path("/etc/holdfast"), pathlib.Path("/run/bin")
+CLI = Holdfastctl(BIN / "holdfastctl")
 USERS = {"holdfast-gateway": 64101, "holdfast-admin": 64102}
 
 
@@ -48,13 +48,9 @@ def configure(name, user, listen, listen_admin):
                                      f"cluster-key-file = {key}\ndrain-delay = 0s\nlog-format = json\n")
 
 
-def ctl(*words):
-    return subprocess.run([BIN / "holdfastctl", *words], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-
-
 def check(*words):
     """The details of what is wrong, and of what is ok."""
-    lines = [line for line in json.loads(ctl("check", *words, "-o", "json").stdout)
+    lines = [line for line in CLI.ctl_json("check", *words, status=None)
              if line["subject"] in ("configuration", "ports")]
     return [[line["detail"] for line in lines if line["verdict"] == verdict] for verdict in ("wrong", "ok")]
 
@@ -96,9 +92,7 @@ def test_ports_of_two_gateways():
 
 def test_hints_name_what_runs_the_gateways():
     def hint(folder):
-        done = ctl("key", "add", "shop", "backend", "--api-keys-file", folder / "api-keys")
-        assert done.returncode == 0, done
-        return done.stderr.split("try: ")[-1]
+        return CLI.ctl("key", "add", "shop", "backend", "--api-keys-file", folder / "api-keys").stderr.split("try: ")[-1]
 
     configure("gateway", "holdfast-gateway", ":443", "127.0.0.1:8082")
     other = pathlib.Path("/run/shop")

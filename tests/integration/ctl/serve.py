@@ -25,7 +25,7 @@ from served_host import ADMIN, BACKUP, GATEWAY, NODE, PATIENCE_S, RELAY, SERVICE
 from skips import skip_part
 from terminal import Terminal
 
-BUILD = None
+BUILD = harness.build()
 STOP_ORDER = [{GATEWAY, ADMIN}, {BACKUP}, {NODE}, {RELAY}]
 
 

@@ -5,7 +5,6 @@ command on hosts with systemd.
 Usage: setup_dir.py BUILD [TEST...]
 """
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -17,15 +16,17 @@ import unittest
 import harness  # noqa: F401
 import own_network
 from certificates import DAY_S, Authority
+from holdfastctl import Holdfastctl, clean_environment
 from private_pg import PrivatePostgres
-from processes import wait_until
+from processes import wait
 from skips import require_postgres, skip_all
 from terminal import Terminal
 
 if not own_network.enter():  # the ports are fixed
     skip_all("a network namespace needs root")
 CTL = pathlib.Path(sys.argv.pop(1)).resolve() / "tools/ctl/holdfastctl"
-ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+ENVIRONMENT = clean_environment()
+CLI = Holdfastctl(CTL)
 ONE = ("--dir", "d", "--hosts", "localhost", "--postgres", "none", "--yes")
 THREE = ("--dir", "d", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", "none", "--yes")
 
@@ -86,8 +87,7 @@ class OneHost(Case):
         self.assertIn("state told", (self.dir / "data/identity").read_text())
 
         # The printed variable leads other commands to this installation.
-        subprocess.run([CTL, "key", "add", "anna", "support"], capture_output=True, check=True,
-                       env={**ENVIRONMENT, "HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")})
+        CLI.ctl("key", "add", "anna", "support", environment={"HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")})
         self.assertIn("\nanna support ", (self.dir / "api-keys").read_text())
 
         # What the administrator has changed or taken away stays so.
@@ -259,12 +259,11 @@ class Growing(Case):
 
     def test_the_cluster_knows_another_address(self):
         self.finish("--dir", "d", "--hosts", "10.0.0.1", "--postgres", "none", "--yes")
-        environment = {**ENVIRONMENT, "HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")}
+        context = {"HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")}
         words = ["--config", self.dir / "node.ini", "--member", "1=127.0.0.1:7001/127.0.0.1:7101", "--listen-node", ":7101"]
         with subprocess.Popen([CTL.parents[2] / "server/holdfastd", *words], env=ENVIRONMENT, stderr=subprocess.DEVNULL) as node:
             try:
-                self.assertTrue(wait_until(lambda: subprocess.run([CTL, "endpoint", "health"], env=environment,
-                                                                  capture_output=True, check=False).returncode == 0))
+                wait("a healthy node", lambda: CLI.ctl("endpoint", "health", environment=context, status=None).returncode == 0)
                 done = self.setup(*THREE)
             finally:
                 node.terminate()

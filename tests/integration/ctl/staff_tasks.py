@@ -7,16 +7,13 @@ import json
 import pathlib
 import re
 import shlex
-import subprocess
-import sys
 
-import harness  # noqa: F401
+import harness
 import node_link
-from cluster import Cluster
-from private_pg import PrivatePostgres
+from clusters.with_postgres import ClusterWithPostgres
 from skips import require_postgres
 
-DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
+DOCS = harness.ROOT / "docs"
 OPEN = "--opens now --closes +2h"
 
 # Kinds of credential, and a command that each of them runs. `=NAME` keeps the id of the order; admin prepares what buyers do.
@@ -102,31 +99,31 @@ def check_guides_are_covered():
     assert not missing, f"the guides describe tasks that this test does not run: {missing}"
 
 
-def run_tasks(c, server, url, values):
+def run_tasks(c, values):
     for line in TASKS.strip().splitlines():
         kinds, _, text = line.partition(": ")
         text, _, keep = text.partition(" =")
         words = shlex.split(re.sub(r"\$(\w+)", lambda found: values[found[1]], text))
-        words += ["--postgres-url", url] if text.startswith(("shard", "order prune")) else []
+        words += ["--postgres-url", c.url] if text.startswith(("shard", "order prune")) else []
         if text.startswith("payment list"):
             c.stage.pay(values["paid"], "ch_twice", 2468)
         if "--shipped-until" in text:
             c.wait("PostgreSQL has the payment", lambda: "ch_1" in c.ctl("order", "payments", values["paid"]).stdout)
             pathlib.Path(c.path("count.csv")).write_text("sku,stock\nmug,100\n")
         if text.startswith("order prune"):  # it asks the cluster only if some orders are old enough
-            server.sql("UPDATE holdfast.orders SET created_at = created_at - interval '1 day'", url=url)
-            server.sql("DELETE FROM holdfast.outbox", url=url)
+            c.sql("UPDATE holdfast.orders SET created_at = created_at - interval '1 day'")
+            c.sql("DELETE FROM holdfast.outbox")
         for kind in kinds.split():
             argv = [*words, "--cluster-key-file", c.link_keys.credential(f"{kind}/staff"), *(["-o", "json"] if keep else [])]
             if " lots " in text or text == "status":  # these depend on the time
-                c.wait(line, lambda argv=argv: c.ctl(*argv, check=False).returncode == 0)
+                c.wait(line, lambda argv=argv: c.ctl(*argv, status=None).returncode == 0)
             else:
                 done = c.ctl(*argv)
         if keep:
             order = json.loads(done.stdout)
             values[keep] = order["order_id"]
         if keep == "refunded":  # the orders were placed until then, and are paid later
-            values["before"] = json.loads(c.ctl("order", "get", values[keep], "-o", "json").stdout)["created_at"]
+            values["before"] = c.ctl_json("order", "get", values[keep])["created_at"]
 
 
 def check_redacted(c):
@@ -160,37 +157,33 @@ def check_redacted(c):
 
 def main(build):
     check_guides_are_covered()
-    with PrivatePostgres() as server:
-        url = server.database("shop")
-        subprocess.run([build / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
-                       stdout=subprocess.DEVNULL)
-        with Cluster(build, nodes=1, node_options=["--shards", "4", "--postgres-url", url]) as c:
-            c.stage.wait_ready()
-            c.wait("PostgreSQL is connected", lambda: c.ctl("persist", "status", check=False).returncode == 0)
-            pathlib.Path(c.path("new.csv")).write_text("sku,title\nnone,Sold out\n")
-            values = {"dir": c.stage.folder}
-            run_tasks(c, server, url, values)
-            # The two paid units are still on the shelf, so they are among the 100 that were counted.
-            mug = json.loads(c.ctl("sku", "get", "mug", "-o", "json").stdout)
-            assert (mug["received"], mug["available"]) == (100, 98), mug
+    with ClusterWithPostgres(build, nodes=1) as c:
+        c.stage.wait_ready()
+        c.wait("PostgreSQL is connected", lambda: c.ctl("persist", "status", status=None).returncode == 0)
+        pathlib.Path(c.path("new.csv")).write_text("sku,title\nnone,Sold out\n")
+        values = {"dir": c.stage.folder}
+        run_tasks(c, values)
+        # The two paid units are still on the shelf, so they are among the 100 that were counted.
+        mug = c.ctl_json("sku", "get", "mug")
+        assert (mug["received"], mug["available"]) == (100, 98), mug
 
-            # An order that an exchange created has no payment, and says where it is.
-            gift = json.loads(c.ctl("order", "exchange", values["paid"], "--user", "fay", "-o", "json").stdout)["id"]
-            asked = ("order", "payments", gift, "--cluster-key-file", c.link_keys.credential("support/staff"))
-            c.wait("the payment is found", lambda: f"order payments {values['paid']}" in c.ctl(*asked, check=False).stderr)
+        # An order that an exchange created has no payment, and says where it is.
+        gift = c.ctl_json("order", "exchange", values["paid"], "--user", "fay")["id"]
+        asked = ("order", "payments", gift, "--cluster-key-file", c.link_keys.credential("support/staff"))
+        c.wait("the payment is found", lambda: f"order payments {values['paid']}" in c.ctl(*asked, status=None).stderr)
 
-            # Entries about denied requests are written in order, so the last one shows that there were no others.
-            check_redacted(c)
+        # Entries about denied requests are written in order, so the last one shows that there were no others.
+        check_redacted(c)
 
-            def denied():
-                entries = json.loads(c.ctl("audit-log", "--refused", "--all", "-o", "json").stdout)
-                return [entry for entry in entries if entry["outcome"] == "FORBIDDEN"]
-            c.wait("the last denied request is recorded", lambda: any(e["subject"] == "get_order" and e["who"] == "curious"
-                                                                      for e in denied()))
-            assert not [entry for entry in denied() if entry["who"] == "staff"], denied()
+        def denied():
+            entries = c.ctl_json("audit-log", "--refused", "--all")
+            return [entry for entry in entries if entry["outcome"] == "FORBIDDEN"]
+        c.wait("the last denied request is recorded", lambda: any(e["subject"] == "get_order" and e["who"] == "curious"
+                                                                  for e in denied()))
+        assert not [entry for entry in denied() if entry["who"] == "staff"], denied()
     print("ok")
 
 
 if __name__ == "__main__":
     require_postgres()
-    main(pathlib.Path(sys.argv[1]).resolve())
+    main(harness.build())

@@ -37,8 +37,7 @@ def main() -> None:
         c.wait("the refusal is noted", lambda: entries(c)[-1][1] == "http")
         # Entries come through the gateway's queue, as that refusal did, or through the node's, as this backup does.
         c.ctl("snapshot", "save", c.path("marker.snapshot"))
-        c.wait("the backup is noted", lambda: any(
-            e["action"].startswith("snapshot") for e in c.ctl_json("audit-log", "--all")))
+        c.wait("the backup is noted", lambda: any(e["action"].startswith("snapshot") for e in c.ctl_json("audit-log", "--all")))
         assert entries(c)[1:] == [
             ["manager", "sku.put", "A", "OK", None],
             ["warehouse", "stock.adjust", "A", "OK", "delivery"],

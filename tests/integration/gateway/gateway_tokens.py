@@ -45,8 +45,7 @@ class Key:
             numbers = {"kty": "RSA", "n": base64url(bytes.fromhex(modulus.decode())), "e": "AQAB"}
         else:
             point = openssl("pkey", "-in", self.file, "-pubout", "-outform", "DER")[-64:]
-            numbers = {"kty": "EC", "crv": "P-256", "x": base64url(point[:32]),
-                       "y": base64url(point[32:])}
+            numbers = {"kty": "EC", "crv": "P-256", "x": base64url(point[:32]), "y": base64url(point[32:])}
         return {**numbers, "kid": self.kid, "use": "sig", "alg": self.alg}
 
     def token(self, user, **changes):

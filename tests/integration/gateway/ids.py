@@ -5,13 +5,12 @@ Usage: ids.py BUILD
 """
 import json
 import shlex
-import time
 import urllib.parse
-import urllib.request
 
 import harness  # noqa: F401
 import first_format
-from demo_cluster import BUILD, ENVIRONMENT, ctl, demo, rows
+from clients.demo_shop import after_adoption, audit, open_sale
+from demo_cluster import BUILD, DEMO, ctl, demo, rows
 
 SKU, SALE = "GTIN 400/blue=red, 5%", "rush 50%/a"
 USERS = ["o'neil@müller.example", '李 "小" <b>龙</b>', "'; DROP TABLE x; --", "=1+1"]
@@ -19,11 +18,7 @@ USERS = ["o'neil@müller.example", '李 "小" <b>龙</b>', "'; DROP TABLE x; --"
 
 def get(path, **query):
     """As a back end."""
-    with open(ENVIRONMENT["HOLDFAST_BACKEND_KEY_FILE"]) as file:
-        headers = {"Authorization": "Bearer " + file.read().strip()}
-    url = ENVIRONMENT["HOLDFAST_URL"] + path + "?" + urllib.parse.urlencode(query, quote_via=urllib.parse.quote)
-    with urllib.request.urlopen(urllib.request.Request(url, headers=headers), timeout=30) as answer:
-        return json.load(answer)
+    return DEMO.expect(200, "GET", f"{path}?{urllib.parse.urlencode(query, quote_via=urllib.parse.quote)}", who="backend").json
 
 
 def hint(said, behind):
@@ -41,7 +36,7 @@ def sell():
     ctl("sku", "put", SKU)
     ctl("sku", "adjust", SKU, "+10")
     assert hint(ctl("sku", "adjust", SKU, "-11", status=4), "write-off") == [SKU, "11"]
-    ctl("sale", "put", SALE, "--offer", SKU + "=900,max=3", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+    open_sale(SALE, "--offer", SKU + "=900,max=3")
     for user in USERS:
         assert hint(ctl("user", "erase", user, status=2), "--confirm") == [user]
         ctl("eligibility", "grant", SALE, user)
@@ -57,8 +52,7 @@ def check():
         assert [(o["user_id"], o["lines"][0]["sku"]) for o in orders] == [(user, SKU)], orders
     page = get("/v1/orders", sale_id=SALE, limit=1)
     assert page["next_cursor"], page
-    wrong = [v for v in ctl("audit") if not v["ok"]]
-    assert not wrong, wrong
+    audit()
     assert sorted(rows("SELECT user_id FROM holdfast.orders")) == sorted(USERS)
     payloads = [json.loads(row) for row in rows("SELECT payload FROM holdfast.outbox WHERE type = 'order.placed'")]
     assert sorted(p["user"] for p in payloads) == sorted(USERS), payloads
@@ -71,22 +65,16 @@ def adopt():
     """A restored backup takes the database over: the right that was revoked after the backup is there again."""
     granted = f"FROM holdfast.eligibilities WHERE sale_id = '{SALE}' AND NOT granted"
     revoked = int(rows(f"SELECT sequence {granted}")[0])
-    said = rows(f"""BEGIN;
-        SELECT eligibilities FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster), gen_random_uuid(), {revoked} - 1,
-            (SELECT log_index FROM holdfast.outbox WHERE sequence = {revoked} - 1),
-            array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
-        SELECT count(*) {granted}; SELECT count(*) FROM holdfast.eligibilities;
-        ROLLBACK""")
+    said = after_adoption(revoked - 1, "eligibilities", f"SELECT count(*) {granted}",
+                          "SELECT count(*) FROM holdfast.eligibilities")
     assert said == ["1", "0", str(len(USERS))], said
 
 
 def main():
     with demo("--bin", first_format.folder(BUILD)):
-        start = time.monotonic()
         sell()
         check()
         adopt()
-        print(f"ok, {time.monotonic() - start:.1f} s")
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ from buyers import Buyer, browser, check_log, orders_of, put_sale
 from cluster import Cluster
 from processes import PATIENCE_S
 
-BUILD = pathlib.Path(".")
+BUILD = harness.build()
 NODE = """
 const [url, headers, body] = process.argv.slice(1)
 fetch(url, {method: "POST", headers: JSON.parse(headers), body}).then(response => console.log(response.status))"""

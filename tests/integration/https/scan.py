@@ -12,7 +12,7 @@ import hosts
 from certificates import ECDSA, RSA
 from cluster import Cluster
 
-BUILD = pathlib.Path(".")
+BUILD = harness.build()
 
 
 def scan(key):

@@ -11,7 +11,7 @@ import tempfile
 
 import harness  # noqa: F401
 from certificates import Authority
-from demo_cluster import BUILD, ctl
+from demo_cluster import BUILD, bare_demo
 
 ORDERS = ["orders", "--connections", "4", "--rate", "200", "--warmup", "0s", "--duration", "500ms"]
 PAGES = ["pages", "--pages", "5", "--listeners", "3", "--lead", "2s", "--rush", "200ms", "--after", "200ms", "--quiet"]
@@ -40,12 +40,8 @@ def main() -> None:
         authority = Authority(base / "authority")
         authority.issue(f"{base}/tls.pem", f"{base}/tls.key")
         (base / "gateway.ini").write_text(f"[holdfast-gateway]\ntls-cert-file = {base}/tls.pem\ntls-key-file = {base}/tls.key\n")
-        ctl("demo", "up", "--dir", base / "demo", "--nodes", 1, "--no-postgres", "--no-backup", "--wait", "120s",
-            "--gateway-config", base / "gateway.ini")
-        try:
-            check(base, authority.file)
-        finally:
-            ctl("demo", "down", "--dir", base / "demo", "--wipe", "--yes")
+        with bare_demo("--nodes", 1, "--no-postgres", "--no-backup", "--gateway-config", base / "gateway.ini") as folder:
+            check(pathlib.Path(folder), authority.file)
 
 
 if __name__ == "__main__":

@@ -5,18 +5,14 @@ Usage: invitations.py BUILD
 """
 import json
 import pathlib
-import sys
 import time
 
-import harness  # noqa: F401
+import harness
 import first_format
+from clients.times import at
 from cluster import Cluster
 
 SOON_S = 3600
-
-
-def at(seconds: float) -> str:
-    return time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime(time.time() + seconds))
 
 
 def change(c: Cluster, sale: str, **fields: object) -> None:
@@ -116,7 +112,7 @@ def what_is_meant(c: Cluster) -> None:
 
 def on_the_command_line(c: Cluster) -> None:
     def get() -> str:
-        return json.loads(c.ctl("sale", "get", "cli", "-o", "json").stdout)["eligibility_granted_by"]
+        return c.ctl_json("sale", "get", "cli")["eligibility_granted_by"]
 
     c.ctl("sale", "put", "cli", "--currency", "EUR", "--offer", "A=1", "--opens", "now", "--closes", "+1h",
           "--eligibility-required", "--eligibility-granted-by", "shop")
@@ -146,8 +142,8 @@ def before_the_raise(c: Cluster) -> None:
 
 
 def main() -> None:
-    cluster = Cluster(sys.argv[1], nodes=1)
-    cluster.holdfastd = first_format.program(sys.argv[1])
+    cluster = Cluster(harness.build(), nodes=1)
+    cluster.holdfastd = first_format.program(harness.build())
     with cluster as c:
         before_the_raise(c)
         members_first(c)

@@ -39,8 +39,8 @@ test('retention', find_program('python3'), args: [files('retention.py'), meson.p
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', priority: 1, timeout: 600)
 
 # Real processes: what they are made of must be built, and holdfastctl finds the daemons beside itself.
-test('sale-kill', find_program('python3'), args: [files('sale_kill.py'), holdfastctl, holdfast_bench],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', priority: 1, timeout: 300)
+test('sale-kill', find_program('python3'), args: [files('sale_kill.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'main', priority: 1, timeout: 300)
 
 test('rush', find_program('python3'), args: [files('rush.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'cluster', timeout: 300)

@@ -3,32 +3,24 @@
 
 Usage: old_orders.py BUILD [TEST]
 """
-import datetime
-import json
-import pathlib
-import subprocess
 import sys
 import time
 import unittest
 
-import harness  # noqa: F401
-from cluster import Cluster
-from private_pg import PrivatePostgres
+import harness
+from clients.metrics import metric
+from clients.times import at
+from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
+from holdfastctl import UNREACHABLE
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
-BUILD = pathlib.Path(".")
-PATIENCE_S = 90  # on a busy machine
+BUILD = harness.build()
 
 
 class OldOrders(unittest.TestCase):
     def start(self, nodes=1):
-        self.server = self.enterContext(PrivatePostgres())
-        self.url = self.server.database("shop")
-        subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
-                       stdout=subprocess.DEVNULL)
-        self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=[
-            "--postgres-url", self.url, "--shards", "4"]))
+        self.cluster = self.enterContext(ClusterWithPostgres(BUILD, nodes))
         self.stage = self.cluster.stage
 
     def order(self, sale, user, sku="A", quantity=1):
@@ -46,8 +38,7 @@ class OldOrders(unittest.TestCase):
 
     def short_sale(self, sale, sku):
         """A sale that is over after forget()."""
-        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
-        self.cluster.shop(sale, sku, 1000, closes_at=end.isoformat(timespec="milliseconds"))
+        self.cluster.shop(sale, sku, 1000, closes_at=at(3600))
 
     def forget(self, orders_left):
         """Moves the time past the end of the short sale and past the retention, which is one day."""
@@ -106,7 +97,7 @@ class OldOrders(unittest.TestCase):
         self.assertEqual(self.get(other).status, 404)
         self.assertEqual(self.get("7ZZZZZZZZZZZZ").status, 404)
 
-        self.server.run("crash")
+        self.cluster.server.run("crash")
         answer = self.get(paid)
         self.assertEqual((answer.status, answer.code), (503, "ARCHIVE_AWAY"), answer.body)
         self.assertGreaterEqual(int(answer.headers["retry-after"]), 1)
@@ -114,14 +105,14 @@ class OldOrders(unittest.TestCase):
         answer = self.stage.call("GET", "/v1/sales/old/me", who="user:u0")
         self.assertEqual((answer.status, answer.code), (503, "ARCHIVE_AWAY"), answer.body)
         self.assertNotIn("cannot be read: ", answer.json["detail"])
-        done = self.cluster.ctl("order", "get", paid, check=False)
+        done = self.cluster.ctl("order", "get", paid, status=None)
         self.assertEqual((done.returncode, done.stdout), (3, ""))
         self.assertIn("PostgreSQL, which has older orders", done.stderr)
         self.assertEqual(self.get("7ZZZZZZZZZZZZ").status, 404)  # of the future: nobody need be asked
         self.cluster.shop("new", "B", 10)
         fresh = self.order("new", "u0", "B")
         self.assertEqual(self.get(fresh, query="?consistency=strong").status, 200)  # what is in memory needs no database
-        self.server.run("start")
+        self.cluster.server.run("start")
         self.cluster.wait("every node reads it again", lambda: all(
             self.get(paid).body == before[paid].body for _ in range(6)), PATIENCE_S)
 
@@ -131,9 +122,9 @@ class OldOrders(unittest.TestCase):
         self.cluster.shop("now", "A", 10)
         order = self.order("now", "u0")
         unknown = order[:-1] + ("5" if order[-1] != "5" else "4")
-        self.cluster.wait("PostgreSQL has them", lambda: "holdfast_persist_lag_events 0\n" in self.cluster.ctl(
-            "node", "metrics", 1).stdout, PATIENCE_S)
-        self.server.run("crash")
+        self.cluster.wait("PostgreSQL has them", lambda: metric(self.cluster.node(1), "holdfast_persist_lag_events") == 0,
+                          PATIENCE_S)
+        self.cluster.server.run("crash")
         self.assertEqual((self.get(unknown).status, self.get(order).status), (404, 200))
         for method, path, body in (("POST", "/cancel", None), ("PATCH", "", {"reference": "HS-1"})):
             answer = self.stage.call(method, f"/v1/orders/{unknown}{path}", body, who="backend", key=f"{method}-unknown")
@@ -197,10 +188,10 @@ class OldOrders(unittest.TestCase):
                              (f"from={placed[9]}&to={placed[9]}", "to"), ("cursor=1f", "cursor"), ("cursor=o1", "cursor")):
             answer = self.stage.expect(400, "GET", f"/v1/orders?{query}", who="backend")
             self.assertEqual((answer.code, answer.json["field"]), ("INVALID_REQUEST", f"query:{field}"))
-        listed = json.loads(self.cluster.ctl("order", "list", "--all", "-o", "json").stdout)
+        listed = self.cluster.ctl_json("order", "list", "--all")
         self.assertEqual([o["order_id"] for o in listed], list(reversed(orders)))
-        listed = self.cluster.ctl("order", "list", "--status", "paid", "--from", placed[10], "-o", "json").stdout
-        self.assertEqual([o["id"] for o in json.loads(listed)],
+        listed = self.cluster.ctl_json("order", "list", "--status", "paid", "--from", placed[10])
+        self.assertEqual([o["id"] for o in listed],
                          [o["order_id"] for o in newest_first if o["status"] == "paid" and o["created_at"] >= placed[10]])
 
         # A cursor stays good while orders come and change.
@@ -211,7 +202,7 @@ class OldOrders(unittest.TestCase):
         self.assertEqual(first["items"] + self.pages("", cursor=first["next_cursor"]), newest_first)
 
         # The database is away: a list has all that memory has, and leads to a 503.
-        self.server.run("crash")
+        self.cluster.server.run("crash")
         fresh = self.order("now", "u3", "B")
         now = [fresh, late] + [o["order_id"] for o in newest_first if o["sale_id"] == "now"]
         mine = [fresh] + [o["order_id"] for o in newest_first if (o["sale_id"], o["user_id"]) == ("now", "u3")]
@@ -229,14 +220,13 @@ class OldOrders(unittest.TestCase):
         # All orders of this sale are in memory: its buyers need no database.
         whole = self.stage.expect(200, "GET", "/v1/orders?sale_id=now", who="user:u3").json
         self.assertEqual((len(whole["items"]), "next_cursor" in whole), (5, False))
-        done = self.cluster.ctl("order", "list", "--user", "u3", check=False)
-        self.assertEqual(done.returncode, 3)
+        done = self.cluster.ctl("order", "list", "--user", "u3", status=UNREACHABLE)
         self.assertIn(fresh, done.stdout)
         self.assertIn("cannot be read", done.stderr)
 
         # Back again: what that cursor leads to is the rest, each once.
         begun = self.stage.expect(200, "GET", "/v1/orders?limit=2", who="user:u3").json
-        self.server.run("start")
+        self.cluster.server.run("start")
         self.cluster.wait("old orders are there again", lambda: self.get(list(orders)[0]).status == 200 and
                           self.stage.call("GET", "/v1/orders?sale_id=old&limit=1", who="backend").json.get("items"), PATIENCE_S)
         rest = self.pages("", who="user:u3", limit=3, cursor=begun["next_cursor"])
@@ -246,5 +236,4 @@ class OldOrders(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
     unittest.main(argv=sys.argv[:1] + [f"OldOrders.{name}" if "." not in name else name for name in sys.argv[2:]])

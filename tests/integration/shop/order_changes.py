@@ -1,43 +1,12 @@
 #!/usr/bin/env python3
 """Orders that change after they were placed, over HTTP and from the command line, to PostgreSQL.
 
-Usage: order_changes.py BUILD
+Usage: order_changes.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """
-import json
-import time
-import urllib.error
-import urllib.request
 
-import harness  # noqa: F401
-from demo_cluster import ENVIRONMENT, ctl, demo, rows
-
-SKUS = {"shirt": 1000, "cap": 300, "sticker": 0}
-
-
-def http(method, path, body=None, key=None, status=200):
-    """As an administrator."""
-    with open(ENVIRONMENT["HOLDFAST_ADMIN_KEY_FILE"]) as file:
-        headers = {"Authorization": "Bearer " + file.read().strip()}
-    headers.update({"Idempotency-Key": key} if key else {})
-    headers.update({"Content-Type": "application/json"} if body is not None else {})
-    path += ("&" if "?" in path else "?") + "consistency=strong" if method == "GET" else ""
-    request = urllib.request.Request(ENVIRONMENT["HOLDFAST_ADMIN_URL"] + path, method=method, headers=headers,
-                                     data=None if body is None else json.dumps(body).encode())
-    try:
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            got, content, head = answer.status, answer.read(), answer.headers
-    except urllib.error.HTTPError as error:
-        got, content, head = error.code, error.read(), error.headers
-    http.stock = head["Holdfast-Stock"]
-    assert got == status, (method, path, body, got, content)
-    return json.loads(content)
-
-
-def audit():
-    """Everything is in PostgreSQL, and equal there."""
-    verdicts = ctl("audit")
-    wrong = [v for v in verdicts if not v["ok"]]
-    assert not wrong, wrong
+import harness
+from clients.demo_shop import after_adoption, audit, http, open_sale, sell
+from demo_cluster import DEMO, ctl, demo, rows
 
 
 def order(user, **lines):
@@ -81,20 +50,17 @@ def test_refund():
     got = http("GET", path)
     assert got["refunded_amount"] == got["amount"] and [x["refunded"] for x in got["lines"]] == [2, 1], got
     audit()
-    return ann
 
 
-def test_adopt(ann):
+def test_adopt():
     """A restored backup takes the database over: what was refunded after it is paid again."""
+    ann = http("GET", "/v1/orders?user_id=ann")["items"][0]["order_id"]
     for kind in ("order.partially_refunded", "order.updated"):
         last = int(rows(f"SELECT max(sequence) FROM holdfast.outbox WHERE type = '{kind}'")[0])
-        said = rows(f"""BEGIN;
-            SELECT changed_orders FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster), gen_random_uuid(), {last},
-                (SELECT log_index FROM holdfast.outbox WHERE sequence = {last}),
-                array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
-            SELECT status, refunded_amount, reason FROM holdfast.orders WHERE id = holdfast.order_id('{ann}');
-            SELECT refunded FROM holdfast.order_lines WHERE order_id = holdfast.order_id('{ann}') ORDER BY line;
-            ROLLBACK""")
+        said = after_adoption(
+            last, "changed_orders",
+            f"SELECT status, refunded_amount, reason FROM holdfast.orders WHERE id = holdfast.order_id('{ann}')",
+            f"SELECT refunded FROM holdfast.order_lines WHERE order_id = holdfast.order_id('{ann}') ORDER BY line")
         assert said == ["1", "paid|1100|scratched", "1", "0"], (kind, said)
 
 
@@ -108,8 +74,8 @@ def test_unpaid():
     assert (refused["limit"], refused["orders_left"], "units_left" in refused) == (1, 0, False), refused
     path = f"/v1/orders/{placed['order_id']}"
     lines = [{"sku": "shirt", "quantity": 1}, {"sku": "cap", "quantity": 2}]
-    new = http("POST", path + "/replace", {"lines": lines}, key="instead", status=201)
-    witness = http.stock
+    answer = DEMO.expect(201, "POST", path + "/replace", {"lines": lines}, who="admin", key="instead", listener="admin")
+    new, witness = answer.json, answer.headers["holdfast-stock"]
     assert (new["replaces"], new["status"], new["amount"]) == (placed["order_id"], "pending_payment", 1600), new
     sku = http("GET", f"/v1/skus/{lines[0]['sku']}")
     assert witness == f"{sku['available']}/{sku['reserved']}/{sku['sold']}", witness
@@ -171,11 +137,7 @@ def test_details():
     assert rows(payloads) == [f"{placed['pay_by']}|cart/17 ü", f"{extended['pay_by']}|cart/17 ü",
                               f"{got['pay_by']}|cart/17 ü", f"{got['pay_by']}|R'1"]
     cluster = "(SELECT cluster_id FROM holdfast.cluster)"
-    said = rows(f"""BEGIN;
-        SELECT changed_orders FROM holdfast.adopt({cluster}, gen_random_uuid(), {before},
-            (SELECT log_index FROM holdfast.outbox WHERE sequence = {before}),
-            array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
-        {order_row}; ROLLBACK""")
+    said = after_adoption(before, "changed_orders", order_row)
     assert said == ["1", f"{got['pay_by']}|cart/17 ü"], said
     said = rows(f"""BEGIN;
         SELECT orders, events FROM holdfast.erase_user('cara', {cluster}, {got['changed_index']});
@@ -229,8 +191,7 @@ def test_plus():
 
 def test_repeated():
     """The same lines in another sequence are the same order. Whoever wants more is told how much is left."""
-    ctl("sale", "put", "few", "--offer", "cap=300", "--offer", "shirt=1000", "--units-per-user", "3", "--orders-per-user", "9",
-        "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+    open_sale("few", "--offer", "cap=300", "--offer", "shirt=1000", "--units-per-user", "3", "--orders-per-user", "9")
     lines = [{"sku": "shirt", "quantity": 1}, {"sku": "cap", "quantity": 1}]
     body = {"sale_id": "few", "user_id": "emil", "lines": lines}
     placed = http("POST", "/v1/orders", body, key="cart", status=201)
@@ -251,7 +212,7 @@ def test_plus_in_ids():
         return http("GET", "/v1/sales/spring/me?user_id=" + query)["state"]
 
     blank = order("Ann Lee", cap=1)
-    ctl("sale", "put", "spring two", "--offer", "cap=300", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+    open_sale("spring two", "--offer", "cap=300")
     assert find("user_id=Ann+Lee") == find("user_id=Ann%20Lee&sale_id=spring") == [blank]
     assert find("user_id=Ann%2BLee") == find("user_id=Ann+Lee&sale_id=spring+two") == []
     assert (state("Ann+Lee"), state("Ann%20Lee"), state("Ann%2BLee")) == ("paid", "paid", "open")
@@ -261,27 +222,7 @@ def test_plus_in_ids():
     assert find("user_id=Ann+Lee") == [plus] and find("user_id=Ann%20Lee") == [blank]
 
 
-def sell():
-    for sku in SKUS:
-        ctl("sku", "put", sku)
-        ctl("sku", "adjust", sku, "+10")
-    ctl("sale", "put", "spring", *sum([["--offer", f"{sku}={price}"] for sku, price in SKUS.items()], []),
-        "--currency", "EUR", "--opens", "now", "--closes", "+1h")
-
-
-def main():
-    with demo():
-        start = time.monotonic()
-        sell()
-        test_adopt(test_refund())
-        test_unpaid()
-        test_details()
-        test_note()
-        test_plus()
-        test_repeated()
-        test_plus_in_ids()
-        print(f"ok, {time.monotonic() - start:.1f} s")
-
-
 if __name__ == "__main__":
-    main()
+    with demo():
+        sell()
+        harness.run_tests(globals())

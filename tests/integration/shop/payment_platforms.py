@@ -16,8 +16,10 @@ import tempfile
 import time
 from typing import Any
 
-import order_changes as shop
-import payments
+import harness
+from clients.demo_shop import audit, expired, http, open_sale, place, report, report_body, sell, to_return
+from clients.shop_api import expect
+from demo_cluster import ctl, demo
 
 Event = dict[str, Any]
 EVENTS = itertools.count(1)
@@ -26,7 +28,7 @@ BEGUN = int(time.time())
 
 def read_module() -> dict[str, Any]:
     """The module's own globals, so that a test can change its settings."""
-    path = pathlib.Path(__file__).resolve().parents[3] / "examples/payments/platforms.py"
+    path = harness.ROOT / "examples/payments/platforms.py"
     module: dict[str, Any] = {}
     exec(compile(path.read_text(), path, "exec"), module)  # pylint: disable=exec-used
     return module
@@ -34,24 +36,19 @@ def read_module() -> dict[str, Any]:
 
 def tell(body: Event) -> Event:
     """As examples/payments/payment_adapter.py does it."""
-    answer: Event = payments.report_body(f"event-{next(EVENTS)}", body)
-    return answer
+    return report_body(f"event-{next(EVENTS)}", body)
 
 
 def at(second: int) -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%S+00:00", time.gmtime(BEGUN + second))
 
 
-def expect(answer: Event, **fields: Any) -> None:
-    assert {k: answer.get(k) for k in fields} == fields, (answer, fields)
-
-
 def expect_order(order: str, **fields: Any) -> None:
-    expect(shop.http("GET", f"/v1/orders/{order}"), **fields)
+    expect(http("GET", f"/v1/orders/{order}"), **fields)
 
 
 def new_order(sale: str = "spring") -> str:
-    return payments.place(sale, f"buyer-{next(EVENTS)}")["order_id"]
+    return place(sale, f"buyer-{next(EVENTS)}")["order_id"]
 
 
 def expect_skipped(*bodies: Event) -> None:
@@ -101,7 +98,7 @@ def test_stripe_failed_refunds(translate: Any) -> None:
 
 
 def test_stripe(translate: Any) -> None:
-    order = payments.place("spring", "stripe")["order_id"]
+    order = place("spring", "stripe")["order_id"]
     charge = {"id": "ch_1", "object": "charge", "amount": 1500, "amount_captured": 0, "amount_refunded": 0, "captured": False,
               "currency": "eur", "created": BEGUN, "metadata": {"order_id": order}, "payment_intent": "pi_1", "refunded": False}
     refund = {"id": "re_1", "object": "refund", "charge": "ch_1", "currency": "eur", "payment_intent": "pi_1"}
@@ -140,7 +137,7 @@ def adyen(kind: str, second: int, reference: str, original: str | None = None, s
 
 def test_adyen(translate: Any, module: dict[str, Any]) -> None:
     """Captured at once."""
-    order = payments.place("spring", "adyen")["order_id"]
+    order = place("spring", "adyen")["order_id"]
     declined = adyen("AUTHORISATION", 0, "PSP0", success="false", merchantReference=order)
     expect(tell(translate(declined)), outcome="ignored")
     paid = adyen("AUTHORISATION", 1, "PSP1", merchantReference=order)
@@ -159,7 +156,7 @@ def test_adyen(translate: Any, module: dict[str, Any]) -> None:
         expect(tell(translate(adyen(kind, second, "DIS1", "PSP1", merchantReference=order))), status=status)
     for number, (kind, more) in enumerate((("CANCELLATION", {}), ("CANCEL_OR_REFUND", {"modification.action": "cancel"}),
                                            ("CANCEL_OR_REFUND", {"modification.action": "refund"}))):
-        order = payments.place("spring", f"taken-back-{number}")["order_id"]
+        order = place("spring", f"taken-back-{number}")["order_id"]
         expect(tell(translate(adyen("AUTHORISATION", 30, f"PSP3{number}", merchantReference=order))), outcome="paid")
         back = adyen(kind, 40, f"BACK{number}", f"PSP3{number}", merchantReference=order, additionalData=more)
         expect(tell(translate(back)), status="refunded", order_id=order)
@@ -198,10 +195,10 @@ def test_adyen_disputes(translate: Any) -> None:
 def test_adyen_by_hand(translate: Any, module: dict[str, Any]) -> None:
     """The capture comes when the order has expired. The buyer had agreed in time, and refunds name the first payment."""
     module["CAPTURES_BY_HAND"] = True
-    placed = payments.place("brief", "by-hand")
+    placed = place("brief", "by-hand")
     order, agreed = placed["order_id"], int(datetime.datetime.fromisoformat(placed["created_at"]).timestamp()) - BEGUN
     expect(tell(translate(adyen("AUTHORISATION", agreed, "PSP2", merchantReference=order))), outcome="ignored")
-    payments.expired(order)
+    expired(order)
     expect(tell(translate(adyen("CANCELLATION", agreed + 50, "REST", "PSP2", merchantReference=order))), outcome="ignored")
     captured = adyen("CAPTURE", agreed + 100, "CAP1", "PSP2", merchantReference=order)
     expect(tell(translate(captured)), outcome="paid", order_id=order)
@@ -239,7 +236,7 @@ def up(path: str) -> list[dict[str, str]]:
 
 
 def test_paypal(translate: Any) -> None:
-    order = payments.place("spring", "paypal")["order_id"]
+    order = place("spring", "paypal")["order_id"]
     money = {"currency_code": "EUR", "value": "10.00"}
     capture = {"id": "CAP9", "status": "COMPLETED", "amount": money, "custom_id": order, "create_time": at(1),
                "final_capture": True, "links": up("authorizations/AUTH9")}
@@ -294,7 +291,7 @@ def test_other_business(platforms: Any) -> None:
     charge = stripe_charge(None)
     dispute = stripe("charge.dispute.funds_withdrawn", 2, id="dp_2", amount=1000, charge=charge["id"], currency="eur")
     expect_skipped(platforms.stripe(stripe("charge.succeeded", 1, **charge)), platforms.stripe(dispute))
-    assert payments.to_return() == {}
+    assert to_return() == {}
     unknown = paid_and_refunded(platforms, "stripe", "0000000000001", "EUR", 1000, 1000)  # ours, so it must not be skipped
     expect(tell(unknown[0]), outcome="unmatched")
     expect(tell(unknown[1]), state="returned")
@@ -308,8 +305,8 @@ def test_currencies(platforms: Any) -> None:
               "HUF": (2, {"stripe": 2, "adyen": 2, "paypal": 0}), "TWD": (2, {"stripe": 2, "paypal": 0}),
               "JPY": (0, {"stripe": 0, "adyen": 0, "paypal": 0}), "KWD": (3, {"stripe": 3, "adyen": 3})}
     for currency, (iso, by_platform) in digits.items():
-        shop.ctl("sale", "put", currency, "--offer", f"shirt={500 * 10 ** iso}", "--currency", currency, "--opens", "now",
-                 "--closes", "+1h")
+        ctl("sale", "put", currency, "--offer", f"shirt={500 * 10 ** iso}", "--currency", currency, "--opens", "now",
+            "--closes", "+1h")
         for platform, places in by_platform.items():
             amounts = ("500", "200") if platform == "paypal" else (500 * 10 ** places, 200 * 10 ** places)
             paid, refunded = paid_and_refunded(platforms, platform, new_order(currency), currency, *amounts)
@@ -322,7 +319,7 @@ def test_currencies(platforms: Any) -> None:
 def test_earlier_file(module: dict[str, Any], path: str) -> None:
     """The file of release 0.2.0's code, after a refund, a chargeback, and a reversal that it could not link."""
     order = new_order()
-    expect(payments.report("earlier", order, "OLD"), outcome="paid")
+    expect(report("earlier", order, "OLD"), outcome="paid")
     db = sqlite3.connect(path)
     db.executescript(f"""
         CREATE TABLE payments (id PRIMARY KEY, order_id, paid_at);
@@ -336,12 +333,10 @@ def test_earlier_file(module: dict[str, Any], path: str) -> None:
 
 
 def main() -> None:
-    with shop.demo(), tempfile.TemporaryDirectory() as directory:
-        begun = time.monotonic()
-        shop.sell()
-        shop.ctl("sku", "adjust", "shirt", "+100")
-        shop.ctl("sale", "put", "brief", "--offer", "shirt=1000", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
-                 "--payment-timeout", "3s", "--late-payment", "refund")
+    with demo(), tempfile.TemporaryDirectory() as directory:
+        sell()
+        ctl("sku", "adjust", "shirt", "+100")
+        open_sale("brief", "--offer", "shirt=1000", "--payment-timeout", "3s", "--late-payment", "refund")
         module = read_module()
         platforms = module["Platforms"](str(pathlib.Path(directory, "platforms")))
         test_stripe(platforms.stripe)
@@ -352,8 +347,7 @@ def main() -> None:
         test_other_business(platforms)
         test_currencies(platforms)
         test_earlier_file(module, str(pathlib.Path(directory, "earlier")))
-        shop.audit()
-        print(f"ok, {time.monotonic() - begun:.1f} s")
+        audit()
 
 
 if __name__ == "__main__":

@@ -1,117 +1,116 @@
 #!/usr/bin/env python3
 """Refunds that begin at the payment platform, with data format 2: from the signed event to PostgreSQL.
 
-Usage: payment_refunds.py BUILD
+Usage: payment_refunds.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """
-import pathlib
 import re
-import time
 
-import order_changes as shop
-import payments
+import harness
+from clients.demo_shop import audit, expired, http, open_sale, place, report, sell, to_return
+from demo_cluster import ctl, demo, rows
 
 
 def refunded(event, payment, amount, order=None, **more):
-    return payments.report(event, order, payment, type="payment.refunded", refunded_amount=amount, **more)
+    return report(event, order, payment, type="payment.refunded", refunded_amount=amount, **more)
 
 
 def stock():
-    sku = shop.http("GET", "/v1/skus/shirt")
+    sku = http("GET", "/v1/skus/shirt")
     return sku["available"], sku["sold"]
 
 
 def test_parts():
     """The platform says how much went back in all, twice and out of order; the shop has told of a part itself."""
-    ann = payments.place("spring", "ann", 2)["order_id"]
-    assert payments.report("e1", ann, "ch1", amount=2000)["outcome"] == "paid"
+    ann = place("spring", "ann", 2)["order_id"]
+    assert report("e1", ann, "ch1", amount=2000)["outcome"] == "paid"
     before = stock()
     first = refunded("e2", "ch1", 500, ann, reason="scratch")
     assert first == {"outcome": "refunded", "payment_id": "ch1", "order_id": ann, "status": "paid", "refunded_amount": 500,
                      "currency": "EUR", "currency_decimals": 2}, first
     assert refunded("e2", "ch1", 500, ann, reason="scratch") == first
     assert refunded("e3", "ch1", 200) == first  # older, and found without the order
-    shop.http("POST", f"/v1/orders/{ann}/refund", {"amount": 300}, key="shop-1")
+    http("POST", f"/v1/orders/{ann}/refund", {"amount": 300}, key="shop-1")
     assert refunded("e4", "ch1", 800)["refunded_amount"] == 800
     assert stock() == before
     lost = refunded("e5", "ch1", 2000, reason="chargeback")
     assert (lost["status"], lost["refunded_amount"]) == ("refunded", 2000), lost
     # The units do not come back by themselves; the parcel does, one day.
     assert stock() == (before[0], before[1] - 2)
-    shop.http("POST", "/v1/skus/shirt/adjustments", {"delta": 2, "reason": "parcel came back"}, key="parcel", status=201)
+    http("POST", "/v1/skus/shirt/adjustments", {"delta": 2, "reason": "parcel came back"}, key="parcel", status=201)
     assert stock() == (before[0] + 2, before[1] - 2)
 
 
 def of_order(order, payment):
     """What went back of the payment, and whether all did: as support sees it, with events on their way and without."""
     def told():
-        p, = [p for p in shop.http("GET", f"/v1/orders/{order}/payments")["payments"] if p["payment_id"] == payment]
-        shown, = [x for x in shop.ctl("order", "payments", order) if x["payment_id"] == payment]
+        p, = [p for p in http("GET", f"/v1/orders/{order}/payments")["payments"] if p["payment_id"] == payment]
+        shown, = [x for x in ctl("order", "payments", order) if x["payment_id"] == payment]
         assert shown["refunded_amount"] == p.get("refunded_amount", 0), (shown, p)
         return p.get("refunded_amount", 0), "returned_at" in p
 
     first = told()
-    shop.audit()
+    audit()
     assert told() == first, (first, told())
     return first
 
 
 def test_to_return():
     """A payment that must go back leaves the list when all of it is back, and its order's own payment stays."""
-    bob = payments.place("spring", "bob")["order_id"]
-    payments.report("e6", bob, "ch2")
-    payments.report("e7", bob, "ch3")
+    bob = place("spring", "bob")["order_id"]
+    report("e6", bob, "ch2")
+    report("e7", bob, "ch3")
     part = refunded("e8", "ch3", 400, bob)
     assert (part["outcome"], part["state"]) == ("refunded", "to_return") and "6.00 EUR of 10.00 EUR" in part["detail"], part
-    item, = shop.http("GET", "/v1/payments?state=to_return")["items"]
+    item, = http("GET", "/v1/payments?state=to_return")["items"]
     assert (item["payment_id"], item["amount"], item["refunded_amount"]) == ("ch3", 1000, 400), item
-    assert shop.ctl("payment", "list")[0]["refunded_amount"] == 400
+    assert ctl("payment", "list")[0]["refunded_amount"] == 400
     assert of_order(bob, "ch3") == (400, False)
     assert refunded("e9", "ch3", 1000, bob)["state"] == "returned"
     assert of_order(bob, "ch3") == (1000, True)
-    assert payments.to_return() == {}
-    assert shop.http("GET", f"/v1/orders/{bob}")["status"] == "paid"
+    assert to_return() == {}
+    assert http("GET", f"/v1/orders/{bob}")["status"] == "paid"
 
 
 def test_before_its_payment():
-    cid = payments.place("spring", "cid")["order_id"]
+    cid = place("spring", "cid")["order_id"]
     early = refunded("e10", "ch4", 100, cid)
     assert (early["outcome"], early["reason"]) == ("ignored", "NOT_FOUND"), early
-    assert payments.report("e11", cid, "ch4")["outcome"] == "paid"
-    assert shop.http("GET", f"/v1/orders/{cid}")["refunded_amount"] == 100
+    assert report("e11", cid, "ch4")["outcome"] == "paid"
+    assert http("GET", f"/v1/orders/{cid}")["refunded_amount"] == 100
 
 
 def test_what_cannot_be_recorded():
     """200 with the reason: a platform repeats everything else for days."""
     for wrong, word in (({"refunded_amount": "5,00"}, "refunded_amount"), ({"refunded_amount": 0}, "refunded_amount"),
                         ({"currency": "euro"}, "currency"), ({"payment_id": None}, "payment_id")):
-        answer = payments.report("e12", None, "ch4", type="payment.refunded", **{"refunded_amount": 500, **wrong})
+        answer = report("e12", None, "ch4", type="payment.refunded", **{"refunded_amount": 500, **wrong})
         assert (answer["outcome"], answer["reason"]) == ("ignored", "UNREADABLE") and word in answer["detail"], (wrong, answer)
     answer = refunded("e13", "ch4", 500, currency="USD")
     assert answer["reason"] == "AMOUNT_MISMATCH" and "EUR" in answer["detail"], answer
 
 
 def test_postgresql():
-    shop.audit()
-    assert shop.rows("SELECT type, payload ->> 'refunded_now', payload ->> 'reason', payload ->> 'by' FROM holdfast.outbox"
-                     " WHERE type LIKE 'order.%refunded' ORDER BY sequence") == [
+    audit()
+    assert rows("SELECT type, payload ->> 'refunded_now', payload ->> 'reason', payload ->> 'by' FROM holdfast.outbox"
+                " WHERE type LIKE 'order.%refunded' ORDER BY sequence") == [
                          "order.partially_refunded|500|scratch|platform", "order.partially_refunded|300||admin",
                          "order.refunded|1200|chargeback|platform", "order.partially_refunded|100||platform"]
-    assert shop.rows("SELECT payment_id, returned_by FROM holdfast.payments WHERE returned_at IS NOT NULL") == ["ch3|platform"]
+    assert rows("SELECT payment_id, returned_by FROM holdfast.payments WHERE returned_at IS NOT NULL") == ["ch3|platform"]
 
 
 def test_what_was_paid():
     """What support tells a buyer: the payment, and each refund with its units."""
-    dan = payments.place("spring", "dan", 2)["order_id"]
+    dan = place("spring", "dan", 2)["order_id"]
     path = f"/v1/orders/{dan}"
-    assert shop.http("GET", path + "/payments") == {"order_id": dan, "payments": [], "refunds": []}
-    payments.report("e14", dan, "ch5", amount=2000)
-    payments.report("e15", dan, "ch6", amount=2000)
-    shop.http("POST", path + "/refund", {"lines": [{"sku": "shirt", "quantity": 1}], "restock": True, "reason": "too small"},
-              key="dan")
+    assert http("GET", path + "/payments") == {"order_id": dan, "payments": [], "refunds": []}
+    report("e14", dan, "ch5", amount=2000)
+    report("e15", dan, "ch6", amount=2000)
+    http("POST", path + "/refund", {"lines": [{"sku": "shirt", "quantity": 1}], "restock": True, "reason": "too small"},
+         key="dan")
     refunded("e16", "ch5", 1500, reason="late \u20ac")
     refunded("e17", "ch6", 2000)
     for persisted in (False, True):  # events that are on their way count, too
-        told = shop.http("GET", path + "/payments")
+        told = http("GET", path + "/payments")
         assert [(p["payment_id"], p["outcome"], p["amount"], p.get("reason"), p.get("returned_by"))
                 for p in told["payments"]] == [
             ("ch5", "paid", 2000, None, None), ("ch6", "rejected", 2000, "ORDER_NOT_PAYABLE", "platform")], told
@@ -120,61 +119,61 @@ def test_what_was_paid():
             (1000, "EUR", "too small", [{"sku": "shirt", "quantity": 1}], True, "admin"),
             (500, "EUR", "late \u20ac", [], False, "platform")], told
         if not persisted:
-            shop.audit()
-    assert [(x["what"], x["amount"]) for x in shop.ctl("order", "payments", dan)] == [
+            audit()
+    assert [(x["what"], x["amount"]) for x in ctl("order", "payments", dan)] == [
         ("paid", 2000), ("rejected", 2000), ("refund", 1000), ("refund", 500)]
-    missing = shop.http("GET", "/v1/orders/0000000000001/payments", status=404)
+    missing = http("GET", "/v1/orders/0000000000001/payments", status=404)
     assert missing["subject"] == "order", missing
-    assert shop.rows("SELECT count(*) FROM holdfast.orders o WHERE refunded_amount <>"
-                     " (SELECT coalesce(sum(r.amount), 0) FROM holdfast.refunds r WHERE r.order_id = o.id)") == ["0"]
+    assert rows("SELECT count(*) FROM holdfast.orders o WHERE refunded_amount <>"
+                " (SELECT coalesce(sum(r.amount), 0) FROM holdfast.refunds r WHERE r.order_id = o.id)") == ["0"]
 
 
 def test_late():
     """Its units went back on sale when the order expired: the refund gives back money only."""
-    shop.ctl("sale", "put", "brief", "--offer", "shirt=1000", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
-             "--payment-timeout", "1s", "--late-payment", "refund")
-    eli = payments.place("brief", "eli")["order_id"]
-    payments.expired(eli)
-    assert payments.report("e18", eli, "ch7")["outcome"] == "refund_due"
-    assert shop.ctl("order", "refund", eli)["status"] == "refunded"
-    told = shop.http("GET", f"/v1/orders/{eli}/payments")
+    open_sale("brief", "--offer", "shirt=1000", "--payment-timeout", "1s", "--late-payment", "refund")
+    eli = place("brief", "eli")["order_id"]
+    expired(eli)
+    assert report("e18", eli, "ch7")["outcome"] == "refund_due"
+    assert ctl("order", "refund", eli)["status"] == "refunded"
+    told = http("GET", f"/v1/orders/{eli}/payments")
     assert [(r["amount"], r["lines"], r["restocked"]) for r in told["refunds"]] == [(1000, [], False)], told
     assert [p["returned_by"] for p in told["payments"]] == ["ctl"], told
     # A part is back already: what is due is the rest, in every place that says so.
-    fay, gus = (payments.place("brief", user)["order_id"] for user in ("fay", "gus"))
+    fay, gus = (place("brief", user)["order_id"] for user in ("fay", "gus"))
     for order, payment in ((fay, "ch8"), (gus, "ch9")):
-        payments.expired(order)
-        assert payments.report(f"late-{payment}", order, payment)["outcome"] == "refund_due"
+        expired(order)
+        assert report(f"late-{payment}", order, payment)["outcome"] == "refund_due"
         assert refunded(f"part-{payment}", payment, 400, order, reason="chargeback")["state"] == "to_return"
-        assert shop.http("GET", f"/v1/orders/{order}")["refunded_amount"] == 400
-    shop.audit()
-    assert shop.rows("SELECT status, refunded_amount FROM holdfast.orders WHERE status = 'refund_due'") == ["refund_due|400"] * 2
-    back = shop.http("POST", f"/v1/orders/{fay}/refund")
+        assert http("GET", f"/v1/orders/{order}")["refunded_amount"] == 400
+    audit()
+    assert rows("SELECT status, refunded_amount FROM holdfast.orders WHERE status = 'refund_due'") == ["refund_due|400"] * 2
+    back = http("POST", f"/v1/orders/{fay}/refund")
     assert (back["refunded_now"], back["refunded_amount"]) == (600, 1000), back
-    back = shop.ctl("order", "refund", gus)
+    back = ctl("order", "refund", gus)
     assert (back["refunded_now"], back["refunded_amount"]) == (600, 1000), back
-    shop.audit()
+    audit()
     for order in (fay, gus):
-        refunds = shop.http("GET", f"/v1/orders/{order}/payments")["refunds"]
+        refunds = http("GET", f"/v1/orders/{order}/payments")["refunds"]
         by = "admin" if order == fay else "ctl"
         assert [(r["amount"], r["by"]) for r in refunds] == [(400, "platform"), (600, by)], refunds
 
 
 def test_reported_anew():
     """A payment paid the wrong order, and is reported anew as the page says; the platform knows its first id only."""
-    hal, ida = (payments.place("spring", user)["order_id"] for user in ("hal", "ida"))
-    assert payments.report("e19", hal, "ch/10")["outcome"] == "paid"
-    shop.ctl("order", "refund", hal, "--restock", "--reason", "wrong order")
-    assert payments.report("e20", ida, "ch/10-corrected")["outcome"] == "paid"
+    ctl("sku", "adjust", "shirt", "+9")
+    hal, ida = (place("spring", user)["order_id"] for user in ("hal", "ida"))
+    assert report("e19", hal, "ch/10")["outcome"] == "paid"
+    ctl("order", "refund", hal, "--restock", "--reason", "wrong order")
+    assert report("e20", ida, "ch/10-corrected")["outcome"] == "paid"
     answer = refunded("e21", "ch/10", 400, hal)
     assert (answer["order_id"], answer["status"], answer["refunded_amount"]) == (ida, "paid", 400), answer
-    assert shop.http("GET", f"/v1/orders/{ida}")["refunded_amount"] == 400
+    assert http("GET", f"/v1/orders/{ida}")["refunded_amount"] == 400
 
 
 def test_too_much():
     """A refund and a lost chargeback: the order can give back what it cost, and somebody should know of the rest."""
-    jan = payments.place("spring", "jan")["order_id"]
-    payments.report("e22", jan, "ch11")
+    jan = place("spring", "jan")["order_id"]
+    report("e22", jan, "ch11")
     answer = refunded("e23", "ch11", 1700, jan)
     assert (answer["status"], answer["refunded_amount"]) == ("refunded", 1000), answer
     assert answer["detail"].startswith("17.00 EUR went back in all, 7.00 EUR more than was paid"), answer
@@ -182,11 +181,11 @@ def test_too_much():
 
 def test_pay_with_nothing():
     """The refund was reported first, so there is nothing to pay the order with."""
-    kim = payments.place("spring", "kim")["order_id"]
+    kim = place("spring", "kim")["order_id"]
     refunded("e24", "ch12", 1000, kim)
-    refusal = shop.ctl("order", "pay", kim, "--idempotency-key", "ch12", status=4)
+    refusal = ctl("order", "pay", kim, "--idempotency-key", "ch12", status=4)
     assert "the money of payment ch12 went back already" in refusal, refusal
-    assert shop.http("GET", f"/v1/orders/{kim}")["status"] == "pending_payment"
+    assert http("GET", f"/v1/orders/{kim}")["status"] == "pending_payment"
 
 
 def test_money_comes_again():
@@ -194,8 +193,10 @@ def test_money_comes_again():
     def now(total, at, payment="ch13", **more):
         return refunded(f"{payment}-{at}", payment, total, as_of=1795363200 + at, **more)
 
-    lou = payments.place("spring", "lou", 2)["order_id"]
-    payments.report("e25", lou, "ch13", amount=2000)
+    audit()
+    test_queries_of_the_page()  # They must hold before this, as well as at the end.
+    lou = place("spring", "lou", 2)["order_id"]
+    report("e25", lou, "ch13", amount=2000)
     assert now(500, 1)["refunded_amount"] == 500
     assert now(0, 1)["refunded_amount"] == now(500, 2)["refunded_amount"] == 500
     failed = now(0, 3)
@@ -208,26 +209,26 @@ def test_money_comes_again():
     won = now(0, 5, reason="won")
     assert (won["status"], won["refunded_amount"]) == ("paid", 0), won
     assert stock() == before
-    got = shop.http("GET", f"/v1/orders/{lou}")
+    got = http("GET", f"/v1/orders/{lou}")
     assert (got["status"], got["refunded_amount"], got["lines"][0]["refunded"]) == ("paid", 0, 0), got
-    shop.audit()
-    refunds = shop.http("GET", f"/v1/orders/{lou}/payments")["refunds"]
+    audit()
+    refunds = http("GET", f"/v1/orders/{lou}/payments")["refunds"]
     assert [(r["amount"], r.get("reason")) for r in refunds] == [
         (500, None), (-500, None), (2000, "chargeback"), (-2000, "won")], refunds
     # The buyer still waits for a refund that failed: by another way.
-    back = shop.http("POST", f"/v1/orders/{lou}/refund", {"amount": 700}, key="by-transfer")
+    back = http("POST", f"/v1/orders/{lou}/refund", {"amount": 700}, key="by-transfer")
     assert (back["status"], back["refunded_amount"]) == ("paid", 700), back
     # A payment for nothing went back, and came again.
-    payments.report("e26", lou, "ch14")
-    assert now(1000, 6, "ch14")["state"] == "returned" and payments.to_return() == {}
+    report("e26", lou, "ch14")
+    assert now(1000, 6, "ch14")["state"] == "returned" and to_return() == {}
     again = now(300, 7, "ch14")
     assert (again["state"], again["refunded_amount"]) == ("to_return", 300), again
-    item, = shop.http("GET", "/v1/payments?state=to_return")["items"]
+    item, = http("GET", "/v1/payments?state=to_return")["items"]
     assert (item["payment_id"], item["amount"], item["refunded_amount"], item["reason"], item["order_id"]) == (
         "ch14", 1000, 300, "ORDER_NOT_PAYABLE", lou), item
     assert of_order(lou, "ch14") == (300, False)
-    shop.audit()
-    assert now(1000, 8, "ch14")["state"] == "returned" and payments.to_return() == {}
+    audit()
+    assert now(1000, 8, "ch14")["state"] == "returned" and to_return() == {}
 
 
 def test_late_money_comes_again():
@@ -235,32 +236,32 @@ def test_late_money_comes_again():
     def now(total, at):
         return refunded(f"ch15-{at}", "ch15", total, mia, as_of=1795363200 + at)
 
-    mia = payments.place("brief", "mia")["order_id"]
-    payments.expired(mia)
-    assert payments.report("e27", mia, "ch15")["outcome"] == "refund_due"
+    mia = place("brief", "mia")["order_id"]
+    expired(mia)
+    assert report("e27", mia, "ch15")["outcome"] == "refund_due"
     assert now(1000, 1)["state"] == "returned"
-    assert shop.http("GET", f"/v1/orders/{mia}")["status"] == "refunded"
+    assert http("GET", f"/v1/orders/{mia}")["status"] == "refunded"
     for total, at in ((250, 2), (0, 3), (400, 4)):
         again = now(total, at)
         assert (again["state"], again["refunded_amount"]) == ("to_return", total), again
-        order = shop.http("GET", f"/v1/orders/{mia}")
+        order = http("GET", f"/v1/orders/{mia}")
         assert (order["status"], order.get("refunded_amount", 0)) == ("refund_due", total), order
-        shop.audit()
-    assert shop.http("POST", f"/v1/orders/{mia}/refund")["refunded_now"] == 600
-    assert payments.to_return() == {}
-    shop.audit()
+        audit()
+    assert http("POST", f"/v1/orders/{mia}/refund")["refunded_now"] == 600
+    assert to_return() == {}
+    audit()
 
 
 def still_due():
     """Money that must go back, by currency: as the list, the audit and PostgreSQL tell it, which is one figure."""
     listed = {}
-    for p in shop.http("GET", "/v1/payments?state=to_return")["items"]:
+    for p in http("GET", "/v1/payments?state=to_return")["items"]:
         listed[p["currency"]] = listed.get(p["currency"], 0) + p["amount"] - p.get("refunded_amount", 0)
-    shop.audit()
-    rows = shop.rows("SELECT currency, sum(amount - refunded_amount) FROM holdfast.payments"
-                     " WHERE outcome <> 'paid' AND returned_at IS NULL GROUP BY 1")
-    assert {c: int(due) for c, due in (row.split("|") for row in rows)} == listed, (rows, listed)
-    for verdict in shop.ctl("audit"):
+    audit()
+    sums = rows("SELECT currency, sum(amount - refunded_amount) FROM holdfast.payments"
+                " WHERE outcome <> 'paid' AND returned_at IS NULL GROUP BY 1")
+    assert {c: int(due) for c, due in (row.split("|") for row in sums)} == listed, (sums, listed)
+    for verdict in ctl("audit"):
         if verdict["check"] == "money" and verdict["subject"] != "unreadable":
             digits = {"JPY": 0, "KWD": 3}.get(verdict["subject"], 2)
             due = f"{listed.get(verdict['subject'], 0) / 10 ** digits:.{digits}f}"
@@ -275,7 +276,7 @@ def test_parts_of_what_must_go_back():
 
     before = still_due()
     for payment, currency in (("ch20", "JPY"), ("ch21", "KWD"), ("ch22", "USD")):
-        payments.report(payment, None, payment, amount=5000, currency=currency)
+        report(payment, None, payment, amount=5000, currency=currency)
         assert now(payment, 1000, 1, currency)["refunded_amount"] == 1000
         assert now(payment, 3000, 3, currency)["refunded_amount"] == 3000
         assert now(payment, 2000, 2, currency)["refunded_amount"] == 3000
@@ -287,50 +288,28 @@ def test_parts_of_what_must_go_back():
     assert now("ch20", 1500, 5, "JPY")["refunded_amount"] == 1500
     assert now("ch21", 0, 5, "KWD")["refunded_amount"] == 0
     assert still_due() == {**before, "JPY": 3500, "KWD": 5000, "USD": 2000}
-    told = shop.rows("SELECT type, payload ->> 'refunded_now', payload ->> 'refunded_amount' FROM holdfast.outbox"
-                     " WHERE aggregateid = 'ch20' ORDER BY sequence")
+    told = rows("SELECT type, payload ->> 'refunded_now', payload ->> 'refunded_amount' FROM holdfast.outbox"
+                " WHERE aggregateid = 'ch20' ORDER BY sequence")
     assert told == ["payment.unmatched||", "payment.partially_returned|1000|1000", "payment.partially_returned|2000|3000",
                     "payment.returned|2000|5000", "payment.partially_returned|-3500|1500"], told
     for payment in ("ch20", "ch21", "ch22"):
-        shop.ctl("payment", "returned", payment)
+        ctl("payment", "returned", payment)
     assert still_due() == before
 
 
 def test_queries_of_the_page():
     """Money that came, less what went back and what must go back, is what the paid orders are worth."""
-    page = (pathlib.Path(__file__).resolve().parents[3] / "docs/reference/sql-schema.md").read_text()
+    page = (harness.ROOT / "docs/reference/sql-schema.md").read_text()
     section = page.split("### Payments and refunds\n")[1].split("\n### ")[0]
-    came, back, refunds = (shop.rows(q) for q in re.findall(r"^```sql\n(.*?)^```$", section, re.M | re.S))
-    came, back = (sum(int(row.split("|")[2]) for row in rows if row.split("|")[1] == "EUR") for rows in (came, back))
-    due = sum(p["amount"] - p.get("refunded_amount", 0) for p in shop.http("GET", "/v1/payments?state=to_return")["items"])
-    worth, = shop.rows("SELECT sum(amount - refunded_amount) FROM holdfast.orders WHERE status = 'paid'")
+    came, back, refunds = (rows(q) for q in re.findall(r"^```sql\n(.*?)^```$", section, re.M | re.S))
+    came, back = (sum(int(row.split("|")[2]) for row in found if row.split("|")[1] == "EUR") for found in (came, back))
+    due = sum(p["amount"] - p.get("refunded_amount", 0) for p in http("GET", "/v1/payments?state=to_return")["items"])
+    worth, = rows("SELECT sum(amount - refunded_amount) FROM holdfast.orders WHERE status = 'paid'")
     assert came - back - due == int(worth), (came, back, due, worth)
     assert ["ch~2F10", "1000", "EUR", "ctl"] in [row.split("|")[2:] for row in refunds], refunds
 
 
-def main():
-    with shop.demo():
-        start = time.monotonic()
-        shop.sell()
-        test_parts()
-        test_to_return()
-        test_before_its_payment()
-        test_what_cannot_be_recorded()
-        test_postgresql()
-        test_what_was_paid()
-        test_late()
-        shop.ctl("sku", "adjust", "shirt", "+9")
-        test_reported_anew()
-        test_too_much()
-        test_pay_with_nothing()
-        shop.audit()
-        test_queries_of_the_page()
-        test_money_comes_again()
-        test_late_money_comes_again()
-        test_parts_of_what_must_go_back()
-        test_queries_of_the_page()
-        print(f"ok, {time.monotonic() - start:.1f} s")
-
-
 if __name__ == "__main__":
-    main()
+    with demo():
+        sell()
+        harness.run_tests(globals())

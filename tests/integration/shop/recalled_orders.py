@@ -4,38 +4,28 @@
 Usage: recalled_orders.py BUILD [TEST]
 """
 import concurrent.futures
-import datetime
 import json
-import pathlib
-import subprocess
 import sys
 import time
 import unittest
 
-import harness  # noqa: F401
-from cluster import Cluster
-from private_pg import PrivatePostgres
+import harness
+from clients.times import at
+from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
-BUILD = pathlib.Path(".")
-PATIENCE_S = 90  # on a busy machine
+BUILD = harness.build()
 
 
 class RecalledOrders(unittest.TestCase):
     def start(self, nodes, *options):
-        self.server = self.enterContext(PrivatePostgres())
-        self.url = self.server.database("shop")
-        subprocess.run([str(BUILD / "tools/ctl/holdfastctl"), "migrate", "up", "--postgres-url", self.url], check=True,
-                       stdout=subprocess.DEVNULL)
-        self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=[
-            "--postgres-url", self.url, "--shards", "4", *options]))
+        self.cluster = self.enterContext(ClusterWithPostgres(BUILD, nodes, options))
         self.time = TimeJump(BUILD, self.cluster)
 
     def short_sale(self, units, **changes):
         """A sale that is over after forget()."""
-        end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
-        self.cluster.shop("old", "A", units, closes_at=end.isoformat(timespec="milliseconds"), **changes)
+        self.cluster.shop("old", "A", units, closes_at=at(3600), **changes)
 
     def order(self, user, quantity=1):
         answer = self.cluster.stage.place("old", user, f"{user}-{time.monotonic_ns()}", "A", quantity)
@@ -64,14 +54,6 @@ class RecalledOrders(unittest.TestCase):
             return leader is not None and leader.status()["orders"] == 0
         self.cluster.wait("the orders have left memory", empty, PATIENCE_S)
 
-    def persisted(self):
-        self.cluster.wait("all events are in PostgreSQL", lambda: '"events_pending": 0' in self.cluster.ctl(
-            "persist", "status", "-o", "json", check=False).stdout, PATIENCE_S)
-
-    def audit(self):
-        self.persisted()
-        self.cluster.ctl("audit", "--postgres-url", self.url)
-
     def test_refund_payment_and_a_database_that_is_away(self):
         self.start(nodes=1)
         self.short_sale(100, late_payment="accept_if_available")
@@ -96,24 +78,24 @@ class RecalledOrders(unittest.TestCase):
         self.assertEqual(self.stock(), (96, 0, 4))
         unknown = late["order_id"][:-4] + "ZZZ" + late["order_id"][-1:]
         self.assertEqual(self.refund(unknown).status, 404)
-        self.audit()
+        self.cluster.audit()
 
-        self.server.run("crash")
+        self.cluster.server.run("crash")
         answer = self.refund(third["order_id"])
         self.assertEqual((answer.status, answer.code), (503, "ARCHIVE_AWAY"), answer.body)
         self.assertGreaterEqual(int(answer.headers["retry-after"]), 1)
         self.assertEqual(self.refund(unknown, "again").status, 404)  # known by now
-        self.server.run("start")
+        self.cluster.server.run("start")
         answer = self.cluster.wait("the refund works", lambda: (lambda a: a if a.status == 200 else None)(
             self.refund(third["order_id"])), PATIENCE_S)
         self.assertEqual(answer.json["status"], "refunded")
         self.assertEqual(self.stock(), (98, 0, 2))
-        self.audit()
+        self.cluster.audit()
         self.forget()  # once more, and without a trace
         self.assertEqual(self.stock(), (98, 0, 2))
         answer = self.refund(paid["order_id"], "third")
         self.assertEqual((answer.status, answer.json.get("order_status")), (409, "refunded"), answer.body)
-        self.audit()
+        self.cluster.audit()
 
     def test_dispute_won_weeks_later(self):
         """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
@@ -123,7 +105,7 @@ class RecalledOrders(unittest.TestCase):
         order = self.order("u", quantity=2)
         order_id, amount = order["order_id"], order["amount"]
         self.cluster.wait("the end of the sale is accepted", lambda: self.cluster.ctl(  # it is refused once it has passed
-            "sale", "put", "old", "--closes", "+1s", check=False).returncode == 0)
+            "sale", "put", "old", "--closes", "+1s", status=None).returncode == 0)
         self.assertEqual(self.cluster.stage.pay(order_id, "evt-1", amount).status, 200)
 
         def went_back(total, second):
@@ -139,7 +121,7 @@ class RecalledOrders(unittest.TestCase):
             self.wait_until_forgotten()
             self.assertEqual(went_back(total, second), (status, total))
             self.assertEqual(self.stock(), (98, 0, 2 if status == "paid" else 0))
-            self.audit()
+            self.cluster.audit()
 
     def test_leader_killed_in_the_middle(self):
         self.start(nodes=3)
@@ -170,10 +152,9 @@ class RecalledOrders(unittest.TestCase):
                 node.start()
         self.cluster.wait_ready()
         self.assertEqual(len(set(self.cluster.digests().values())), 1)
-        self.audit()
+        self.cluster.audit()
 
 
 if __name__ == "__main__":
     require_postgres()
-    BUILD = pathlib.Path(sys.argv[1]).resolve()
     unittest.main(argv=sys.argv[:1] + [f"RecalledOrders.{name}" if "." not in name else name for name in sys.argv[2:]])

@@ -4,56 +4,35 @@ the database over.
 
 Usage: retention.py BUILD [Retention.test_3_erase]
 """
-import glob
-import json
 import subprocess
 import sys
 import time
 import unittest
 
 import harness  # noqa: F401
-from demo_cluster import BUILD, ENVIRONMENT, demo
-from payments import report
+from clients.demo_shop import after_adoption, open_sale, report
+from demo_cluster import DEMO, ENVIRONMENT, ctl, demo
+from holdfastctl import FAILURE, OK, REFUSED, USAGE
+from processes import wait
 from timing import attempts, in_time
 
-CTL = BUILD + "/tools/ctl/holdfastctl"
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
 
-
-def run(*arguments, status=OK):
-    """Returns standard output, and standard error."""
-    done = subprocess.run([CTL, *map(str, arguments), "-o", "json"], capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
-    assert done.returncode == status, (arguments, done.returncode, done.stdout, done.stderr)
-    return done.stdout, done.stderr
-
-
-def ctl(*arguments, status=OK):
-    return json.loads(run(*arguments, status=status)[0])
-
-
-def sql(statement):
-    psql = sorted(glob.glob("/usr/lib/postgresql/*/bin/psql"))[-1]
-    done = subprocess.run([psql, "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", ENVIRONMENT["HOLDFAST_POSTGRES_URL"], "-c", statement],
-                          capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
-    assert done.returncode == 0, (statement, done.stderr)
-    return done.stdout.strip()
-
-
-def number(statement):
-    return int(sql(statement))
+PATIENCE_S = 240
 
 
 def audit():
-    """All verdicts; or it says which are not green."""
-    done = subprocess.run([CTL, "audit", "-o", "json"], capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
-    assert done.returncode == OK, [v for v in json.loads(done.stdout) if v["ok"] is False]
-    return json.loads(done.stdout)
+    """All verdicts; none may have failed."""
+    return ctl("audit")
+
+
+def number(statement):
+    return int(DEMO.sql(statement))
 
 
 def grow_old(days=100):
     """Everything that is in PostgreSQL becomes older."""
     audit()  # waits until it is there
-    sql(f"UPDATE holdfast.outbox SET created_at = created_at - interval '{days} days'")
+    DEMO.sql(f"UPDATE holdfast.outbox SET created_at = created_at - interval '{days} days'")
 
 
 def place(user, units=1, sale="spring"):
@@ -62,20 +41,16 @@ def place(user, units=1, sale="spring"):
 
 def adopt(sequence):
     """What a restored cluster would find, as the numbers of holdfast.adopt and the orders' statuses; rolled back."""
-    return sql(f"""BEGIN;
-        SELECT changed_orders, eligibilities FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster), gen_random_uuid(),
-            {sequence}, (SELECT max(log_index) FROM holdfast.events WHERE sequence <= {sequence}),
-            array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
-        SELECT user_id, status, version FROM holdfast.orders ORDER BY user_id;
-        SELECT user_id, granted FROM holdfast.eligibilities ORDER BY user_id; ROLLBACK""").splitlines()
+    return after_adoption(sequence, "changed_orders, eligibilities",
+                          "SELECT user_id, status, version FROM holdfast.orders ORDER BY user_id",
+                          "SELECT user_id, granted FROM holdfast.eligibilities ORDER BY user_id")
 
 
 def close_soon(sale, closes="+1s"):
     """An end that has passed when the command arrives is refused, so the command is repeated after a stall."""
     for attempt in attempts():
         with attempt:
-            done = subprocess.run([CTL, "sale", "put", sale, "--closes", closes], capture_output=True, text=True, timeout=300,
-                                  env=ENVIRONMENT)
+            done = DEMO.ctl("sale", "put", sale, "--closes", closes, status=None)
             in_time("SALE_CLOSED" not in done.stderr, done.stderr)
             assert done.returncode == OK, done.stderr
 
@@ -88,15 +63,15 @@ class Retention(unittest.TestCase):
         cls.base = cls.enterClassContext(demo("--nodes", "1", node_options=["idempotency-retention = 2s"]))
         ctl("sku", "put", "red")
         ctl("sku", "adjust", "red", "+1000")
-        ctl("sale", "put", "spring", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        open_sale("spring", "--offer", "red=900,max=9")
         for user in ("ann", "bob"):
             ctl("eligibility", "grant", "spring", user)
         cls.orders = {user: place(user) for user in ("ann", "bob", "cho", "dee")}
         ctl("order", "pay", cls.orders["ann"])
         ctl("order", "pay", cls.orders["bob"])
         ctl("order", "cancel", cls.orders["cho"])
-        while number("SELECT count(*) FROM holdfast.outbox WHERE type = 'stock.available'") == 0:
-            time.sleep(0.1)  # it comes by itself, after ten seconds
+        wait("the event that comes after ten seconds",
+             lambda: number("SELECT count(*) FROM holdfast.outbox WHERE type = 'stock.available'") > 0, PATIENCE_S, 0.1)
 
     def test_1_a_sink_has_not_delivered(self):
         grow_old()
@@ -105,18 +80,19 @@ class Retention(unittest.TestCase):
         ctl("webhook", "add", "points", "http://127.0.0.1:9/none", "--from-start", "--type", "order.cancelled")
         cancelled = number("SELECT sequence FROM holdfast.outbox WHERE type = 'order.cancelled'")
         for enabled in (True, False):
-            out, err = run("outbox", "prune", "--older-than", "90d", "--dry-run", status=FAILURE)
-            self.assertEqual([json.loads(out)[key] for key in ("events", "held_by", "held_event", "pruned")],
+            found = DEMO.ctl_json("outbox", "prune", "--older-than", "90d", "--dry-run", status=FAILURE,
+                                  says="outbox list points")
+            self.assertEqual([found[key] for key in ("events", "held_by", "held_event", "pruned")],
                              [cancelled - 1, "points", cancelled, False])
-            self.assertIn("outbox list points", err)
             if enabled:
                 ctl("webhook", "disable", "points")
         self.assertEqual(number("SELECT count(*) FROM holdfast.outbox"), events)
         # An event that was refused holds back, too, wherever the cursor is.
-        sql(f"""UPDATE holdfast.delivered SET sequence = {events};
+        DEMO.sql(f"""UPDATE holdfast.delivered SET sequence = {events};
             INSERT INTO holdfast.undelivered SELECT 'points', shard, sequence, aggregateid, 'dead' FROM holdfast.outbox
                 WHERE sequence = {cancelled}""")
-        self.assertEqual(ctl("outbox", "prune", "--older-than", "90d", "--yes", status=FAILURE)["events"], cancelled - 1)
+        found = DEMO.ctl_json("outbox", "prune", "--older-than", "90d", "--yes", status=FAILURE)
+        self.assertEqual(found["events"], cancelled - 1)
         self.assertEqual(number("SELECT min(sequence) FROM holdfast.outbox"), cancelled)
         audit()
         ctl("outbox", "skip", "points", cancelled)
@@ -127,18 +103,17 @@ class Retention(unittest.TestCase):
         young = place("eve")
         audit()
         last = number("SELECT max(sequence) FROM holdfast.outbox")
-        out, err = run("outbox", "prune", "--older-than", "90d", status=USAGE)
-        self.assertIn("--confirm outbox", err)
-        run("outbox", "prune", "--older-than", "5m", "--yes", status=USAGE)
+        DEMO.ctl("outbox", "prune", "--older-than", "90d", status=USAGE, says="--confirm outbox")
+        ctl("outbox", "prune", "--older-than", "5m", "--yes", status=USAGE)
         self.assertEqual(ctl("outbox", "prune", "--older-than", "90d", "--yes")["up_to"], last - 1)
-        self.assertEqual(sql("SELECT sequence, aggregateid FROM holdfast.outbox"), f"{last}|{young}")
+        self.assertEqual(DEMO.sql("SELECT sequence, aggregateid FROM holdfast.outbox"), f"{last}|{young}")
         audit()
         # Old orders change: a backup from before that can take over.
         before = adopt(last)
         ctl("order", "refund", self.orders["ann"])
         ctl("eligibility", "revoke", "spring", "bob")
         audit()
-        new = sql(f"SELECT type FROM holdfast.outbox WHERE sequence > {last} ORDER BY sequence").split()
+        new = DEMO.sql(f"SELECT type FROM holdfast.outbox WHERE sequence > {last} ORDER BY sequence").split()
         self.assertEqual(new, ["stock.changed", "order.refunded", "eligibility.revoked"])
         after = adopt(last)
         self.assertEqual((before[0], after[0]), ("0|0", "1|1"))
@@ -151,41 +126,38 @@ class Retention(unittest.TestCase):
     def test_3_erase(self):
         def tables(word):
             """Where in the schema the word stands."""
-            names = sql("SELECT table_name FROM information_schema.tables WHERE table_schema = 'holdfast' "
-                        "AND table_type = 'BASE TABLE' AND table_name !~ '_[0-9]{4}$'").split()
-            return set(sql(" UNION ALL ".join(
+            names = DEMO.sql("SELECT table_name FROM information_schema.tables WHERE table_schema = 'holdfast' "
+                             "AND table_type = 'BASE TABLE' AND table_name !~ '_[0-9]{4}$'").split()
+            return set(DEMO.sql(" UNION ALL ".join(
                 f"SELECT '{name}' WHERE EXISTS (SELECT FROM holdfast.{name} t WHERE t::text LIKE '%{word}%')"
                 for name in names)).split())
 
         def sums():
-            return sql("SELECT o.status, o.currency, count(*), sum(o.amount), sum(l.quantity) FROM holdfast.orders o "
-                       "JOIN holdfast.order_lines l ON l.order_id = o.id GROUP BY 1, 2 ORDER BY 1, 2")
+            return DEMO.sql("SELECT o.status, o.currency, count(*), sum(o.amount), sum(l.quantity) FROM holdfast.orders o "
+                            "JOIN holdfast.order_lines l ON l.order_id = o.id GROUP BY 1, 2 ORDER BY 1, 2")
 
-        ctl("sale", "put", "summer", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        open_sale("summer", "--offer", "red=900,max=9")
         ctl("eligibility", "grant", "summer", "kim.miller")
         order, other = place("kim.miller", 2, "summer"), place("lee", 1, "summer")
         ctl("order", "pay", order)
         grow_old()
         ctl("outbox", "prune", "--older-than", "90d", "--yes")
-        err = run("user", "erase", "kim.miller", "--yes", status=REFUSED)[1]
+        err = ctl("user", "erase", "kim.miller", "--yes", status=REFUSED)
         self.assertIn("the sale summer, which closes at", err)
         self.assertIn("holdfastctl order list --sale summer", err)
         ctl("denylist", "add", "kim.miller", "--yes")
         close_soon("summer")  # what ends from now on leaves memory soon
         ctl("order", "refund", order, "--reason", "kim.miller says it is too small")
         ctl("order", "cancel", other)
-        deadline = time.monotonic() + 120
-        while "the sale summer" in err:
-            self.assertLess(time.monotonic(), deadline, err)
-            time.sleep(0.1)
-            err = run("user", "erase", "kim.miller", "--yes", status=REFUSED)[1]
-        self.assertIn("denylist remove kim.miller,", err)
+        erase = ("user", "erase", "kim.miller", "--yes")
+        wait("the sale no longer holds the user", lambda: "the sale summer" not in ctl(*erase, status=REFUSED), 120, 0.1)
+        DEMO.ctl(*erase, status=REFUSED, says="denylist remove kim.miller,")
         ctl("denylist", "remove", "kim.miller", "--yes")
 
         ctl("webhook", "add", "points", "http://127.0.0.1:9/none")
         ctl("webhook", "disable", "points")
         audit()
-        sql("""INSERT INTO holdfast.undelivered
+        DEMO.sql("""INSERT INTO holdfast.undelivered
                 SELECT 'points', shard, sequence, aggregateid, 'dead', 1, NULL, now(), 'no kim.miller here'
                 FROM holdfast.outbox WHERE type = 'order.refunded' AND payload ->> 'user' = 'kim.miller';
             INSERT INTO holdfast.set_aside SELECT now(), cluster_id, 'event', shard, to_jsonb(e)
@@ -199,13 +171,13 @@ class Retention(unittest.TestCase):
         self.assertEqual(tables("kim.miller"), there)
         before = sums()
         for options in (["--dry-run"], ["--confirm", "Kim.Miller"]):
-            out, err = run("user", "erase", "Kim.Miller", *options, status=REFUSED)
-            self.assertEqual(out, "")
-            self.assertIn("no data of a user 'Kim.Miller'", err)
-            self.assertIn("there is a user 'kim.miller'", err)
+            done = DEMO.ctl("user", "erase", "Kim.Miller", *options, "-o", "json", status=REFUSED)
+            self.assertEqual(done.stdout, "")
+            self.assertIn("no data of a user 'Kim.Miller'", done.stderr)
+            self.assertIn("there is a user 'kim.miller'", done.stderr)
         dry = ctl("user", "erase", "kim.miller", "--dry-run")
         self.assertEqual(tables("kim.miller"), there)
-        self.assertIn("--confirm kim.miller", run("user", "erase", "kim.miller", status=USAGE)[1])
+        self.assertIn("--confirm kim.miller", ctl("user", "erase", "kim.miller", status=USAGE))
         done = ctl("user", "erase", "kim.miller", "--confirm", "kim.miller")
         self.assertEqual(done, {**dry, "pseudonym": done["pseudonym"], "erased": True})
         self.assertNotIn("pseudonym", dry)  # each run makes another
@@ -217,28 +189,22 @@ class Retention(unittest.TestCase):
         ctl("webhook", "remove", "points", "--yes")
         audit()
         self.assertEqual(ctl("order", "get", order)["user_id"], done["pseudonym"])
-        out, err = run("user", "erase", "kim.miller", "--yes", status=REFUSED)  # again: nothing is left
+        err = ctl("user", "erase", "kim.miller", "--yes", status=REFUSED)  # again: nothing is left
         self.assertIn("PostgreSQL has no data of a user 'kim.miller'", err)
         self.assertNotIn("there is a user", err)
 
     def sell(self, sale, users):
         """Each user has an order of two units in a sale that is soon over: then paid orders leave memory."""
-        ctl("sale", "put", sale, "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        open_sale(sale, "--offer", "red=900,max=9")
         orders = [place(user, 2, sale) for user in users]
         ctl("snapshot", "save", f"{self.base}/{sale}")  # all are in memory
         close_soon(sale, "+10s")
         return orders
 
-    def wait_for(self, what, condition):
-        deadline = time.monotonic() + 240
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, what)
-            time.sleep(0.1)
-
     def grow_very_old(self):
         """All orders, and their events, which are pruned."""
         audit()
-        sql("""UPDATE holdfast.orders
+        DEMO.sql("""UPDATE holdfast.orders
             SET created_at = created_at - interval '11 years', changed_at = changed_at - interval '11 years'
             WHERE created_at > now() - interval '11 years'""")
         grow_old()
@@ -252,10 +218,9 @@ class Retention(unittest.TestCase):
 
     def pay_too_late(self, user):
         """The order waits until its money is returned."""
-        ctl("sale", "put", "late", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
-            "--payment-timeout", "1s", "--late-payment", "refund")
+        open_sale("late", "--offer", "red=900,max=9", "--payment-timeout", "1s", "--late-payment", "refund")
         order = place(user, 1, "late")
-        self.wait_for("the order has expired", lambda: ctl("order", "get", order)["status"] == "expired")
+        wait("the order has expired", lambda: ctl("order", "get", order)["status"] == "expired", PATIENCE_S, 0.1)
         self.assertEqual(ctl("order", "pay", order, "--idempotency-key", "too-late")["status"], "refund_due")
         close_soon("late")
         return order
@@ -269,31 +234,31 @@ class Retention(unittest.TestCase):
         ctl("order", "refund", part, "--line", "red=1", "--idempotency-key", "part")
         ctl("order", "refund", refunded, "--restock")
         ctl("order", "cancel", unpaid)
-        run("order", "pay", twice, "--idempotency-key", "again", status=REFUSED)  # its money must go back
+        ctl("order", "pay", twice, "--idempotency-key", "again", status=REFUSED)  # its money must go back
         audit()
         self.assertEqual(self.prunable(), 0)
         # Ten years by the calendar, not 3650 days.
         day = "SELECT to_char(now() AT TIME ZONE 'UTC' - interval '10 years', 'YYYY-MM-DD')"
-        before, pruned = sql(day), ctl("order", "prune", "--older-than", "10y", "--dry-run")
-        self.assertIn(pruned["older_than"][:10], (before, sql(day)))
-        sql("UPDATE holdfast.orders SET created_at = created_at - interval '11 years', "
-            "changed_at = changed_at - interval '11 years'")
-        out, err = run("order", "prune", "--older-than", "10y", "--yes", status=FAILURE)
-        self.assertIn("outbox prune --older-than 3649d", err)  # a shorter time: the second command runs later
+        before, pruned = DEMO.sql(day), ctl("order", "prune", "--older-than", "10y", "--dry-run")
+        self.assertIn(pruned["older_than"][:10], (before, DEMO.sql(day)))
+        DEMO.sql("UPDATE holdfast.orders SET created_at = created_at - interval '11 years', "
+                 "changed_at = changed_at - interval '11 years'")
+        DEMO.ctl("order", "prune", "--older-than", "10y", "--yes", status=FAILURE,
+                 says="outbox prune --older-than 3649d")  # a shorter time: the second command runs later
         grow_old()
         ctl("outbox", "prune", "--older-than", "90d", "--yes")
         # Those of the sale, and what the tests before left in memory or out of it.
         over = number("SELECT count(*) FROM holdfast.orders WHERE sale_id NOT IN ('spring', 'late')") - 1
-        self.wait_for("the orders have left memory", lambda: self.prunable() == over)
+        wait("the orders have left memory", lambda: self.prunable() == over, PATIENCE_S, 0.1)
         in_memory = number("SELECT count(*) FROM holdfast.orders WHERE sale_id = 'spring'")
-        self.assertIn("--confirm orders", run("order", "prune", "--older-than", "10y", status=USAGE)[1])
+        self.assertIn("--confirm orders", ctl("order", "prune", "--older-than", "10y", status=USAGE))
         # What comes back into memory stays, and goes on.
         ctl("order", "refund", paid, "--line", "red=1", "--idempotency-key", "late")
         before = self.sums()
         done = ctl("order", "prune", "--older-than", "10y", "--yes")
         self.assertEqual([done[key] for key in ("orders", "stay", "to_return", "pruned")], [over - 1, in_memory + 3, 1, True])
-        self.assertEqual(sorted(sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders WHERE sale_id = 'autumn'").split()),
-                         sorted([paid, twice]))
+        left = DEMO.sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders WHERE sale_id = 'autumn'").split()
+        self.assertEqual(sorted(left), sorted([paid, twice]))
         for table, column in (("order_lines", "order_id"), ("payments", "order_id"),
                               ("last_events", "holdfast.order_id(aggregateid)")):
             self.assertEqual(number(f"""SELECT count(*) FROM holdfast.{table} WHERE {column} IS NOT NULL
@@ -305,19 +270,19 @@ class Retention(unittest.TestCase):
         # A backup that still has them in memory cannot take the database over; one of now can.
         adopt_it = ("--cluster-id", "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", "--dry-run")
         self.assertIn("4 orders that the backup has in memory were pruned",
-                      run("persist", "adopt", self.base + "/autumn", *adopt_it, status=REFUSED)[1])
+                      ctl("persist", "adopt", self.base + "/autumn", *adopt_it, status=REFUSED))
         ctl("snapshot", "save", self.base + "/after")
         self.assertEqual(ctl("persist", "adopt", self.base + "/after", *adopt_it)["adopted"], False)
 
         again = ctl("order", "prune", "--older-than", "10y", "--yes")
         self.assertEqual((again["orders"], again["to_return"]), (0, 1))
         # What is gone is not found, and what is left of that time can be read.
-        self.assertIn("NOT_FOUND", run("order", "refund", part, status=REFUSED)[1])
-        self.assertNotEqual(subprocess.run([CTL, "order", "get", part], capture_output=True, env=ENVIRONMENT).returncode, OK)
+        self.assertIn("NOT_FOUND", ctl("order", "refund", part, status=REFUSED))
+        self.assertNotEqual(DEMO.ctl("order", "get", part, status=None).returncode, OK)
         self.assertEqual(ctl("order", "get", twice)["status"], "paid")
-        self.assertIn("can be read, but no longer changed", run("order", "refund", twice, status=REFUSED)[1])
-        listed = {o["id"] for o in json.loads(run("order", "list", "--all")[0])}
-        self.assertEqual(listed, set(sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders").split()))
+        self.assertIn("can be read, but no longer changed", ctl("order", "refund", twice, status=REFUSED))
+        listed = {o["id"] for o in ctl("order", "list", "--all")}
+        self.assertEqual(listed, set(DEMO.sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders").split()))
         self.assertEqual(ctl("sale", "get", "autumn")["orders_placed"], 6)
         ctl("order", "refund", self.orders["bob"])  # in memory, and as old
         ctl("payment", "returned", "too-late")  # this order was kept for it
@@ -330,20 +295,19 @@ class Retention(unittest.TestCase):
         for order in orders:
             ctl("order", "pay", order)
         self.grow_very_old()
-        self.wait_for("the orders have left memory", lambda: self.prunable() >= len(orders))
+        wait("the orders have left memory", lambda: self.prunable() >= len(orders), PATIENCE_S, 0.1)
         begun = time.monotonic()
         self.prunable()
         took = time.monotonic() - begun  # about half of what the command needs
         refunds = []
         for i, order in enumerate(orders[:8]):
-            prune = subprocess.Popen([CTL, "order", "prune", "--older-than", "10y", "--yes"], stdout=subprocess.DEVNULL,
-                                     stderr=subprocess.DEVNULL, env=ENVIRONMENT)
+            prune = subprocess.Popen([DEMO.holdfastctl, "order", "prune", "--older-than", "10y", "--yes"],
+                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=ENVIRONMENT)
             if order != orders[7]:
                 time.sleep(took * i / 3)
             else:
                 prune.wait()  # on a busy machine no other refund may come too late
-            refund = subprocess.run([CTL, "order", "refund", order, "--line", "red=1", "--idempotency-key", f"w{i}"],
-                                    capture_output=True, text=True, timeout=300, env=ENVIRONMENT)
+            refund = DEMO.ctl("order", "refund", order, "--line", "red=1", "--idempotency-key", f"w{i}", status=None)
             self.assertIn(refund.returncode, (OK, REFUSED), refund.stderr)
             refunds.append(refund.returncode)
             prune.kill()
@@ -357,7 +321,7 @@ class Retention(unittest.TestCase):
 
     def test_5_parts_of_a_chain_of_exchanges(self):
         """Any order of a chain can be pruned while the others stay, and the audit accounts for all of them."""
-        ctl("sale", "put", "tickets", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        open_sale("tickets", "--offer", "red=900,max=9")
         chains = [[place(user, 2, "tickets")] for user in ("g0", "g1", "g2")]
         close_soon("tickets")
         for chain in chains:
@@ -365,9 +329,9 @@ class Retention(unittest.TestCase):
             for _ in range(2):
                 chain.append(ctl("order", "exchange", chain[-1], "--user", f"friend-of-{chain[-1]}")["id"])
         self.grow_very_old()
-        self.wait_for("the orders have left memory", lambda: self.prunable() >= 9)
+        wait("the orders have left memory", lambda: self.prunable() >= 9, PATIENCE_S, 0.1)
         kept = [order for i, chain in enumerate(chains) for order in chain if order != chain[i]]
-        sql(f"UPDATE holdfast.orders SET changed_at = now() WHERE holdfast.order_id_text(id) IN {tuple(kept)}")
+        DEMO.sql(f"UPDATE holdfast.orders SET changed_at = now() WHERE holdfast.order_id_text(id) IN {tuple(kept)}")
         before = self.sums()
         ctl("order", "prune", "--older-than", "10y", "--yes")
         self.assertEqual(self.sums(), before)
@@ -383,9 +347,9 @@ class Retention(unittest.TestCase):
         # With the cluster key, a name is recorded in another form. A cluster that changed over to credentials has both.
         tables, forms = ("sale_changes", "stock_changes"), ("{}", "holdfastctl ({})")
         for table in tables:
-            sql(f"UPDATE holdfast.{table} SET changed_by = 'holdfastctl ({name})' WHERE changed_by = '{name}'")
-        sql(f"UPDATE holdfast.outbox SET payload = payload || jsonb_build_object('by', 'holdfastctl ({name})') "
-            f"WHERE payload ->> 'by' = '{name}'")
+            DEMO.sql(f"UPDATE holdfast.{table} SET changed_by = 'holdfastctl ({name})' WHERE changed_by = '{name}'")
+        DEMO.sql(f"UPDATE holdfast.outbox SET payload = payload || jsonb_build_object('by', 'holdfastctl ({name})') "
+                 f"WHERE payload ->> 'by' = '{name}'")
         ctl("sku", "adjust", "red", "+1")
         ctl("sale", "resume", "spring")
         ctl("sale", "pause", "spring")
@@ -409,8 +373,8 @@ class Retention(unittest.TestCase):
 
         changes = number("SELECT count(*) FROM holdfast.sale_changes")
         self.assertEqual(ctl("sale", "prune", "--older-than", "2y", "--dry-run")["changes"], 0)
-        sql("UPDATE holdfast.sale_changes SET changed_at = changed_at - interval '3 years'")
-        self.assertIn("--confirm changes", run("sale", "prune", "--older-than", "2y", status=USAGE)[1])
+        DEMO.sql("UPDATE holdfast.sale_changes SET changed_at = changed_at - interval '3 years'")
+        self.assertIn("--confirm changes", ctl("sale", "prune", "--older-than", "2y", status=USAGE))
         self.assertEqual(ctl("sale", "prune", "--older-than", "2y", "--dry-run")["changes"], changes)
         self.assertEqual(ctl("sale", "prune", "--older-than", "2y", "--yes")["changes"], changes)
         self.assertEqual(ctl("sale", "changes", "spring"), [])
@@ -421,7 +385,7 @@ class Retention(unittest.TestCase):
 
     def test_7_texts_of_payments(self):
         """The purpose of a bank transfer names its sender: it goes with the person whose order the money paid."""
-        ctl("sale", "put", "gifts", "--offer", "red=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+        open_sale("gifts", "--offer", "red=900,max=9")
         mia, order = place("mia", 1, "gifts"), place("noa", 1, "gifts")
         close_soon("gifts")  # what ends from now on leaves memory soon
         self.assertEqual(report("b1", "for Mia Moss", "bank1", amount=900)["outcome"], "unmatched")
@@ -437,11 +401,7 @@ class Retention(unittest.TestCase):
                     for table in ("payments", "outbox")]
 
         self.assertEqual((named("Mia Moss"), named("Noa Noon")), ([2, 4], [1, 2]))
-        deadline = time.monotonic() + 120
-        erase = [CTL, "user", "erase", "mia", "--yes"]
-        while (done := subprocess.run(erase, capture_output=True, env=ENVIRONMENT)).returncode != OK:
-            self.assertLess(time.monotonic(), deadline, done.stderr)
-            time.sleep(0.1)
+        wait("the user can be erased", lambda: DEMO.ctl("user", "erase", "mia", "--yes", status=None).returncode == OK, 120, 0.1)
         self.assertEqual((named("Mia Moss"), named("Noa Noon")), ([0, 0], [1, 2]))
         audit()
 

@@ -6,34 +6,23 @@ the button: everybody is served or refused rightly.
 """
 import json
 import subprocess
-import sys
-import tempfile
 
 import harness  # noqa: F401
-from demo_cluster import BUILD, ctl
+from demo_cluster import BUILD, bare_demo
 
 RUSH = ["--people", "20000", "--units", "500", "--lead", "3s", "--within", "2s", "--patience", "4s", "--payment-timeout", "3s",
         "--ask-me", "--kill-leader", "--json"]
 
 
 def play(gateways: int) -> None:
-    with tempfile.TemporaryDirectory(prefix="holdfast-rush-") as base:
-        folder = base + "/demo"
-        ctl("demo", "up", "--dir", folder, "--gateways", gateways, "--no-postgres", "--wait", "120s")
-        try:
-            played = subprocess.run([BUILD + "/tools/bench/holdfast-bench", "rush", "--state", folder + "/demo.json", *RUSH],
-                                    stdout=subprocess.PIPE, text=True, timeout=240, check=False)
-            found = json.loads(played.stdout or "{}")
-            assert (played.returncode, found.get("wrong")) == (0, 0), played.returncode
-            assert found["gateways"] == gateways and found["refused_by_gateways"] > 0, found
-        finally:
-            ctl("demo", "down", "--dir", folder, "--wipe", "--yes")
-
-
-def main() -> None:
-    play(1)
-    play(2)
+    with bare_demo("--gateways", gateways, "--no-postgres") as base:
+        played = subprocess.run([BUILD + "/tools/bench/holdfast-bench", "rush", "--state", base + "/demo/demo.json", *RUSH],
+                                stdout=subprocess.PIPE, text=True, timeout=240, check=False)
+        found = json.loads(played.stdout or "{}")
+        assert (played.returncode, found.get("wrong")) == (0, 0), played.returncode
+        assert found["gateways"] == gateways and found["refused_by_gateways"] > 0, found
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    play(1)
+    play(2)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """kill -9 of each node in turn, then of all at once, during load: no acknowledged order is lost.
 
-Usage: sale_kill.py HOLDFASTCTL HOLDFAST_BENCH
+Usage: sale_kill.py BUILD
 
 A cluster of its own by `holdfastctl demo up`; `holdfast-bench orders` loads it all the while and, told to
 stop, asks again for every order whose outcome it does not know and compares what was acknowledged with
@@ -11,86 +11,47 @@ people enter; then `holdfastctl audit`.
 import json
 import os
 import pathlib
-import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 
 import harness  # noqa: F401
-from demo_options import demo_options
+from demo_cluster import BUILD, DEMO, ENVIRONMENT, ctl, demo
+from processes import start_time, wait
 
 STEP_TIMEOUT_S = 120
+BENCH = BUILD + "/tools/bench/holdfast-bench"
 
 
-class Demo:
-    def __init__(self, ctl):
-        self.ctl = ctl
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-kill.", dir="/tmp"))
-        self.dir.chmod(0o711)
-        self.environment = os.environ
-
-    def run(self, *arguments, check=True):
-        done = subprocess.run([self.ctl, *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=STEP_TIMEOUT_S, env=self.environment)
-        if check and done.returncode != 0:
-            raise SystemExit(f"holdfastctl {' '.join(map(str, arguments))}: status {done.returncode}\n{done.stdout}")
-        return done
-
-    def up(self, *options):
-        self.run("demo", "up", "--dir", self.dir, *options)
-        exports = (line.removeprefix("export ").split("=", 1) for line in
-                   (self.dir / "env").read_text().splitlines() if line.startswith("export "))
-        self.environment = {**os.environ, **{name: value.strip("'") for name, value in exports}}
-
-    def state(self):
-        return json.loads((self.dir / "demo.json").read_text())
-
-    def kill(self, *names):
-        """-9, by the recorded process id, if the start time says that it is still that process."""
-        for name in names:
-            process = self.state()["processes"][name]
-            fields = pathlib.Path(f"/proc/{process['pid']}/stat").read_text().rpartition(")")[2].split()
-            assert int(fields[19]) == process["start"], f"{name} is another process"
-            os.kill(process["pid"], signal.SIGKILL)
-
-    def wait_ready(self, nodes):
-        deadline = time.monotonic() + STEP_TIMEOUT_S
-        while time.monotonic() < deadline:
-            done = self.run("endpoint", "status", "-o", "json", check=False)
-            try:
-                found = json.loads(done.stdout[done.stdout.index("["):])
-            except ValueError:
-                found = []
-            if sum(bool(n.get("ready")) for n in found) >= nodes and any(n.get("role") == "leader" for n in found):
-                return
-            time.sleep(0.2)
-        raise SystemExit(f"the cluster is not ready:\n{done.stdout}")
-
-    def close(self, failed):
-        self.run("demo", "down", "--dir", self.dir, "--wipe", "--yes", check=False) if not failed else \
-            self.run("demo", "down", "--dir", self.dir, "--yes", check=False)
-        if failed:
-            for log in sorted((self.dir / "log").glob("*.log")):
-                print(f"--- {log} ---\n" + "".join(log.read_text(errors="replace").splitlines(True)[-25:]))
-        shutil.rmtree(self.dir, ignore_errors=True)
+def kill(state, names):
+    """-9, by the recorded process id, if the start time says that it is still that process."""
+    for name in names:
+        process = json.loads(state.read_text())["processes"][name]
+        assert start_time(process["pid"]) == process["start"], f"{name} is another process"
+        os.kill(process["pid"], signal.SIGKILL)
 
 
-def kill_in_turn(demo, bench):
-    nodes = [f"node-{n['id']}" for n in demo.state()["nodes"]]
+def wait_ready():
+    def is_ready():
+        found = DEMO.ctl_json("endpoint", "status", status=None) or []
+        return sum(bool(n.get("ready")) for n in found) >= 3 and any(n.get("role") == "leader" for n in found)
+    wait("the cluster is ready", is_ready, STEP_TIMEOUT_S, 0.2)
+
+
+def kill_in_turn(state):
+    nodes = [f"node-{n['id']}" for n in json.loads(state.read_text())["nodes"]]
     # Open loop, and far below what the machine can do: the point is what is in flight, not how much.
-    load = subprocess.Popen([bench, "orders", "--state", demo.dir / "demo.json", "--rate", "400", "--duration", "10m",
+    load = subprocess.Popen([BENCH, "orders", "--state", state, "--rate", "400", "--duration", "10m",
                              "--connections", "128", "--warmup", "0s"], stdout=subprocess.PIPE,
                             stderr=subprocess.STDOUT, text=True)
     try:
         for victims in [[n] for n in nodes] + [nodes]:
             time.sleep(2)
             print("kill -9", *victims, flush=True)
-            demo.kill(*victims)
+            kill(state, victims)
             time.sleep(1)
-            demo.up()
-            demo.wait_ready(len(nodes))
+            ctl("demo", "up", "--dir", state.parent)
+            wait_ready()
         time.sleep(2)
         assert load.poll() is None, "the load ended by itself"
         load.send_signal(signal.SIGTERM)
@@ -98,68 +59,47 @@ def kill_in_turn(demo, bench):
     finally:
         load.kill()
         load.wait()
-    print(text, flush=True)
-    return load.returncode == 0 and "answers    OK" in text
+    assert load.returncode == 0 and "answers    OK" in text, text
 
 
-def small_sale(demo, bench):
-    done = subprocess.run([bench, "sale", "--state", demo.dir / "demo.json", "--ctl", demo.ctl, "--kill-leader",
-                           "--events", "--buyers", "400", "--units", "40", "--eligibilities", "300", "--payers", "28",
-                           "--early", "8", "--connections", "100", "--rush", "1s", "--payment-timeout", "6s"],
+def play(command, state, *options):
+    """Reads the output to its end, and so also waits for the process that removes a sale's webhook."""
+    done = subprocess.run([BENCH, command, "--state", state, "--ctl", DEMO.holdfastctl, "--kill-leader", *options],
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=2 * STEP_TIMEOUT_S)
-    print(done.stdout, flush=True)
-    return done.returncode == 0
+    assert done.returncode == 0, done.stdout
 
 
-def interrupted_sale(demo, bench):
+def small_sale(state):
+    play("sale", state, "--events", "--buyers", "400", "--units", "40", "--eligibilities", "300", "--payers", "28",
+         "--early", "8", "--connections", "100", "--rush", "1s", "--payment-timeout", "6s")
+
+
+def interrupted_sale(state):
     """Ctrl-C leaves no webhook behind that nobody answers."""
     def webhooks():
-        return [w["name"] for w in json.loads(demo.run("webhook", "list", "-o", "json").stdout)]
+        return [w["name"] for w in ctl("webhook", "list")]
     before = webhooks()
-    sale = subprocess.Popen([bench, "sale", "--state", demo.dir / "demo.json", "--ctl", demo.ctl, "--events", "--buyers", "40",
+    sale = subprocess.Popen([BENCH, "sale", "--state", state, "--ctl", DEMO.holdfastctl, "--events", "--buyers", "40",
                              "--units", "4", "--eligibilities", "30", "--payers", "2", "--payment-timeout", "60s"],
                             stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT)
     try:
-        deadline = time.monotonic() + STEP_TIMEOUT_S
-        while webhooks() == before and time.monotonic() < deadline:
-            time.sleep(0.2)
-        assert webhooks() != before, "no webhook was registered"
+        wait("a webhook is registered", lambda: webhooks() != before, STEP_TIMEOUT_S, 0.2)
         sale.send_signal(signal.SIGINT)
         assert sale.wait(timeout=STEP_TIMEOUT_S) == -signal.SIGINT
     finally:
         sale.kill()
         sale.wait()
-    while webhooks() != before and time.monotonic() < deadline + STEP_TIMEOUT_S:  # it is taken away when the sale is gone
-        time.sleep(0.1)
-    print("after an interrupted sale:", webhooks(), flush=True)
-    return webhooks() == before
+    wait("the webhook is removed when the sale is gone", lambda: webhooks() == before, 2 * STEP_TIMEOUT_S, 0.1)
 
 
-def small_draw(demo, bench):
-    done = subprocess.run([bench, "draw", "--state", demo.dir / "demo.json", "--ctl", demo.ctl, "--kill-leader",
-                           "--buyers", "3000", "--units", "30", "--payers", "20", "--payment-timeout", "5s"],
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=2 * STEP_TIMEOUT_S)
-    print(done.stdout, flush=True)
-    return done.returncode == 0
-
-
-def main():
-    demo = Demo(pathlib.Path(sys.argv[1]).resolve())
-    bench = pathlib.Path(sys.argv[2]).resolve()
-    good = False
-    with tempfile.TemporaryDirectory() as folder, demo_options(folder) as options:
-        try:
-            demo.up(*options)
-            good = kill_in_turn(demo, bench) and small_sale(demo, bench) and interrupted_sale(demo, bench) and \
-                small_draw(demo, bench)
-            demo.wait_ready(3)
-            audit = demo.run("audit", check=False)
-            print(audit.stdout, f"audit: status {audit.returncode}", flush=True)
-            good = good and audit.returncode == 0
-        finally:
-            demo.close(not good)
-    return 0 if good else 1
+def small_draw(state):
+    play("draw", state, "--buyers", "3000", "--units", "30", "--payers", "20", "--payment-timeout", "5s")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    ENVIRONMENT.update(os.environ)  # It has the stage's small capacities, with which nodes restart quickly.
+    with demo() as base:
+        for step in (kill_in_turn, small_sale, interrupted_sale, small_draw):
+            step(pathlib.Path(base, "demo/demo.json"))
+        wait_ready()
+        ctl("audit")

@@ -14,13 +14,14 @@ import sys
 import tempfile
 import threading
 import time
-import urllib.error
-import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-import harness  # noqa: F401
+import harness
 import first_format
-from demo_cluster import BUILD, ENVIRONMENT, ctl, demo, rows
+from clients.demo_shop import open_sale
+from clients.times import at
+from demo_cluster import BUILD, DEMO, ENVIRONMENT, ctl, demo, rows
+from processes import wait
 
 
 def http(method, path, body=None, *, who=None, admin=False, key=None, local=False, prefer=None):
@@ -28,22 +29,8 @@ def http(method, path, body=None, *, who=None, admin=False, key=None, local=Fals
     behind, unless local."""
     if method == "GET" and not local and "consistency=" not in path:
         path += ("&" if "?" in path else "?") + "consistency=strong"
-    headers = {"Content-Type": "application/json"} if body is not None else {}
-    if prefer is not None:
-        headers["Prefer"] = prefer
-    if key is not None:
-        headers["Idempotency-Key"] = key
-    if who is not None:
-        with open(ENVIRONMENT[f"HOLDFAST_{who.upper()}_KEY_FILE"]) as file:
-            headers["Authorization"] = "Bearer " + file.read().strip()
-    url = ENVIRONMENT["HOLDFAST_ADMIN_URL" if admin else "HOLDFAST_URL"] + path
-    data = None if body is None else json.dumps(body).encode()
-    try:
-        with urllib.request.urlopen(urllib.request.Request(url, data, headers, method=method), timeout=30) as answer:
-            text = answer.read()
-            return answer.status, json.loads(text) if text else None, answer.headers
-    except urllib.error.HTTPError as error:
-        return error.code, json.load(error), error.headers
+    answer = DEMO.expect(None, method, path, body, who, key, {"Prefer": prefer} if prefer else {}, "admin" if admin else "public")
+    return answer.status, answer.json, answer.headers
 
 
 def change(sale, wanted=200, **fields):
@@ -52,27 +39,22 @@ def change(sale, wanted=200, **fields):
     return body
 
 
-def at(seconds):
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + seconds))
-
-
 def before_format_2():
     refused = ctl("sale", "put", "early", "--offer", "thing=1", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
                   "--draft", status=4)
     assert "format" in refused, refused
-    ctl("sale", "put", "early", "--offer", "thing=1", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+    open_sale("early", "--offer", "thing=1")
     assert change("early", 501, draft=True)["code"] == "UNSUPPORTED"
     assert ctl("sale", "get", "early")["changed_by"] is None
 
 
 def drafts():
-    ctl("sale", "put", "next", "--offer", "thing=100", "--currency", "EUR", "--opens", "now", "--closes", "+1h", "--draft",
-        "--figures-hidden", "--orders-per-user", "1")
+    open_sale("next", "--offer", "thing=100", "--draft", "--figures-hidden", "--orders-per-user", "1")
     assert http("GET", "/v1/sales/next")[0] == 404
     assert "next" not in [s["id"] for s in http("GET", "/v1/sales")[1]["items"]]
-    status, sale, headers = wait_for("the draft is nowhere", lambda: (
+    status, sale, headers = wait("the draft is visible", lambda: (
         a if (a := http("GET", "/v1/sales/next", who="backend", local=True))[0] == 200 else None))
-    assert (status, sale["draft"], headers["Cache-Control"]) == (200, True, "no-store")
+    assert (status, sale["draft"], headers["cache-control"]) == (200, True, "no-store")
     assert sale["changed_by"].startswith("holdfastctl"), sale
     refused = ctl("order", "place", "next", "--user", "ann", "--line", "thing", status=4)
     assert "NOT_FOUND" in refused, refused
@@ -93,12 +75,9 @@ def goes_on():
     def order(user, status=0):
         return ctl("order", "place", "next", "--user", user, "--line", "thing", status=status)
 
-    wait_for("no end is accepted", lambda: http(  # one that has passed on the way is refused
+    wait("an end is accepted", lambda: http(  # one that has passed on the way is refused
         "PATCH", "/v1/sales/next", {"closes_at": at(1)}, who="admin", admin=True)[0] == 200)
-    end = time.monotonic() + 60
-    while ctl("sale", "get", "next")["phase"] != "closed":
-        assert time.monotonic() < end
-        time.sleep(0.1)
+    wait("the sale closes", lambda: ctl("sale", "get", "next")["phase"] == "closed")
     assert "SALE_CLOSED" in order("bob", 4)
     change("next", closes_at=at(3600))
     order("bob")
@@ -149,29 +128,23 @@ def history():
 
 
 def rights_end():
-    ctl("sale", "put", "first", "--offer", "thing=5", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
-        "--eligibility-required", "--eligibility-limit", 1, "--orders-per-user", 1)
+    open_sale("first", "--offer", "thing=5", "--eligibility-required", "--eligibility-limit", 1, "--orders-per-user", 1)
     assert ctl("eligibility", "grant", "first", "ann", "--use-by", "+1h")["use_by"]
     status, body, _ = http("POST", "/v1/sales/first/eligibilities", {"user_id": "bob", "use_by": at(-9)}, who="backend")
     assert (status, body["field"]) == (400, "/use_by"), body
     assert "ELIGIBILITY_EXHAUSTED" in ctl("eligibility", "grant", "first", "bob", status=4)
     assert ctl("eligibility", "grant", "first", "ann", "--use-by", "+30m")["existed"]  # the end can be moved
-    wait_for("no end is accepted", lambda: http(  # one that has passed on the way is refused
+    wait("an end is accepted", lambda: http(  # one that has passed on the way is refused
         "POST", "/v1/sales/first/eligibilities", {"user_id": "ann", "use_by": at(1)}, who="backend")[0] == 200)
-    deadline = time.monotonic() + 60
-    while ctl("eligibility", "get", "first", "ann")["granted"]:
-        assert time.monotonic() < deadline, "the right does not end"
-        time.sleep(0.1)
+    wait("the eligibility ends", lambda: not ctl("eligibility", "get", "first", "ann")["granted"])
     assert "NOT_ELIGIBLE" in ctl("order", "place", "first", "--user", "ann", "--line", "thing", status=4)
     status, body, _ = http("POST", "/v1/sales/first/eligibilities", {"user_id": "bob", "use_by": at(3600)}, who="backend")
     assert status == 201 and body["use_by"], body
     ctl("order", "place", "first", "--user", "bob", "--line", "thing")
     change("first", open_to_all_at=at(-1))
     ctl("order", "place", "first", "--user", "ann", "--line", "thing")
-    deadline = time.monotonic() + 60
-    while rows("SELECT payload ->> 'lapsed' FROM holdfast.outbox WHERE type = 'eligibility.revoked'") != ["true"]:
-        assert time.monotonic() < deadline, "PostgreSQL does not learn it"
-        time.sleep(0.1)
+    wait("the event is in PostgreSQL", lambda: rows(
+        "SELECT payload ->> 'lapsed' FROM holdfast.outbox WHERE type = 'eligibility.revoked'") == ["true"])
 
 
 def rehearsal():
@@ -180,8 +153,7 @@ def rehearsal():
         return sku["available"], sku["reserved"], sku["sold"]
 
     before = stock()
-    ctl("sale", "put", "dress", "--offer", "thing=5", "--currency", "EUR", "--opens", "now", "--closes", "+1h", "--rehearsal",
-        "--orders-per-user", 9)
+    open_sale("dress", "--offer", "thing=5", "--rehearsal", "--orders-per-user", 9)
     assert "dress" not in [s["id"] for s in http("GET", "/v1/sales")[1]["items"]]
     assert http("GET", "/v1/sales/dress?consistency=strong")[1]["rehearsal"] is True
     orders = [ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["id"] for _ in range(3)]
@@ -207,22 +179,12 @@ def rehearsal():
     time.sleep(2)
     assert http("GET", "/v1/order-requests/cart-1", who="backend")[1]["order_id"] == again["order_id"]
     assert "NOT_A_REHEARSAL" in ctl("sale", "clear", "dress", "--yes", status=4)
-    deadline = time.monotonic() + 60
-    while rows(f"SELECT count(*) FROM holdfast.outbox WHERE aggregateid = '{real}'") != ["1"]:
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+    wait("the order is in PostgreSQL", lambda: rows(
+        f"SELECT count(*) FROM holdfast.outbox WHERE aggregateid = '{real}'") == ["1"])
     marked = rows("SELECT DISTINCT payload ->> 'rehearsal' FROM holdfast.outbox WHERE payload ->> 'sale' = 'dress' AND "
                   f"aggregatetype = 'order' AND aggregateid NOT IN ('{real}', '{again['order_id']}')")
     assert marked == ["true"], marked
     assert rows(f"SELECT payload ? 'rehearsal' FROM holdfast.outbox WHERE aggregateid = '{real}'") == ["f"]
-
-
-def wait_for(what, condition):
-    deadline = time.monotonic() + 60
-    while not (value := condition()):
-        assert time.monotonic() < deadline, what
-        time.sleep(0.1)
-    return value
 
 
 def enter(sale, user, sku, quantity=1, wanted=201):
@@ -263,7 +225,7 @@ def line():
     assert me("queue", "bob")["state"] == "line"
 
     change("queue", opens_at=at(-1))  # two units: bob wants both, and lets eve pass
-    wait_for("eve has no turn", lambda: me("queue", "eve")["state"] == "turn")
+    wait("eve has her turn", lambda: me("queue", "eve")["state"] == "turn")
     orders = [me("queue", user)["order"] for user in ("ann", "eve")]
     assert all(o["from_line"] and o["status"] == "pending_payment" for o in orders), orders
     bob = me("queue", "bob")
@@ -272,9 +234,9 @@ def line():
     body = {"sale_id": "queue", "user_id": "kim", "lines": [{"sku": "rare", "quantity": 1}]}
     assert http("POST", "/v1/orders", body, who="backend", key="kim-1")[1]["code"] == "SOLD_OUT"
     status, waits, headers = http("POST", "/v1/orders", {**body, "if_sold_out": "line"}, who="backend", key="kim-2")
-    assert (status, waits["state"], headers["Location"]) == (202, "waiting", "/v1/sales/queue/entries/kim"), waits
+    assert (status, waits["state"], headers["location"]) == (202, "waiting", "/v1/sales/queue/entries/kim"), waits
     again = http("POST", "/v1/orders", {**body, "if_sold_out": "line"}, who="backend", key="kim-2")
-    assert again[:2] == (202, waits) and again[2]["Idempotency-Replayed"] == "true", again
+    assert again[:2] == (202, waits) and again[2]["idempotency-replayed"] == "true", again
     batch = {"orders": [{**body, "key": "kim-2", "if_sold_out": "line"}]}
     result = http("POST", "/v1/orders/batch", batch, who="backend")[1]["results"][0]
     assert (result["status"], result["entry"]) == (202, waits), result
@@ -283,20 +245,16 @@ def line():
     assert ctl("line", "show", "queue", "kim")["state"] == "left"
     for order in orders:
         ctl("order", "cancel", order["order_id"])
-    assert wait_for("bob has no turn", lambda: me("queue", "bob").get("order"))["lines"][0]["quantity"] == 2
+    assert wait("bob has his turn", lambda: me("queue", "bob").get("order"))["lines"][0]["quantity"] == 2
 
 
 @contextlib.contextmanager
 def draw_in_pages():
     """Gives the address of what the gateway has published of the draw, with its list in pages as if it were large."""
-    def fetch(path):
-        with urllib.request.urlopen(ENVIRONMENT["HOLDFAST_URL"] + path) as answer:
-            return answer.read()
-
     class Published(BaseHTTPRequestHandler):
         def do_GET(self):
             path, _, at = self.path.partition("?cursor=")
-            body, more = fetch(path), False
+            body, more = DEMO.expect(200, "GET", path).body, False
             if path.endswith("/entries"):
                 entries, at = body.splitlines(keepends=True), int(at or 0)
                 body, more = b"".join(entries[at:at + 8]), at + 8 < len(entries)
@@ -325,7 +283,7 @@ def draw():
     sale = ("sale", "put", "lots", "--offer", "lot=100", "--currency", "EUR", "--opens", "now", "--closes", "+2h", "--allocation",
             "draw", "--draw-source", "the number of Sunday", "--draws")
     assert "closed at 2024-11-22" in ctl(*sale, "2024-11-22T18:00:00Z", status=4)  # the year of an old example
-    page = pathlib.Path(__file__).resolve().parents[3].joinpath("docs/guides/waiting-line.md").read_text(encoding="utf-8")
+    page = (harness.ROOT / "docs/guides/waiting-line.md").read_text(encoding="utf-8")
     ctl(*sale, re.search(r"--draws (\+\w+) ", page)[1])  # a relative time, which cannot pass
     users = {enter("lots", f"u{i}", "lot")["entry_id"]: f"u{i}" for i in range(20)}
     assert me("lots", "u0")["state"] == "draw" and me("lots", "late")["state"] == "open"
@@ -342,7 +300,7 @@ def draw():
     value = {"value": "4711 0815"}
     assert http("POST", "/v1/sales/lots/draw", value, who="admin", admin=True)[1]["code"] == "NOT_DRAWN"
     change("lots", draws_at=at(1))
-    wait_for("the list is not sealed", lambda: published()[1]["state"] == "sealed")
+    wait("the list is sealed", lambda: published()[1]["state"] == "sealed")
     assert "lots waits for the number of Sunday: holdfastctl sale draw lots VALUE\n" in ctl("status", status=1)
     verify_too_early()
     with tempfile.TemporaryDirectory() as folder:
@@ -356,7 +314,7 @@ def draw():
     for _ in range(2):
         assert http("POST", "/v1/sales/lots/draw", value, who="admin", admin=True)[0] == 200
     assert "DRAWN" in ctl("sale", "draw", "lots", "another", "--yes", status=4)
-    wait_for("the draw does not end", lambda: published()[1]["state"] == "done")
+    wait("the draw is done", lambda: published()[1]["state"] == "done")
 
     # What the documentation tells everybody to run, and the command that needs no cluster.
     commands = re.search(r"```sh\n(curl [^`]*?)holdfastctl sale verify-draw", page)[1].replace("/launch/", "/lots/")
@@ -373,8 +331,8 @@ def draw():
         assert "not in the sealed list" in ctl("sale", "verify-draw", *files, "--entry", "no-entry", status=1)
         pathlib.Path(files[1]).write_text("".join(f"{id_}\n" for id_ in sorted(ranks)[1:]), encoding="utf-8")
         assert "NOT THE ONE" in ctl("sale", "verify-draw", *files, status=1)
-    states = wait_for("nobody has a turn", lambda: (s := [me("lots", users[id_])["state"] for id_ in ranks]).count("turn") == 3
-                      and s)
+    states = wait("the winners have their turn",
+                  lambda: (s := [me("lots", users[id_])["state"] for id_ in ranks]).count("turn") == 3 and s)
     assert states == ["turn"] * 3 + ["not_drawn"] * 17, states
     late = me("lots", "late")  # took no part, and cannot any more
     assert late["state"] == "sold_out" and "can_enter" not in late, late
@@ -396,7 +354,7 @@ def later_options():
     def public():
         return {name: value for name, value in http("GET", "/v1/sales/later")[1].items() if name in LATER}
 
-    ctl("sale", "put", "later", "--offer", "thing=1", "--currency", "EUR", "--opens", "now", "--closes", "+1h", *LATER_FLAGS)
+    open_sale("later", "--offer", "thing=1", *LATER_FLAGS)
     change("later", title="Other changes keep them")
     ctl("sale", "put", "later", "--strikes", "2")
     assert public() == LATER and LATER.items() <= ctl("sale", "get", "later").items()
@@ -408,7 +366,7 @@ def later_options():
     change("later", pending_payment_timeout_ms=1000, line_hold_ms=None)
     ctl("sale", "put", "later", "--reset", "buyer-exchange-until")
     assert public() == {"pending_payment_timeout_ms": 1000}
-    wait_for("the history in PostgreSQL", lambda: rows(
+    wait("the history in PostgreSQL", lambda: rows(
         "SELECT max(version) FROM holdfast.sale_changes WHERE sale_id = 'later'") == ["5"])
     reset, changed, *_, first = (item["fields"] for item in ctl("sale", "changes", "later"))
     assert {name: first[name] for name in LATER} == {name: {"old": None, "new": value} for name, value in LATER.items()}, first

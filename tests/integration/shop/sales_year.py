@@ -5,34 +5,27 @@ every step.
 Usage: sales_year.py BUILD
 """
 import datetime
-import json
-import pathlib
-import subprocess
-import sys
 
-import harness  # noqa: F401
-from cluster import Cluster
+import harness
+from clusters.with_postgres import ClusterWithPostgres
 from faultclock import FaultClock
-from private_pg import PrivatePostgres
 from skips import require_postgres
+from time_jump import DAY_MS
 
-BUILD = pathlib.Path(sys.argv[1]).resolve()
-DAY_MS = 86400000
+BUILD = harness.build()
 PRICE = 250
 
 
 class Year:
-    def __init__(self, cluster, url):
-        self.cluster, self.stage, self.url = cluster, cluster.stage, url
+    def __init__(self, cluster):
+        self.cluster, self.stage = cluster, cluster.stage
         self.node = cluster.nodes[0]
         self.clock = FaultClock(BUILD / "tests/faults/libfaultclock.so", cluster.path(""), "node")
         self.node.environment.update(self.clock.environment)
         self.orders = []
 
     def audit(self, what):
-        self.cluster.wait("all events are in PostgreSQL", lambda: '"events_pending": 0' in self.cluster.ctl(
-            "persist", "status", "-o", "json", check=False).stdout, 90)
-        self.cluster.ctl("audit", "--postgres-url", self.url)
+        self.cluster.audit()
         print(f"{what}: the sums are right", flush=True)
 
     def go_to(self, day, orders_in_memory):
@@ -119,8 +112,8 @@ def play(year):
     year.go_to(365, 0)
     states = [year.state(o) for o in year.orders]
     assert states == ["refunded", "paid", "refunded"] + ["paid"] * 16 + ["expired", "paid"], states
-    paid = year.cluster.ctl("order", "list", "--sale", "rush", "--status", "paid", "--all", "-o", "json").stdout
-    assert len(json.loads(paid)) == 18
+    paid = year.cluster.ctl_json("order", "list", "--sale", "rush", "--status", "paid", "--all")
+    assert len(paid) == 18
     for order, reference in (year.orders[17], "invoice%2017"), (year.orders[3], "complaint%203"):
         found = year.stage.expect(200, "GET", f"/v1/orders?reference={reference}", who="backend").json["items"]
         assert [o["order_id"] for o in found] == [order], found
@@ -129,16 +122,10 @@ def play(year):
 
 def main():
     require_postgres()
-    with PrivatePostgres() as server:
-        url = server.database("shop")
-        subprocess.run([BUILD / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", url], check=True,
-                       stdout=subprocess.DEVNULL)
-        cluster = Cluster(BUILD, nodes=1, node_options=["--postgres-url", url, "--shards", "4"])
-        year = Year(cluster, url)
-        with cluster:
-            play(year)
-    return 0
+    year = Year(ClusterWithPostgres(BUILD, nodes=1))
+    with year.cluster:
+        play(year)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

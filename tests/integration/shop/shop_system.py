@@ -8,14 +8,14 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 
-import harness  # noqa: F401
+import harness
+from clients.shop_api import expect
 from cluster import Cluster
+from holdfastctl import REFUSED, USAGE
 from openapi_schema import Description
 
-GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/guides/shop-system.md"
-USAGE, REFUSED = 2, 4
+GUIDE = harness.ROOT / "docs/guides/shop-system.md"
 
 
 class Shop:
@@ -34,8 +34,7 @@ class Shop:
         self.stage.wait_ready()
 
     def ctl(self, *words, status=0):
-        done = self.cluster.ctl(*words, "-o", "json", check=False)
-        assert done.returncode == status, (words, done.returncode, done.stderr)
+        done = self.cluster.ctl(*words, "-o", "json", status=status)
         self.said = done.stderr
         return json.loads(done.stdout) if done.stdout else None
 
@@ -74,10 +73,6 @@ class Shop:
 
     def eligible(self, sale):
         return {row["user_id"] for row in self.ctl("eligibility", "list", "--sale", sale, "--all")}
-
-
-def expect(found, **wanted):
-    assert {name: found.get(name) for name in wanted} == wanted, found
 
 
 def test_guide(shop):
@@ -314,15 +309,7 @@ def test_who_was_not_drawn(shop):
     expect(shop.get("/v1/sales/no-draw/entries?outcome=not_drawn", 404), detail="The sale does not draw.")
 
 
-def main(build, *only):
-    with Cluster(build, nodes=1, gateway=False, shop_key=True) as cluster:
-        cluster.ctl("cluster", "database", "none", "--yes")
-        shop = Shop(cluster)
-        tests = {name[5:]: test for name, test in globals().items() if name.startswith("test_")}
-        for name in only or tests:
-            tests[name](shop)
-            print("ok", name, flush=True)
-
-
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    with Cluster(harness.build(), nodes=1, gateway=False, shop_key=True) as one_node:
+        one_node.ctl("cluster", "database", "none", "--yes")
+        harness.run_tests(globals(), Shop(one_node))

@@ -3,31 +3,20 @@
 
 Usage: stock_ledger.py BUILD
 """
-import json
 import os
 import signal
-import time
-import urllib.error
-import urllib.request
 
 import harness  # noqa: F401
 import first_format
-from demo_cluster import BUILD, ENVIRONMENT, ctl, demo, rows
+from clients.demo_shop import after_adoption, open_sale
+from demo_cluster import BUILD, DEMO, ctl, demo, rows
+from processes import wait, wait_until
 
 
 def http(path, body=None, key=None):
     """As an administrator. Returns status and body."""
-    with open(ENVIRONMENT["HOLDFAST_ADMIN_KEY_FILE"]) as file:
-        headers = {"Authorization": "Bearer " + file.read().strip(), "Content-Type": "application/json"}
-    if key is not None:
-        headers["Idempotency-Key"] = f'"{key}"'
-    request = urllib.request.Request(ENVIRONMENT["HOLDFAST_ADMIN_URL"] + path, headers=headers,
-                                     data=json.dumps(body).encode() if body is not None else None)
-    try:
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            return answer.status, json.load(answer)
-    except urllib.error.HTTPError as error:
-        return error.code, json.load(error)
+    answer = DEMO.expect(None, "GET" if body is None else "POST", path, body, who="admin", key=key, listener="admin")
+    return answer.status, answer.json
 
 
 def brief(changes):
@@ -42,7 +31,7 @@ def change_stock():
     assert http("/v1/skus/mug/changes")[0] == 501
     ctl("cluster", "format", "raise", "--to", "3", "--yes")
     ctl("sku", "adjust", "mug", 20, "--reason", "delivery")
-    ctl("sale", "put", "s", "--offer", "mug=900,max=9", "--currency", "EUR", "--opens", "now", "--closes", "+1h")
+    open_sale("s", "--offer", "mug=900,max=9")
     order = ctl("order", "place", "s", "--user", "ann", "--line", "mug=6")
     ctl("order", "pay", order["id"])
     ctl("order", "place", "s", "--user", "bob", "--line", "mug=3", "--reference", "cart 7")
@@ -76,9 +65,7 @@ def read_ledger():
     status, page = http("/v1/skus/mug/changes?limit=2&cursor=" + page["next_cursor"])
     assert brief(page["items"]) == EXPECTED[2:] and "next_cursor" not in page, page
     assert http("/v1/skus/none/changes")[0] == 404
-    deadline = time.monotonic() + 60
-    while len(rows("SELECT 1 FROM holdfast.stock_changes")) < 3 and time.monotonic() < deadline:
-        time.sleep(0.1)
+    wait("PostgreSQL has the changes", lambda: len(rows("SELECT 1 FROM holdfast.stock_changes")) >= 3, every_s=0.1)
     assert brief(ctl("sku", "changes", "mug")) == EXPECTED  # now all from there
     assert rows("SELECT payload ->> 'change' FROM holdfast.outbox WHERE type = 'stock.changed' ORDER BY sequence") == [
         "20", "-1", "0"]
@@ -125,10 +112,7 @@ def write_off():
 
 def wait_told(wanted):
     query = "SELECT type FROM holdfast.outbox WHERE aggregateid = 'cup' AND type <> 'stock.changed' ORDER BY sequence"
-    deadline = time.monotonic() + 60
-    while (told := rows(query)) != wanted and time.monotonic() < deadline:
-        time.sleep(0.2)
-    assert told == wanted, told
+    assert wait_until(lambda: rows(query) == wanted, every_s=0.2), rows(query)
 
 
 def events():
@@ -148,22 +132,16 @@ def events():
 def adopt():
     """A restored backup takes the database over: changes that it does not know are set aside."""
     last = int(rows("SELECT max(sequence) FROM holdfast.stock_changes")[0])
-    said = rows(f"""BEGIN;
-        SELECT events > 0 FROM holdfast.adopt((SELECT cluster_id FROM holdfast.cluster), gen_random_uuid(), {last} - 1,
-            (SELECT log_index FROM holdfast.outbox WHERE sequence = {last} - 1),
-            array_fill(0::bigint, ARRAY[(SELECT shards FROM holdfast.cluster)]));
-        SELECT count(*) FROM holdfast.stock_changes;
-        SELECT content ->> 'change' FROM holdfast.set_aside WHERE kind = 'stock_change';
-        ROLLBACK""")
+    said = after_adoption(last - 1, "events > 0", "SELECT count(*) FROM holdfast.stock_changes",
+                          "SELECT content ->> 'change' FROM holdfast.set_aside WHERE kind = 'stock_change'")
     assert said == ["t", "2", "0"], said
 
 
 def without_postgres():
     with open(rows("SHOW data_directory")[0] + "/postmaster.pid") as file:
         os.kill(int(file.readline()), signal.SIGINT)
-    deadline = time.monotonic() + 60
-    while (answer := http("/v1/skus/mug/changes"))[0] == 200 and time.monotonic() < deadline:
-        time.sleep(0.2)
+    wait("the ledger cannot be read", lambda: http("/v1/skus/mug/changes")[0] != 200, every_s=0.2)
+    answer = http("/v1/skus/mug/changes")
     assert (answer[0], answer[1]["code"]) == (503, "ARCHIVE_AWAY"), answer
     ctl("sku", "adjust", "mug", 1)  # the stock itself needs no PostgreSQL
 

@@ -13,14 +13,13 @@ import contextlib
 import dataclasses
 import json
 import os
-import pathlib
 import re
 import subprocess
 
 import harness
 from demo_cluster import ENVIRONMENT, demo
 
-BUILD = pathlib.Path()  # Set by harness.run_tests.
+BUILD = harness.build()
 README, TUTORIAL = harness.ROOT / "README.md", harness.ROOT / "docs/start.md"
 INSTALLATION = {"./tools/demo", "./tools/test", "./tools/package", "sudo apt install ./holdfast_*.deb",
                 "sudo holdfastctl setup"}
