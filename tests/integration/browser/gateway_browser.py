@@ -11,7 +11,6 @@ import threading
 import harness  # noqa: F401
 from buyers import browser
 from clusters.gateway import run_gateway_tests
-from clusters.signals import reload
 
 ORDER = {"sale_id": "open", "lines": [{"sku": "A", "quantity": 1}]}
 
@@ -180,10 +179,10 @@ def test_origins_are_reloaded(stage):
     stage.restart("--config", str(file))
     assert preflight(stage, "https://one.example").headers.get("access-control-allow-origin")
     file.write_text("allow-origin = https://two.example/\n")
-    reload(stage.gateway, "'https://two.example/' is not an origin")
+    stage.gateway.reload("'https://two.example/' is not an origin")
     assert preflight(stage, "https://one.example").headers.get("access-control-allow-origin")
     file.write_text("allow-origin = https://two.example\n")
-    reload(stage.gateway)
+    stage.gateway.reload()
     assert preflight(stage, "https://two.example").headers.get("access-control-allow-origin")
     assert not preflight(stage, "https://one.example").headers.get("access-control-allow-origin")
 

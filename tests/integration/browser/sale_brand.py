@@ -13,7 +13,7 @@ import harness  # noqa: F401
 import axe
 from buyers import DESKTOP, PATIENCE_S, STRANGE_TITLE, Buyer, browser, check_log, put_sale, run, visit
 from clients.times import at
-from clusters.signals import frozen, reload
+from clusters.signals import frozen
 from gateway_harness import Wire
 
 PAID = {"states": {"paid": ["Danke! Es gehört Ihnen."], "open": [None, "Grüß Gott: {price}"]}}
@@ -215,7 +215,7 @@ def reload_words(cluster, shop, files, said="reloaded api_keys"):
         old.unlink()
     for name, words in files.items():
         (shop.words / name).write_bytes(words if isinstance(words, bytes) else json.dumps(words).encode())
-    reload(cluster.stage.gateway, said)
+    cluster.stage.gateway.reload(said)
 
 
 def words_of(cluster, language):

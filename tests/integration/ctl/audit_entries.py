@@ -7,17 +7,17 @@ import json
 import os
 import pathlib
 import re
-import sys
 import unittest
 
 import harness
 import node_link
 from cluster import Cluster
-from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
 from faultclock import FaultClock
+from private_pg import PrivatePostgres
 from skips import require_postgres
 
 BUILD = harness.build()
+PATIENCE_S = 90  # on a busy machine
 
 
 class AuditEntries(unittest.TestCase):
@@ -35,11 +35,14 @@ class AuditEntries(unittest.TestCase):
         return read()
 
     def test_changes_outside_the_state_machine(self):
-        c = self.cluster = ClusterWithPostgres(BUILD, 1, ["--log-write-deadline", "1h"], gateway=False)
+        server = self.enterContext(PrivatePostgres())
+        url = server.migrated_database(BUILD)
+        c = self.cluster = Cluster(BUILD, nodes=1, gateway=False,
+                                   node_options=["--shards", "4", "--postgres-url", url, "--log-write-deadline", "1h"])
         clock = FaultClock(BUILD / "tests/faults/libfaultclock.so", c.path(""))
         c.node(1).environment.update(clock.environment)
         self.enterContext(c)
-        self.variables = {"HOLDFAST_POSTGRES_URL": c.url, "HOLDFAST_API_KEYS_FILE": c.path("more-keys"),
+        self.variables = {"HOLDFAST_POSTGRES_URL": url, "HOLDFAST_API_KEYS_FILE": c.path("more-keys"),
                           "HOLDFAST_ROOT_KEY_FILE": c.link_keys.node_file}
 
         # Behind sudo, the host's credential names the user. Any other kind of credential names its owner.
@@ -48,10 +51,10 @@ class AuditEntries(unittest.TestCase):
         self.ctl("warehouse/tom", "sku", "adjust", "A", 1, SUDO_USER="ann")
         self.assertEqual([(e["who"], e["credential"]) for e in self.entries("--about", "A")],
                          [("ann", "admin/host-1"), ("host-1", "admin/host-1"), ("tom", "warehouse/tom")])
-        c.wait("the audit log is copied", lambda: int(c.sql("SELECT count(*) FROM holdfast.audit_log")) >= 3)
+        c.wait("the audit log is copied", lambda: int(server.sql("SELECT count(*) FROM holdfast.audit_log", url)) >= 3)
 
         # The database accepts events, but no further audit entries.
-        c.sql("ALTER TABLE holdfast.audit_log ADD CONSTRAINT broken CHECK (false) NOT VALID")
+        server.sql("ALTER TABLE holdfast.audit_log ADD CONSTRAINT broken CHECK (false) NOT VALID", url)
 
         key = json.loads(self.ctl("operator/ole", "key", "add", "anna", "support", "-o", "json").stdout)
         stopped = pathlib.Path(c.path("stopped"))
@@ -147,4 +150,4 @@ class AuditEntries(unittest.TestCase):
 if __name__ == "__main__":
     require_postgres()
     os.environ.pop("SUDO_USER", None)
-    unittest.main(argv=sys.argv[:1] + [f"AuditEntries.{name}" for name in sys.argv[2:]])
+    harness.run_unittest(AuditEntries)

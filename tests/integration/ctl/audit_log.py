@@ -6,16 +6,16 @@ Usage: audit_log.py BUILD [TEST]
 """
 import json
 import pathlib
-import sys
 import unittest
 
 import harness
 from cluster import Cluster
-from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
+from clusters.persisting import cluster_with_postgres
 from holdfastctl import REFUSED, USAGE
 from skips import require_postgres
 
 BUILD = harness.build()
+PATIENCE_S = 90  # on a busy machine
 
 
 class AuditLog(unittest.TestCase):
@@ -23,8 +23,7 @@ class AuditLog(unittest.TestCase):
         self.cluster = self.enterContext(Cluster(BUILD, nodes=nodes, node_options=["--shards", "4"]))
 
     def start_with_database(self, nodes):
-        self.cluster = self.enterContext(ClusterWithPostgres(BUILD, nodes))
-        self.url = self.cluster.url
+        self.cluster, self.server, self.url = self.enterContext(cluster_with_postgres(BUILD, "--shards", "4", nodes=nodes))
 
     def raise_format(self):
         if self.cluster.ctl_json("cluster", "format")["format"] < 4:
@@ -38,7 +37,7 @@ class AuditLog(unittest.TestCase):
         return [(e["action"], e["subject"]) for e in reversed(self.entries(*options))]
 
     def stored(self):
-        return [int(n) for n in self.cluster.sql("SELECT number FROM holdfast.audit_log ORDER BY id").split()]
+        return [int(n) for n in self.server.sql("SELECT number FROM holdfast.audit_log ORDER BY id", self.url).split()]
 
     def wait_stored(self, last):
         """Every entry, once."""
@@ -83,14 +82,14 @@ class AuditLog(unittest.TestCase):
         self.assertNotIn("\x1b", table.stdout)
 
         # PostgreSQL is away, and then the leader.
-        self.cluster.server.run("crash")
+        self.server.run("crash")
         for i in range(20):
             ctl("sku", "adjust", "A", 1, "--reason", f"away {i}")
         away = ctl("audit-log", status=None)
         self.assertEqual((away.returncode, away.stdout), (3, ""), away.stderr)
         self.cluster.leader().kill()
         ctl("sku", "adjust", "A", 1, "--reason", "another leader")
-        self.cluster.server.run("start")
+        self.server.run("start")
         self.cluster.wait("the log can be read", lambda: ctl("audit-log", status=None).returncode == 0, PATIENCE_S)
         entries = self.entries()
         self.assertEqual([e["reason"] for e in entries[:21]], ["another leader", *(f"away {i}" for i in reversed(range(20)))])
@@ -109,7 +108,7 @@ class AuditLog(unittest.TestCase):
         self.wait_stored(len(entries) + 30)
 
         # Lost before PostgreSQL had them: the numbers tell.
-        self.cluster.sql("DELETE FROM holdfast.audit_log WHERE number IN (7, 8, 12)")
+        self.server.sql("DELETE FROM holdfast.audit_log WHERE number IN (7, 8, 12)", self.url)
         self.assertIn("3 entries between ", ctl("audit-log", "--all").stderr)
         self.assertEqual(ctl("audit-log", "--all", "--action", "stock").stderr, "")
 
@@ -136,7 +135,7 @@ class AuditLog(unittest.TestCase):
         self.assertEqual(self.did("--about", "tom"), [])
         self.assertEqual(self.did("--about", name), [("denylist.put", name), ("denylist.remove", name), ("person.erase", name)])
         # Memory forgot the name, too: what PostgreSQL lost comes from there.
-        self.cluster.sql("DELETE FROM holdfast.audit_log")
+        self.server.sql("DELETE FROM holdfast.audit_log", self.url)
         self.assertEqual(self.did("--about", name), [("denylist.put", name), ("denylist.remove", name), ("person.erase", name)])
         self.assertEqual(self.did("--about", "shoe/42"), [("sku.put", "shoe/42")])
         ctl("sku", "adjust", "A", 1)
@@ -269,4 +268,4 @@ class AuditLog(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    unittest.main(argv=sys.argv[:1] + [f"AuditLog.{name}" for name in sys.argv[2:]])
+    harness.run_unittest(AuditLog)

@@ -12,7 +12,6 @@ import json
 import pathlib
 import re
 import socket
-import sys
 import tempfile
 import threading
 import unittest
@@ -233,13 +232,13 @@ class AuditWhileSelling(unittest.TestCase):
         sale, large, _, kit = self.open_sale_of_kits()
         first = self.place(sale, kit)
         self.cluster.wait("the sale gets an end that is still ahead",
-                          lambda: self.cluster.ctl("sale", "put", sale, "--closes", "+1s", status=None).returncode == OK)
+                          lambda: self.cluster.ctl_succeeds("sale", "put", sale, "--closes", "+1s"))
         self.ctl("order", "pay", first, "--extra", "Delivery=490")
         middle = self.hand_over(first, "--line", f"{large}=3")
         newest = self.hand_over(middle)
         for user in [self.ctl("order", "get", order)["user_id"] for order in (first, middle, newest)]:
-            self.cluster.wait("the user has left memory, and is erased", lambda user=user: self.cluster.ctl(
-                "user", "erase", user, "--yes", *self.direct, status=None).returncode == OK)
+            self.cluster.wait("the user has left memory, and is erased", lambda user=user: self.cluster.ctl_succeeds(
+                "user", "erase", user, "--yes", *self.direct))
         self.tamper(first, "extras", "jsonb_set(extras, '{0,amount}', '491')", "orders row by row", "its lines and extras")
         for order, column, value, detail in (
                 (first, "replaced_by", f"holdfast.order_id('{middle}')", "does not name the order that holds"),
@@ -262,7 +261,7 @@ class AuditWhileSelling(unittest.TestCase):
         self.ctl("sale", "put", "past", "--payment-timeout", "1s")
         late = [self.place("past", "P") for _ in range(2)]
         self.cluster.wait("the sale gets an end that is still ahead",
-                          lambda: self.cluster.ctl("sale", "put", "past", "--closes", "+1s", status=None).returncode == OK)
+                          lambda: self.cluster.ctl_succeeds("sale", "put", "past", "--closes", "+1s"))
         self.cluster.wait("the orders expire", lambda: self.ctl("order", "get", late[1])["status"] == "expired")
         self.assertEqual([self.ctl("order", "pay", order)["status"] for order in (refunded, noted, *late)],
                          ["paid", "paid", "refund_due", "refund_due"])
@@ -325,4 +324,4 @@ class AuditWhileSelling(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)
+    harness.run_unittest(AuditWhileSelling)

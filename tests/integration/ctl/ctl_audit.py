@@ -200,7 +200,7 @@ class TheAudit(Case):
             self.assertEqual([n["equal"] for n in equal], [False, True, True])
             self.expect(FAILURE, "endpoint", "health", "--timeout", "3s")
             self.expect(FAILURE, "status", "--timeout", "3s", says="does not answer")
-        wait("all nodes are healthy", lambda: CLUSTER.ctl("endpoint", "health", status=None).returncode == OK, every_s=0.1)
+        wait("all nodes are healthy", lambda: CLUSTER.ctl_succeeds("endpoint", "health"), every_s=0.1)
         self.green()
 
 

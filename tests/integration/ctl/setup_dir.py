@@ -263,7 +263,7 @@ class Growing(Case):
         words = ["--config", self.dir / "node.ini", "--member", "1=127.0.0.1:7001/127.0.0.1:7101", "--listen-node", ":7101"]
         with subprocess.Popen([CTL.parents[2] / "server/holdfastd", *words], env=ENVIRONMENT, stderr=subprocess.DEVNULL) as node:
             try:
-                wait("a healthy node", lambda: CLI.ctl("endpoint", "health", environment=context, status=None).returncode == 0)
+                wait("a healthy node", lambda: CLI.ctl_succeeds("endpoint", "health", environment=context))
                 done = self.setup(*THREE)
             finally:
                 node.terminate()

@@ -10,7 +10,7 @@ import shlex
 
 import harness
 import node_link
-from clusters.with_postgres import ClusterWithPostgres
+from clusters.persisting import cluster_with_postgres
 from skips import require_postgres
 
 DOCS = harness.ROOT / "docs"
@@ -99,24 +99,24 @@ def check_guides_are_covered():
     assert not missing, f"the guides describe tasks that this test does not run: {missing}"
 
 
-def run_tasks(c, values):
+def run_tasks(c, server, url, values):
     for line in TASKS.strip().splitlines():
         kinds, _, text = line.partition(": ")
         text, _, keep = text.partition(" =")
         words = shlex.split(re.sub(r"\$(\w+)", lambda found: values[found[1]], text))
-        words += ["--postgres-url", c.url] if text.startswith(("shard", "order prune")) else []
+        words += ["--postgres-url", url] if text.startswith(("shard", "order prune")) else []
         if text.startswith("payment list"):
             c.stage.pay(values["paid"], "ch_twice", 2468)
         if "--shipped-until" in text:
             c.wait("PostgreSQL has the payment", lambda: "ch_1" in c.ctl("order", "payments", values["paid"]).stdout)
             pathlib.Path(c.path("count.csv")).write_text("sku,stock\nmug,100\n")
         if text.startswith("order prune"):  # it asks the cluster only if some orders are old enough
-            c.sql("UPDATE holdfast.orders SET created_at = created_at - interval '1 day'")
-            c.sql("DELETE FROM holdfast.outbox")
+            server.sql("UPDATE holdfast.orders SET created_at = created_at - interval '1 day'", url)
+            server.sql("DELETE FROM holdfast.outbox", url)
         for kind in kinds.split():
             argv = [*words, "--cluster-key-file", c.link_keys.credential(f"{kind}/staff"), *(["-o", "json"] if keep else [])]
             if " lots " in text or text == "status":  # these depend on the time
-                c.wait(line, lambda argv=argv: c.ctl(*argv, status=None).returncode == 0)
+                c.wait(line, lambda argv=argv: c.ctl_succeeds(*argv))
             else:
                 done = c.ctl(*argv)
         if keep:
@@ -157,12 +157,12 @@ def check_redacted(c):
 
 def main(build):
     check_guides_are_covered()
-    with ClusterWithPostgres(build, nodes=1) as c:
+    with cluster_with_postgres(build, "--shards", "4") as (c, server, url):
         c.stage.wait_ready()
-        c.wait("PostgreSQL is connected", lambda: c.ctl("persist", "status", status=None).returncode == 0)
+        c.wait("PostgreSQL is connected", lambda: c.ctl_succeeds("persist", "status"))
         pathlib.Path(c.path("new.csv")).write_text("sku,title\nnone,Sold out\n")
         values = {"dir": c.stage.folder}
-        run_tasks(c, values)
+        run_tasks(c, server, url, values)
         # The two paid units are still on the shelf, so they are among the 100 that were counted.
         mug = c.ctl_json("sku", "get", "mug")
         assert (mug["received"], mug["available"]) == (100, 98), mug

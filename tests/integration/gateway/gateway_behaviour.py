@@ -23,7 +23,7 @@ from clients.metrics import metric
 from clients.times import unix_time
 from clients.web import fetch
 from clusters.gateway import run_gateway_tests
-from clusters.signals import frozen, reload
+from clusters.signals import frozen
 from processes import PATIENCE_S, children, free_port, wait
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -639,7 +639,7 @@ def test_access_log(stage):
     keys = pathlib.Path(stage.path("api-keys"))
     right = keys.read_text()
     keys.write_text(right + "a mistake\n")
-    reload(stage.gateway, "not reloaded")
+    stage.gateway.reload("not reloaded")
     keys.write_text(right)
     stage.expect(200, "GET", "/livez")
     assert json.loads(access_lines(log, 1)[0])["path"] == "/livez"

@@ -14,7 +14,6 @@ import harness  # noqa: F401
 from certificates import DAY_S, RSA
 from clients.metrics import metric
 from clusters.gateway import run_gateway_tests
-from clusters.signals import reload
 from processes import PATIENCE_S, wait_until
 
 RELOAD_FAILED = "holdfast_tls_certificate_reload_failed"
@@ -134,7 +133,7 @@ def test_wrong_renewal_keeps_the_old_certificate(stage):
     install(stage, chain, issue(stage)[1])
     stage.gateway.wait_for("does not belong.*the previous certificate stays in use")
     assert served(stage) == old and wait_until(lambda: metric(stage, RELOAD_FAILED) == 1)
-    reload(stage.gateway, "not reloaded: the certificate")
+    stage.gateway.reload("not reloaded: the certificate")
     install(stage, *issue(stage, begins_in_s=-2 * DAY_S, expires_in_s=-DAY_S))
     stage.gateway.wait_for("expired at.*the previous certificate stays in use")
     assert served(stage) == old

@@ -14,7 +14,7 @@ import signal
 import sys
 
 import harness
-from clusters.signals import frozen, reload
+from clusters.signals import frozen
 from gateway_harness import Stage
 from processes import PATIENCE_S, Process, children, free_port, wait_until
 
@@ -116,7 +116,7 @@ def test_one_burst(stage, a, b):
         return [w.call("GET", "/v1/orders", who="user:ann").status for w in workers]
 
     assert statuses(a, b, a, b) == [200] * 4
-    reload(stage.gateway)
+    stage.gateway.reload()
     a.kill()
     a = other_than(b)
     assert statuses(a, b, a, b) == [200, 200, 429, 429]
@@ -129,7 +129,7 @@ def test_at_once_until_the_worker_dies(stage, a, b):
     assert ready, "both were admitted"
     refused, holder = (a, b) if a.wire.socket in ready else (b, a)
     assert refused.wire.read().code == "TOO_MANY_IN_FLIGHT"
-    reload(stage.gateway)
+    stage.gateway.reload()
     assert refused.call("GET", "/v1/skus/A?min_index=1", who="backend").code == "TOO_MANY_IN_FLIGHT"
     holder.kill()
     assert refused.call("GET", "/v1/skus/A?min_index=1", who="backend").status == 200

@@ -14,7 +14,6 @@ import harness  # noqa: F401
 import own_network
 from clients.metrics import metric, metrics, parse_metrics
 from clusters.gateway import run_gateway_tests
-from clusters.signals import reload
 from further_gateway import FurtherGateway, ordering
 from gateway_harness import Wire
 from processes import PATIENCE_S, Process, free_port, wait, wait_until
@@ -193,7 +192,7 @@ def test_haproxy(stage):
         before = connections_closed(stage, wire)
         assert wait_until(lambda: connections_closed(stage, wire) >= before + 6), "HAProxy does not check the gateway"
         wire.close()
-        reload(stage.gateway)  # all earlier lines of the log have been read
+        stage.gateway.reload()  # all earlier lines of the log have been read
         assert not any("must begin with" in line for line in stage.gateway.lines), "its checks are no fault"
     finally:
         haproxy.stop()

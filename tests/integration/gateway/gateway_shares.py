@@ -14,7 +14,6 @@ import ssl
 import harness
 from clients.metrics import metric
 from clusters.gateway import run_gateway_tests
-from clusters.signals import reload
 from processes import children, wait_until
 
 MIB = 1 << 20
@@ -256,7 +255,7 @@ def test_limits_change_without_a_restart(stage):
 
     def set_limits(lines, says=" reloaded "):
         config.write_text("[holdfast-gateway]\n" + lines)
-        reload(stage.gateway, says)
+        stage.gateway.reload(says)
 
     config.write_text("")
     stage.restart("--config", str(config))

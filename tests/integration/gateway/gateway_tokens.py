@@ -10,7 +10,6 @@ import time
 
 import harness  # noqa: F401
 from clusters.gateway import run_gateway_tests
-from clusters.signals import reload
 from gateway_harness import base64url
 
 ISSUER = "https://login.shop.example/"
@@ -119,7 +118,7 @@ def test_a_broken_file_changes_nothing(stage):
             f.write(text)
         stage.gateway.wait_for(complaint)
         assert ask(stage, token)[0] == 200
-    reload(stage.gateway, "not reloaded")
+    stage.gateway.reload("not reloaded")
     assert ask(stage, token)[0] == 200
     os.remove(stage.path("jwks.json"))
     stage.gateway.wait_for("no such file or directory")
@@ -136,7 +135,7 @@ def test_secret_is_changed(stage):
 
     def use(*secrets):
         path.write_text("".join(secret + "\n" for secret in secrets))
-        reload(stage.gateway)
+        stage.gateway.reload()
 
     before, after = stage.user_token("alice"), stage.user_token("alice", secret=new)
     assert [ask(stage, token)[0] for token in (before, after)] == [200, 401]

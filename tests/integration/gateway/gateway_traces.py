@@ -9,7 +9,6 @@ import time
 
 import harness  # noqa: F401
 from clusters.gateway import run_gateway_tests
-from clusters.signals import reload
 from gateway_harness import Wire
 from processes import wait
 
@@ -134,7 +133,7 @@ def test_switched(stage):
 
     def configure(text, says=" reloaded "):
         config.write_text(text)
-        reload(stage.gateway, says)
+        stage.gateway.reload(says)
 
     def livez():
         stage.expect(200, "GET", "/livez")

@@ -21,7 +21,7 @@ import threading
 import harness  # noqa: F401
 from clients.metrics import metric, metrics, parse_metrics
 from clusters.gateway import run_gateway_tests
-from clusters.signals import frozen, reload
+from clusters.signals import frozen
 from gateway_harness import Wire
 from gateway_tokens import ISSUER, Key, publish
 from processes import PATIENCE_S, Process, children, is_stopped, start_time, wait_until
@@ -308,13 +308,13 @@ def test_replacements_get_the_settings_in_force(stage):
         start(stage, "--config", str(config))
         expect(1)
         write(2)
-        reload(stage.gateway)
+        stage.gateway.reload(" reloaded ")
         expect(2)
         write(3)
         replace_all(stage)
         expect(2)
         words.write_text("{")
-        reload(stage.gateway, "not reloaded")
+        stage.gateway.reload("not reloaded")
         expect(2)
         replace_all(stage)
         expect(2)
@@ -457,7 +457,7 @@ def test_access_log_is_rotated(stage):
     send_many(stage, 200, stage.ports["admin"])
     assert wait_until(lambda: log.read_text().count("/version") == 200)
     log.rename(old)
-    reload(stage.gateway)
+    stage.gateway.reload(" reloaded ")
     send_many(stage, 300, stage.ports["admin"])
     stage.gateway.stop()
     assert len(entries(old.read_text())) == 200 and len(entries(log.read_text())) == 300

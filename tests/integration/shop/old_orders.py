@@ -3,24 +3,24 @@
 
 Usage: old_orders.py BUILD [TEST]
 """
-import sys
 import time
 import unittest
 
 import harness
 from clients.metrics import metric
 from clients.times import at
-from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
+from clusters.persisting import cluster_with_postgres
 from holdfastctl import UNREACHABLE
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
 BUILD = harness.build()
+PATIENCE_S = 90  # on a busy machine
 
 
 class OldOrders(unittest.TestCase):
     def start(self, nodes=1):
-        self.cluster = self.enterContext(ClusterWithPostgres(BUILD, nodes))
+        self.cluster, self.server, _ = self.enterContext(cluster_with_postgres(BUILD, "--shards", "4", nodes=nodes))
         self.stage = self.cluster.stage
 
     def order(self, sale, user, sku="A", quantity=1):
@@ -97,7 +97,7 @@ class OldOrders(unittest.TestCase):
         self.assertEqual(self.get(other).status, 404)
         self.assertEqual(self.get("7ZZZZZZZZZZZZ").status, 404)
 
-        self.cluster.server.run("crash")
+        self.server.run("crash")
         answer = self.get(paid)
         self.assertEqual((answer.status, answer.code), (503, "ARCHIVE_AWAY"), answer.body)
         self.assertGreaterEqual(int(answer.headers["retry-after"]), 1)
@@ -112,7 +112,7 @@ class OldOrders(unittest.TestCase):
         self.cluster.shop("new", "B", 10)
         fresh = self.order("new", "u0", "B")
         self.assertEqual(self.get(fresh, query="?consistency=strong").status, 200)  # what is in memory needs no database
-        self.cluster.server.run("start")
+        self.server.run("start")
         self.cluster.wait("every node reads it again", lambda: all(
             self.get(paid).body == before[paid].body for _ in range(6)), PATIENCE_S)
 
@@ -124,7 +124,7 @@ class OldOrders(unittest.TestCase):
         unknown = order[:-1] + ("5" if order[-1] != "5" else "4")
         self.cluster.wait("PostgreSQL has them", lambda: metric(self.cluster.node(1), "holdfast_persist_lag_events") == 0,
                           PATIENCE_S)
-        self.cluster.server.run("crash")
+        self.server.run("crash")
         self.assertEqual((self.get(unknown).status, self.get(order).status), (404, 200))
         for method, path, body in (("POST", "/cancel", None), ("PATCH", "", {"reference": "HS-1"})):
             answer = self.stage.call(method, f"/v1/orders/{unknown}{path}", body, who="backend", key=f"{method}-unknown")
@@ -202,7 +202,7 @@ class OldOrders(unittest.TestCase):
         self.assertEqual(first["items"] + self.pages("", cursor=first["next_cursor"]), newest_first)
 
         # The database is away: a list has all that memory has, and leads to a 503.
-        self.cluster.server.run("crash")
+        self.server.run("crash")
         fresh = self.order("now", "u3", "B")
         now = [fresh, late] + [o["order_id"] for o in newest_first if o["sale_id"] == "now"]
         mine = [fresh] + [o["order_id"] for o in newest_first if (o["sale_id"], o["user_id"]) == ("now", "u3")]
@@ -226,7 +226,7 @@ class OldOrders(unittest.TestCase):
 
         # Back again: what that cursor leads to is the rest, each once.
         begun = self.stage.expect(200, "GET", "/v1/orders?limit=2", who="user:u3").json
-        self.cluster.server.run("start")
+        self.server.run("start")
         self.cluster.wait("old orders are there again", lambda: self.get(list(orders)[0]).status == 200 and
                           self.stage.call("GET", "/v1/orders?sale_id=old&limit=1", who="backend").json.get("items"), PATIENCE_S)
         rest = self.pages("", who="user:u3", limit=3, cursor=begun["next_cursor"])
@@ -236,4 +236,4 @@ class OldOrders(unittest.TestCase):
 
 if __name__ == "__main__":
     require_postgres()
-    unittest.main(argv=sys.argv[:1] + [f"OldOrders.{name}" if "." not in name else name for name in sys.argv[2:]])
+    harness.run_unittest(OldOrders)

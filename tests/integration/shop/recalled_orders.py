@@ -5,22 +5,23 @@ Usage: recalled_orders.py BUILD [TEST]
 """
 import concurrent.futures
 import json
-import sys
 import time
 import unittest
 
 import harness
 from clients.times import at
-from clusters.with_postgres import PATIENCE_S, ClusterWithPostgres
+from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
 BUILD = harness.build()
+PATIENCE_S = 90  # on a busy machine
 
 
 class RecalledOrders(unittest.TestCase):
     def start(self, nodes, *options):
-        self.cluster = self.enterContext(ClusterWithPostgres(BUILD, nodes, options))
+        self.cluster, self.server, self.url = self.enterContext(
+            cluster_with_postgres(BUILD, "--shards", "4", *options, nodes=nodes))
         self.time = TimeJump(BUILD, self.cluster)
 
     def short_sale(self, units, **changes):
@@ -54,6 +55,10 @@ class RecalledOrders(unittest.TestCase):
             return leader is not None and leader.status()["orders"] == 0
         self.cluster.wait("the orders have left memory", empty, PATIENCE_S)
 
+    def audit(self):
+        wait_persisted(self.cluster, PATIENCE_S)
+        self.cluster.ctl("audit", "--postgres-url", self.url)
+
     def test_refund_payment_and_a_database_that_is_away(self):
         self.start(nodes=1)
         self.short_sale(100, late_payment="accept_if_available")
@@ -78,24 +83,24 @@ class RecalledOrders(unittest.TestCase):
         self.assertEqual(self.stock(), (96, 0, 4))
         unknown = late["order_id"][:-4] + "ZZZ" + late["order_id"][-1:]
         self.assertEqual(self.refund(unknown).status, 404)
-        self.cluster.audit()
+        self.audit()
 
-        self.cluster.server.run("crash")
+        self.server.run("crash")
         answer = self.refund(third["order_id"])
         self.assertEqual((answer.status, answer.code), (503, "ARCHIVE_AWAY"), answer.body)
         self.assertGreaterEqual(int(answer.headers["retry-after"]), 1)
         self.assertEqual(self.refund(unknown, "again").status, 404)  # known by now
-        self.cluster.server.run("start")
+        self.server.run("start")
         answer = self.cluster.wait("the refund works", lambda: (lambda a: a if a.status == 200 else None)(
             self.refund(third["order_id"])), PATIENCE_S)
         self.assertEqual(answer.json["status"], "refunded")
         self.assertEqual(self.stock(), (98, 0, 2))
-        self.cluster.audit()
+        self.audit()
         self.forget()  # once more, and without a trace
         self.assertEqual(self.stock(), (98, 0, 2))
         answer = self.refund(paid["order_id"], "third")
         self.assertEqual((answer.status, answer.json.get("order_status")), (409, "refunded"), answer.body)
-        self.cluster.audit()
+        self.audit()
 
     def test_dispute_won_weeks_later(self):
         """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
@@ -104,8 +109,8 @@ class RecalledOrders(unittest.TestCase):
         self.short_sale(100)
         order = self.order("u", quantity=2)
         order_id, amount = order["order_id"], order["amount"]
-        self.cluster.wait("the end of the sale is accepted", lambda: self.cluster.ctl(  # it is refused once it has passed
-            "sale", "put", "old", "--closes", "+1s", status=None).returncode == 0)
+        self.cluster.wait("the end of the sale is accepted", lambda: self.cluster.ctl_succeeds(  # one that has passed is refused
+            "sale", "put", "old", "--closes", "+1s"))
         self.assertEqual(self.cluster.stage.pay(order_id, "evt-1", amount).status, 200)
 
         def went_back(total, second):
@@ -121,7 +126,7 @@ class RecalledOrders(unittest.TestCase):
             self.wait_until_forgotten()
             self.assertEqual(went_back(total, second), (status, total))
             self.assertEqual(self.stock(), (98, 0, 2 if status == "paid" else 0))
-            self.cluster.audit()
+            self.audit()
 
     def test_leader_killed_in_the_middle(self):
         self.start(nodes=3)
@@ -152,9 +157,9 @@ class RecalledOrders(unittest.TestCase):
                 node.start()
         self.cluster.wait_ready()
         self.assertEqual(len(set(self.cluster.digests().values())), 1)
-        self.cluster.audit()
+        self.audit()
 
 
 if __name__ == "__main__":
     require_postgres()
-    unittest.main(argv=sys.argv[:1] + [f"RecalledOrders.{name}" if "." not in name else name for name in sys.argv[2:]])
+    harness.run_unittest(RecalledOrders)

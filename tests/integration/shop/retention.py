@@ -5,11 +5,10 @@ the database over.
 Usage: retention.py BUILD [Retention.test_3_erase]
 """
 import subprocess
-import sys
 import time
 import unittest
 
-import harness  # noqa: F401
+import harness
 from clients.demo_shop import after_adoption, open_sale, report
 from demo_cluster import DEMO, ENVIRONMENT, ctl, demo
 from holdfastctl import FAILURE, OK, REFUSED, USAGE
@@ -401,11 +400,10 @@ class Retention(unittest.TestCase):
                     for table in ("payments", "outbox")]
 
         self.assertEqual((named("Mia Moss"), named("Noa Noon")), ([2, 4], [1, 2]))
-        wait("the user can be erased", lambda: DEMO.ctl("user", "erase", "mia", "--yes", status=None).returncode == OK, 120, 0.1)
+        wait("the user can be erased", lambda: DEMO.ctl_succeeds("user", "erase", "mia", "--yes"), 120, 0.1)
         self.assertEqual((named("Mia Moss"), named("Noa Noon")), ([0, 0], [1, 2]))
         audit()
 
 
 if __name__ == "__main__":
-    del sys.argv[1]
-    unittest.main()
+    harness.run_unittest(Retention)

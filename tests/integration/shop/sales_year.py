@@ -7,7 +7,7 @@ Usage: sales_year.py BUILD
 import datetime
 
 import harness
-from clusters.with_postgres import ClusterWithPostgres
+from clusters.persisting import cluster_with_postgres, wait_persisted
 from faultclock import FaultClock
 from skips import require_postgres
 from time_jump import DAY_MS
@@ -17,15 +17,16 @@ PRICE = 250
 
 
 class Year:
-    def __init__(self, cluster):
-        self.cluster, self.stage = cluster, cluster.stage
+    def __init__(self, cluster, url):
+        self.cluster, self.stage, self.url = cluster, cluster.stage, url
         self.node = cluster.nodes[0]
         self.clock = FaultClock(BUILD / "tests/faults/libfaultclock.so", cluster.path(""), "node")
         self.node.environment.update(self.clock.environment)
         self.orders = []
 
     def audit(self, what):
-        self.cluster.audit()
+        wait_persisted(self.cluster, 90)
+        self.cluster.ctl("audit", "--postgres-url", self.url)
         print(f"{what}: the sums are right", flush=True)
 
     def go_to(self, day, orders_in_memory):
@@ -122,9 +123,8 @@ def play(year):
 
 def main():
     require_postgres()
-    year = Year(ClusterWithPostgres(BUILD, nodes=1))
-    with year.cluster:
-        play(year)
+    with cluster_with_postgres(BUILD, "--shards", "4") as (cluster, _, url):
+        play(Year(cluster, url))
 
 
 if __name__ == "__main__":

@@ -1,11 +1,10 @@
-"""What tests do to running programs with signals."""
+"""Freezes processes by their ids, and waits until they have stopped."""
 import contextlib
 import os
-import re
 import signal
 from collections.abc import Iterator
 
-from processes import Process, is_stopped, wait
+from processes import is_stopped, wait
 
 
 @contextlib.contextmanager
@@ -19,10 +18,3 @@ def frozen(*pids: int) -> Iterator[None]:
     finally:
         for pid in pids:
             os.kill(pid, signal.SIGCONT)
-
-
-def reload(process: Process, pattern: str = " reloaded ") -> None:
-    """Sends SIGHUP, and waits for a new line of the log that matches. The spaces in the default exclude "not reloaded:"."""
-    before = len(process.lines)
-    process.child.send_signal(signal.SIGHUP)
-    wait(f"{process.name} logs {pattern!r}", lambda: any(re.search(pattern, line) for line in process.lines[before:]))
