@@ -27,10 +27,8 @@ def tests_of(script: Mapping[str, Any]) -> dict[str, Callable[..., object]]:
     return {name: test for name, test in script.items() if name.startswith("test_")}
 
 
-def run_tests(script: dict[str, Any], *shared: object, **how: Any) -> None:
+def run_tests(script: Mapping[str, Any], *shared: object, **how: Any) -> None:
     """run_cases for the functions test_… of a script, given as its globals()."""
-    if "BUILD" in script and script["BUILD"] in (None, pathlib.Path()):
-        script["BUILD"] = build()
     run_cases(tests_of(script), *shared, **how)
 
 

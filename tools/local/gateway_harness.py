@@ -1,6 +1,6 @@
 """A gateway in front of one node, callers of every kind, and an HTTP client that sees every byte.
 
-Used by gateway_http.py (the table of cases) and gateway_behaviour.py. Standard library only.
+Standard library only.
 """
 import base64
 import contextlib
@@ -15,10 +15,8 @@ import shutil
 import signal
 import socket
 import struct
-import sys
 import tempfile
 import time
-import traceback
 import uuid
 
 import programs
@@ -120,7 +118,7 @@ NODE_ENVIRONMENT = {"HOLDFAST_LISTEN_HTTP": "127.0.0.1:0"}
 
 class Stage(Holdfastctl):
     """Node, gateway, secrets."""
-    https_workers = False  # every stage serves HTTPS with two workers; see main
+    https_workers = False  # every stage serves HTTPS with two workers; see tests/support/clusters/gateway.py
 
     def __init__(self, gateway, node, options=(), folder=None, secrets=None, cluster_key=False):
         """folder: where secrets and data are, kept at the end; None: a new one, removed at the end. secrets: what
@@ -355,60 +353,3 @@ class Stage(Holdfastctl):
         body = json.dumps({"type": "payment.succeeded", "order_id": order, "amount": amount,
                            "currency": currency}).encode()
         return self.call("POST", "/v1/payments/events", body, headers=self.signature(event, body))
-
-
-class RestartingStage(Stage):
-    """Its gateway can get other options."""
-    changed = False  # it runs with those of a test
-
-    def restart(self, *options, environment=None):
-        self.changed = bool(options or environment)
-        self.gateway.stop()
-        self.start_gateway(*options, environment=environment)
-        self.wait_ready()
-
-
-def run_tests(names, prepare, https=False):
-    """A run for main: all functions test_… among the names (globals()) with one stage, prepared once."""
-    def run(gateway, node, only):
-        tests = {n[5:]: f for n, f in names.items() if n.startswith("test_")}
-        unknown = set(only) - set(tests)
-        assert not unknown, f"no such test: {unknown}"
-        failed = []
-        stage = RestartingStage(gateway, node)
-        try:
-            if https:
-                stage.use_https()
-            stage.start_node()
-            stage.start_gateway()
-            stage.wait_ready()
-            prepare(stage)
-            for name, test in tests.items():
-                if only and name not in only:
-                    continue
-                if stage.changed or stage.gateway.child.poll() is not None:
-                    stage.restart()
-                try:
-                    test(stage)
-                    print("ok", name)
-                except Exception:  # any failure of one test lets the others run
-                    failed.append(name)
-                    print("FAILED", name)
-                    traceback.print_exc(file=sys.stdout)
-        finally:
-            wrong = stage.close()
-        for line in wrong:
-            print("FAILED", line)
-        print(f"{len(failed)} failed; again:", *[word for word in sys.argv if word not in only], *failed)
-        return 1 if failed or wrong else 0
-    return run
-
-
-def main(run):
-    """run(stage factory): a test program's frame. Arguments: GATEWAY NODE; with --https-workers, the gateway serves
-    HTTPS and has two workers."""
-    if len(sys.argv) < 3:
-        print(f"usage: {sys.argv[0]} GATEWAY NODE [--https-workers] [NAME …]", file=sys.stderr)
-        return 2
-    Stage.https_workers = "--https-workers" in sys.argv
-    return run(sys.argv[1], sys.argv[2], [word for word in sys.argv[3:] if word != "--https-workers"])
