@@ -17,7 +17,7 @@ import time
 
 import harness  # noqa: F401
 from demo_cluster import BUILD, DEMO, ENVIRONMENT, ctl, demo
-from processes import start_time, wait
+from processes import start_time, wait, wait_until
 
 STEP_TIMEOUT_S = 120
 BENCH = BUILD + "/tools/bench/holdfast-bench"
@@ -63,7 +63,6 @@ def kill_in_turn(state):
 
 
 def play(command, state, *options):
-    """Reads the output to its end, and so also waits for the process that removes a sale's webhook."""
     done = subprocess.run([BENCH, command, "--state", state, "--ctl", DEMO.holdfastctl, "--kill-leader", *options],
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=2 * STEP_TIMEOUT_S)
     assert done.returncode == 0, done.stdout
@@ -83,7 +82,8 @@ def interrupted_sale(state):
                              "--units", "4", "--eligibilities", "30", "--payers", "2", "--payment-timeout", "60s"],
                             stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT)
     try:
-        wait("a webhook is registered", lambda: webhooks() != before, STEP_TIMEOUT_S, 0.2)
+        wait_until(lambda: webhooks() != before, STEP_TIMEOUT_S, 0.2)
+        assert webhooks() != before, "no webhook was registered"
         sale.send_signal(signal.SIGINT)
         assert sale.wait(timeout=STEP_TIMEOUT_S) == -signal.SIGINT
     finally:
