@@ -50,7 +50,7 @@ def main():
         cluster.node_options += [*databases, "--shards", "4"]
         with cluster:
             cluster.wait("the servers are written to", lambda: '"connected": false' not in cluster.ctl(
-                "persist", "status", "-o", "json", check=False).stdout, 120)
+                "persist", "status", "-o", "json", status=None).stdout, 120)
             for first in range(1, options.orders + 1, PART):
                 fill(lambda statement: main_server.sql(statement, url=urls[0]), first, min(first + PART - 1, options.orders))
             for to in ("b", "main"):

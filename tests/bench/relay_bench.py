@@ -69,7 +69,7 @@ def measure(outbox, name, sink, options):
         assert relay.running(), relay.lines
         time.sleep(0.01)
     seconds = time.monotonic() - begun
-    cpu = next(float(line.split()[1]) for line in relay.get("/metrics")[1].splitlines()
+    cpu = next(float(line.split()[1]) for line in relay.metrics_text().splitlines()
                if line.startswith("process_cpu_seconds_total "))
     print(f"{name:8} {(options.events - first) / seconds:9,.0f} events/s {cpu / options.events * 1e6:7.1f} us each",
           flush=True)

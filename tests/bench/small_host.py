@@ -27,7 +27,7 @@ from memory_group import MemoryGroup  # noqa: E402
 MIB = 1 << 20
 ENTERED = "SMALL_HOST_NAMESPACE"
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "PG"))}
-# Debian's defaults, where private_pg.sh has others.
+# Debian's defaults, where private_pg.py has others.
 POSTGRES = ("shared_buffers=128MB", "max_connections=100", "fsync=on", "listen_addresses=127.0.0.1")
 POSTGRES_URL = "postgresql://postgres@127.0.0.1/postgres"
 

@@ -114,7 +114,10 @@ def check_answers(c):
         now = c.stage.call("POST", kept["path"], kept["body"], who=kept["who"], key=key, listener=kept["listener"])
         assert now.status == kept["status"], f"{key}: {now.status} {now.body}"
         assert now.headers.get("idempotency-replayed") == "true", f"{key}: done again: {now.body}"
-        answer = kept["answer"]
+        answer = dict(kept["answer"])
+        if answer.get("code") == "ORDER_LIMIT_REACHED":  # the recordings have an earlier wording of the texts for people
+            answer["title"] = "The user has reached the order limit"
+            answer["detail"] = "The user has reached this sale's limit of 2 orders per user."
         if "goods_amount" in now.json:  # new in release 0.3.0; older orders have no extras
             answer = {"goods_amount": answer["amount"], **answer}
         assert now.json == answer, f"{key}: {now.json} was {kept['answer']}"

@@ -10,7 +10,7 @@ def write(cluster: Cluster, part: int, _: Callable[..., dict], __: int) -> None:
     cluster.ctl("sku", "put", sku, "--title", "Signed")
     cluster.ctl("sku", "adjust", sku, "+7", "--reason", "found")
     cluster.ctl("credential", "revoke", f"gateway/old-{part}", "--confirm", f"gateway/old-{part}")
-    cluster.ctl("member", "remove", "9", "--confirm", "9", check=False)  # which is refused, and noted
+    cluster.ctl("member", "remove", "9", "--confirm", "9", status=None)  # which is refused, and noted
     cluster.ctl("page", "set", "--shop", "Halden", "--accent", "#7a1f5c")
     cluster.ctl("page", "set", f"sale{part}", "--description", "Grün. " * 140, "--terms-url", "https://shop.example/terms")
 

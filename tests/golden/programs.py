@@ -107,7 +107,7 @@ class Player:
 
     def command(self, line: str, n: int, terms: dict[str, str]) -> dict:
         arguments = shlex.split(fill(line.format(n=n, member=n + 1, **terms), self.names))
-        done = self.cluster.ctl(*arguments, "-o", "json" if n == 1 else "plain", check=False)
+        done = self.cluster.ctl(*arguments, "-o", "json" if n == 1 else "plain", status=None)
         out = json.loads(done.stdout) if n == 1 and done.stdout else [row.split("\t") for row in done.stdout.splitlines()]
         if arguments[0] == "audit":  # what it found is told to people
             out = [{k: row[k] for k in ("check", "subject", "ok")} if n == 1 else row[:3] for row in out]

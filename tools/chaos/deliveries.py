@@ -10,6 +10,7 @@ would answer there, and the cluster would tell of a system that gets no events.
 """
 import asyncio
 import collections
+import contextlib
 import json
 import os
 import signal
@@ -63,7 +64,8 @@ async def main(sale: str, holdfastctl: str) -> None:
     server = await asyncio.start_server(account.connection, "127.0.0.1", 0, backlog=128)
     url = "http://127.0.0.1:{}/".format(server.sockets[0].getsockname()[1])
     account.key = key_of(ctl(holdfastctl, f"webhook add {name} {url} --type eligibility --type order")["secret"])
-    print("ready", flush=True)
+    with contextlib.suppress(BrokenPipeError):  # The bench may have been interrupted already.
+        print("ready", flush=True)
     if asked := await asyncio.to_thread(sys.stdin.readline):
         count, seconds = map(float, asked.split())
         give_up = time.monotonic() + seconds

@@ -34,8 +34,8 @@ class Holdfastctl:
         return {**clean_environment(), **self.variables}
 
     def ctl(self, *arguments: object, status: int | None = OK, says: str | tuple[str, ...] = (),
-            stdin: str | None = None, environment: Mapping[str, str] | None = None, timeout: float | None = None,
-            check: bool = True) -> subprocess.CompletedProcess[str]:
+            stdin: str | None = None, environment: Mapping[str, str] | None = None,
+            timeout: float | None = None) -> subprocess.CompletedProcess[str]:
         """Returns the finished process.
 
         status: the expected exit status; None accepts any. says: a text, or several, that standard error must
@@ -46,7 +46,7 @@ class Holdfastctl:
                               env={**self.ctl_environment(), **(environment or {})}, timeout=timeout or self.ctl_timeout_s,
                               start_new_session=True)  # Linux shares CPU time by session, and this one may be busy.
         missing = [text for text in ([says] if isinstance(says, str) else says) if text not in done.stderr]
-        if check and status is not None and done.returncode != status:
+        if status is not None and done.returncode != status:
             wrong = f"exit status {done.returncode} instead of {status}"
         elif missing:
             wrong = f"standard error does not contain {missing}"

@@ -42,7 +42,7 @@ def silent(number):
 
 
 def silence(number):
-    return f"node {number} does not answer: start it, or compare its address and root key"
+    return f"node {number} does not answer: start it, or check its address and root key"
 
 
 LEADER = node(3, role="leader")
@@ -60,11 +60,11 @@ BOTH = {**NODE_DOWN, **NO_DATABASE, "problems": NODE_DOWN["problems"] + NO_DATAB
 NO_LEADER = {"status": "no leader: nothing can be ordered", "takes_orders": False, "leader_id": None, "time": None,
              "problems": [silence(1), silence(2), "node 3 is not ready"], "nodes": [silent(1), silent(2), node(3, ready=False)],
              "postgres": {"state": "none", "servers": [], "events_pending": 0, "lag_ms": 0}}
-STATES = {"well": ({}, "ok", "Orders are taken. Nothing needs you."),
-          "node down": (NODE_DOWN, "warn", "Orders are taken. Node 2 does not answer: start it."),
-          "PostgreSQL away": (NO_DATABASE, "warn", "Orders are taken. PostgreSQL does not answer: start it."),
-          "both": (BOTH, "warn", "Orders are taken. Node 2 does not answer: start it."),
-          "no leader": (NO_LEADER, "stop", "No orders are taken. Nodes 1 and 2 do not answer: start them.")}
+STATES = {"well": ({}, "ok", "Accepting orders. Nothing needs attention."),
+          "node down": (NODE_DOWN, "warn", "Accepting orders. Node 2 does not respond: start it."),
+          "PostgreSQL away": (NO_DATABASE, "warn", "Accepting orders. PostgreSQL does not respond: start it."),
+          "both": (BOTH, "warn", "Accepting orders. Node 2 does not respond: start it."),
+          "no leader": (NO_LEADER, "stop", "Not accepting orders. Nodes 1 and 2 do not respond: start them.")}
 
 
 def at(hours):
@@ -248,7 +248,7 @@ def test_what_matters_first(driver):
                 assert place(driver, ".chart")[1] < most, (headline, width)
             text = text_of(driver, "body")
             away = "PostgreSQL" in "".join(cluster.get("problems", []))
-            assert text.count(ERROR) == text.count("PostgreSQL does not answer") == away, text
+            assert text.count(ERROR) == text.count("PostgreSQL does not respond") == away, text
             assert "45 s behind" not in text and "not ready: " not in text, text
         assert text_of(driver, "summary") == "14 closed sales" and "Advent" not in shown(driver)
         assert len(driver.find_elements(By.CLASS_NAME, "sale")) == 3
@@ -262,14 +262,14 @@ def test_limits(driver):
     """One that is nearly reached is told while orders are taken, as all warnings are; one that is reached is a problem."""
     with dashboard(driver, sale("now", "open", 1)) as gateway:
         head = driver.find_element(By.TAG_NAME, "header")
-        eventually(driver, lambda: "Nothing needs you" in head.text, "the cluster is not well")
+        eventually(driver, lambda: "Nothing needs attention" in head.text, "the cluster is not well")
         gateway.cluster = {"warnings": ["users-max is nearly reached: 812 of 1000 users."]}
-        eventually(driver, lambda: "Orders are taken. Users-max is nearly reached: 812 of 1000 users." in head.text,
+        eventually(driver, lambda: "Accepting orders. Users-max is nearly reached: 812 of 1000 users." in head.text,
                    "the warning is missing")
-        assert "warn" in head.get_attribute("class") and "Nothing needs you" not in head.text, head.text
+        assert "warn" in head.get_attribute("class") and "Nothing needs attention" not in head.text, head.text
         gateway.cluster = {"status": "degraded: a limit is reached, new orders are refused", "takes_orders": False,
                            "problems": ["users-max is reached: 1000 of 1000 users."]}
-        eventually(driver, lambda: "No orders are taken. Users-max is reached" in head.text, "the problem is missing")
+        eventually(driver, lambda: "Not accepting orders. Users-max is reached" in head.text, "the problem is missing")
         assert "stop" in head.get_attribute("class"), head.get_attribute("class")
 
 
@@ -277,7 +277,7 @@ def test_backup(driver):
     with dashboard(driver, sale("now", "open", 1)) as gateway:
         gateway.cluster = {"backup": {"state": "ok", "age_ms": 200}}
         eventually(driver, lambda: text_of(driver, ".backup") == "The backup is less than 1 s old.", "the age is missing")
-        assert "Nothing needs you" in text_of(driver, "h1"), text_of(driver, "h1")
+        assert "Nothing needs attention" in text_of(driver, "h1"), text_of(driver, "h1")
         gateway.cluster = {"backup": {"state": "stale", "age_ms": 300000, "warning": "the backup is out of date"}}
         eventually(driver, lambda: "The backup is out of date." in text_of(driver, "h1"), "the warning is missing")
         assert text_of(driver, ".backup") == "The backup is 5 min old.", text_of(driver, ".backup")
@@ -288,18 +288,18 @@ def test_draw_that_waits(driver):
     lots = sale("lots", "open", 1, title="Lottery", allocation="draw", draws_at=at(-1))
     with dashboard(driver, lots) as gateway:
         head = driver.find_element(By.TAG_NAME, "header")
-        eventually(driver, lambda: "The draw of Lottery waits for its public value.\n"
-                   "It is the number of Sunday: holdfastctl sale draw lots VALUE" in head.text, "nobody is called")
-        assert "warn" in head.get_attribute("class") and "Nothing needs you" not in head.text, head.text
+        eventually(driver, lambda: "The draw of Lottery is waiting for its public value.\n"
+                   "Source: the number of Sunday. Run holdfastctl sale draw lots VALUE" in head.text, "nobody is called")
+        assert "warn" in head.get_attribute("class") and "Nothing needs attention" not in head.text, head.text
         gateway.draw = "done"
-        eventually(driver, lambda: "Nothing needs you" in head.text, "the draw is not forgotten")
+        eventually(driver, lambda: "Nothing needs attention" in head.text, "the draw is not forgotten")
 
 
 def test_no_leader(driver):
     """What only a leader tells is not known then."""
     with dashboard(driver, sale("now", "open", 1), cluster=NO_LEADER):
         eventually(driver, lambda: rows(driver, ".nodes"), "the nodes are missing")
-        assert rows(driver, ".nodes") == [["1", "does not answer", "", "", ""], ["2", "does not answer", "", "", ""],
+        assert rows(driver, ".nodes") == [["1", "not responding", "", "", ""], ["2", "not responding", "", "", ""],
                                           ["3", "not ready", "", "212 GB", "0 ms"]], rows(driver, ".nodes")
         assert not driver.find_element(By.CLASS_NAME, "events").is_displayed()
 
@@ -308,9 +308,9 @@ def test_silence(driver):
     """A gateway that is gone says nothing of orders: nor does the page."""
     with dashboard(driver, sale("now", "open", 1)) as gateway:
         gateway.silent = True
-        eventually(driver, lambda: text_of(driver, "h1") == "This gateway does not answer.", "nobody notices")
+        eventually(driver, lambda: text_of(driver, "h1") == "This gateway does not respond.", "nobody notices")
         gateway.silent = False
-        eventually(driver, lambda: "Nothing needs you" in text_of(driver, "h1"), "it does not go on")
+        eventually(driver, lambda: "Nothing needs attention" in text_of(driver, "h1"), "it does not go on")
         driver.get_log("browser")
 
 
@@ -321,8 +321,8 @@ def test_who_led(driver):
     with dashboard(driver, sale("now", "open", 1)):
         eventually(driver, lambda: driver.find_elements(By.CSS_SELECTOR, ".plot .leader"), "the change is missing")
         assert len({place(driver, f".chart:nth-child({i}) .leader")[0] for i in (1, 2, 3)}) == 1, "there are several axes"
-        assert text_of(driver, ".plot .leader") == "A\nnode 3 leads"
-        assert "Node 3 leads" in text_of(driver, ".history")
+        assert text_of(driver, ".plot .leader") == "A\nleader: node 3"
+        assert "Node 3 is the leader" in text_of(driver, ".history")
         charts = driver.find_element(By.CLASS_NAME, "charts")
         now = text_of(driver, ".chart")
         driver.execute_script("arguments[0].focus()", charts)
@@ -337,7 +337,7 @@ def test_gateway_without_buyers(driver):
     """It shows the orders of the cluster, and no empty charts of its own. Older nodes do not report their orders."""
     idle = {**HEALTHY["orders"], **{name: [0] * STEPS for name in ("placed", "refused", "turned_away", "p50_us", "p99_us")}}
     with dashboard(driver, sale("now", "open", 1), cluster={"orders": {**idle, "cluster_placed": [2500] * STEPS}}) as gateway:
-        eventually(driver, lambda: text_of(driver, ".calm") == "500 orders a second.", "the cluster's rate is missing")
+        eventually(driver, lambda: text_of(driver, ".calm") == "500 orders per second.", "the cluster's rate is missing")
         assert text_of(driver, ".chart li").split() == ["all", "gateways", "500"], text_of(driver, ".chart li")
         assert len(driver.find_elements(By.CLASS_NAME, "chart")) == 1
         assert "This gateway received no orders" in text_of(driver, ".scope")
@@ -353,9 +353,9 @@ def test_every_change_of_leader(driver):
     with dashboard(driver, *sales, cluster={"orders": orders}):
         eventually(driver, lambda: "opened" in text_of(driver, ".history"), "the sales are missing")
         lines = driver.find_elements(By.CSS_SELECTOR, ".chart:first-child .leader")
-        assert [line.text for line in lines] == ["", "A\nnode 3 leads"], [line.text for line in lines]
+        assert [line.text for line in lines] == ["", "A\nleader: node 3"], [line.text for line in lines]
         history = text_of(driver, ".history")
-        assert "A\nNode 2 leads" in history and "A\nNode 3 leads" in history and history.count("opened") == 8, history
+        assert "A\nNode 2 is the leader" in history and "A\nNode 3 is the leader" in history and history.count("opened") == 8, history
 
 
 # ---- sales ----
@@ -449,7 +449,7 @@ def test_orders(driver):
     the money. All of it with the keyboard alone."""
     with dashboard(driver, *SEVENTEEN, role="support") as gateway:
         gateway.orders = [order(1, "pending_payment", reference="H-1"), order(2, "paid"), order(3, "expired")]
-        assert find(driver, "nobody") == "No order, reference or buyer is called “nobody”."
+        assert find(driver, "nobody") == "No order, reference or buyer matches “nobody”."
         assert find(driver, "0C4M7A1C00R02") == find(driver, "H-1") == "1 order."
         card = text_of(driver, ".found")
         assert "2 × Jumper, size M" in card and "T1 pocket radio" in card and "€129.00" in card and "Refund" not in card, card
@@ -457,7 +457,7 @@ def test_orders(driver):
 
         press_with_keys(driver, "15 more minutes…")
         until = driver.execute_script("return new Date(arguments[0]).getTime() + 900000", gateway.orders[0]["pay_by"])
-        assert "The 2 units stay held until then." in text_of(driver, ".ask p")
+        assert "The 2 units stay reserved until then." in text_of(driver, ".ask p")
         press_with_keys(driver, "Give 15 minutes")
         eventually(driver, lambda: text_of(driver, ".find p").startswith("H-1 can be paid until "), "nobody says that it is done")
         path, body = gateway.changed.pop()
@@ -465,7 +465,7 @@ def test_orders(driver):
         assert driver.execute_script("return new Date(arguments[0]).getTime()", body["pay_by"]) == until
 
         press_with_keys(driver, "Cancel order…")
-        assert "The 2 units are free for others at once. The buyer owes nothing" in text_of(driver, ".ask p")
+        assert "The 2 units are released immediately. The buyer owes nothing" in text_of(driver, ".ask p")
         press_with_keys(driver, "Go back")
         assert not gateway.changed
         press_with_keys(driver, "Cancel order…", "Cancel the order")
@@ -504,7 +504,7 @@ def test_roles(driver):
             ("warehouse", set(), set())):
         with dashboard(driver, *SEVENTEEN, role=role, sees=".verdict.ok") as gateway:
             gateway.orders = waits
-            assert "Orders are taken." in text_of(driver, "h1")
+            assert "Accepting orders." in text_of(driver, "h1")
             all_parts = ("find", "charts", "nodes", "sales")
             seen = {part for part in all_parts if driver.find_element(By.CLASS_NAME, part).is_displayed()}
             assert seen == parts, (role, seen)

@@ -74,8 +74,8 @@ def test_for_all_and_for_one(cluster, driver, shop):
 def test_what_is_refused(cluster, driver, shop):
     put_sale(cluster, "strict")
     for name, value, said in (
-            ("home_url", "javascript:alert(1)", "a whole address"), ("help_url", "shop.example/help", "a whole address"),
-            ("logo_url", "https://ann:secret@shop.example/", "without a password"), ("terms_url", "https://", "a whole address"),
+            ("home_url", "javascript:alert(1)", "a complete URL"), ("help_url", "shop.example/help", "a complete URL"),
+            ("logo_url", "https://ann:secret@shop.example/", "without a password"), ("terms_url", "https://", "a complete URL"),
             ("picture_url", "https://shop.example/a b.jpg", "%20"), ("accent", "red", "#7a1f5c"),
             ("accent", "#fff;}", "#7a1f5c"), ("shop", "two\nlines", "one line"), ("shop", "ü" * 61, "120 bytes"),
             ("description", "x" * 1001, "1000 bytes"), ("language", "German", "de or pt-BR"), ("robots", "yes", "index or")):

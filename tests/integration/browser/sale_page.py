@@ -529,9 +529,9 @@ def test_settings(cluster, _, shop):
     secret = shop.options[3]
     for options, said in (
             (["--checkout-url", "shop.example/{order}"], "it must begin with https://"),
-            (["--checkout-url", "https://shop.example/pay"], "it must name the order"),
+            (["--checkout-url", "https://shop.example/pay"], "it must contain {token} or {order}"),
             (["--checkout-url", "https://shop.example/{token}"], "{token} needs --checkout-secret-file"),
-            (["--checkout-url", "https://shop.example/{id}"], "the only names in braces"),
+            (["--checkout-url", "https://shop.example/{id}"], "the only supported placeholders"),
             (["--checkout-secret-file", secret, "--user-token-secret-file", secret], "have the same secret"),
             (["--checkout-url", "https://shop.example/{order}"], None)):
         done = subprocess.run([gateway, "--check-config", "--cluster-key-file", cluster.link_keys.gateway(), *options],

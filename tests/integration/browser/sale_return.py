@@ -148,7 +148,7 @@ def test_shared_link(cluster, driver, shop):
 
 def test_sign_in_url_is_validated(cluster, _, shop):
     for url, said in (("shop.example/in", "must begin with https://"), ("https://{sale}.shop.example/", "a fixed host"),
-                      ("https://shop.example/?to={url}", "the only name in braces"),
+                      ("https://shop.example/?to={url}", "the only supported placeholder"),
                       ("https://shop.example/sign in", "percent-encoded"), ("https://shop.example/in/{sale}", None)):
         done = subprocess.run([cluster.stage.gateway_path, "--check-config", "--cluster-key-file", cluster.link_keys.gateway(),
                                "--sign-in-url", url], capture_output=True, text=True, timeout=PATIENCE_S)

@@ -103,10 +103,10 @@ def check_sinks(driver):
         closed.bind(("127.0.0.1", 0))  # ours, and nobody listens
         ctl("webhook", "add", "warehouse", f"http://127.0.0.1:{closed.getsockname()[1]}/", "--from-start")
         head = driver.find_element(By.CLASS_NAME, "verdict")
-        wait("the webhook is named", lambda: "Orders are taken. Webhook warehouse takes no events." in head.text)
+        wait("the webhook is named", lambda: "Accepting orders. Webhook warehouse is unavailable." in head.text)
         assert "connect" in head.text, head.text
         events = driver.find_element(By.CLASS_NAME, "events").text
-        assert "webhook warehouse takes none" in events and "webhook shop" in events, events
+        assert "webhook warehouse unavailable" in events and "webhook shop" in events, events
         ctl("webhook", "remove", "warehouse", "--yes")
 
 
@@ -115,7 +115,7 @@ def check_dashboard(driver, base):
     driver.get(ENVIRONMENT["HOLDFAST_ADMIN_URL"] + "/dashboard")
     with open(ENVIRONMENT["HOLDFAST_ADMIN_KEY_FILE"]) as file:
         driver.find_element(By.CSS_SELECTOR, ".key input").send_keys("hf_wrong" + Keys.ENTER)
-        wait("a wrong key is refused", lambda: "not known" in driver.find_element(By.CSS_SELECTOR, ".wrong").text)
+        wait("a wrong key is refused", lambda: "does not know this API key" in driver.find_element(By.CSS_SELECTOR, ".wrong").text)
         driver.find_element(By.CSS_SELECTOR, ".key input").send_keys(file.read().strip() + Keys.ENTER)
 
     def headline():
@@ -124,11 +124,11 @@ def check_dashboard(driver, base):
     def phase():
         return ctl("sale", "list")[0]["phase"]
 
-    wait("the cluster is healthy", lambda: headline() == "Orders are taken. There is money to return.")
+    wait("the cluster is healthy", lambda: headline() == "Accepting orders. There are payments to refund.")
     assert ctl("status")["status"] == "healthy"
     wait("the gift is shown", lambda: driver.find_element(By.CLASS_NAME, "money").text.split("\n")[-1] == "¥5,000")
     check_sinks(driver)
-    wait("the warehouse is forgotten", lambda: headline() == "Orders are taken. There is money to return.")
+    wait("the warehouse is forgotten", lambda: headline() == "Accepting orders. There are payments to refund.")
     for action, after in (("Pause", "paused"), ("Resume", "open")):
         wait(f"a button {action}", lambda: driver.find_element(By.CSS_SELECTOR, ".sale button").text == action + "…")
         driver.find_element(By.CSS_SELECTOR, ".sale button").click()
@@ -136,7 +136,7 @@ def check_dashboard(driver, base):
         wait(f"the sale is {after}", lambda: phase() == after)
     with open(base + "/demo/demo.json") as file:
         os.kill(json.load(file)["processes"]["node-1"]["pid"], signal.SIGKILL)
-    wait("a dead node is noticed", lambda: headline().startswith("No orders are taken."))
+    wait("a dead node is noticed", lambda: headline().startswith("Not accepting orders."))
     assert "stop" in driver.find_element(By.TAG_NAME, "header").get_attribute("class")
 
 

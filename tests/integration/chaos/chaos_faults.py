@@ -255,7 +255,7 @@ def write_error(stand, load):
         load.wait_for(10)
     stand.wait_ready()
     with faults.make(stand, "write-error", where="checkpoint").on("follower") as f:
-        log_says(stand, f.victims[0], "no checkpoint could be written|checkpoint failed")
+        log_says(stand, f.victims[0], "cannot write a checkpoint|checkpoint failed")
         assert stand.parts(f.victims)[0].running()
     stand.wait_ready()
 

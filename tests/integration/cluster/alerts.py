@@ -143,7 +143,7 @@ class Monitored(unittest.TestCase):
             self.soon("the alert", lambda: self.prometheus.fires("HoldfastPostgresAway"))
             self.cluster.wait("the metric, too", lambda: self.prometheus.query("holdfast_persist_lag_seconds > 2"))
             # Orders go on, so the node stays in service, and says what is wrong.
-            self.assertIn("[!]PostgreSQL is away", self.leader_is_ready())
+            self.assertIn("[!]PostgreSQL is unavailable", self.leader_is_ready())
             server.run("start")
             self.cluster.wait("all is well again", lambda: self.status()[0] == 0)
 
@@ -217,7 +217,7 @@ class Http(unittest.TestCase):
         for node in cluster.nodes:
             del node.environment["HOLDFAST_LISTEN_HTTP"]
         with cluster:
-            said = [line for node in cluster.nodes for line in node.process.lines if "no /metrics over HTTP" in line]
+            said = [line for node in cluster.nodes for line in node.process.lines if "/metrics is not served" in line]
             self.assertGreaterEqual(len(said), 1)
 
 

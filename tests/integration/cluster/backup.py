@@ -123,7 +123,7 @@ def kill_the_giver(old, rounds):
         old.wait_ready()
     victim.kill()
     old.ctl_json("snapshot", "save", old.path("dead.snapshot"), "--node", victim.id, "--timeout", "1s", status=UNREACHABLE,
-                 says=f"node {victim.id} gives no snapshot")
+                 says=f"node {victim.id} could not provide a snapshot")
     # Nobody need know which node is down.
     old.ctl_json("snapshot", "save", old.path("others.snapshot"))
     # Without a majority nobody knows who has everything; the last node gives what it has.
@@ -131,7 +131,7 @@ def kill_the_giver(old, rounds):
     leader.kill()
     last = next(n for n in old.nodes if n not in (victim, leader))
     old.ctl_json("snapshot", "save", old.path("last.snapshot"), "--timeout", "1s", status=UNREACHABLE,
-                 says=("no leader answers", "--node"))
+                 says=("no leader responds", "--node"))
     old.ctl_json("snapshot", "save", old.path("last.snapshot"), "--node", last.id, "--timeout", "5s",
                  says="may lack newer orders")
     old.ctl_json("snapshot", "verify", old.path("last.snapshot"))
@@ -179,7 +179,7 @@ def mixed(build, old, saved):
             wrong = new.node(1).start()
             new.wait("the wrong member stops", lambda: not wrong.running())
         assert wrong.process.stop() == FAILURE, wrong.process.lines[-3:]
-        assert "was restored from another backup than node" in wrong.process.lines[-1], wrong.process.lines[-3:]
+        assert "was restored from a different backup than node" in wrong.process.lines[-1], wrong.process.lines[-3:]
         new.ctl_json("node", "rebuild", wrong.dir, "--yes")
         wrong.start()
         new.wait_ready()
@@ -338,7 +338,7 @@ def take_over(build, database):
             (7, 3, 3, 2, False), dry
         assert dry["from_cluster_id"] == old.id, dry
         new.ctl_json(*arguments, status=USAGE,
-                     says=(f"cluster {old.id} seems to be running: it wrote", f"cluster {old.id} stops writing"))  # not confirmed
+                     says=(f"cluster {old.id} seems to be running: it wrote", f"cluster {old.id} will never be able to write"))  # not confirmed
         database.sql("UPDATE holdfast.watermark SET updated_at = updated_at - interval '1 hour'")
         said = new.ctl(*arguments, "--dry-run", "-o", "json").stderr
         assert "seems to be running" not in said, said
@@ -355,7 +355,7 @@ def take_over(build, database):
         assert done == {**dry, "adopted": True, "selling": False, "losses": []}, (done, dry)
         assert database.sql("SELECT count(*) FROM holdfast.set_aside WHERE kind = 'order'") == "7"
         new.ctl_json(*arguments, "--yes", status=REFUSED,
-                     says=(f"belongs to cluster {new.id} already", "cluster resume --dry-run"))
+                     says=(f"already belongs to cluster {new.id}", "cluster resume --dry-run"))
         # No cursor stands where events of the new cluster will be, nor where a relay that still sends left it.
         assert database.sql("SELECT count(*) FROM holdfast.delivered JOIN holdfast.watermark w USING (shard) "
                             "WHERE delivered.sequence < w.sequence") == "4"

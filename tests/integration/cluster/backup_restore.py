@@ -226,7 +226,7 @@ class BackupRestore(unittest.TestCase):
         self.assertEqual(self.cluster.ctl_json(*command)["postgres"], "unchanged")
         self.assertEqual(self.restore(OK, "--index", self.middle["index"], *self.options(own))["postgres"], "unchanged")
         self.assert_rows(own, self.end_rows, self.end["index"])
-        self.restore(REFUSED, "--postgres-url", own["main"], says="on none of the PostgreSQL servers")
+        self.restore(REFUSED, "--postgres-url", own["main"], says="not found on any PostgreSQL server")
 
     def check_refused_databases(self):
         urls = self.new_databases("middle")

@@ -105,7 +105,7 @@ class Service(unittest.TestCase):
             self.assertEqual(len(files(c, "*.snapshot")), 1)
             self.assertEqual(self.restored_orders(c), len(load.placed))
             backup = c.start_backup(directory, "--snapshot-every", "1s")
-            backup.wait_for("verified .* and the log that leads to it")
+            backup.wait_for("verified .* and the log since the previous snapshot")
 
     def test_gap_and_damage(self):
         with Cluster(BUILD, nodes=1, node_options=("--trailing-entries", "1")) as c:
@@ -124,7 +124,7 @@ class Service(unittest.TestCase):
             c.wait_ready()
             write_past_checkpoint(c)
             backup = c.start_backup(directory)
-            backup.wait_for(r"gap: no node has the log entries \d+ to \d+")
+            backup.wait_for(r"gap: the log entries \d+ to \d+ are no longer on any node")
             wait_state(c, "gap")
             self.assertEqual(self.restored_orders(c), status(c)["orders"])
             backup.stop()
@@ -132,7 +132,7 @@ class Service(unittest.TestCase):
             os.truncate(damaged, os.path.getsize(damaged) - 1)
             backup = c.start_backup(directory, "--snapshot-every", "1s")
             backup.wait_for(f"verification failed: {re.escape(damaged)}")
-            backup.wait_for("verified .* and the log that leads to it")
+            backup.wait_for("verified .* and the log since the previous snapshot")
             wait_state(c, "ok")
 
     def test_removed_files_are_replaced(self):
@@ -164,14 +164,14 @@ class Service(unittest.TestCase):
             node.kill()
             shutil.rmtree(node.dir)
             node.start("--new-cluster")
-            backup.wait_for("nothing is saved: .* which the cluster does not have")
+            backup.wait_for("nothing is being saved: .* which the cluster does not have")
             sizes = {path: os.path.getsize(path) for path in files(c, "*")}
             last = int(backup.wait_for(r"ends with log entry (\d+)")[1])
             while node.status()["commit_index"] <= last:
                 c.ctl("sku", "put", uuid.uuid4().hex)
             backup.stop()
             backup = c.start_backup(directory)
-            backup.wait_for("nothing is saved")
+            backup.wait_for("nothing is being saved")
             self.assertEqual({path: os.path.getsize(path) for path in files(c, "*")}, sizes)
             # Restored, with a new id.
             snapshot = files(c, "*.snapshot")[-1]
@@ -196,7 +196,7 @@ class Service(unittest.TestCase):
             with c:
                 backup = c.start_backup(c.path("impatient"), *url, "--snapshot-every", "1s", environment=path)
                 backup.wait_for("hold 0 of the cluster's 1 shards")
-                backup.wait_for("the dump of PostgreSQL failed")
+                backup.wait_for("the PostgreSQL dump failed")
                 wait_state(c, "incomplete")
                 backup.stop()
                 backup = c.start_backup(c.path("backup"), *url, environment=path)
@@ -219,7 +219,7 @@ class Service(unittest.TestCase):
         c.ctl("sku", "put", "in-the-dump")
         c.wait("the SKU is in PostgreSQL", lambda: b"in-the-dump" in database.dump(database.url))
         backup = c.start_backup(directory)
-        backup.wait_for("PostgreSQL, which is NOT backed up")
+        backup.wait_for("PostgreSQL database is NOT backed up")
         wait_state(c, "incomplete")
         backup.stop()
         backup = c.start_backup(directory, "--no-postgres")

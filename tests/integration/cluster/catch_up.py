@@ -30,7 +30,7 @@ CHUNK = r"install: chunk .*durable=1"
 VERIFYING = r"install: verifying"
 SWITCHED = r"install: switched"
 LOADED = r"install: loaded"
-RESUMED = r"install: goes on where it stopped"
+RESUMED = r"install: resuming"
 
 
 def has_said(node, pattern):

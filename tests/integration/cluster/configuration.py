@@ -59,7 +59,7 @@ def test_a_broken_file_changes_nothing(stage):
     good = pathlib.Path(stage.path("api-keys")).read_text()
     stage._write("api-keys", good + "backend admin " + "0" * 64 + "\n")  # another role
     stage.gateway.reload("not reloaded")
-    stage.gateway.wait_for("this name has another role")
+    stage.gateway.wait_for("gives this name a different role")
     stage.expect(200, "GET", "/v1/skus", who="viewer")
     stage._write("api-keys", "# none\n")
     stage.gateway.reload()
@@ -202,7 +202,7 @@ def test_options_that_the_cluster_does_not_follow(stage):
                    environment=gateway_harness.NODE_ENVIRONMENT)
     stage.processes.append(node)
     node.wait_for(r"--orders-max: orders-max = 5 has no effect: this cluster has \d+, and limits are never lowered")
-    node.wait_for(rf"the cluster knows this node at 127.0.0.1:{stage.raft_port}/.*, not at 127.0.0.1:{port}/")
+    node.wait_for(rf"the cluster knows this node at 127.0.0.1:{stage.raft_port}/.*, but its own --member says 127.0.0.1:{port}/")
     stage.wait_ready()
     node.wait_for("events-max = 4000000000 has no effect")
     assert node.count("has no effect") == 2, node.lines

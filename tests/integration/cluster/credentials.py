@@ -70,8 +70,8 @@ def check_revoked(c):
     erase = ("user", "erase", "tom", "--only", "staff", "--dry-run")
     c.ctl(*erase, says="credential revoke warehouse/tom")
     assert order("bob").status == 201
-    for name, said in (("warehouse/tomm", "nobody has changed anything with"), ("warehouse/tom", ""),
-                       ("gateway/g2", "do not know which gateways"), ("gateway/g1", "")):
+    for name, said in (("warehouse/tomm", "shows no changes made with"), ("warehouse/tom", ""),
+                       ("gateway/g2", "no list of gateway credentials"), ("gateway/g1", "")):
         warned = c.ctl("credential", "revoke", name, "--confirm", name).stderr
         assert said in warned if said else warned == "", warned
         c.ctl("sku", "list", "--cluster-key-file", credential(c, name), status=REFUSED, says=f"{name} was revoked")
@@ -101,7 +101,7 @@ def check_revoked(c):
     c.wait("the audit log gives the reason", lambda: any(e["reason"] == "revoked" for e in forbidden()))
     assert not [e for e in forbidden() if "wim" in e["credential"]], "top has asked for what it may not read"
     assert "gateway/g1" in c.ctl("credential", "list").stdout
-    c.ctl("credential", "revoke", "auditor/ada", "--yes", status=USAGE, says=("'auditor' is no kind", "viewer"))
+    c.ctl("credential", "revoke", "auditor/ada", "--yes", status=USAGE, says=("unknown kind of credential 'auditor'", "viewer"))
     c.ctl("credential", "revoke", "node/2", "--confirm", "node/2", status=USAGE, says="member remove")
 
 
@@ -125,7 +125,7 @@ def check_changed(c):
         write_private(other, os.urandom(32).hex() + "\n")
         c.ctl("credential", "create", "gateway/g6", c.path("foreign"), "--root-key-file", other)
         reload(c.path("foreign"))
-        c.stage.gateway.wait_for("the previous credential stays in use")
+        c.stage.gateway.wait_for("still using the previous credential")
         load.wait_for(100)
     assert not load.refused and load.retries == 0, (load.refused, load.retries)
     assert c.stage.call("GET", "/readyz").status == 200

@@ -79,7 +79,7 @@ def damaged_and_rebuilt(hurt, cluster, load):
         assert name in said and place in said and "holdfastctl node rebuild" in said, said
     load.wait_for(20)  # the others go on
 
-    cluster.ctl("node", "rebuild", cluster.node(1).dir, "--yes", status=REFUSED, says="uses this directory")
+    cluster.ctl("node", "rebuild", cluster.node(1).dir, "--yes", status=REFUSED, says="the directory is in use")
     assert not cluster.ctl_succeeds("node", "rebuild", node.dir)  # nobody confirmed
     rebuilt = cluster.ctl("node", "rebuild", node.dir, "--yes")
     aside = [p for p in pathlib.Path(node.dir).parent.glob(pathlib.Path(node.dir).name + ".damaged-*")
@@ -88,7 +88,7 @@ def damaged_and_rebuilt(hurt, cluster, load):
     aside[0].rename(str(aside[0]) + "-kept")  # so that the next case counts its own
 
     node.start("--new-cluster")  # ignored: the directory knows that it refills
-    node.process.wait_for("refilling: no votes")
+    node.process.wait_for("refilling: this node does not vote")
     node.process.wait_for("the log is whole")
     cluster.wait_ready()
     cluster.check_digests()

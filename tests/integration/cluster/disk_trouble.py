@@ -141,13 +141,13 @@ def spare_enospc(t, role):
     """No room for a spare segment: told, tried again, no harm while there is one; later the end."""
     node = t.pick(role)
     t.break_disk(node, "allocate */log/* errno=ENOSPC count=1")
-    node.process.wait_for("making a spare segment of .*No space left on device")
+    node.process.wait_for("cannot create a spare segment of .*No space left on device")
     t.serve()
     assert node.running(), "one failed spare ended the node"
     t.faults[node.id].set("allocate */log/* errno=ENOSPC", "write */log/*.tmp errno=ENOSPC")
     said = t.wait_end(node, r"creating a segment of \d+ bytes: No space left on device")
     # Each batch asks for a spare again, and that is no reason to say so each time.
-    repeated = sum("making a spare segment" in line for line in node.process.lines)
+    repeated = sum("cannot create a spare segment" in line for line in node.process.lines)
     assert repeated <= 2, f"one line {repeated} times"
     t.serve()
     t.back(node)
@@ -282,7 +282,7 @@ def checkpoint_fails(t, role, rules=("write */checkpoint*/* errno=ENOSPC",), nam
     node = t.pick(role)
     t.break_disk(node, *rules)
     t.cluster.wait("a failed checkpoint in the status", lambda: (node.status() or {}).get("checkpoint_failures", 0) > 0)
-    node.process.wait_for("no checkpoint could be written, 1 in a row")
+    node.process.wait_for("cannot write a checkpoint: failure 1 in a row")
     before = node.status()["checkpoint_index"]
     t.serve()
     health = t.cluster.ctl("endpoint", "health", status=None)
@@ -305,7 +305,7 @@ def checkpoint_root(t, role):
     t.faults[node.id].wait_hit("sync")
     t.faults[node.id].set("write */checkpoint/gen-*/data.mdb errno=EIO count=1")  # lets the sync go; the root is next
     node.process.wait_for("checkpoint failed: Input/output error")
-    node.process.wait_for("opened again after a failed write of its root")
+    node.process.wait_for("reopened after a failed write of its root page")
     before = node.status()["checkpoint_index"]
     t.mend(node)
     t.serve()
@@ -323,7 +323,7 @@ def no_room_to_be_filled(t, role):
         (n.status() or {}).get("first_index", 0) > 1 for n in t.cluster.nodes if n is not node))
     t.break_disk(node, "space */checkpoint free=4KiB")
     node.start()
-    said = node.process.wait_for(r"the rest takes up to .* free some space.*")[0]
+    said = node.process.wait_for(r"the rest of the checkpoint needs up to .* free some space.*")[0]
     node.process.wait_for(r"install: failed, 1 in a row: next attempt in 1 s")
     node.process.wait_for(r"install: failed, 3 in a row: next attempt in 4 s")
     t.serve()
@@ -349,7 +349,7 @@ def low_space_moves(t, role):
     assert node.status()["disk_low"] and node.status()["disk_free_bytes"] == 10 << 20
     for voter in t.cluster.nodes[:3]:
         t.mend(voter)
-    node.process.wait_for("enough again")
+    node.process.wait_for("enough space again")
     t.cluster.ctl("member", "remove", str(standby.id), "--yes")
     t.cluster.wait("the standby to end", lambda: not standby.running())
     t.cluster.nodes.remove(standby)

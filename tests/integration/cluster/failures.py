@@ -259,7 +259,7 @@ def test_gateway_cut_off_from_the_leader():
                 assert placed.status == 201, placed.body
                 c.stage.expect(200, "POST", f"/v1/orders/{placed.json['order_id']}/cancel", {}, who="backend")
                 c.network.heal()
-                c.wait("the direct way", lambda: any("the leader is reached again" in line
+                c.wait("the direct way", lambda: any("the leader is reachable again" in line
                                                      for line in c.stage.gateway.lines[said:]))
                 load.wait_for(20)
             assert c.leader() is leader and leader.status()["term"] == term, "leadership had no reason to move"
@@ -434,7 +434,7 @@ def test_a_member_of_another_format():
             link = Link(int(here.raft.rpartition(":")[2]), key, service=SERVICE_RAFT, node_id=3, cluster_id=cluster_id)
             link.send(hello(newer.raft.encode(), *formats))
             here.process.wait_for(rf"node 3 reads formats up to {formats[1]} and needs {formats[0]}, "
-                                  rf".* Upgrade the program of {side}")
+                                  rf".* Upgrade holdfastd on {side}")
             try:
                 link.receive()
                 raise AssertionError("a peer that was refused got an answer")

@@ -110,7 +110,7 @@ class Limits(unittest.TestCase):
         orders = fill(cluster, 0, USERS)
         code, record = status(cluster)
         self.assertEqual((code, record["status"]), (1, "degraded: a limit is reached, new orders are refused"))
-        self.assertIn("configure more and restart the nodes one after the other", record["problems"][0])
+        self.assertIn("configure a higher value and restart the nodes one at a time", record["problems"][0])
         manual = (harness.ROOT / "docs/reference/limits.md").read_text(encoding="utf-8")
         names = {i["name"] for i in record["limits"]}
         self.assertEqual({n for n in names if f"`{n}`" not in manual and f"--{n.replace('_', '-')}`" not in manual}, set())
@@ -118,7 +118,7 @@ class Limits(unittest.TestCase):
             self.restart(cluster.node(1), MORE)
             self.restart(cluster.node(2), MOST)
             cluster.wait("status names the third", lambda: any(
-                "once these were restarted with it, too: node 1, node 3" in w for w in status(cluster)[1]["warnings"]))
+                "once these nodes are also restarted with the new value: node 1, node 3" in w for w in status(cluster)[1]["warnings"]))
             self.assertFalse(asking.served.is_set())
             self.assertEqual(limit(cluster, "users_max"), {"name": "users_max", "used": USERS, "max": USERS})
             self.restart(cluster.node(3), MORE)
@@ -152,7 +152,7 @@ class Limits(unittest.TestCase):
         self.restart(cluster.node(1), MORE)
         self.restart(cluster.node(2), MORE)
         leader = cluster.leader()
-        leader.process.wait_for("this node has room to raise users_max from 1000 to 1500: waiting")
+        leader.process.wait_for("this node is configured to raise users_max from 1000 to 1500: waiting")
         self.assertEqual(limit(cluster, "users_max")["max"], USERS)
         away.options = ["--users-max", str(MORE)]
         away.start()
@@ -185,8 +185,8 @@ class Limits(unittest.TestCase):
         cluster.wait_ready()
         config.write_text(f"users-max = {MORE}\nevents-max = 2000000\norders-max = 5\n")
         node.signal(signal.SIGHUP)
-        said = [r"users-max = 1500 counts as soon as every node was restarted with it; until then this cluster has 1000",
-                r"events-max = 2000000 has no effect: this cluster began with 1000000, which cannot be changed",
+        said = [r"users-max = 1500 takes effect once every node is restarted with it; until then this cluster has 1000",
+                r"events-max = 2000000 has no effect: this cluster was created with 1000000, which cannot be changed",
                 r"orders-max = 5 has no effect: this cluster has 4000000, and limits are never lowered"]
         for line in said:
             node.process.wait_for(line)

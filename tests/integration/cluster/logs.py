@@ -109,7 +109,7 @@ def test_backup_and_its_children():
             wrapper.chmod(0o755)
             backup = c.start_backup(c.path("backup"), "--log-format", "json", "--postgres-url", database.url,
                                     environment={"PATH": f"{wrapper.parent}:{os.environ['PATH']}"})
-            backup.wait_for("the dump of PostgreSQL failed")
+            backup.wait_for("the PostgreSQL dump failed")
             assert backup.stop() == 0
             assert has(backup.lines, "error", "pg_dump", 'invalid output format ""wrong""'), backup.lines
             assert has(backup.lines, "info", "holdfastctl", "verified .*snapshot"), backup.lines

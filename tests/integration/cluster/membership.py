@@ -194,7 +194,7 @@ def test_mistakes():
         c.ctl("member", "move", one.id, *new_addresses(), status=USAGE, says=f"--confirm {one.id}")
         for node in (one, leader):
             said = c.ctl("member", "move", node.id, *new_addresses(), "--yes", status=REFUSED).stderr
-            assert re.search("present address.*stop it first", said), said
+            assert re.search("current address.*stop it first", said), said
         assert two.stop() == 0
         wait_disconnected(c, two)
         c.ctl("member", "move", one.id, *new_addresses(), "--yes", status=REFUSED, says="majority")
@@ -204,7 +204,7 @@ def test_mistakes():
         two.raft, two.address = new_addresses()
         with one.process.frozen():
             c.ctl("member", "move", two.id, two.raft, two.address, "--yes", "--timeout", "3s", status=UNKNOWN,
-                  says="not known whether")
+                  says="the outcome is unknown")
             c.ctl("member", "list", "--timeout", "1s", "--endpoints", f"{leader.address},{new_addresses()[0]}",
                   status=UNREACHABLE, says="1 of 3 nodes answer")
 
@@ -244,9 +244,9 @@ def test_guards():
         c.ctl("member", "add", "4", free.raft, free.raft, status=USAGE, says="both addresses")
         c.ctl("member", "add", "4", free.raft, free.address, "--as", "voter", status=USAGE)
         c.ctl("member", "remove", "2", status=USAGE, says="--confirm 2")
-        c.ctl("member", "replace", "2", "2", free.raft, free.address, "--yes", status=USAGE, says="id of its own")
+        c.ctl("member", "replace", "2", "2", free.raft, free.address, "--yes", status=USAGE, says="needs a new id")
         # Who is who.
-        c.ctl("member", "add", one.id, free.raft, free.address, status=REFUSED, says="is a member already")
+        c.ctl("member", "add", one.id, free.raft, free.address, status=REFUSED, says="is already a member")
         c.ctl("member", "add", "4", one.raft, free.address, status=REFUSED, says="another member uses")
         c.ctl("member", "add", "4", free.raft, one.address, status=REFUSED, says="another member uses")
         c.ctl("member", "promote", "4", status=REFUSED, says="not a member")
@@ -297,7 +297,7 @@ def test_drain():
         wait_disconnected(c, idle)
         c.ctl("member", "move-leader", "--yes", status=REFUSED, says="no other voter")
         # With the last one drained, too, nobody else can lead: it goes on serving until somebody can.
-        c.ctl("node", "drain", now.id, "--yes", status=FAILURE, says="still leads")
+        c.ctl("node", "drain", now.id, "--yes", status=FAILURE, says="still the leader")
         c.ctl("sku", "put", "A")
         c.ctl("sku", "adjust", "A", "+1")
         assert c.leader() is now

@@ -58,19 +58,19 @@ def test_one_command():
         one.start()
         two.start()
         waits(c, one, f"node 3 at {three.address}")
-        init(c, UNREACHABLE, f"node 3 at {three.address} does not answer")
+        init(c, UNREACHABLE, f"node 3 at {three.address} does not respond")
         nobody_leads(c)
         three.start()
         for node in c.nodes:
             waits(c, node, "'holdfastctl cluster init'")
-        c.ctl("status", status=FAILURE, says="waits for 'holdfastctl cluster init'")
-        init(c, USAGE, "nothing was done without being confirmed", arguments=[])
+        c.ctl("status", status=FAILURE, says="is waiting for 'holdfastctl cluster init'")
+        init(c, USAGE, "This needs confirmation: nothing was done", arguments=[])
         nobody_leads(c)
         begun = init(c, arguments=["--confirm", "init"])
         assert begun["created"] and begun["nodes_ready"] == 3 and begun["cluster_id"] == c.id, begun
         assert begun["format"] == 5, begun
         stock(c, 7)
-        again = init(c, says="there is a cluster already")
+        again = init(c, says="the cluster already exists")
         assert not again["created"] and again["leader_id"] == begun["leader_id"], again
         assert units(c) == 7
         c.check_digests()
@@ -127,7 +127,7 @@ def test_acknowledged_units_stay():
         three.start("--new-cluster")
         three.process.wait_for("no new cluster begins: node 2 has data")
         nobody_leads(c)
-        init(c, REFUSED, "there is a cluster, and nobody leads it")
+        init(c, REFUSED, "a cluster already exists but has no leader")
         three.kill()
         three.start("--new-cluster")
         three.process.wait_for("--new-cluster is ignored")
@@ -174,7 +174,7 @@ def test_flag_on_some():
         for node in c.nodes:
             assert node.stop() == 0
             node.start("--new-cluster")
-            node.process.wait_for("--new-cluster is ignored: this node has a cluster already")
+            node.process.wait_for("--new-cluster is ignored: this node already belongs to a cluster")
         c.wait_ready()
         assert units(c) == 7
 

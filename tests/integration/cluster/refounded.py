@@ -182,7 +182,7 @@ def test_database_remembers():
             c.ctl(*init)
             stock(c, 2)
             wait_persisted(c)
-            c.ctl(*init, says="there is a cluster already")
+            c.ctl(*init, says="the cluster already exists")
             history = server.sql("SELECT * FROM holdfast.outbox ORDER BY sequence", url)
 
             set_aside(c)

@@ -412,8 +412,8 @@ class Losses(unittest.TestCase):
         _, losses = self.lose()
         withheld = [row["description"] for row in losses if row["kind"] in ("exchange", "refund") and row["command"] is None]
         self.assertEqual(len(withheld), 2, losses)
-        self.assertIn("(cheap cost 200, A cost 250)", withheld[0])
-        self.shell("\n".join(description.partition("this repeats it: ")[2] for description in withheld))
+        self.assertIn("(at the time, cheap cost 200, A cost 250)", withheld[0])
+        self.shell("\n".join(description.partition(" and run: ")[2] for description in withheld))
         self.assertEqual(self.cluster.ctl_json("order", "get", repriced)["refunded_amount"], 250)
         self.cluster.ctl("order", "exchange", order, "--user", "b", status=REFUSED, says="not resumed")  # it is not listed
         self.cluster.ctl_json("order", "refund", order)
@@ -692,7 +692,7 @@ class Losses(unittest.TestCase):
         self.order("unknown")
         self.restore()
         self.database.run("start")
-        self.assert_adoption_keeps_hold("ends before the backup")
+        self.assert_adoption_keeps_hold("is older than the backup")
 
     def test_a_database_that_was_rebuilt_without_a_dump_does_not_end_the_hold(self):
         folder = pathlib.Path(self.cluster.path("continuous"))

@@ -91,7 +91,7 @@ class AuditEntries(unittest.TestCase):
 
         # Without an entry the change is still made, and is not recorded as a denied one.
         done = self.ctl("viewer/vera", "key", "add", "vera", "viewer")
-        self.assertIn("not in the audit log: that needs an admin or operator credential", done.stderr)
+        self.assertIn("not in the audit log: an audit entry requires an admin or operator credential", done.stderr)
         self.assertEqual(self.entries("--by", "vera"), [])
 
         # The node reports the copy after 20 seconds of its own time.

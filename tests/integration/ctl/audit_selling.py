@@ -239,7 +239,7 @@ class AuditWhileSelling(unittest.TestCase):
         for user in [self.ctl("order", "get", order)["user_id"] for order in (first, middle, newest)]:
             self.cluster.wait("the user has left memory, and is erased", lambda user=user: self.cluster.ctl_succeeds(
                 "user", "erase", user, "--yes", *self.direct))
-        self.tamper(first, "extras", "jsonb_set(extras, '{0,amount}', '491')", "orders row by row", "its lines and extras")
+        self.tamper(first, "extras", "jsonb_set(extras, '{0,amount}', '491')", "orders row by row", "its order lines and extras")
         for order, column, value, detail in (
                 (first, "replaced_by", f"holdfast.order_id('{middle}')", "does not name the order that holds"),
                 (first, "replaced_by", "NULL", "does not exist or was not exchanged"),
@@ -247,7 +247,7 @@ class AuditWhileSelling(unittest.TestCase):
                 (middle, "refunded", "0", "still holds units"),
                 (middle, "replaced_by", "NULL", "the order after it"),
                 (newest, "replaces", "paid_with", "the order before it"),
-                (newest, "amount", "1", "costs something")):
+                (newest, "amount", "1", "has an amount other than 0")):
             self.tamper(order, column, value, "exchanges", detail)
         self.audit(OK)
 

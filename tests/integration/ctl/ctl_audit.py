@@ -177,7 +177,7 @@ class TheAudit(Case):
             refuse = ("INSERT INTO holdfast.undelivered (sink, shard, sequence, aggregateid, state) "
                       "SELECT 'a-sink', shard, sequence, aggregateid, 'dead' FROM holdfast.outbox WHERE sequence = 3")
             CLUSTER.sql(refuse)
-            self.assertIn("1 events refused", self.green()["sink", "a-sink"]["detail"])
+            self.assertIn("1 failed events", self.green()["sink", "a-sink"]["detail"])
             for moved in ("+ 1000000", "- 1000000"):  # beyond the watermark; before what was refused
                 self.save("delivered", "sink = 'a-sink'")
                 self.tamper(f"UPDATE holdfast.delivered SET sequence = sequence {moved}",

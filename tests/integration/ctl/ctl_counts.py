@@ -48,7 +48,7 @@ class Counts(Case):
         self.expect(OK, "sale", "put", "tea", "--offer", "tea-set=100", "--offer", "cup=100", *OPEN)
         self.sell("tea", "tea-set", ["tea-1", "tea-2"])
         shelf = write("shelf.csv", "sku,stock\ncup,10\ntea-set,3\nsaucer,10\n")
-        self.expect(OK, "sku", "import", shelf, "--shipped-until", "-1h", says="left out 1 row whose SKU is made of parts")
+        self.expect(OK, "sku", "import", shelf, "--shipped-until", "-1h", says="skipped 1 row whose SKU is made of parts")
         self.assertEqual([self.figures(sku) for sku in ("cup", "saucer")], [(10, 8, 2), (10, 6, 4)])
 
         # Both kits were shipped. One comes back, and the cup that replaces it is shipped later, whatever else changes.
@@ -62,7 +62,7 @@ class Counts(Case):
             self.expect(REFUSED, "sku", "import", write("kit.csv", text), says="'tea-set' is made of parts")
         self.assertEqual(self.add(write("kit.csv", "sku,title,received\ntea-set,Tea set,\n")), (0, 0))
         self.assertEqual(CLUSTER.ctl_json("sku", "get", "tea-set")["title"], "Tea set")
-        exported = CLUSTER.ctl("sku", "export", says="left out 1 SKU with parts").stdout
+        exported = CLUSTER.ctl("sku", "export", says="skipped 1 SKU with parts").stdout
         self.assertEqual(("tea-set" in exported, "saucer" in exported), (False, True))
 
     def test_shopify(self):
@@ -121,12 +121,12 @@ class Counts(Case):
             self.assertEqual(self.add(erp(14, 5), "--shipped-until", until_first), (units, 0))
         gone = erp(12, 5)
         e(REFUSED, "sku", "import", gone, "--shipped-until", until_first,
-          says="'00900' has received 22 units. The file counts 17, and 3 were shipped: 2 are missing")
+          says="'00900' has received 22 units, but the file counts 17 and 3 were shipped: 2 are missing")
         self.assertEqual(self.add(gone, "--shipped-until", until_first, "--lower"), (0, 2))
         self.assertEqual(self.figures("00900"), (20, 16, 4))
         # A pallet falls: the file of before does not bring its units back.
         e(OK, "sku", "write-off", "00900", 5)
-        e(OK, "sku", "import", gone, "--shipped-until", until_first, says="'00900' was left alone")
+        e(OK, "sku", "import", gone, "--shipped-until", until_first, says="'00900' was not changed")
         self.assertEqual(self.figures("00900"), (15, 11, 4))
         e(OK, "sku", "adjust", "00900", 5)
         # Later all are shipped. A time that is still to come means that of the file.
@@ -160,7 +160,7 @@ class Counts(Case):
         self.open_sale("own", "own")
         self.sell("own", "own", ["u1", "u2", "u3"])
         self.expect(OK, "sku", "import", "-", "--shipped-until", "-1h", stdin="sku,stock,reserved\nown,10,3\n",
-                    says="in 1 row, the committed units may be those of unshipped orders")
+                    says="in 1 row, the committed units may belong to unshipped orders")
         self.assertEqual(count(10, 3), 7)
         self.assertEqual(count(10, 5), 5, "two are certainly for other orders")
         self.assertEqual(count(10, 3), 5, "it is not certain that these two are free again")
@@ -191,7 +191,7 @@ class Counts(Case):
         e(REFUSED, "sku", "import", "-", "--lower", stdin=file, says=hint)
         self.assertEqual(self.figures("bad-b"), (7, 7, 0))
         e(OK, "sku", "import", "-", "--lower", "--skip-bad-rows", stdin=file,
-          says="skipped line 2, 'bad-a': 3 units cannot be taken away, only 1 are available, so orders would lack 2")
+          says="skipped line 2, 'bad-a': 3 units cannot be removed: only 1 are available, so orders would be short by 2")
         self.assertEqual((self.figures("bad-a"), self.figures("bad-b")), ((5, 1, 0), (0, 0, 0)))
         # Every skipped row is named, and none of them makes a SKU.
         file = "sku,stock\nbad-b,3\nBAD-A,1\n'88,1\n88,2\nTwin,1\ntwin,1\n" + "".join(f"bad-{i},x\n" for i in range(30))
@@ -216,13 +216,14 @@ class Counts(Case):
     def test_what_is_told(self):
         e = self.expect
         e(OK, "sku", "import", "-", stdin="sku,stock\nc-1,5\n")
-        e(USAGE, "sku", "import", "-", "--shipped-until", "now", stdin="sku,received\nc-1,5\n", says="this file has none")
+        e(USAGE, "sku", "import", "-", "--shipped-until", "now", stdin="sku,received\nc-1,5\n",
+          says="this file has no stock column")
         e(USAGE, "sku", "import", "-", "--column", "colour=Farbe", stdin="sku,received\nc-1,5\n", says="must be NAME=HEADING")
         e(OK, "sku", "import", "-", "--column", "sku=Code", "--column", "stock=Menge", stdin="Code;Menge\nc-1;7\n")
         self.assertEqual(self.figures("c-1"), (7, 7, 0))
         for sku, status in (("c-new", OK), ("C-1", REFUSED)):  # another product; a slip
             e(status, "sku", "import", "-", "--known-only", stdin=f"sku,stock\nc-1,7\n{sku},1\n",
-              says="left out 1 row whose SKU is not known here" if status == OK else "'c-1' is: write it in the same letters")
+              says="skipped 1 row with an unknown SKU" if status == OK else "'c-1' does: use exactly that spelling")
             e(REFUSED, "sku", "get", sku)
         for status, file in ((OK, "sku,title,received\nc-2,M\u00c3\u00bcller,5\n"),
                              (REFUSED, "sku,received\nM\u00c3\u00bcller,5\n")):
@@ -230,7 +231,7 @@ class Counts(Case):
         # On hand, in a column for totals: the hint tells the way.
         self.open_sale("c", "c-1")
         self.sell("c", "c-1", ["u1", "u2"])
-        e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="call the column stock")
+        e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="rename the column to stock")
 
 
 class LastUnits(Case):
@@ -240,10 +241,10 @@ class LastUnits(Case):
         """Returns the exit status. `command` is the rest of a shell's line."""
         terminal = Terminal(["sh", "-c", f'"$0" sku {command}', CTL], CLUSTER.ctl_environment())
         if answer is not None:
-            self.asked = terminal.wait_for("to go on: ")
+            self.asked = terminal.wait_for("to continue: ")
         terminal.type(f"{answer or 'unexpected question'}\n")
         status, said = terminal.finish()
-        self.assertNotIn("to go on", said, command)
+        self.assertNotIn("to continue", said, command)
         return status
 
     def available(self, sku):

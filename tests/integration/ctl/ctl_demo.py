@@ -161,7 +161,7 @@ class TheDemo(Case):
 
     def test_no_api_keys_file(self):
         keys = CLI.ctl_json("key", "list", "--api-keys-file", os.path.join(BASE, "nothing"),
-                            says=f"there is no file {BASE}/nothing")
+                            says=f"{BASE}/nothing does not exist")
         self.assertEqual(keys, [])
 
     def test_refusals(self):
@@ -186,7 +186,7 @@ class TheDemo(Case):
         CLI.ctl(*up)
         CLI.ctl("demo", "down", "--dir", folder)
         os.mkdir(words)
-        for text, status, said in (("{,}", FAILURE, "pl.json:1:2"), ("{}", OK, "it is up")):
+        for text, status, said in (("{,}", FAILURE, "pl.json:1:2"), ("{}", OK, "the demo is running")):
             write("mended/words/pl.json", text)
             CLI.ctl(*up, status=status, says=said)
 
@@ -197,7 +197,7 @@ class TheDemo(Case):
         for name in ("holdfastd", "holdfast-gateway"):
             write(f"binaries/{name}", "#!/bin/sh\necho it will not work >&2\nexit 1\n", 0o755)
         err = CLI.ctl("demo", "up", "--dir", broken, "--no-postgres", "--bin", binaries, status=FAILURE).stderr
-        self.assertIn("has ended", err)
+        self.assertIn("has exited", err)
         self.assertIn("it will not work", err)
         CLI.ctl("demo", "status", "--dir", broken, status=FAILURE)
         CLI.ctl("demo", "down", "--dir", broken, "--wipe", "--yes")

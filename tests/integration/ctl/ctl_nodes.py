@@ -43,7 +43,7 @@ class Nodes(Case):
         self.expect(USAGE, "member", "move-leader", target, "--confirm", "7", says="nothing was done")
         self.expect(OK, "member", "move-leader", target, "--confirm", target)
         self.assertEqual(CLUSTER.leader(), target)
-        self.expect(OK, "member", "move-leader", target, "--yes", says="leads already")
+        self.expect(OK, "member", "move-leader", target, "--yes", says="is already the leader")
         self.expect(OK, "member", "move-leader", "--yes")
         self.assertNotEqual(CLUSTER.leader(), target)
 
@@ -74,7 +74,7 @@ class Nodes(Case):
             e(USAGE, "member", "add", "4", wrong, "127.0.0.1:2", says="is not an address")
             e(USAGE, "member", "add", "4", "127.0.0.1:2", wrong, says="is not an address")
         e(USAGE, "member", "add", "4", "127.0.0.1:1", "127.0.0.1:1", says="both addresses")
-        e(USAGE, "member", "replace", "2", "2", "127.0.0.1:1", "127.0.0.1:2", "--yes", says="id of its own")
+        e(USAGE, "member", "replace", "2", "2", "127.0.0.1:1", "127.0.0.1:2", "--yes", says="needs a new id")
         for action in ("demote", "remove"):
             e(USAGE, "member", action, "3", says="--confirm 3")
             e(USAGE, "member", action, "3", "--confirm", "2", says="nothing was done")
@@ -95,7 +95,7 @@ class Nodes(Case):
         self.assertEqual(CLUSTER.ctl_json("member", "demote", "4", "--to", "spare", "--yes")["role"], "spare")
         self.assertEqual(CLUSTER.ctl_json("member", "add", "4", "127.0.0.1:1", "[::1]:2")["role"], "standby")
         self.assertEqual(CLUSTER.ctl_json("member", "remove", "4", "--confirm", "4")["role"], "removed")
-        e(OK, "member", "remove", "9", "--confirm", "9", says="If it was not removed before, the id is wrong")
+        e(OK, "member", "remove", "9", "--confirm", "9", says="Either it was already removed, or the id is wrong")
         leader = CLUSTER.leader()
         self.assertEqual(CLUSTER.ctl_json("member", "demote", leader, "--yes")["role"], "standby")  # it hands over first
         self.assertNotEqual(CLUSTER.leader(), leader)
@@ -111,7 +111,7 @@ class Nodes(Case):
         """It gets no log, and need not run."""
         self.assertEqual(CLUSTER.ctl_json("status")["status"], "healthy")
         self.assertEqual({n["id"]: n["role"] for n in CLUSTER.ctl_json("endpoint", "status")}[spare], "spare")
-        self.expect(OK, "endpoint", "health", says="spare: it gets no log")
+        self.expect(OK, "endpoint", "health", says="spare: it receives no log")
         self.assertNotIn(spare, [n["id"] for n in CLUSTER.ctl_json("endpoint", "hash")])
         self.expect(OK, "audit", says="all green")
 
@@ -134,7 +134,7 @@ class Nodes(Case):
         self.assertIsNone(before["not_released"])
         e(USAGE, "cluster", "format", "lower")
         e(USAGE, "cluster", "format", "--to", newest, says="nothing was changed")
-        e(USAGE, "cluster", "format", "raise", "--yes", says="raise needs --to")
+        e(USAGE, "cluster", "format", "raise", "--yes", says="raise requires --to")
         e(USAGE, "cluster", "format", "raise", "--to", "1", "--yes")
         e(USAGE, "cluster", "format", "raise", "--to", newest, says=f"--confirm {newest}")
         e(REFUSED, "cluster", "format", "raise", "--to", newest + 1, "--yes", says=f"reads formats 1 to {newest}")
@@ -160,7 +160,7 @@ class Nodes(Case):
             if done.returncode == UNKNOWN:
                 break  # else the leader had noticed that it was alone
         self.assertEqual(done.returncode, UNKNOWN)
-        self.assertIn("it may still happen", done.stderr)
+        self.assertIn("may still take effect", done.stderr)
         self.assertNotIn("was not raised", done.stderr)
 
     def test_unreachable(self):
@@ -208,7 +208,7 @@ class Snapshots(Case):
         e(REFUSED, "snapshot", "save", path, says="--force")
         os.mkfifo(pipe := os.path.join(BASE, "a.pipe"))
         for place in ("-", pipe, BASE):  # nothing but a file is replaced
-            e(USAGE, "snapshot", "save", place, "--force", says="a file of its own")
+            e(USAGE, "snapshot", "save", place, "--force", says="only be saved to a regular file")
         self.assertFalse(os.path.exists("-") or not os.path.exists(pipe))
         e(OK, "snapshot", "save", path, "--force", "--newest")
         for action in ("inspect", "verify"):
@@ -223,7 +223,7 @@ class Snapshots(Case):
         e(USAGE, *restore, *member, "--cluster-id", "mine", says="not a cluster id")
         e(USAGE, *restore, *new, "--member", "one", says="not a member")
         e(USAGE, *restore, *new, *member, *member, says="same id")
-        e(USAGE, *restore, *new, "--member", "2=127.0.0.1:1/127.0.0.1:2", says="no member has the id 1")
+        e(USAGE, *restore, *new, "--member", "2=127.0.0.1:1/127.0.0.1:2", says="does not include this node's id, 1")
         e(REFUSED, *restore, *member, "--cluster-id", saved["cluster_id"], says="snapshot's own cluster")
         self.assertFalse(os.path.exists(os.path.join(BASE, "restored")))
         e(OK, *restore, *member, *new)

@@ -20,8 +20,8 @@ class Contexts(Case):
         CLI.ctl("context", "add", "shop", "--endpoints", known["HOLDFAST_ENDPOINTS"], "--cluster-key-file",
                 known["HOLDFAST_CLUSTER_KEY_FILE"], environment=home)
         terminal = Terminal([CTL, "--context", "shop", "node", "drain", "1"], {**ENVIRONMENT, **home})
-        asked = terminal.wait_for("to go on: ")
-        self.assertIn(f"this changes context shop, cluster {CLUSTER.state()['cluster_id']}, at ", asked)
+        asked = terminal.wait_for("to continue: ")
+        self.assertIn(f"target: context shop, cluster {CLUSTER.state()['cluster_id']}, at ", asked)
         terminal.type("no\n")
         status, said = terminal.finish()
         self.assertEqual(status, FAILURE)
@@ -62,7 +62,7 @@ class Check(Case):
         found = self.check(OK, postgres_url=f'"{url.replace("dbname=holdfast", "dbname=empty")}"')
         self.assertIn("migrations are missing", found["postgresql"][-1][1])
         found = self.check(FAILURE, postgres_url=f'"{url} user=analyst"')
-        self.assertIn("role analyst may not write: ", found["postgresql"][-1][1])
+        self.assertIn("role analyst cannot write to these tables: ", found["postgresql"][-1][1])
         found = self.check(FAILURE, postgres_url='"host=127.0.0.1 port=1 dbname=gone"')
         self.assertEqual([v for v, _ in found["postgresql"]], ["wrong"])
 
@@ -129,7 +129,7 @@ class Top(Case):
         terminal = self.open()
         terminal.wait_for("concert")
         with frozen(*(CLUSTER.pid(f"node-{i}") for i in (1, 2, 3))):
-            terminal.wait_for("no answer for 5 s; before that: healthy")
+            terminal.wait_for("no response for 5 s; last status: healthy")
             terminal.wait_for("concert")
         terminal.wait_for("\x1b[H\x1b[1;32mhealthy", 60)
         terminal.type("q")

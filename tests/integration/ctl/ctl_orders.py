@@ -108,7 +108,7 @@ def exchanges(s):
     first = s.paid("cat", "--line m")
     for replayed in (False, True):
         done = s.run("support", f"order exchange {first} --line kids --user dan --idempotency-key gift -o json")
-        assert "return 5.00 EUR" in done.stderr and first in done.stderr, done.stderr
+        assert "refund 5.00 EUR" in done.stderr and first in done.stderr, done.stderr
         second = json.loads(done.stdout)
         assert (second["refunded_now"], second["replayed"]) == (500, replayed), second
     assert s.json("support", f"order get {second['id']}")["user"] == "dan"

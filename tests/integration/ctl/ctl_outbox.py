@@ -170,21 +170,21 @@ class Sinks(Case):
         for name in ("", "-x", "Points", "a b", "a" * 64, "a'b", "ä"):
             e(USAGE, "webhook", "add", "--", name, "http://127.0.0.1:9/", says="must be 1 to 63")
         for url, says in (("127.0.0.1:9", "must begin"), ("ftp://x/", "must begin"), ("http:///x", "no host"),
-                          ("http://:80/", "no host"), ("https://me:secret@x/", "must not hold a password"),
-                          ("nats://token@x", "must not hold a password"), ("http://x/a b", "without blanks"),
-                          ("http://x/\n", "without blanks"), ("http://127.0.0.1:/", "no port behind the colon"),
-                          ("nats://broker:", "no port"), ("http://x:0/", "no port"), ("http://x:65536/", "no port"),
-                          ("http://x:80a/", "no port"), ("http://[::1/", "no host"), ("http://::1/", "no host"),
-                          ("http://[::1]:/", "no port"), ("https://a_b!/", "no host"), ("http://?x", "no host"),
-                          ("http://1.2.3/", "no host"), ("nats://broker:4222/orders", "behind the broker's address"),
-                          ("nats://one,", "names no host"), ("nats://one,two:0", "no port"), ("nats://one,me@two", "a password"),
-                          ("nats://one,tls://two", "the same scheme"), ("nats://one,two/x", "behind the broker's address")):
+                          ("http://:80/", "no host"), ("https://me:secret@x/", "must not contain a password"),
+                          ("nats://token@x", "must not contain a password"), ("http://x/a b", "without spaces"),
+                          ("http://x/\n", "without spaces"), ("http://127.0.0.1:/", "invalid port: use 1 to 65535"),
+                          ("nats://broker:", "invalid port"), ("http://x:0/", "invalid port"), ("http://x:65536/", "invalid port"),
+                          ("http://x:80a/", "invalid port"), ("http://[::1/", "invalid host"), ("http://::1/", "no host"),
+                          ("http://[::1]:/", "invalid port"), ("https://a_b!/", "invalid host"), ("http://?x", "no host"),
+                          ("http://1.2.3/", "invalid host"), ("nats://broker:4222/orders", "after the broker's address"),
+                          ("nats://one,", "has no host"), ("nats://one,two:0", "invalid port"), ("nats://one,me@two", "a password"),
+                          ("nats://one,tls://two", "the same scheme"), ("nats://one,two/x", "after the broker's address")):
             e(USAGE, "webhook", "add", "two", url, says=says)
         for number, url in enumerate(("http://[::1]:80/x:y", "https://points.example", "http://x?a=b:c", "tls://[::1]",
                                       "nats://broker/")):
             e(OK, "webhook", "add", f"good-{number}", url)
             e(OK, "webhook", "remove", f"good-{number}", "--yes")
-        e(USAGE, "webhook", "add", "two", "http://x/", "--type", "order.payed", says="must be one, or several")
+        e(USAGE, "webhook", "add", "two", "http://x/", "--type", "order.payed", says="must be one or more")
         e(USAGE, "webhook", "add", "two", says="URL")
         for command in (["webhook", "enable"], ["webhook", "disable"], ["webhook", "rotate-secret"],
                         ["webhook", "test"], ["outbox", "list"],
@@ -222,7 +222,7 @@ class Probes(Case):
             self.assertEqual(request.headers["webhook-signature"], request.signature_by(secret))
             self.expect(OK, "webhook", "add", "bad", f"{server.url}/500")
             self.expect(FAILURE, "webhook", "test", "bad", says="500")
-        self.expect(FAILURE, "webhook", "test", "good", "--timeout", "2s", says="did not take it")
+        self.expect(FAILURE, "webhook", "test", "good", "--timeout", "2s", says="did not accept the test event")
 
 
 class Progress(Case):
@@ -271,9 +271,9 @@ class Refused(Case):
         self.assertRegex(self.json("outbox", "list", "s", "--state", "retry")[0]["next_attempt_at"], r"^2.*\.\d{3}Z$")
         out, err = self.expect(OK, "outbox", "list", "s", "--state", "waiting", "--limit", "2", "-o", "plain")
         self.assertEqual(len(out.splitlines()), 2)
-        self.assertIn("there are more", err)
+        self.assertIn("only the first", err)
         _, err = self.expect(OK, "outbox", "list", "s", "--state", "waiting", "--limit", "3")
-        self.assertNotIn("there are more", err)
+        self.assertNotIn("only the first", err)
 
     def test_retry(self):
         self.assertEqual(self.json("outbox", "retry", "s", 1, 2)["retried"], 2)
@@ -295,8 +295,8 @@ class Refused(Case):
         for action in ("retry", "skip"):
             self.expect(REFUSED, "outbox", action, "s", 1, 3, says="1 of 2 events")
             self.expect(REFUSED, "outbox", action, "s", 99, says="--state dead")
-            self.expect(USAGE, "outbox", action, "s", says="name them, or --all")
-            self.expect(USAGE, "outbox", action, "s", 1, "--all", "--yes", says="exclude each other")
+            self.expect(USAGE, "outbox", action, "s", says="give the event numbers, or --all")
+            self.expect(USAGE, "outbox", action, "s", 1, "--all", "--yes", says="cannot be combined with")
             self.expect(USAGE, "outbox", action, "s", 0)
             self.expect(USAGE, "outbox", action, "s", "first")
         self.expect(REFUSED, "outbox", "retry", "s", 11, says="wait behind another")

@@ -52,11 +52,11 @@ class StockFiles(Case):
           says="line 3, 'g-1' has received 6")
         e(REFUSED, "sku", "get", "g-2")
         e(REFUSED, "sku", "import", "-", stdin="sku,received,add\ng-1,6,-7\n", says="only 6 are available")
-        e(REFUSED, "sku", "import", "-", stdin="sku;add\ng-1;2\n", says="none called received")
-        e(REFUSED, "sku", "import", "-", stdin="sku,received,add\ng-1,,2\n", says="the cell of column received is empty")
+        e(REFUSED, "sku", "import", "-", stdin="sku;add\ng-1;2\n", says="no column received")
+        e(REFUSED, "sku", "import", "-", stdin="sku,received,add\ng-1,,2\n", says="its cell in the column received is empty")
         e(OK, "sku", "import", "-", stdin="sku,received\n00123,1\n")
-        e(REFUSED, "sku", "import", "-", stdin="sku,received\n123,1\n", says="'00123' is")
-        e(USAGE, "sku", "import", "-", stdin="sku,price\ng-1,5\n", says="no column is known to have the units")
+        e(REFUSED, "sku", "import", "-", stdin="sku,received\n123,1\n", says="'00123' does")
+        e(USAGE, "sku", "import", "-", stdin="sku,price\ng-1,5\n", says="found no column with quantities")
         e(USAGE, "sku", "import", "/dev/zero", says="larger than 64 MiB")
         e(USAGE, "sku", "import", os.path.join(BASE, "none.csv"), says="none.csv")
 
@@ -85,7 +85,7 @@ class StockFiles(Case):
             self.assertEqual(units("p-2"), 0)
         # Of a file without an export the cluster may have forgotten the delivery: nothing is added, and it is said.
         e(OK, "sku", "import", "-", "--idempotency-key", "p", stdin="sku,received,add\np-1,70,20\n",
-          says="took 1 row for imported before")
+          says="treated 1 row as already imported")
         self.assertEqual(units("p-1"), 90)
 
     def test_a_delivery_is_known_when_its_products_have_changed(self):
@@ -110,7 +110,7 @@ class StockFiles(Case):
         self.assertEqual(units("k-1", "k-2", "k-3"), [69, 107, 5])
         # What did not come in yet does, and somebody may have entered the same units already.
         later = f"sku,received,add,export\nk-3,4,6,{re.sub('-.*', '-' + 8 * 'b', export)}\n"
-        e(OK, "sku", "import", "-", stdin=later, says="others added units to 1 of these products, too, beginning with 'k-3'")
+        e(OK, "sku", "import", "-", stdin=later, says="someone else also added units to 1 of these SKUs, starting with 'k-3'")
         self.assertEqual(units("k-3"), [11])
         # Written by hand, for new products.
         for added, change in ((20, None), (0, -1), (0, +100), (0, None)):
@@ -126,10 +126,10 @@ class StockFiles(Case):
         e(OK, "sku", "adjust", "l-1", 20)
         e(OK, "sku", "adjust", "l-1", -1)
         e(REFUSED, "sku", "import", "-", stdin="sku,received,add\nl-1,0,20\n",
-          says="Perhaps this row came in before: holdfastctl sku changes l-1 shows it")
+          says="may already have been imported: check with holdfastctl sku changes l-1")
         time.sleep(2.1)  # the units came in when the file's own name still counted
         old = f"sku,received,add,export\nl-1,0,20,x{int(time.time()) - 20 * 3600 - 1}-bbbbbbbb\n"
-        e(REFUSED, "sku", "import", "-", "--idempotency-key", "l", stdin=old, says="Perhaps this row came in before, at 2")
+        e(REFUSED, "sku", "import", "-", "--idempotency-key", "l", stdin=old, says="may already have been imported at 2")
         e(OK, "sku", "import", "-", "--idempotency-key", "l", stdin=old.replace(",20,", ",21,"))  # never came in
         self.assertEqual(CLUSTER.ctl_json("sku", "get", "l-1")["received"], 40)
 
@@ -139,7 +139,7 @@ class StockFiles(Case):
         first = "sku,received\nm-1,50\n"
         e(OK, "sku", "import", "-", stdin=first)
         e(OK, "sku", "adjust", "m-1", 36)
-        e(REFUSED, "sku", "import", "-", stdin=first, says="line 2, 'm-1' has received 86 units, and the file says 50")
+        e(REFUSED, "sku", "import", "-", stdin=first, says="line 2, 'm-1' has received 86 units, but the file says 50")
         self.assertEqual(units(), 86)
         e(OK, "sku", "import", "-", "--dry-run", stdin=first, says="--lower")
         e(OK, "sku", "import", "-", "--lower", stdin=first)
@@ -149,18 +149,18 @@ class StockFiles(Case):
         """A SKU is there for good, so no note below the table may become one."""
         e = self.expect
         for error in ("#N/A", "#REF!", "#NAME?", "#NV", "#BEZUG!", "#\u00a1VALOR!"):
-            e(USAGE, "sku", "import", "-", stdin=f"sku,received\n{error},5\n", says="is the error of a formula")
-        for line, says in (("Stand 21.12.,,", "'Stand 21.12.' stands alone"), ("Total,,6", "'Total' looks like a sum")):
+            e(USAGE, "sku", "import", "-", stdin=f"sku,received\n{error},5\n", says="is a formula error")
+        for line, says in (("Stand 21.12.,,", "'Stand 21.12.' is the only value"), ("Total,,6", "'Total' looks like a total")):
             e(REFUSED, "sku", "import", "-", stdin=f"sku,title,received\nt-1,,5\n{line}\nt-2,,2\n", says=f"line 3, {says}")
         for name in ("Summe Berlin", "Mugs Total", "Summe: Graz", "Zwischensumme"):
             e(REFUSED, "sku", "import", "-", stdin=f"sku,stock\nt-1,5\n{name},5\nt-2,2\n",
-              says=f"line 3, '{name}' looks like a sum")
+              says=f"line 3, '{name}' looks like a total")
         e(OK, "sku", "put", "Total Care")
         e(OK, "sku", "import", "-", stdin="sku,stock\nTOTAL-5,1\nTotal Care,5\n")
         self.assertEqual(CLUSTER.ctl_json("sku", "get", "Total Care")["received"], 5)
         e(REFUSED, "sku", "get", "t-1")
         e(OK, "sku", "put", "gr\u00fcn-x")
-        for slip, says in (("GR\u00dcN-X", "'gr\u00fcn-x' is: write it in the same letters"), ("3. Apr", "looks like a date")):
+        for slip, says in (("GR\u00dcN-X", "'gr\u00fcn-x' does: use exactly that spelling"), ("3. Apr", "looks like a date")):
             e(REFUSED, "sku", "import", "-", stdin=f"sku,received\n{slip},5\n", says=says)
             e(OK, "sku", "put", slip)
             e(OK, "sku", "import", "-", stdin=f"sku,received\n{slip},5\n")
@@ -175,11 +175,11 @@ class StockFiles(Case):
         done = CLUSTER.ctl_json("sku", "import", "-", stdin="sku,received\n4006381333931.0,7\n'00412-S,3\n")
         self.assertEqual((done["created"], done["units_added"]), (0, 10))
         self.assertEqual((units("4006381333931"), units("00412-S")), (7, 3))
-        for rows, says in (("4006381333931,7\n4006381333931.0,7", "line 3, '4006381333931' stands on line 2 already"),
-                           ("00412\u2013s,3", "'00412-S' is: write it in the same letters and signs"),
-                           ("4.006.381.333.931,7", "'4006381333931' is: write it"),
-                           ("=00412-S,3", "'00412-S' is: write it"),
-                           ("9999.0,7", "'9999.0' looks like '9999' that a program has changed"),
+        for rows, says in (("4006381333931,7\n4006381333931.0,7", "line 3, '4006381333931' already appears on line 2"),
+                           ("00412\u2013s,3", "'00412-S' does: use exactly that spelling"),
+                           ("4.006.381.333.931,7", "'4006381333931' does: use exactly"),
+                           ("=00412-S,3", "'00412-S' does: use exactly"),
+                           ("9999.0,7", "'9999.0' looks like '9999' altered by a program"),
                            ("u-new,1\nU-new,1", "line 3, 'U-new' looks like 'u-new' on line 2, and both are new")):
             e(REFUSED, "sku", "import", "-", stdin=f"sku,received\n{rows}\n", says=says)
         e(USAGE, "sku", "import", "-", stdin="sku,received\n4.006381333931E12,7\n", says="was shortened by a spreadsheet")
@@ -229,7 +229,7 @@ class StockFiles(Case):
                 done = CLUSTER.ctl_json("sku", "import", path)
                 self.assertEqual((done["units_added"], done["unchanged"], units()), (0, 1, 1000))
             e(OK, "sku", "import", path, says="nothing was added again")
-            e(REFUSED, "sku", "import", "-", stdin=delivery.replace(",1,x", ",2,x"), says="enter what is still")
+            e(REFUSED, "sku", "import", "-", stdin=delivery.replace(",1,x", ",2,x"), says="enter only the units that remain")
             self.assertEqual(units(), 1000)
         old = re.sub(r"x\d+-", "x1700000000-", exported(1))
         e(REFUSED, "sku", "import", "-", stdin=old, says="exported more than 20 hours ago")
@@ -368,8 +368,8 @@ class Resources(Case):
         e(OK, "sku", "adjust", "r-sku", "-3")
         e(REFUSED, "sku", "adjust", "r-sku", "-8", says="INSUFFICIENT_STOCK")
         e(REFUSED, "sku", "adjust", "r-none", "1", says="NOT_FOUND")
-        e(USAGE, "sku", "put", "..", says="URLs cannot name it")
-        e(REFUSED, "sku", "import", "-", stdin="sku,received\n..,5\n", says="line 2, '..' cannot be a SKU")
+        e(USAGE, "sku", "put", "..", says="cannot be used in a URL")
+        e(REFUSED, "sku", "import", "-", stdin="sku,received\n..,5\n", says="line 2, '..' is not a valid SKU")
         e(USAGE, "sku", "adjust", "r-sku", "0", says="changes nothing")
         e(USAGE, "sku", "adjust", "r-sku", "1.5")
         e(USAGE, "sku", "adjust", "r-sku", "2000000000000", says="DELTA must be from")
@@ -408,9 +408,9 @@ class Resources(Case):
             CLUSTER.ctl_json("sku", "put", f"l-sku-{i}")
         out, err = self.expect(OK, "sku", "list", "--limit", "2", "-o", "plain")
         self.assertEqual(len(out.splitlines()), 2)
-        self.assertIn("there are more", err)
+        self.assertIn("only the first", err)
         _, err = self.expect(OK, "sku", "list", "--all", "-o", "plain")
-        self.assertNotIn("there are more", err)
+        self.assertNotIn("only the first", err)
 
     def test_eligibilities(self):
         e = self.expect
@@ -427,7 +427,7 @@ class Resources(Case):
         e(OK, "eligibility", "revoke", "e-1", "e-ann")
         e(REFUSED, "eligibility", "revoke", "e-1", "e-ann", says="NOT_FOUND")
         e(USAGE, "eligibility", "grant", "e-1", "a blank at the end ")
-        e(USAGE, "eligibility", "grant", "e-1", "..", says="URLs cannot name it")
+        e(USAGE, "eligibility", "grant", "e-1", "..", says="cannot be used in a URL")
         long = "f:0b8c4e6a-3b7e-4f7e-9d0a-2f7a3c1e5d11:maria.gonzalez-fernandez@example.org"  # of another directory
         short = "sha256:dv_ZxTFb0NRlVoixdloc0pJnE6H1l9VkjZe_6OHtdLQ"
         CLUSTER.ctl_json("eligibility", "grant", "e-1", long)
@@ -460,7 +460,7 @@ class Resources(Case):
         e(REFUSED, "order", "get", "0000000000001", says="not found")
         e(USAGE, "order", "get", "abc")
         e(REFUSED, "order", "pay", order["id"], "--amount", "199", "--currency", "EUR", says="AMOUNT_MISMATCH")
-        e(USAGE, "order", "pay", order["id"], "--amount", "200", says="belong together")
+        e(USAGE, "order", "pay", order["id"], "--amount", "200", says="give both --amount and --currency")
         e(REFUSED, "order", "pay", "0000000000001", says="not found")
         paid = CLUSTER.ctl_json("order", "pay", order["id"], "--idempotency-key", "o-event")
         self.assertEqual(paid["status"], "paid")
@@ -499,7 +499,7 @@ class Resources(Case):
         stock("d-sku", 1)
         CLUSTER.ctl_json("sale", "put", "d-1", "--offer", "d-sku=100", *OPEN)
         e(USAGE, "denylist", "add", "d-mal", says="--confirm d-mal")
-        e(REFUSED, "denylist", "add", "d-mal", "--until", "-1h", "--yes", says="--until has passed already")
+        e(REFUSED, "denylist", "add", "d-mal", "--until", "-1h", "--yes", says="--until is in the past")
         e(OK, "denylist", "add", "d-mal", "--until", "+1d", "--reason", "many\taccounts\x1b[31m", "--yes")
         out, _ = e(OK, "denylist", "list")
         self.assertNotIn("\x1b", out)

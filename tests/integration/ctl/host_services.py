@@ -66,7 +66,7 @@ def test_each_file_is_read_as_its_user():
     (ETC / "gateway.ini").unlink()
     for words in ((), ("--config", ETC / "admin.ini")):
         wrong, = check(*words)[0]
-        assert "refuses /etc/holdfast/admin.ini" in wrong and "admin.key" in wrong and "{" not in wrong, wrong
+        assert "rejects /etc/holdfast/admin.ini" in wrong and "admin.key" in wrong and "{" not in wrong, wrong
 
 
 def test_ports_of_two_gateways():
@@ -74,7 +74,7 @@ def test_ports_of_two_gateways():
     configure("admin", "holdfast-admin", "127.0.0.1:8080", "127.0.0.1:8081")
     assert check()[0] == [f"127.0.0.1:8080, for listen in {ETC}/admin.ini, is also needed for listen in {ETC}/gateway.ini"]
     configure("admin", "holdfast-admin", "127.0.0.1:83", "127.0.0.1:8081")
-    assert check()[0] == ["holdfast-admin may not listen at 127.0.0.1:83"]
+    assert check()[0] == ["holdfast-admin is not permitted to listen on 127.0.0.1:83"]
     configure("admin", "holdfast-admin", "127.0.0.1:8083", "127.0.0.1:8081")
     gateways = [Process(name, [BIN / "holdfast-gateway", "--config", ETC / f"{name}.ini"]) for name in ("gateway", "admin")]
     try:
@@ -82,9 +82,9 @@ def test_ports_of_two_gateways():
             gateway.wait_for("listening kind=admin")
         wrong, ok = check()
         assert wrong == [], wrong
-        assert [line for line in ok if "runs" in line] == [
-            "holdfast-gateway runs, and listens at :8080", "holdfast-gateway runs, and listens at 127.0.0.1:8082",
-            "holdfast-admin runs, and listens at 127.0.0.1:8083", "holdfast-admin runs, and listens at 127.0.0.1:8081"]
+        assert [line for line in ok if "is running" in line] == [
+            "holdfast-gateway is running and listens on :8080", "holdfast-gateway is running and listens on 127.0.0.1:8082",
+            "holdfast-admin is running and listens on 127.0.0.1:8083", "holdfast-admin is running and listens on 127.0.0.1:8081"]
     finally:
         for gateway in gateways:
             gateway.stop()

@@ -89,7 +89,7 @@ def test_unusable_directories():
             assert serve.finish() == 2 and serve.find(message)
 
     with new_host([]) as host:
-        refused("has no file of a service")
+        refused("contains no service configuration file")
         (host.folder / "backup.conf").write_text("# a comment\nOPTIONS='--keep 7d\n")
         refused("backup.conf:2: expected NAME=VALUE")
         (host.folder / "backup.conf").write_text(f"DIRECTORY={host.folder}/backup\n")

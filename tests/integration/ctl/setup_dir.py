@@ -73,9 +73,9 @@ class OneHost(Case):
     def test_plan_files_and_repetition(self):
         plan = self.setup(*ONE, "--dry-run", "-o", "json")
         self.assertEqual([row["step"] for row in json.loads(plan.stdout)], [1, 2, 3])
-        self.assertIn("shares its disk with the data", plan.stderr)
+        self.assertIn("is on the same disk as the data", plan.stderr)
         self.assertEqual(self.tree(), {})
-        self.refuses("without being confirmed", *ONE[:-1])
+        self.refuses("This needs confirmation", *ONE[:-1])
 
         summary = json.loads(self.finish(*ONE, "--domain", "https://shop.example/", "-o", "json").stdout)
         self.assertEqual(summary["url"], "https://shop.example:8443")
@@ -95,7 +95,7 @@ class OneHost(Case):
         with open(self.dir / "gateway.ini", "a", encoding="utf-8") as file:
             file.write("hsts = 5m\n")
         before = self.tree()
-        self.assertIn("set up already", self.finish(*ONE).stderr)
+        self.assertIn("already set up", self.finish(*ONE).stderr)
         self.assertEqual(self.tree(), before)
         missing = self.setup(*ONE, HOLDFAST_CONTEXT="/no/ctl.ini")
         self.assertEqual((missing.returncode, missing.stdout), (2, ""))
@@ -113,7 +113,7 @@ class OneHost(Case):
         for _ in range(2):
             done = self.setup(*ONE)
             self.assertEqual(done.returncode, 1)
-            self.assertIn("is gone", done.stderr)
+            self.assertIn("is missing. setup did not start", done.stderr)
             self.assertEqual(list((self.dir / "data").iterdir()), [])
 
     def test_an_interrupted_run_keeps_its_secrets(self):
@@ -123,7 +123,7 @@ class OneHost(Case):
         whole = self.tree()
         self.assertEqual(whole["d/.holdfast-notes"], b"mine")
         self.interrupt("api-keys", "self-signed.crt", "gateway.credential", "backup.credential", "node.ini", "backup.conf")
-        self.refuses("nothing has started yet", *ONE, "--domain", "other.example")
+        self.refuses("no service has started yet", *ONE, "--domain", "other.example")
         self.finish("--dir", "d", "--yes")
         self.assertEqual(self.tree(), whole)
 
@@ -133,7 +133,8 @@ class OneHost(Case):
                                ("domain [127.0.0.1]: ", " shop.example:9443 "), ("certificate [self-signed]: ", "selfsigned"),
                                ("No such file", ""), ("postgres: ", "postgresql://a:b@localhost:1/c"),
                                ("cannot connect", "none"), ("backup-dir [", f"{CTL}/backup"), ("is not a directory", ""),
-                               ("shop-system [no]: ", "maybe"), ("neither yes nor no", "Y"), ("Type setup to go on: ", "setup")):
+                               ("shop-system [no]: ", "maybe"), ("neither yes nor no", "Y"),
+                               ("Type setup to continue: ", "setup")):
             seen = terminal.wait_for(prompt)
             self.assertEqual(self.tree(), {})
             terminal.type(answer + "\n")
@@ -147,13 +148,13 @@ class OneHost(Case):
         del record["answers"]["shop-system"]  # as an earlier release wrote it
         (self.dir / "setup.json").write_text(json.dumps(record))
         before = self.tree()
-        self.assertIn("set up already", self.finish(*ONE).stderr)
+        self.assertIn("already set up", self.finish(*ONE).stderr)
         self.assertIn("key add NAME shop", self.finish(*ONE, "--shop-system", "yes").stderr)
         after = self.tree()
         self.assertEqual({name for name in after if after[name] != before.get(name)}, {"d/gateway.credential", "d/setup.json"})
         self.assertTrue(after["d/gateway.credential"].startswith(b"shop/host-1 "))
         self.assertEqual((self.dir / "gateway.credential").stat().st_mode & 0o077, 0)
-        self.assertIn("set up already", self.finish(*ONE, "--shop-system", "yes").stderr)
+        self.assertIn("already set up", self.finish(*ONE, "--shop-system", "yes").stderr)
         self.assertEqual(self.tree(), after)
         self.refuses("gateway/NAME", *ONE, "--shop-system", "no")
 
@@ -165,20 +166,20 @@ class OneHost(Case):
                 ("is not a domain name", ("--domain", "shop.example:0")),
                 ("port 7101 is needed for the node", ("--domain", "shop.example:7101")),
                 ("only letters, digits", ("--backup-dir", "/mnt/a b")),
-                ("apart from", ("--backup-dir", "./d//./data")),
+                ("must not overlap with", ("--backup-dir", "./d//./data")),
                 ("is not a directory", ("--backup-dir", f"{CTL}/backup")),
                 ("certbot only on a single host with systemd", ("--certificate", "certbot")),
                 ("No such file", ("--certificate", "cerbot")),
                 ("installs PostgreSQL only", ("--postgres", "local")),
-                ("not local, none or a valid URL", ("--postgres", "locale")),
+                ("not 'local', 'none' or a valid URL", ("--postgres", "locale")),
                 ("must name the role and the database", ("--postgres", "postgresql://db")),
-                ("can be read by everybody", ("--postgres", "postgresql://a:hunter2@db/shop")),
+                ("is visible to every user", ("--postgres", "postgresql://a:hunter2@db/shop")),
                 ("cannot connect to PostgreSQL", ("--postgres", f"host={self.folder} user=a dbname=b"))):
             with self.subTest(words):
                 given = {"--hosts": "localhost", "--postgres": "none", words[0]: words[1]}
                 done = self.refuses(message, "--dir", "d", "--yes", *(word for pair in given.items() for word in pair))
                 self.assertNotIn("hunter2", done.stderr)
-        self.refuses("--postgres is needed", "--dir", "d", "--yes", "--hosts", "localhost")
+        self.refuses("--postgres is required", "--dir", "d", "--yes", "--hosts", "localhost")
 
         (self.folder / "disk/6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001").mkdir(parents=True)
         self.refuses("all-hosts-lost.md", *ONE, "--backup-dir", "disk")
@@ -186,7 +187,7 @@ class OneHost(Case):
         (self.dir / "data/identity").write_text("of an earlier node")
         self.refuses("may hold the orders of an earlier installation", *ONE)
         (self.dir / "node.ini").write_text("id = 1\n")
-        self.refuses("configured by hand", *ONE)
+        self.refuses("configured manually", *ONE)
 
     def test_certificates(self):
         authority = Authority(self.folder / "authority")
@@ -221,7 +222,7 @@ class Bundles(Case):
         (self.folder / "host-3.bundle").unlink()
         self.assertEqual(self.setup(*THREE).returncode, 0)
         self.assertEqual(self.tree(), whole)
-        self.refuses("written with other answers", *THREE, "--domain", "other.example")
+        self.refuses("written with different answers", *THREE, "--domain", "other.example")
 
         text = (self.folder / "host-2.bundle").read_text()
         root_key = self.bundle(2)["files"]["root.key"]
@@ -288,7 +289,7 @@ class Database(Case):
                 return "--dir", directory, "--hosts", "localhost", "--postgres", url, "--yes"
 
             self.refuses("password authentication failed", *answers("my shop"), PGPASSWORD="wrong")
-            self.refuses("may not create tables", *answers("postgres"), PGPASSWORD=password)
+            self.refuses("is not allowed to create tables", *answers("postgres"), PGPASSWORD=password)
             self.refuses("LATIN1", *answers("latin"), PGPASSWORD=password)
             done = self.finish(*answers("my shop"), PGPASSWORD=password)
             self.assertIn("the schema is up to date", done.stderr)

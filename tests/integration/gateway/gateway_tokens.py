@@ -103,7 +103,7 @@ def test_keys_change(stage):
     status, detail = ask(stage, new.token("alice"))
     assert status == 401 and "kid" in detail
     publish(stage, new)
-    stage.gateway.wait_for("keys of user tokens have changed .*keys=1")
+    stage.gateway.wait_for("user token keys have changed .*keys=1")
     assert ask(stage, new.token("alice"))[0] == 200
     assert ask(stage, token)[0] == 401, "a token is remembered longer than its key"
 

@@ -205,7 +205,7 @@ def test_a_worker_that_hangs(stage):
     assert wait_until(lambda: is_stopped(victim))
     assert wait_until(lambda: metric(stage, "holdfast_workers") == 1)
     stage.expect(200, "GET", "/readyz")
-    stage.gateway.wait_for(f"has not responded for 10 seconds and is killed .*pid={victim}")
+    stage.gateway.wait_for(f"killing a worker that has not responded for 10 seconds .*pid={victim}")
     assert wait_until(lambda: metric(stage, "holdfast_workers") == 2)
     for answer in ask_each(stage, "/v1/cluster", stage.authorization("admin"), "admin"):
         history = answer.json["orders"]
@@ -365,12 +365,12 @@ def test_files_that_are_watched(stage):
         chain.write_text("broken")
         jwks.write_text("broken")
         stage.gateway.wait_for("previous certificate stays")
-        stage.gateway.wait_for("keys that were read before stay")
+        stage.gateway.wait_for("the previous keys remain in effect")
         replace_all(stage)
         assert in_force() and metric(stage, "holdfast_tls_certificate_reload_failed") == 1
         assert metric(stage, "holdfast_worker_replacements_total") == 2
         assert len(logged(stage, "loaded the TLS certificate")) == 2
-        assert len(logged(stage, "previous certificate stays")) == len(logged(stage, "user tokens have changed")) == 1
+        assert len(logged(stage, "previous certificate stays")) == len(logged(stage, "user token keys have changed")) == 1
     finally:
         chain.write_text(renewed)
 
@@ -526,7 +526,7 @@ def test_queue_max_and_requests_max_are_totals(stage):
 
 def test_limits_too_small_to_divide(stage):
     start(stage, "--connections-max", "2", "--buffers-max", "16MiB", workers=3)
-    stage.gateway.wait_for("connections-max is too small to be divided among 3 workers: the limit in force is 3")
+    stage.gateway.wait_for("connections-max is too small to be divided among 3 workers: the effective limit is 3")
     stage.gateway.wait_for(f"buffers-max is too small .* {3 * 8 << 20}")
 
 

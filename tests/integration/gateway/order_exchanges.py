@@ -105,7 +105,7 @@ def test_a_reference_finds_the_order_that_has_the_payment(stage):
         newest = shop.call(201, *exchange(newest, lines=lines(**{sku: 1})))["order_id"]
         expect(shop.report("succeeded", f"pay-{first}", reference="R-7", amount=1000), outcome="paid", order_id=first)
     second = shop.report("succeeded", "second", reference="R-7", amount=1000)
-    expect(second, outcome="rejected", order_id=first, replaced_by=None, detail="The order is paid already: return the money.")
+    expect(second, outcome="rejected", order_id=first, replaced_by=None, detail="The order is already paid. Refund this payment.")
     shop.call(200, "PATCH", f"/v1/orders/{first}", {"reference": None})
     expect(shop.report("succeeded", f"pay-{first}", reference="R-7", amount=1000), outcome="paid", order_id=first)
     expect(shop.call(200, *chargeback(first, 1000, reference="R-7")), outcome="refunded", order_id=first, status="refunded")

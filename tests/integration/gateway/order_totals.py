@@ -58,7 +58,7 @@ def test_a_payment_with_delivery_or_a_voucher(stage):
         expect(shop.order(order), status="paid", amount=amount, goods_amount=1000, extras=added)
     order = shop.place("spring", "ann", "shirt", reference="cart-9")["order_id"]
     expect(shop.report("succeeded", order, reference="cart-9", amount=1490), outcome="rejected", order_amount=1000)
-    assert "(4.00 EUR) do not add up" in \
+    assert "(4.00 EUR) do not match" in \
         shop.report("succeeded", order, reference="cart-9", amount=1490, extras=extras(Delivery=400))["detail"]
     careless = [{"label": "Delivery", "amount": 490.0, "carrier": "DHL"}]
     expect(shop.report("succeeded", order, reference="cart-9", amount=1490, extras=careless), outcome="paid")
@@ -223,7 +223,7 @@ def test_ignored_progress(stage):
         for payment, fields, reason, says in (("p", {"order_id": plain["order_id"]}, "NO_PAYMENT", "pending_payment_timeout_ms"),
                                               (None, {"order_id": debit["order_id"]}, "NO_PAYMENT", "payment_id"),
                                               ("p", {}, "NO_PAYMENT", "order_id"),
-                                              ("p", {"order_id": "0000000000001"}, "NO_PAYMENT", "this id"),
+                                              ("p", {"order_id": "0000000000001"}, "NO_PAYMENT", "this ID"),
                                               ("p", {"reference": "none"}, "NO_PAYMENT", "this reference")):
             answer = shop.report(kind, payment, **fields)
             assert (answer["outcome"], answer["reason"]) == ("ignored", reason) and says in answer["detail"], answer
@@ -249,7 +249,7 @@ def check_older_format(shop, name):
                 "detail": "Only events of the types payment.succeeded and payment.refunded are recorded."}
     for payment, added in (("a", DELIVERY), ("b", "none")):
         expect(shop.report("succeeded", name + payment, order_id=order, amount=1490, extras=added), outcome="rejected",
-               detail="The payment is 14.90 EUR, the order costs 10.00 EUR: return the money.")
+               detail="The payment is 14.90 EUR, but the order costs 10.00 EUR. Refund the payment.")
     shop.call(501, "POST", "/v1/orders", post("ann", extras=DELIVERY))
     shop.call(501, "PATCH", f"/v1/orders/{order}", {"extras": DELIVERY})
     shop.call(501, "POST", f"/v1/orders/{order}/exchange", {"user_id": "bob"})

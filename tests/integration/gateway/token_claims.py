@@ -71,8 +71,8 @@ def test_what_a_claim_can_be(stage):
     for i, value in enumerate((int(now), now, str(int(now)), int(now * 1000), iso, int(now) + 3)):
         answer = order(stage, "values", f"user-{i}", f"value-{i}", **{NAMESPACED: value})
         assert answer.status == 201, (value, answer.body)
-    for value, why in ((now - 61, "older than"), (True, "must say when"), (now + 100, "in the future"),
-                       ("soon", "neither as a time"), (None, "does not have it")):
+    for value, why in ((now - 61, "older than"), (True, "must be the time"), (now + 100, "in the future"),
+                       ("soon", "neither a time"), (None, "lacks `claim`")):
         why_not = refused(order(stage, "values", "eve", "value-eve", **{NAMESPACED: value}), NAMESPACED, 60000)
         assert why in why_not, (value, why_not)
     change(stage, "values", token_claims=[{"name": "human"}, CAPTCHA])

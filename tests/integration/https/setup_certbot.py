@@ -30,13 +30,13 @@ def test(folder, package):
     run(READY.format("/etc/holdfast/self-signed.crt"))
 
     run("holdfastctl setup --certificate self-signed --yes")
-    assert "set up already" in run("holdfastctl setup --yes")
+    assert "already set up" in run("holdfastctl setup --yes")
 
     start_pebble(host)
     printed = run("holdfastctl setup --certificate certbot --yes")
     assert "[1/1] get a certificate" in printed and "self-signed" not in printed, printed
     run(READY.format("root.pem"))
-    assert "set up already" in run("holdfastctl setup --yes")
+    assert "already set up" in run("holdfastctl setup --yes")
 
     first = run("cat /etc/holdfast/tls.pem")
     run("certbot renew --force-renewal --no-random-sleep-on-renew")
@@ -50,7 +50,7 @@ def test(folder, package):
     run("holdfastctl setup --yes; sed -i 1d /etc/holdfast/tls.pem")
     own = run("cat /etc/holdfast/tls.pem")
     run("certbot renew --force-renewal --no-random-sleep-on-renew; certbot delete --non-interactive --cert-name holdfast")
-    assert "set up already" in run("holdfastctl setup --yes") and run("cat /etc/holdfast/tls.pem") == own
+    assert "already set up" in run("holdfastctl setup --yes") and run("cat /etc/holdfast/tls.pem") == own
 
 
 if __name__ == "__main__":

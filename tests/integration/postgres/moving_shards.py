@@ -155,7 +155,7 @@ class MovingShards(unittest.TestCase):
         self.command(REFUSED, "migrate", "up", says=cure)
         self.cluster.wait("the status says so", lambda: persister(self.cluster)["attention"], PATIENCE_S)
         for words in (("status",), ("persist", "status")):
-            self.cluster.ctl(*words, status=FAILURE, says=("shard 3 lies on no PostgreSQL server", cure))
+            self.cluster.ctl(*words, status=FAILURE, says=("shard 3 is on no PostgreSQL server", cure))
         self.assertIn(cure, fetch(f"http://{self.http}/readyz?verbose").body.decode())
         self.assertIn(b"holdfast_persist_shards_missing 1\n", fetch(f"http://{self.http}/metrics").body)
         self.command(OK, *cure.split()[1:])
@@ -195,7 +195,7 @@ class MovingShards(unittest.TestCase):
         self.rows("b", function.format("away", "erase_author"))
         new_id = self.rows("main", f"SELECT user_id FROM holdfast.orders WHERE id = {order} AND shard = {shard}")[0]
         self.assertNotEqual(new_id, person)
-        self.assertIn(f"were erased before: the new id there is {new_id}\n", said)
+        self.assertIn(f"are already erased, and their new user id is {new_id}\n", said)
 
     def refusals(self):
         migrating = self.hold("b", "DO $$ BEGIN PERFORM pg_advisory_lock(7525352680829580148); END $$")
@@ -203,9 +203,9 @@ class MovingShards(unittest.TestCase):
         migrating.communicate()
         self.command(USAGE, "shard", "move", "1", "--to", "c", says="no PostgreSQL server 'c'")
         for wrong in ("4", "2-1", "x", "-1", "1-"):
-            self.command(USAGE, "shard", "move", "--to", "b", "--", wrong, says=f"'{wrong}' is no shard")
+            self.command(USAGE, "shard", "move", "--to", "b", "--", wrong, says=f"'{wrong}' is not a valid shard")
         self.cluster.ctl("shard", "list", "--postgres-url", self.urls["main"], status=FAILURE,
-                         says="name all in --postgres-servers-file")
+                         says="list all servers in --postgres-servers-file")
         self.cluster.ctl("audit", "--postgres-url", self.urls["main"], status=FAILURE)
         for words in (("user", "erase", "nobody"), ("outbox", "prune", "--older-than", "90d"),
                       ("order", "prune", "--older-than", "10y")):
@@ -245,7 +245,7 @@ class MovingShards(unittest.TestCase):
         self.command(UNKNOWN, "webhook", "add", "lost", "http://127.0.0.1:9/", says="webhook rotate-secret lost --at-once")
         self.command(UNKNOWN, "webhook", "rotate-secret", "points", says="for all servers")
         self.rows("b", "DROP FUNCTION lose_connection CASCADE")
-        self.cluster.ctl("webhook", "list", *self.databases, says=("different secrets for points", "do not know the sink lost"))
+        self.cluster.ctl("webhook", "list", *self.databases, says=("different secrets for points", "do not have the sink lost"))
         self.command(OK, "webhook", "add", "lost", "http://127.0.0.1:9/", "--server", "b")
         for name in ("lost", "points"):
             self.command(OK, "webhook", "rotate-secret", name, "--at-once")
@@ -269,7 +269,7 @@ class MovingShards(unittest.TestCase):
         self.assertEqual(both["pending"], sum(one["pending"] for one in each))
         self.assertEqual([both["delivered_to"]] * 2, [0, min(one["delivered_to"] for one in each)])
         self.assertTrue(all(one["pending"] for one in each))
-        self.cluster.ctl("outbox", "list", *main, says="what lies elsewhere is not shown")
+        self.cluster.ctl("outbox", "list", *main, says="data on other servers is not shown")
 
         events = {}
         for name in self.urls:
@@ -283,7 +283,7 @@ class MovingShards(unittest.TestCase):
         listed = self.command(OK, "outbox", "list", "points", "--state", "dead", "--limit", "2")
         self.assertEqual([row["event"] for row in listed], refused[:2])
         one_each = (events["main"][0], events["b"][0])
-        self.command(REFUSED, "outbox", "skip", "points", *one_each, 10**9, says="1 of 3 events were not refused")
+        self.command(REFUSED, "outbox", "skip", "points", *one_each, 10**9, says="1 of 3 events are not among the failed events")
         self.assertEqual(self.command(OK, "outbox", "retry", "points", *one_each), {"retried": 2})
         self.assertEqual(self.command(OK, "outbox", "skip", "points", *one_each), {"skipped": 2})
         self.assertEqual(self.command(OK, "outbox", "skip", "points", "--all", "--yes", "--server", "b"), {"skipped": 2})
@@ -295,7 +295,7 @@ class MovingShards(unittest.TestCase):
         self.secrets()
         self.another_database()
         self.command(OK, "webhook", "remove", "points", "--yes", "--server", "b")
-        self.cluster.ctl("webhook", "list", *self.databases, says="1 of 2 PostgreSQL servers do not know the sink points")
+        self.cluster.ctl("webhook", "list", *self.databases, says="1 of 2 PostgreSQL servers do not have the sink points")
         self.command(OK, "webhook", "remove", "points", "--yes", "--server", "main")
 
     def adopt(self):
@@ -327,7 +327,7 @@ class MovingShards(unittest.TestCase):
             status = persister(self.cluster)
             self.assertIn("server 'b': ", status["error"])
             self.assertEqual(status["postgres_url"], next(s["postgres_url"] for s in status["servers"] if s["name"] == "b"))
-            self.command(UNREACHABLE, "shard", "move", "2", "--to", "main", says="'b' is needed")
+            self.command(UNREACHABLE, "shard", "move", "2", "--to", "main", says="'b' is unreachable, and this command needs it")
             self.say_what_is_there()
             self.servers["b"].run("start")
             self.wait_connected(main=True, b=True)
@@ -335,12 +335,12 @@ class MovingShards(unittest.TestCase):
 
     def say_what_is_there(self):
         """b is away: what main has is shown all the same."""
-        shards = self.command(UNREACHABLE, "shard", "list", says="while 'b' is away: 2-3")
+        shards = self.command(UNREACHABLE, "shard", "list", says="while 'b' is unreachable: 2-3")
         self.assertEqual([(row["shard"], row["server"]) for row in shards], [(0, "main"), (1, "main")])
         sinks = self.cluster.stage.expect(200, "GET", "/v1/sinks", who="backend", listener="admin").json["items"]
         self.assertEqual([sink["name"] for sink in sinks], ["points"])
         self.assertIn("reason", sinks[0])
-        migrations = self.command(UNREACHABLE, "migrate", "status", says="this was the PostgreSQL server 'b'")
+        migrations = self.command(UNREACHABLE, "migrate", "status", says="the error occurred on the PostgreSQL server 'b'")
         self.assertEqual({row["server"] for row in migrations}, {"main"})
         verdicts = {(v["check"], v["subject"]): v["ok"] for v in self.command(FAILURE, "audit")}
         self.assertIs(verdicts["PostgreSQL server", "b"], False)
@@ -428,14 +428,15 @@ class MovingShards(unittest.TestCase):
             said = self.interrupt(("main", "give_up_shard("), "0", "--to", "b")
         finally:
             reading.communicate()
-        self.assertIn("interrupted: shard 0 lies on 'main'", said)
+        self.assertIn("interrupted: shard 0 is on 'main'", said)
         attaching = self.hold("main", "LOCK TABLE ONLY holdfast.orders IN SHARE UPDATE EXCLUSIVE MODE")
         try:
             said = self.interrupt(("main", "take_shard("), "3", "--to", "main")
         finally:
             attaching.communicate()
         self.assertIn("shard 3 has left 'b' and is not on 'main' yet", said)
-        self.assertIn("holdfastctl shard move 3 --to main goes on; holdfastctl shard move 3 --to b takes it back", said)
+        self.assertIn("holdfastctl shard move 3 --to main continues the move; "
+                      "holdfastctl shard move 3 --to b moves the shard back", said)
         self.command(OK, "shard", "move", "3", "--to", "b")
         self.assertEqual(self.places()[3], "b")
         self.check_no_copy_is_left()

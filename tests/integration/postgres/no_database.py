@@ -76,12 +76,12 @@ class NoDatabase(unittest.TestCase):
         for answer in (self.cluster.stage.call("GET", f"/v1/orders/{first}", who="backend"),
                        self.cluster.stage.call("POST", f"/v1/orders/{first}/cancel", who="backend", key="c")):
             self.assertEqual((answer.status, answer.code), (404, "NOT_FOUND"), answer.body)
-            self.assertIn("this cluster has no database, and forgets finished orders", answer.json["detail"])
+            self.assertIn("This cluster has no database, and removes finished orders", answer.json["detail"])
         for path in ("/v1/skus/A/changes", "/v1/sales/new/changes"):
             changes = self.cluster.stage.call("GET", path, who="backend")
             self.assertEqual((changes.status, changes.code), (501, "UNSUPPORTED"), changes.body)
-            self.assertIn("kept in PostgreSQL, and this cluster has none.", changes.json["detail"])
-        self.cluster.ctl("cluster", "database", "postgresql", "--yes", status=REFUSED, says="cannot begin in the middle")
+            self.assertIn("stored in PostgreSQL, and this cluster has no database.", changes.json["detail"])
+        self.cluster.ctl("cluster", "database", "postgresql", "--yes", status=REFUSED, says="a database cannot be added now")
         self.cluster.ctl("audit", "--no-postgres")
 
     def test_refused_where_one_is_configured(self):

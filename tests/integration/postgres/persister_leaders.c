@@ -237,7 +237,7 @@ static PGconn *create_older(const char *name, char *url, size_t size)
 
 static bool waits_for_migrations(void *ctx)
 {
-    return strstr(node_status(ctx).error, "once holdfastctl migrate up is done") != NULL;
+    return strstr(node_status(ctx).error, "when holdfastctl migrate up has finished") != NULL;
 }
 
 /* Migrations change the tables of which a new cluster's first leader creates parts: one after the other. */

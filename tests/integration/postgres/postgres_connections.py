@@ -163,7 +163,7 @@ def test_vanished_server():
                 subprocess.run(["nft", rule], check=True)
             order(cluster, "bob")
             cluster.node(1).process.wait_for("persister: .*(timed out|no answer within)")
-            assert not [line for line in cluster.node(1).process.lines if "does not answer any more" in line]
+            assert not [line for line in cluster.node(1).process.lines if "has stopped responding" in line]
             subprocess.run(["nft", "delete table ip gone"], check=True)
             wait_persisted(cluster)
 

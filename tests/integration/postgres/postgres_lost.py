@@ -176,7 +176,7 @@ def test_more_is_lost_than_memory_has():
             accept(cluster, databases, status=USAGE, says="--confirm loss")
             assert not persister(cluster)["connected"]
             done = accept(cluster, databases, "--confirm", "loss",
-                          says=("1 of these orders were paid, and their payments are lost", SUSPECT))
+                          says=("1 of these orders were paid, but their payment records are lost", SUSPECT))
             assert done["accepted"] and 0 < done["lost_from"] < done["lost_to"], done
             assert (done["orders"], done["eligibilities"], done["payments"]) == (7, 1, 1), done
             cluster.wait("the warning about webhooks", lambda: warns_of_webhooks(cluster))
@@ -222,9 +222,9 @@ def test_one_of_several_servers():
             assert count(main) + count(further) == 14
             check_rows(cluster, databases)
 
-            lose(before, "2 of 4 shards, the first of them 2, lie on none")
+            lose(before, "2 of 4 shards, starting with shard 2, are on none")
             accept(cluster, databases, "--dry-run",
-                   says="server 'b' has lost 2 shards that were moved there, the first of them 2")
+                   says="server 'b' has lost 2 shards that were moved to it, starting with shard 2")
             assert count(further) == 0
             accept(cluster, databases, status=USAGE)
             done = accept(cluster, databases, "--yes")

@@ -85,7 +85,7 @@ def test_dead_events(outbox):
     assert row.splitlines()[0] == '1|5|HTTP 422: no   such "thing"', row
     assert outbox.undelivered("points", "waiting") == 4
     wait("monitoring sees them", lambda: relay.metric("holdfast_outbox_undelivered", sink="points", state="dead") == 2)
-    said = [line for line in relay.lines if "gave up an event" in line]
+    said = [line for line in relay.lines if "gave up on an event" in line]
     assert len(said) == 1, said  # a receiver that refuses everything must not fill the log
     refusing.clear()
     outbox.sql("SELECT holdfast.skip_events('points', '{1}')")   # nobody will ever want it

@@ -70,9 +70,9 @@ def give_wrong_answers(admin):
     admin.is_refused("--hosts nowhere", "does not resolve", "/etc/hosts")
     admin.is_refused("--hosts 10.0.0.77", "is not this host")
     admin.run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=other.example -keyout other.key -out other.crt")
-    admin.is_refused("--certificate other.crt", "no complete private key", "--certificate CHAIN,KEY")
+    admin.is_refused("--certificate other.crt", "no complete private key", "--certificate with one of: CHAIN,KEY")
     admin.is_refused("--certificate other.crt,other.key", "is for other.example", "--domain")
-    admin.is_refused("--backup-dir /root/backup", "cannot reach /root/backup")
+    admin.is_refused("--backup-dir /root/backup", "cannot access /root/backup")
     admin.is_refused("--backup-dir /var/log", "holds other files", "--backup-dir /var/log/holdfast")
 
     for path, message in (("/var/lib/holdfast", "too small"), ("/mnt/backup", "too full"), ("/etc/holdfast", "too full")):

@@ -65,7 +65,7 @@ def members_first(c: Cluster) -> None:
     assert order(c, "members", "ann") == (201, None)
     change(c, "members", open_to_all_at=at(-1))
     refused = c.stage.call("POST", "/v1/sales/members/eligibilities", who="user:eve")  # who needs none gets none
-    assert refused.code == "NOT_ELIGIBLE" and "everybody can order" in refused.json["detail"], refused.body
+    assert refused.code == "NOT_ELIGIBLE" and "everyone can order" in refused.json["detail"], refused.body
     assert order(c, "members", "eve") == (201, None)
 
 

@@ -107,7 +107,7 @@ class OldOrders(unittest.TestCase):
         self.assertNotIn("cannot be read: ", answer.json["detail"])
         done = self.cluster.ctl("order", "get", paid, status=None)
         self.assertEqual((done.returncode, done.stdout), (3, ""))
-        self.assertIn("PostgreSQL, which has older orders", done.stderr)
+        self.assertIn("PostgreSQL, which stores archived orders", done.stderr)
         self.assertEqual(self.get("7ZZZZZZZZZZZZ").status, 404)  # of the future: nobody need be asked
         self.cluster.shop("new", "B", 10)
         fresh = self.order("new", "u0", "B")

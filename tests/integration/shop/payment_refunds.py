@@ -176,7 +176,7 @@ def test_too_much():
     report("e22", jan, "ch11")
     answer = refunded("e23", "ch11", 1700, jan)
     assert (answer["status"], answer["refunded_amount"]) == ("refunded", 1000), answer
-    assert answer["detail"].startswith("17.00 EUR went back in all, 7.00 EUR more than was paid"), answer
+    assert answer["detail"].startswith("The refunds total 17.00 EUR, which is 7.00 EUR more than was paid"), answer
 
 
 def test_pay_with_nothing():
@@ -184,7 +184,7 @@ def test_pay_with_nothing():
     kim = place("spring", "kim")["order_id"]
     refunded("e24", "ch12", 1000, kim)
     refusal = ctl("order", "pay", kim, "--idempotency-key", "ch12", status=4)
-    assert "the money of payment ch12 went back already" in refusal, refusal
+    assert "payment ch12 was already refunded" in refusal, refusal
     assert http("GET", f"/v1/orders/{kim}")["status"] == "pending_payment"
 
 
@@ -265,7 +265,7 @@ def still_due():
         if verdict["check"] == "money" and verdict["subject"] != "unreadable":
             digits = {"JPY": 0, "KWD": 3}.get(verdict["subject"], 2)
             due = f"{listed.get(verdict['subject'], 0) / 10 ** digits:.{digits}f}"
-            assert f" returned, {due} {verdict['subject']} to return" in verdict["detail"], (verdict, listed)
+            assert f" refunded, {due} {verdict['subject']} to refund" in verdict["detail"], (verdict, listed)
     return listed
 
 

@@ -40,11 +40,11 @@ def test_one_payment_in_one_place():
     answer = report("e3", ann, "ch2")  # the platform has not heard of it, and repeats the event
     assert (answer["outcome"], answer["reason"]) == ("ignored", "RETURNED"), answer
     wrong = http("POST", "/v1/payments/ch1/returned", status=404)
-    assert wrong["subject"] == "payment" and "it paid an order" in wrong["detail"], wrong
+    assert wrong["subject"] == "payment" and "it paid for an order" in wrong["detail"], wrong
     returned = ctl("payment", "returned", "ch4")
     assert (returned["state"], returned["currency_decimals"]) == ("returned", 2), returned
     assert ctl("payment", "returned", "ch4")["amount"] == 1000
-    assert "it paid an order" in ctl("payment", "returned", "ch1", status=4)
+    assert "it paid for an order" in ctl("payment", "returned", "ch1", status=4)
     assert to_return() == {}
 
 
@@ -67,7 +67,7 @@ def test_late():
     report("e25", dora, "ch25")
     second = place("spring", "dora-again")["order_id"]
     refusal = ctl("order", "pay", second, "--idempotency-key", "ch25", status=4)
-    assert "payment ch25 came too late for order " + dora in refusal and to_return() == {"ch25": "LATE"}, refusal
+    assert "payment ch25 arrived too late for order " + dora in refusal and to_return() == {"ch25": "LATE"}, refusal
     assert try_hints(refusal)["status"] == "paid"
     assert http("GET", f"/v1/orders/{dora}")["status"] == "refunded" and to_return() == {}
 
@@ -90,7 +90,7 @@ def test_assigned():
     assert try_hints(refusal)["status"] == "paid" and to_return() == {}
     gus = place("spring", "gus")["order_id"]
     returned = ctl("order", "pay", gus, "--idempotency-key", "bank1", status=4)
-    assert "its money was returned" in returned and "try: holdfastctl payment list" in returned, returned
+    assert "it has been refunded" in returned and "try: holdfastctl payment list" in returned, returned
     assert report("e22", None, "bank2")["outcome"] == "unmatched"
     assert ctl("order", "pay", gus, "--idempotency-key", "bank2")["status"] == "paid"
     assert to_return() == {}
@@ -101,7 +101,7 @@ def test_mistyped_payment():
     ida = place("spring", "ida")["order_id"]
     for is_new in (True, False):
         done = DEMO.ctl("order", "pay", ida, "--idempotency-key", "bnak3")
-        assert ("no payment bnak3 was in the list" in done.stderr) == is_new, done
+        assert ("payment bnak3 was not in the list" in done.stderr) == is_new, done
 
 
 def test_replaced():
@@ -174,7 +174,7 @@ def test_postgresql():
     taken, = rows("SELECT sum(amount) FROM holdfast.payments WHERE currency = 'EUR'"
                   " AND returned_by IS DISTINCT FROM 'corrected'")
     sums, = (v["detail"] for v in ctl("audit") if (v["check"], v["subject"]) == ("money", "EUR"))
-    assert sums.startswith(f"{int(taken) / 100:.2f} EUR taken"), (taken, sums)
+    assert sums.startswith(f"{int(taken) / 100:.2f} EUR received"), (taken, sums)
 
 
 def test_reference():

@@ -172,7 +172,7 @@ class Retention(unittest.TestCase):
         for options in (["--dry-run"], ["--confirm", "Kim.Miller"]):
             done = DEMO.ctl("user", "erase", "Kim.Miller", *options, "-o", "json", status=REFUSED)
             self.assertEqual(done.stdout, "")
-            self.assertIn("no data of a user 'Kim.Miller'", done.stderr)
+            self.assertIn("no data for the user 'Kim.Miller'", done.stderr)
             self.assertIn("there is a user 'kim.miller'", done.stderr)
         dry = ctl("user", "erase", "kim.miller", "--dry-run")
         self.assertEqual(tables("kim.miller"), there)
@@ -189,7 +189,7 @@ class Retention(unittest.TestCase):
         audit()
         self.assertEqual(ctl("order", "get", order)["user_id"], done["pseudonym"])
         err = ctl("user", "erase", "kim.miller", "--yes", status=REFUSED)  # again: nothing is left
-        self.assertIn("PostgreSQL has no data of a user 'kim.miller'", err)
+        self.assertIn("PostgreSQL has no data for the user 'kim.miller'", err)
         self.assertNotIn("there is a user", err)
 
     def sell(self, sale, users):
@@ -264,11 +264,11 @@ class Retention(unittest.TestCase):
                 AND {column} NOT IN (SELECT id FROM holdfast.orders)"""), 0, table)
         self.assertEqual(self.sums(), before)
         told = [v["detail"] for v in audit() if v["check"] == "pruned orders"]
-        self.assertRegex(told[0], f"^{over - 1}, placed until 20")
+        self.assertRegex(told[0], f"^{over - 1}, placed up to 20")
 
         # A backup that still has them in memory cannot take the database over; one of now can.
         adopt_it = ("--cluster-id", "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", "--dry-run")
-        self.assertIn("4 orders that the backup has in memory were pruned",
+        self.assertIn("4 orders in the backup have since been pruned",
                       ctl("persist", "adopt", self.base + "/autumn", *adopt_it, status=REFUSED))
         ctl("snapshot", "save", self.base + "/after")
         self.assertEqual(ctl("persist", "adopt", self.base + "/after", *adopt_it)["adopted"], False)
@@ -279,7 +279,7 @@ class Retention(unittest.TestCase):
         self.assertIn("NOT_FOUND", ctl("order", "refund", part, status=REFUSED))
         self.assertNotEqual(DEMO.ctl("order", "get", part, status=None).returncode, OK)
         self.assertEqual(ctl("order", "get", twice)["status"], "paid")
-        self.assertIn("can be read, but no longer changed", ctl("order", "refund", twice, status=REFUSED))
+        self.assertIn("can be read but not changed", ctl("order", "refund", twice, status=REFUSED))
         listed = {o["id"] for o in ctl("order", "list", "--all")}
         self.assertEqual(listed, set(DEMO.sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders").split()))
         self.assertEqual(ctl("sale", "get", "autumn")["orders_placed"], 6)

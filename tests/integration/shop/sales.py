@@ -213,7 +213,7 @@ def line():
     assert (second["people_ahead"], second["units_ahead"], second["outlook"]) == (1, 1, "possible"), second
     assert enter("queue", "bob", "rare", 2, 200)["entry_id"] == second["entry_id"]
     other = enter("queue", "bob", "rare", 1, 409)
-    assert other["code"] == "IN_LINE" and "in a draw it has the same chance" in other["detail"], other
+    assert other["code"] == "IN_LINE" and "In a draw, it has the same chance" in other["detail"], other
     enter("queue", "eve", "rare")
     enter("queue", "tom", "rare")
     assert http("DELETE", "/v1/sales/queue/entries/tom", who="backend")[0] == 204

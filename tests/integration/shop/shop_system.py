@@ -206,10 +206,10 @@ def test_grant_from_a_file(shop):
 
     for data, said in ((b"ann\nbob,cat\n", "line 2: the file must have only one"), (b"ann\n\n" + b"x" * 256, "line 3: a user id"),
                        (b"1001\n1,23457E+15;\n", "line 2"), (b"1001\n1.23457E+15\n", "line 2: a spreadsheet has rounded"),
-                       (b"ann\n#REF!\n", "line 2: this is the error"),
+                       (b"ann\n#REF!\n", "line 2: this is a formula error"),
                        (b"Our club\nE-Mail\nann\n", "line 2: this looks like a heading"),
                        (b"Kunde\n1001\n1002\n", "line 1: this may be a heading"), (b"ann\nzo\xeb\n", "line 2 is not UTF-8"),
-                       (b"user_id\r\n", "has no user"), (b"", "has no user"), (b"ann\n..\n", "line 2")):
+                       (b"user_id\r\n", "contains no users"), (b"", "contains no users"), (b"ann\n..\n", "line 2")):
         grant(data, status=USAGE)
         assert said in shop.said and "nothing was granted" in shop.said, (data, shop.said)
     shop.ctl("eligibility", "grant", "file", status=USAGE)
@@ -306,7 +306,7 @@ def test_who_was_not_drawn(shop):
     expect(shop.get("/v1/sales/lots/entries?outcome=won", 400), field="query:outcome")
     expect(shop.get("/v1/sales/nowhere/entries?outcome=not_drawn", 404), subject="sale")
     shop.sale("no-draw", 1)
-    expect(shop.get("/v1/sales/no-draw/entries?outcome=not_drawn", 404), detail="The sale does not draw.")
+    expect(shop.get("/v1/sales/no-draw/entries?outcome=not_drawn", 404), detail="The sale has no draw.")
 
 
 if __name__ == "__main__":

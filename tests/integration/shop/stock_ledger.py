@@ -42,7 +42,7 @@ def change_stock():
     assert "only 6 units of mug are sold" in ctl("sku", "count", "mug", 25, "--unshipped", 7, status=4)
     status, problem = http("/v1/skus/mug/count", {"counted": 25, "unshipped": 7}, "k1")
     assert (status, problem["field"]) == (400, "unshipped") and "Only 6 units" in problem["detail"], problem
-    for path, body, says in (("count", {"counted": 4, "unshipped": 2}, "If 21 units are gone"),  # 5 are promised
+    for path, body, says in (("count", {"counted": 4, "unshipped": 2}, "If 21 units are lost"),  # 5 are promised
                              ("write-off", {"units": 30}, "only 29 units"),
                              ("adjustments", {"delta": -21}, "Only 20 units are available")):
         status, problem = http("/v1/skus/mug/" + path, body, "few-" + path)
@@ -106,7 +106,7 @@ def write_off():
     assert last["by"] == ctl("sku", "changes", "mug")[1]["by"] != "ctl", last
     lost = ctl("sku", "write-off", "mug", 1)
     assert (lost["missing"], lost["orders"]) == (0, []), lost
-    assert "not so many" in ctl("sku", "write-off", "mug", 1000, status=4)
+    assert "The SKU has only" in ctl("sku", "write-off", "mug", 1000, status=4)
     ctl("audit")
 
 

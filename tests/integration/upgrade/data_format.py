@@ -84,8 +84,8 @@ def test_postgres_is_away(server: PrivatePostgres) -> None:
     nowhere = url.replace(server.dir, server.dir + "/nowhere")
     assert nowhere != url
     with cluster("--postgres-url", nowhere) as c:
-        c.node(1).process.wait_for(f"begins in data format 1, not {NEWEST}: PostgreSQL does not say whether it has the")
-        c.ctl(*RAISE, status=REFUSED, says="PostgreSQL does not say")
+        c.node(1).process.wait_for(f"begins in data format 1, not {NEWEST}: cannot check whether PostgreSQL has the")
+        c.ctl(*RAISE, status=REFUSED, says="cannot check whether PostgreSQL")
         assert in_force(c) == 1
 
 
@@ -127,7 +127,7 @@ def test_parts_of_a_payment(server: PrivatePostgres) -> None:
             "POST", "/v1/payments/events", body, headers=c.stage.signature("paid", body)).json.get("outcome") == "unmatched")
         assert refunded(c, 300)["refunded_amount"] == 300
         nothing = refunded(c, 0, as_of=1795363200)
-        assert nothing["outcome"] == "ignored" and "what was recorded as refunded before stays so" in nothing["detail"], nothing
+        assert nothing["outcome"] == "ignored" and "the refunds already recorded remain" in nothing["detail"], nothing
         remember_migrations(server, url)
         c.ctl(*RAISE)
         c.ctl("audit", "--postgres-url", url, "--wait", "60s")
@@ -168,7 +168,7 @@ def test_an_older_member(_server: PrivatePostgres) -> None:
         assert in_force(c) == 1
         said = [line for node in c.nodes[:2] for line in node.process.lines if "begins in data format" in line]
         assert len(said) == 1, said
-        assert f"1, not {NEWEST}: node 3 reads formats up to 1: upgrade its program" in said[0], said
+        assert f"1, not {NEWEST}: node 3 reads formats up to 1: upgrade it." in said[0], said
         c.ctl(*RAISE, status=REFUSED, says="node 3 reads formats up to 1")
         c.node(3).stop()
         c.node(3).start()
@@ -196,7 +196,7 @@ def test_restored(_server: PrivatePostgres) -> None:
             node.start()
         c.wait_ready()
         assert in_force(c) == 1
-        c.stage.gateway.wait_for(f"cluster {c.id} has taken the place of cluster")
+        c.stage.gateway.wait_for(f"cluster {c.id} has replaced cluster")
         c.wait("the hold, in this format too", lambda: c.stage.place("S", "ann", "after").code == "ON_HOLD")
         c.ctl("cluster", "resume", "--yes")
         c.wait("an order by the same gateway", lambda: c.stage.place("S", "ann", "after").status == 201)

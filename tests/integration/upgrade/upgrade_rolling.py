@@ -84,7 +84,7 @@ def use_format_2(cluster, parts=itertools.count(1)):
 def expect_no_raise(cluster, old):
     """Not before every node runs a program that reads the new format; the refusal names those that do not."""
     behind = next(n for n in cluster.nodes if n.build == old)
-    for leaders, words in (([behind], "leads runs an older release|this program reads formats"),
+    for leaders, words in (([behind], "the leader runs an older release|this program reads formats"),
                            ([n for n in cluster.nodes if n.build != old], rf"node {behind.id} reads formats up to \d")):
         move(cluster, leaders)
         done = cluster.ctl("cluster", "format", "raise", "--to", FORMAT_NEWEST, "--yes", status=REFUSED)

@@ -64,7 +64,7 @@ static void nodes_that_do_not_answer(void **state)
     begin();
     view.members[0].status = NULL;
     check("degraded: a node is down or not ready",
-          "node 1 does not answer: start it, or compare its address and root key;");
+          "node 1 does not answer: start it, or check its address and root key;");
     view.members[2].status = NULL;
     cluster_find_leader(&view);
     assert_true(strncmp(cluster_judge(&view, tell, NULL), "at risk", 7) == 0);
@@ -92,7 +92,7 @@ static void whether_orders_are_taken(void **state)
     nodes[1].disk_low = true;
     check("degraded: the leader's disk is nearly full, new orders are refused",
           "the disk of node 2 is nearly full;"
-          "node 1 does not answer: start it, or compare its address and root key;");
+          "node 1 does not answer: start it, or check its address and root key;");
     assert_false(cluster_takes_orders(&view));
     begin();
     holdfast__limit_use__init(&users);
@@ -142,12 +142,14 @@ static void time_is_apart(void **state)
     check("healthy", "");
     nodes[1].clock_apart_ms = 8 * 3600000 - 5; /* the cluster has followed a little */
     check("degraded: orders are taken, and something needs attention",
-          "the cluster's time is 8 h behind the wall clocks, and sales open that much late: change "
-          "their times, or stop all nodes and start them again;");
+          "the cluster's time is 8 h behind the wall clocks, so sales open late by the same "
+          "amount: adjust "
+          "the sales' times, or stop all nodes and start them again;");
     nodes[1].clock_apart_ms = -15000;
     check("degraded: orders are taken, and something needs attention",
-          "the cluster's time is 15 s ahead of the wall clocks, and sales open that much early: "
-          "change their times;");
+          "the cluster's time is 15 s ahead of the wall clocks, so sales open early by the same "
+          "amount: "
+          "adjust the sales' times;");
 }
 
 static void postgres_is_away(void **state)
@@ -173,7 +175,7 @@ static void not_all_is_visible(void **state)
     begin();
     view.persist = NULL;
     check("degraded: orders are taken, and something needs attention",
-          "the leader does not tell how PostgreSQL is;");
+          "the leader does not report the status of PostgreSQL;");
     view.persist_hidden = true;
     check("healthy", "");
     assert_string_equal(cluster_postgres_state(&view), "configured");
@@ -291,16 +293,15 @@ static void a_limit_goes_up(void **state)
     assert_string_equal(told, "");
     users[0].room = 2000;
     cluster_warn(&view, tell, NULL);
-    assert_string_equal(
-        told, "users-max goes up from 1000 to 2000 once these were restarted with it, too: "
-              "node 2, node 3;");
+    assert_string_equal(told, "users-max will be raised from 1000 to 2000 once these nodes are "
+                              "also restarted with the new value: "
+                              "node 2, node 3;");
     users[1].room = 2000;
     nodes[2].n_limits = 0; /* an older program */
     told[0] = '\0';
     cluster_warn(&view, tell, NULL);
-    assert_string_equal(
-        told,
-        "users-max goes up from 1000 to 2000 once these were restarted with it, too: node 3;");
+    assert_string_equal(told, "users-max will be raised from 1000 to 2000 once these nodes are "
+                              "also restarted with the new value: node 3;");
     nodes[2].n_limits = 1;
     users[2].room = 2000;
     told[0] = '\0';
@@ -308,8 +309,10 @@ static void a_limit_goes_up(void **state)
     assert_string_equal(told, ""); /* the leader does the rest */
     nodes[1].format = 2;
     cluster_warn(&view, tell, NULL);
-    assert_string_equal(told, "users-max goes up from 1000 to 2000 with data format 3: holdfastctl "
-                              "cluster format;");
+    assert_string_equal(
+        told,
+        "users-max will be raised from 1000 to 2000 once the data format is 3: see holdfastctl "
+        "cluster format;");
     check("healthy", "");
 }
 

@@ -201,7 +201,8 @@ static void test_silent_callers_keep_nobody_out(void **state)
     RUN_UNTIL(f, f->accepted_count == 4);
     int member = raw_handshake(f);
     RUN_UNTIL(f, f->accepted[2].closed == 1);
-    assert_string_equal(f->accepted[2].reason, "its place was needed during the handshake");
+    assert_string_equal(f->accepted[2].reason,
+                        "closed during the handshake to make room for another connection");
     assert_int_equal(f->accepted[0].closed, 0);
     for (size_t i = 0; i < ARRAY_COUNT(silent); i++) {
         close(silent[i]);

@@ -121,7 +121,7 @@ static void test_credential_of_another_root(void **state)
     use_credential(f, "gateway/g");
     forget_plain_key(&f->client_identity);
     f->server_identity.keys.roots = root_b;
-    refused(f, "does not accept this credential", "is not of this cluster's root key");
+    refused(f, "does not accept this credential", "was not made from this cluster's root key");
 }
 
 static void test_credential_with_a_wrong_key(void **state)
@@ -130,7 +130,7 @@ static void test_credential_with_a_wrong_key(void **state)
     use_credential(f, "gateway/g");
     forget_plain_key(&f->client_identity);
     f->client_identity.keys.credential.key[0] ^= 1;
-    refused(f, "does not accept this credential", "is not of this cluster's root key");
+    refused(f, "does not accept this credential", "was not made from this cluster's root key");
 }
 
 /* The name is a part of the key: nobody becomes somebody else. */
@@ -140,7 +140,7 @@ static void test_credential_under_another_name(void **state)
     use_credential(f, "gateway/g");
     forget_plain_key(&f->client_identity);
     strcpy(f->client_identity.keys.credential.name, "operator/anna");
-    refused(f, "does not accept this credential", "is not of this cluster's root key");
+    refused(f, "does not accept this credential", "was not made from this cluster's root key");
 }
 
 /* A good credential that is not node 2's does not make its owner node 2, on either port. All connect at once, because
@@ -166,7 +166,7 @@ static void only_node_2_is_node_2(struct fixture *f, enum link_service service)
         RUN_UNTIL(f, clients[i].opened + clients[i].closed > 0 &&
                          accepted->opened + accepted->closed > 0);
         assert_int_equal(clients[i].opened + accepted->opened, 0);
-        assert_non_null(strstr(accepted->reason, "it says that it is node 2, but its credential"));
+        assert_non_null(strstr(accepted->reason, "it claims to be node 2, but its credential"));
     }
     assert_true(link_is_open(f->accepted[0].link));
 }

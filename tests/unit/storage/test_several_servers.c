@@ -55,9 +55,9 @@ static void test_lines_that_are_refused(void **unused)
     static const struct {
         const char *text, *error;
     } cases[] = {
-        {"b", ":1: a line is NAME URL"},
-        {"postgresql://u:secret@h/d", ":1: a line is NAME URL"},
-        {"b host=x\nB host=y", ":2: a line is NAME URL"},
+        {"b", ":1: each line must be NAME URL"},
+        {"postgresql://u:secret@h/d", ":1: each line must be NAME URL"},
+        {"b host=x\nB host=y", ":2: each line must be NAME URL"},
         {"b host=x\n\nb host=y", ":3: another server has this name"},
         {"main host=x", ":1: another server has this name"},
         {"b host=x\nc postgresql://u:secret@h/d%zz", ":2: its PostgreSQL URL is malformed"},
@@ -72,7 +72,7 @@ static void test_lines_that_are_refused(void **unused)
     }
     assert_int_equal(servers_read(&s, "host=x", "/nonexistent/file", error, sizeof error), -1);
     assert_int_equal(servers_read(&s, NULL, "/etc/passwd", error, sizeof error), -1);
-    assert_non_null(strstr(error, "there is no postgres-url"));
+    assert_non_null(strstr(error, "postgres-url is not set"));
     static const char *const malformed[] = {"postgres:/h/d", "postgresql://u:secret@h/d%zz",
                                             "postgresql://h/d?passfil=x", "host=x port"};
     for (size_t i = 0; i < ARRAY_COUNT(malformed); i++) {
@@ -207,7 +207,7 @@ static void test_sinks_are_added_up(void **unused)
     assert_int_equal(a->count, 2);
     assert_int_equal(sink(a, 0)->pending, 7);
     assert_string_equal(sink(a, 0)->trouble, "HTTP 503");
-    assert_non_null(strstr(sink(a, 1)->trouble, "server is away"));
+    assert_non_null(strstr(sink(a, 1)->trouble, "server is unavailable"));
     archive_answer_free(a);
 
     /* A new server has no sinks yet: that does not mean that there are none. */

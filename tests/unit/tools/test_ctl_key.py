@@ -41,7 +41,7 @@ with tempfile.TemporaryDirectory() as directory:
     digest = "ab" * 32
     for fault, why in ((f"bob manger {digest}", "line 2: the role must be admin"),
                        ("bob admin 1234", "line 2: the third word is not a SHA-256"),
-                       (f"shop admin {digest}", "line 2: this name has another role"),
+                       (f"shop admin {digest}", "line 2: an earlier line gives this name a different role"),
                        (f"bob admin {'cd' * 32}", "line 2: this key is given twice")):
         with open(path, "w", encoding="utf-8") as file:
             file.write(f"shop backend {'cd' * 32}\n{fault}\n")
@@ -55,7 +55,7 @@ with tempfile.TemporaryDirectory() as directory:
 
     # Whatever hides a caller's role from this program, a file that gateways take stays such.
     for text, says in ((f"\ufeffshop backend {digest}\n", "shop already has the role backend"),
-                       (f"shop backend {digest}  # {'x' * 500}\n", "this name has another role")):
+                       (f"shop backend {digest}  # {'x' * 500}\n", "an earlier line gives this name a different role")):
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
         refused = keys("add", "shop", "support")

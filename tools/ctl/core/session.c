@@ -19,7 +19,7 @@
 #include "tools/ctl/core/host_config.h"
 
 #define NOT_BEGUN_PATIENCE_MS 1000 /* after a request that found no leader */
-#define UNKNOWN_ANSWER        "the node's answer is unknown"
+#define UNKNOWN_ANSWER        "unrecognized response from the node"
 
 enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys)
 {
@@ -30,7 +30,7 @@ enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys)
     ctl_say("the credential or cluster key in %s cannot be used", file);
     ctl_hint("%s", forbidden ? "the same command with sudo, or as a user whose group may read "
                                "that file"
-                             : "a credential, or the cluster's key as the nodes have it, with "
+                             : "a file with a credential or with the nodes' cluster key, and "
                                "mode 0600");
     return CTL_USAGE;
 }
@@ -81,7 +81,7 @@ enum ctl_exit ctl_open(struct ctl *ctl)
         char host[ADDRESS_HOST_SIZE];
         uint16_t port;
         if (address_parse(item, host, &port) != 0) {
-            ctl_say("'%s' is not an address", item);
+            ctl_say("'%s' is not a valid address", item);
             ctl_hint("--endpoints 127.0.0.1:7101 or --endpoints node-1:7101");
             rv = CTL_USAGE;
         }
@@ -139,7 +139,7 @@ static void say_no_leader(struct ctl *ctl, const struct client_info *info, const
 {
     Holdfast__Response *response;
     const char *wrong,
-        *done = ctl->has_changed ? "the changes so far were made, and stay" : "nothing was done";
+        *done = ctl->has_changed ? "the changes made so far remain in effect" : "nothing was done";
     bool told = ctl_read_status_quietly(ctl, CLIENT_TARGET_ANY, NOT_BEGUN_PATIENCE_MS, &response,
                                         &wrong) == CTL_OK;
     const Holdfast__NodeStatusResult *s = told ? response->node_status : NULL;
@@ -148,10 +148,10 @@ static void say_no_leader(struct ctl *ctl, const struct client_info *info, const
         ctl_say("no leader, so nothing was done. Node %" PRIu64 " has no data and waits for %s",
                 s->id, s->waiting_for);
     } else if (told && s->n_members > 0) {
-        ctl_say("%zu of %zu nodes answer, but none of them led within %s: %s",
+        ctl_say("%zu of %zu nodes answer, but no leader was found within %s: %s",
                 count_connected(info, s), s->n_members, waited, done);
     } else {
-        ctl_say("some nodes answer, but none of them led within %s: %s", waited, done);
+        ctl_say("some nodes answer, but no leader was found within %s: %s", waited, done);
     }
     ctl_hint("%s", waits ? "holdfastctl status" : "holdfastctl endpoint health");
     if (told) {
@@ -196,12 +196,12 @@ static enum ctl_exit explain_status(Holdfast__Status status, const char **wrong)
         enum ctl_exit rv;
         const char *wrong;
     } known[] = {
-        [HOLDFAST__STATUS__STATUS_NOT_FOUND] = {CTL_REFUSED, "there is no such thing"},
+        [HOLDFAST__STATUS__STATUS_NOT_FOUND] = {CTL_REFUSED, "not found"},
         [HOLDFAST__STATUS__STATUS_REFUSED] = {CTL_REFUSED, "not possible now"},
         [HOLDFAST__STATUS__STATUS_FORBIDDEN] = {CTL_REFUSED, "not allowed"},
         [HOLDFAST__STATUS__STATUS_TIMEOUT] = {CTL_UNREACHABLE,
                                               "the node could not serve the read in time"},
-        [HOLDFAST__STATUS__STATUS_NOT_LEADER] = {CTL_UNREACHABLE, "the node does not lead"},
+        [HOLDFAST__STATUS__STATUS_NOT_LEADER] = {CTL_UNREACHABLE, "the node is not the leader"},
         [HOLDFAST__STATUS__STATUS_BUSY] = {CTL_UNREACHABLE, "the node is busy"},
         [HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN] = {CTL_UNKNOWN, UNKNOWN_ANSWER},
         [HOLDFAST__STATUS__STATUS_MALFORMED] = {CTL_FAILURE,
@@ -235,9 +235,9 @@ static void say_unknown(struct ctl *ctl, struct str key)
     ctl_print_problem(ctl, PROBLEM_OUTCOME_UNKNOWN);
     ctl_say("outcome unknown: no answer within %s; it may or may not have happened", waited);
     if (key.len == 0) {
-        ctl_hint("the same command again: repeating it does no harm");
+        ctl_hint("the same command again: it is safe to retry");
     } else {
-        ctl_hint("the same command with --idempotency-key %.*s%s: it tells, and does it only once",
+        ctl_hint("the same command with --idempotency-key %.*s%s: it is executed at most once",
                  (int)key.len, key.ptr, text_cstring(&ctl->resolved));
     }
 }
@@ -262,13 +262,13 @@ static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcom
                             "nothing was changed",
                             "holdfastctl cluster resume --dry-run"},
         [CLIENT_MALFORMED] = {PROBLEM_INVALID_REQUEST, CTL_USAGE,
-                              "not a well-formed command: a value is outside of what "
-                              "docs/reference/limits.md allows"},
+                              "invalid command: a value is outside the limits in "
+                              "docs/reference/limits.md"},
         [CLIENT_UNSUPPORTED] =
             {PROBLEM_UNSUPPORTED, CTL_REFUSED,
              "the cluster cannot do this yet: its nodes run an older release, or "
              "the data format that this needs is not in force; nothing was changed",
-             "holdfastctl cluster format tells which, and raises it"},
+             "holdfastctl cluster format shows which of the two applies"},
         [CLIENT_FORBIDDEN] =
             {PROBLEM_FORBIDDEN, CTL_REFUSED,
              "your credential does not allow this: nothing was changed",
@@ -523,7 +523,7 @@ enum ctl_exit ctl_ask_quietly(struct ctl *ctl, const struct ctl_question *q,
     size_t count;
     (void)records_in(*response, &items, &count);
     if (answer != NULL && ((*response)->body_case != answer->body || (answer->one && count != 1))) {
-        *wrong = "the node answered something else";
+        *wrong = "unexpected response from the node";
         return CTL_FAILURE;
     }
     return CTL_OK;
@@ -582,7 +582,7 @@ enum ctl_exit ctl_find(struct ctl *ctl, const struct ctl_question *q, Holdfast__
     if (rv == CTL_UNKNOWN) {
         const char *message = *response != NULL ? (*response)->message : "";
         ctl_say("it is not known whether this was done: %s", message[0] != '\0' ? message : wrong);
-        ctl_hint("the same command again: repeating it does no harm");
+        ctl_hint("the same command again: it is safe to retry");
     } else if (*response == NULL && q->target != CLIENT_TARGET_LEADER &&
                q->target < CTL_TARGET_CHOSEN) {
         say_node_unreachable(ctl, q->target, wrong);
@@ -600,7 +600,7 @@ enum ctl_exit ctl_find(struct ctl *ctl, const struct ctl_question *q, Holdfast__
         ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
         ctl_say("%s", (*response)->message);
         if ((*response)->needs_format != 0) {
-            ctl_hint("holdfastctl cluster format tells whether this cluster can be raised to "
+            ctl_hint("holdfastctl cluster format shows whether this cluster can be raised to "
                      "format %u",
                      (*response)->needs_format);
         }

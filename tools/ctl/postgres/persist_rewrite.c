@@ -24,7 +24,7 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
     }
     const Holdfast__PersistStatusResult *s = response->persist_status;
     if (!s->configured) {
-        ctl_say("the leader writes to no PostgreSQL: nothing was changed");
+        ctl_say("the leader has no PostgreSQL configured: nothing was changed");
         ctl_hint("holdfastctl persist status");
         rv = CTL_REFUSED;
     } else {
