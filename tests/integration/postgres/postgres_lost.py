@@ -149,6 +149,11 @@ def check_rows(cluster, databases):
     assert found == {"orders row by row": True, "eligibilities": True, "watermarks": True}, rows
 
 
+def optional_fields(server, url):
+    columns = "reference, replaces, replaced_by, note, extras, paid_with, payment_pending"
+    return server.sql(f"SELECT id, amount, {columns} FROM holdfast.orders WHERE num_nonnulls({columns}) > 0 ORDER BY id", url)
+
+
 def test_more_is_lost_than_memory_has():
     """A command gives up the events, and writes what the nodes still know."""
     with PrivatePostgres() as server:
@@ -160,12 +165,13 @@ def test_more_is_lost_than_memory_has():
             lost = [place(cluster, f"lost-{i}") for i in range(6)]
             pay(cluster, lost[0])
             cluster.ctl("order", "exchange", lost[0], "--user", "lost-friend")
-            cluster.ctl("order", "set", lost[3], "--extra", "Delivery=490")
+            cluster.ctl("order", "set", lost[3], "--extra", "Delivery=490", "--reference", "o'neil\\1", "--note", '"fragile"')
             cluster.ctl("order", "cancel", lost[1])
             cluster.ctl("order", "pay", lost[1], "--idempotency-key", "too-late", status=None)
             cluster.ctl("eligibility", "grant", "launch", "lost-0")
             assert "too-late" in cluster.ctl("payment", "list").stdout
             make_events(cluster)
+            fields = optional_fields(server, url)
             backup.restore()
             wait("it sees the gap", lambda: "lacks events that were acknowledged" in persister(cluster)["error"])
             cluster.ctl("persist", "status", status=None, says="persist accept-loss --dry-run")
@@ -182,6 +188,13 @@ def test_more_is_lost_than_memory_has():
             cluster.wait("the warning about webhooks", lambda: warns_of_webhooks(cluster))
             assert server.sql("SELECT count(*) FROM holdfast.orders", url) == "9"
             check_rows(cluster, databases)
+            assert optional_fields(server, url) == fields and len(fields.splitlines()) == 3, fields
+
+            # The persister itself writes a missing row again, with the order's next event.
+            server.sql("DELETE FROM holdfast.orders WHERE note IS NOT NULL", url)
+            cluster.ctl("order", "cancel", lost[3])
+            wait_persisted(cluster)
+            assert optional_fields(server, url) == fields
 
             # Whatever happens to them now is written like anything else.
             cluster.ctl("payment", "returned", "too-late")

@@ -12,7 +12,6 @@
 #include "proto/record/order_id.h"
 #include "proto/record/records.h"
 #include "proto/record/shard.h"
-#include "storage/postgres/schema/schema_version.h"
 
 enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
 {
@@ -313,8 +312,9 @@ static enum ctl_exit put_orders(struct ctl *ctl, PGconn *c, const char *const va
     postgres_value(c, "SELECT max(version) FROM holdfast.schema_migrations", NULL, migration,
                    sizeof migration);
     uint32_t version = (uint32_t)strtoul(migration, NULL, 10);
-    /* A schema that is older still must make the statement fail, instead of losing fields. */
-    write_put_orders(&sql, order_fields_up_to(version > SCHEMA_TEXTS ? version : SCHEMA_TEXTS));
+    /* Without the column for notes, the statement fails and asks for `migrate up`. */
+    uint32_t oldest = order_field_rules[ORDER_FIELD_NOTE].migration;
+    write_put_orders(&sql, order_fields_up_to(version > oldest ? version : oldest));
     enum ctl_exit rv = put(ctl, c, text_cstring(&sql), values, rows, unpaid);
     text_close(&sql);
     return rv == CTL_OK ? put(ctl, c, put_lines, values, &lines, unpaid) : rv;
