@@ -1,6 +1,7 @@
 cmocka = dependency('cmocka')
 
 subdir('support')
+subdir('generator')
 foreach folder : ['base', 'proto', 'engine', 'raft', 'storage', 'server', 'gateway', 'relay', 'tools', 'chaos']
   subdir('unit' / folder)
 endforeach

@@ -1,7 +1,7 @@
 /* The state machine under any sequence of well-formed commands (engine/engine.h).
  *
  * Input: a script. Its first bytes choose the data format, the limits, and whether a stocked sale is there to begin with.
- * Each further step is one byte and what it needs: a generated command (script_commands.h), the last command again, a whole
+ * Each further step is one byte and what it needs: generated commands (tests/generator), the last command again, a whole
  * encoded command as it stands, the end of the batch, time that passes, a checkpoint with a restart. Limits are so small
  * that each is reached.
  *
@@ -20,12 +20,37 @@
 #include "proto/command/batch.h"
 #include "proto/command/reply.h"
 #include "proto/format.h"
-#include "tests/fuzz/script/script_commands.h"
-#include "tests/fuzz/script/script_texts.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/script/orders.h"
 #include "tests/unit/engine/block_store.h"
 
 #define BATCHES_MAX 128
-#define SEED_SIZE   2048
+#define SEED_SIZE   3072
+
+#define X64 "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
+
+/* There are enough SKUs to fill an order. */
+static const char *const skus[ORDER_LINES_MAX] = {"A", "B", X64, "D", "E", "F", "G", "H",
+                                                  "I", "J", "K", "L", "M", "N", "O", "shoe/ann"};
+static const char *const kits[] = {"K1", "K2"};
+static const char *const sales[] = {"s", "t", "drop/ann", X64};
+static const char *const users[] = {"ann", "bob", "u1", "u2"};
+
+static const struct generator_population population = {
+    .skus = GENERATOR_NAMES(skus),
+    .kits = GENERATOR_NAMES(kits),
+    .sales = GENERATOR_NAMES(sales),
+    .users = GENERATOR_NAMES(users),
+    .skus_usual = 3,
+    .lines_max = ORDER_LINES_MAX,
+    .order_texts = ORDER_TEXT_COUNT,
+    .text_size_max = UINT32_MAX,
+    .delivery_max = 12,
+    .timeout_ms = 2000,
+    .sale_ms = 60000,
+    .author_one_in = 2,
+    .hostile_one_in = 4,
+};
 
 static struct block_store store;
 static uint8_t batch_memory[BATCH_SIZE_MAX], encoded[COMMAND_SIZE_MAX];
@@ -41,7 +66,9 @@ static uint64_t succeeded_in_form_5;
 
 struct run {
     struct engine *engine, *twin;
-    struct script script;
+    struct reader in;
+    struct generator generator;
+    struct script_orders orders;
     struct batch_builder batch;
     uint8_t kinds[BATCH_COMMANDS_MAX]; /* of the commands in the batch */
     bool in_form_5[BATCH_COMMANDS_MAX];
@@ -101,7 +128,7 @@ static void end_batch(struct run *r)
         CHECK_UNREACHABLE();
     }
     check_audit_log(r->engine);
-    script_observe(&r->script);
+    script_orders_observe(&r->orders);
     r->format = engine_format(r->engine);
     batch_begin(&r->batch, batch_memory, sizeof batch_memory);
 }
@@ -148,26 +175,41 @@ static void submit(struct run *r, const struct command *c)
     }
 }
 
-/* Every kind, and more often those that the others depend on. */
-static enum command_kind pick_kind(struct reader *in)
+/* Brings the generator up to date. The texts of its earlier commands are no longer valid. */
+static struct generator *current_generator(struct run *r)
 {
-    static const enum command_kind frequent[] = {
-        COMMAND_ORDER_PLACE,   COMMAND_ORDER_PLACE,    COMMAND_ORDER_PLACE,
-        COMMAND_PAYMENT_APPLY, COMMAND_PAYMENT_REPORT, COMMAND_PAYMENT_REFUNDED,
-        COMMAND_PERSIST_ACK,   COMMAND_SALE_PUT,       COMMAND_ELIGIBILITY_GRANT,
-        COMMAND_LINE_ENTER,    COMMAND_LEASE_ACQUIRE,  COMMAND_ORDER_EXCHANGE};
-    uint32_t n = fuzz_below(in, COMMAND_KIND_MAX + 2 * ARRAY_COUNT(frequent));
-    return n < COMMAND_KIND_MAX ? (enum command_kind)(1 + n) : frequent[n % ARRAY_COUNT(frequent)];
+    static char texts[1 << 18];
+    r->generator.format = (uint32_t)r->format;
+    r->generator.index = r->index;
+    r->generator.now_ms = r->time_ms;
+    r->generator.texts = writer_init(texts, sizeof texts);
+    return &r->generator;
+}
+
+/* Submits a step of the default mix, or one command of the kind that the next byte names. */
+static void submit_step(struct run *r, bool of_mix)
+{
+    static struct command commands[GENERATOR_STEP_MAX];
+    struct generator *g = current_generator(r);
+    uint32_t count = 1;
+    if (of_mix) {
+        count = generator_step(g, NULL, commands);
+    } else {
+        generator_command(g, (enum command_kind)(1 + generator_below(g, COMMAND_KIND_MAX)),
+                          commands);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        submit(r, &commands[i]);
+    }
 }
 
 static void step(struct run *r)
 {
-    struct reader *in = &r->script.in;
+    struct reader *in = &r->in;
     struct command c;
     uint8_t what = reader_u8(in);
     if (what < 192) {
-        script_command(&r->script, pick_kind(in), &c);
-        submit(r, &c);
+        submit_step(r, what % 2 == 0);
         if (what >= 64) { /* so that the next command can refer to what this one made */
             end_batch(r);
         }
@@ -191,28 +233,29 @@ static void step(struct run *r)
     }
 }
 
-static uint32_t pick_limit(struct reader *in, uint32_t usual)
+static uint32_t pick_limit(struct generator *g, uint32_t usual)
 {
-    return script_one_in(in, 4) ? 1 + fuzz_below(in, usual) : usual;
+    return generator_one_in(g, 4) ? 1 + generator_below(g, usual) : usual;
 }
 
 static void initialize(struct run *r)
 {
-    struct reader *in = &r->script.in;
+    struct reader *in = &r->in;
+    struct generator *g = &r->generator;
     struct command c = {.kind = COMMAND_INIT, .scope = STR_LITERAL("sys")};
     uint32_t format = FORMAT_NEWEST - fuzz_below(in, FORMAT_NEWEST);
     struct command_limits *l = &c.init.limits;
     c.init.shards = 1 + fuzz_below(in, 4);
-    l->skus_max = SCRIPT_SKUS - fuzz_below(in, 2);
+    l->skus_max = ARRAY_COUNT(skus) + ARRAY_COUNT(kits) - fuzz_below(in, 2);
     l->sales_max = 3;
-    l->users_max = pick_limit(in, 12);
-    l->eligibilities_max = pick_limit(in, 12);
-    l->orders_max = pick_limit(in, 16);
-    l->idempotency_max = pick_limit(in, 96);
+    l->users_max = pick_limit(g, 12);
+    l->eligibilities_max = pick_limit(g, 12);
+    l->orders_max = pick_limit(g, 16);
+    l->idempotency_max = pick_limit(g, 96);
     l->leases_max = 2;
-    l->events_max = pick_limit(in, 96);
+    l->events_max = pick_limit(g, 96);
     l->expiries_per_batch_max = 4 - fuzz_below(in, 4);
-    l->idempotency_retention_ms = (uint64_t)script_number(in, 0, 1000, DURATION_MS_MAX);
+    l->idempotency_retention_ms = (uint64_t)generator_number(g, 0, 1000, DURATION_MS_MAX);
     submit(r, &c);
     if (format > FORMAT_INITIAL) {
         submit(r, &(struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {format}});
@@ -223,33 +266,32 @@ static void initialize(struct run *r)
 static void submit_generated(struct run *r, enum command_kind kind)
 {
     struct command c;
-    script_command(&r->script, kind, &c);
+    generator_command(current_generator(r), kind, &c);
     submit(r, &c);
     end_batch(r);
 }
 
-/* Commands mostly name the first three SKUs. The second and third may have parts, so they follow the other offers. */
 static void stock_a_sale(struct run *r)
 {
-    for (uint32_t i = 0; i < SCRIPT_SKUS; i++) {
-        uint32_t number = i < ORDER_LINES_MAX + 1 ? (3 + i) % (ORDER_LINES_MAX + 1) : i;
-        struct str sku = script_sku_at(number);
-        struct command put = {.kind = COMMAND_SKU_PUT, .sku_put = {.sku = sku}};
-        if (number == 1 || number == 2) {
-            script_parts(&r->script, 3, &put.sku_put.parts);
-        }
-        submit(r, &put);
+    struct command c;
+    for (size_t i = 0; i < ARRAY_COUNT(skus); i++) {
+        struct str sku = str_from(skus[i]);
+        generator_create_sku(current_generator(r), skus[i], false, &c);
+        submit(r, &c);
         submit(r, &(struct command){.kind = COMMAND_STOCK_ADJUST,
                                     .key = sku,
                                     .stock_adjust = {.sku = sku, .delta = 6}});
     }
+    for (size_t i = 0; i < ARRAY_COUNT(kits) && !generator_one_in(&r->generator, 3); i++) {
+        generator_create_sku(current_generator(r), kits[i], true, &c);
+        submit(r, &c);
+    }
     end_batch(r);
     submit_generated(r, COMMAND_PERSIST_ACK);
-    struct command sale;
-    script_command(&r->script, COMMAND_SALE_PUT, &sale);
-    sale.sale_put.id = STR_LITERAL("s"); /* the one that most commands name */
-    sale.sale_put.expected_version = COMMAND_VERSION_ANY;
-    submit(r, &sale);
+    generator_command(current_generator(r), COMMAND_SALE_PUT, &c);
+    c.sale_put.id = str_from(sales[0]); /* format 1 refuses some of the others */
+    c.sale_put.expected_version = COMMAND_VERSION_ANY;
+    submit(r, &c);
     end_batch(r);
     for (int i = 0; i < 2; i++) {
         submit_generated(r, COMMAND_ORDER_PLACE);
@@ -259,16 +301,24 @@ static void stock_a_sale(struct run *r)
 void fuzz_one(const uint8_t *data, size_t size)
 {
     struct run r = {.engine = engine_create(), .twin = engine_create(), .time_ms = 1000};
-    r.script = (struct script){.in = reader_init(data, size), .engine = r.engine};
+    struct generator *g = &r.generator;
+    r.in = reader_init(data, size);
+    r.orders.engine = r.engine;
+    *g = (struct generator){.script = &r.in,
+                            .population = population,
+                            .orders = script_orders_source(&r.orders),
+                            .engine = r.engine};
     batch_begin(&r.batch, batch_memory, sizeof batch_memory);
     initialize(&r);
-    if (script_one_in(&r.script.in, 8)) {
+    if (generator_one_in(g, 8)) {
         submit_generated(&r, COMMAND_DATABASE_SET);
     }
-    if (!script_one_in(&r.script.in, 16)) {
+    g->population.lenient = !generator_one_in(g, 3);
+    g->population.contested = generator_one_in(g, 4);
+    if (!generator_one_in(g, 16)) {
         stock_a_sale(&r);
     }
-    while (!fuzz_done(&r.script.in) && r.batches < BATCHES_MAX) {
+    while (!fuzz_done(&r.in) && r.batches < BATCHES_MAX) {
         step(&r);
     }
     end_batch(&r);
@@ -304,9 +354,8 @@ static uint32_t missing_kind(uint32_t format)
 static void cover_format(uint32_t format, bool write_seeds)
 {
     struct prng prng = prng_init(format);
-    for (uint32_t n = 0, seeds = 0; missing_kind(format) != 0; n++) {
+    for (uint32_t n = 0; n < SEEDS_PER_FORMAT || missing_kind(format) != 0; n++) {
         uint8_t script[SEED_SIZE];
-        uint64_t before = succeeded[format];
         if (n == SCRIPTS_MAX) {
             fprintf(stderr, "no generated command of kind %u succeeds in format %u\n",
                     missing_kind(format), format);
@@ -317,9 +366,9 @@ static void cover_format(uint32_t format, bool write_seeds)
         }
         script[0] = (uint8_t)(FORMAT_NEWEST - format);
         fuzz_one(script, sizeof script);
-        if (write_seeds && succeeded[format] != before && seeds < SEEDS_PER_FORMAT) {
+        if (write_seeds && n < SEEDS_PER_FORMAT) {
             char name[32];
-            snprintf(name, sizeof name, "format-%u-%02u", format, ++seeds);
+            snprintf(name, sizeof name, "format-%u-%02u", format, n + 1);
             fuzz_seed(name, script, sizeof script / 4); /* a replay runs it hundreds of times */
         }
     }

@@ -12,7 +12,7 @@ fuzz_common_lib = static_library('fuzz_common', fuzz_common, include_directories
 memory_uv = ['memory_uv.c']
 http_world = ['http_world.c', memory_uv]
 fuzz_targets = [
-  ['apply', [engine_dep, engine_test_dep], '1000', '2048', ['script/script_commands.c', 'script/script_texts.c']],
+  ['apply', [engine_dep, engine_test_dep, generator_dep], '1000', '3072', ['script/orders.c']],
   ['checkpoint', [storage_dep, engine_test_dep, liblmdb], '2000', '1024', ['state.c']],
   ['command', [proto], '400000', '4096', []],
   ['copy', [storage_dep, libjansson], '2500', '1024', ['events.c']],

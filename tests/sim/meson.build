@@ -5,10 +5,10 @@ sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../
   'sim_main.c', 'sim_world.c', 'sim_node.c', 'sim_install.c', 'sim_json.c', 'sim_network.c', 'sim_clock.c', 'sim_clients.c', 'sim_faults.c',
   'sim_reign.c', 'sim_founding.c', 'sim_campaign.c', 'sim_check.c', 'sim_disk.c', 'sim_log.c', 'machine_chain.c', 'machine_engine.c',
   'sim_database.c', 'sim_database_faults.c', 'sim_statements.c', 'sql/copy.c', 'sim_rows.c', 'sim_prune.c', 'sim_persister.c', 'sim_replies.c',
-  'workload/commands.c', 'workload/shop.c', 'workload/kits.c', 'workload/sim_recall.c', 'workload/sim_staff.c',
+  'workload/commands.c', 'workload/kits.c', 'workload/sim_recall.c',
   'books/books.c', 'books/money.c', 'books/prices.c', 'books/units.c', 'books/reached.c',
   'sim_trace.c', 'sim_shrink.c', sim_commit,
-  dependencies: [raft_dep, engine_dep, engine_model_dep, migrate_dep, base, threads], include_directories: root_inc)
+  dependencies: [raft_dep, engine_dep, engine_model_dep, generator_dep, migrate_dep, base, threads], include_directories: root_inc)
 
 # The suite sim is in the default stage, sim-long in the stage faults.
 # 1,600 seeds in slices that may run in parallel, about 2 minutes of processor time in all; every 25th is

@@ -63,6 +63,10 @@ void books_take_units(struct sim_books *b, struct book_order *o, const struct ev
     for (uint32_t i = 0; v->status == ORDER_REFUNDED && i < o->lines_count; i++) {
         o->lines[i].held = 0; /* also if its payment was late, and it never held them again */
     }
+    for (uint32_t i = 0; v->status == ORDER_REFUND_DUE && i < o->lines_count; i++) {
+        /* Its refund may have failed. A corrected report can then still make it paid. */
+        o->lines[i].held = v->order.lines[i].quantity;
+    }
     count_parts(b, o, v->status, 1);
     bool kit = o->status == ORDER_NONE && o->lines[0].kit != NULL;
     books_count(b, REACHED_KIT_ORDERED, kit);

@@ -3,7 +3,7 @@
 
 const char *const sim_plain_skus[SIM_PLAIN_SKUS] = {"sku0", "sku1", "sku2", "sku3", "sku4", "sku5"};
 
-/* A sale whose first offer is plain SKU n also offers kits n and n + 1. A pack shares the waiting line of its part. */
+/* A pack shares the waiting line of its part. */
 const struct sim_kit sim_kits[SIM_KITS] = {
     {"pack0", {2, 0, 0, 0, 0, 0}}, {"kit0", {1, 2, 0, 0, 0, 0}},  {"pack2", {0, 0, 1, 0, 0, 0}},
     {"kit2", {0, 0, 1, 1, 1, 0}},  {"pack4", {0, 0, 0, 0, 3, 0}}, {"kit4", {1, 0, 0, 0, 2, 1}},
@@ -32,8 +32,8 @@ const struct sim_kit *sim_kit_find(struct str sku)
 void sim_kit_put(const struct sim_kit *kit, struct command *c)
 {
     struct sku_parts *parts = &c->sku_put.parts;
-    c->sku_put.sku = str_from(kit->name);
-    for (int i = 0; i < SIM_PLAIN_SKUS; i++) {
+    parts->count = 0;
+    for (int i = 0; kit != NULL && i < SIM_PLAIN_SKUS; i++) {
         if (kit->units[i] > 0) {
             parts->items[parts->count++] =
                 (struct sku_part){str_from(sim_plain_skus[i]), kit->units[i]};

@@ -11,36 +11,10 @@
 #include "base/check.h"
 
 #define EPOCH_2000_MS 946684800000ll
-#define TRIES         16
+#define NEWEST        8    /* orders in memory, of which one is chosen */
+#define ROWS_LOOKED   2000 /* for an order that left memory */
 
 const struct sim_rows *sim_machine_engine_rows;
-
-static const struct sim_row_order *random_row(struct prng *prng)
-{
-    const struct sim_rows *r = sim_machine_engine_rows;
-    for (int i = 0; r != NULL && r->counts[ROW_ORDER] > 0 && i < TRIES; i++) {
-        const struct sim_row *row = &r->rows[prng_below(prng, r->count)];
-        if (row->table == ROW_ORDER) {
-            return &row->order;
-        }
-    }
-    return NULL;
-}
-
-uint64_t sim_machine_old_order(struct prng *prng, struct order_view *order)
-{
-    const struct sim_row_order *o = random_row(prng);
-    const struct sim_row *line =
-        o != NULL ? sim_rows_find(sim_machine_engine_rows, ROW_LINE, sim_row_line_key(o->id, 1))
-                  : NULL;
-    if (line == NULL) {
-        return 0;
-    }
-    order->amount = o->amount;
-    order->lines_count = 1;
-    order->lines[0].sku = str_from(line->line.sku);
-    return o->id;
-}
 
 static uint8_t status_of(const char *name)
 {
@@ -51,7 +25,8 @@ static uint8_t status_of(const char *name)
     return status;
 }
 
-const struct sim_row_payment *sim_recall_payment(const struct sim_rows *r, uint64_t order)
+/* The payment that the order was paid with, or that came too late, as the archive reads it; NULL: none. */
+static const struct sim_row_payment *find_payment(const struct sim_rows *r, uint64_t order)
 {
     const struct sim_row_payment *newest = NULL;
     for (size_t i = 0; i < r->count; i++) {
@@ -70,29 +45,16 @@ static int64_t ms_of(int64_t us)
     return us / 1000 + EPOCH_2000_MS;
 }
 
-bool sim_machine_recall(struct prng *prng, const struct engine *e, struct command *c)
+static void read_row(const struct engine *e, const struct sim_row_order *o, struct order_view *q)
 {
-    return sim_recall_row(e, random_row(prng), c);
-}
-
-bool sim_recall_row(const struct engine *e, const struct sim_row_order *o, struct command *c)
-{
-    static struct order_view view;
     const struct sim_rows *r = sim_machine_engine_rows;
-    if (o == NULL || engine_get_order(e, o->id, &view) ||
-        r->watermarks[o->shard].sequence < engine_events_acked(e, (uint32_t)o->shard)) {
-        return false; /* it is in memory, or a fail-over lost what was acknowledged: ARCHIVE_AWAY */
-    }
-    struct order_view *q = &c->order_recall.order;
-    *c = (struct command){.kind = COMMAND_ORDER_RECALL, .scope = STR_LITERAL("sys")};
-    q->id = o->id;
-    c->order_recall.read_index = engine_index(e);
+    *q = (struct order_view){.id = o->id};
     q->status = status_of(o->status);
     q->version = o->version;
     q->sale = str_from(o->sale);
     q->user = str_from(o->user);
     q->reference = str_from(o->reference);
-    const struct sim_row_payment *payment = sim_recall_payment(r, o->id);
+    const struct sim_row_payment *payment = find_payment(r, o->id);
     bool late = payment != NULL && strcmp(payment->outcome, "refund_due") == 0;
     bool consumes = q->status == ORDER_REFUNDED && !late && engine_format(e) >= 5;
     q->payment = str_from(payment != NULL ? payment->payment : "");
@@ -125,5 +87,63 @@ bool sim_recall_row(const struct engine *e, const struct sim_row_order *o, struc
         q->lines[q->lines_count].consumed = consumes ? o->consumed[q->lines_count] : 0;
         q->lines[q->lines_count++].unit_price = line->line.unit_price;
     }
+}
+
+static bool read_order(void *context, uint64_t id, struct order_view *out)
+{
+    const struct generator *g = context;
+    const struct sim_rows *r = sim_machine_engine_rows;
+    if (engine_get_order(g->engine, id, out)) {
+        return true;
+    }
+    const struct sim_row *row = r != NULL ? sim_rows_find(r, ROW_ORDER, id) : NULL;
+    if (row == NULL || r->watermarks[row->order.shard].sequence <
+                           engine_events_acked(g->engine, (uint32_t)row->order.shard)) {
+        return false; /* a fail-over may have lost what was acknowledged: ARCHIVE_AWAY */
+    }
+    read_row(g->engine, &row->order, out);
     return true;
+}
+
+/* Finds one order that left memory. If the status matters, it is mostly one of an exchange, and never one that was pruned. */
+static uint32_t list_archived(struct generator *g, uint32_t statuses, uint64_t *id)
+{
+    static struct order_view view;
+    const struct sim_rows *r = sim_machine_engine_rows;
+    bool any = statuses == UINT32_MAX;
+    bool exchanged = !any && !generator_one_in(g, 3);
+    size_t start = r != NULL && r->count > 0 ? 1 + prng_below(g->prng, r->count) : 0;
+    for (size_t i = start; i > 0 && start - i < ROWS_LOOKED; i--) {
+        const struct sim_row_order *o = &r->rows[i - 1].order;
+        if (r->rows[i - 1].table == ROW_ORDER &&
+            (!exchanged || o->replaced_by != 0 || o->total.paid_with != 0) &&
+            (any || !engine_may_have_pruned(g->engine, o->id)) &&
+            (statuses >> status_of(o->status) & 1) != 0 &&
+            !engine_get_order(g->engine, o->id, &view)) {
+            *id = o->id;
+            return 1;
+        }
+    }
+    return 0;
+}
+
+static uint32_t list_orders(void *context, uint32_t statuses, bool archived,
+                            uint64_t ids[static GENERATOR_ORDERS_MAX])
+{
+    struct generator *g = context;
+    if (archived) {
+        return list_archived(g, statuses, ids);
+    }
+    const struct order_filter filter = {.statuses = statuses};
+    uint64_t cursor = 0;
+    size_t count = 0;
+    do {
+        engine_scan_orders(g->engine, &filter, &cursor, ids, &count, NEWEST);
+    } while (cursor != 0);
+    return (uint32_t)count;
+}
+
+struct generator_orders sim_recall_orders(struct generator *g)
+{
+    return (struct generator_orders){.context = g, .list = list_orders, .read = read_order};
 }

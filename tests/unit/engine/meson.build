@@ -13,9 +13,8 @@ engine_model_dep = declare_dependency(link_with: engine_model_lib, dependencies:
 
 property = executable('property', 'property.c',
   'compare/books.c', 'compare/checkpoints.c', 'compare/events.c', 'compare/orders.c', 'compare/run.c', 'compare/sales.c',
-  'random/body.c', 'random/commands.c', 'random/exchanges.c', 'random/kits.c', 'random/orders.c',
-  'random/payments.c', 'random/sales.c',
-  dependencies: [engine_dep, engine_test_dep, engine_model_dep])
+  'random/commands.c', 'random/orders.c',
+  dependencies: [engine_dep, engine_test_dep, engine_model_dep, generator_dep])
 test('engine-property', property, suite: 'unit', timeout: 120)
 test('engine-structures',
   executable('structures', 'structures.c', dependencies: [engine_dep, engine_test_dep, cmocka]),

@@ -114,7 +114,7 @@ static void one_batch(struct run *r)
     batch_begin(&b, buffer, sizeof buffer);
     uint32_t count = one_in(r, 8) ? 0 : one_in(r, 3) ? 1 + below(r, BATCH_MAX) : 1;
     for (uint32_t i = 0; i < count; i++) {
-        random_command(&r->random, &c[i]);
+        random_command(&r->random, r->engine, &c[i]);
         size_t size = command_encode(&c[i], encoded, sizeof encoded);
         EXPECT(r, size > 0, "the generator made what does not encode");
         EXPECT(r, batch_add(&b, encoded, size), "the batch is full");

@@ -1,62 +1,37 @@
-/* Chooses the kind, the key and the sender of each random command, and repeats earlier ones. */
+/* The population and the themes of the property test, the first commands of a run, and repetitions. */
 #include "tests/unit/engine/random/commands.h"
 
-#include <stdio.h>
-#include <string.h>
-
 #include "proto/format.h"
-#include "tests/unit/engine/random/internal.h"
 
-char keys[1024][KEY_SIZE_MAX + 1];
+static const char *const skus[] = {"A", "B", "C", "sku:with:a:longer:name:than:the:others"};
+static const char *const kits[] = {"K1", "K2", "K3"};
+static const char *const sales[] = {"s", "t", "v", "x"};
+static const char *const users[] = {
+    "u1",
+    "u2",
+    "u3",
+    "user-with-an-id-of-forty-bytes-0123456789",
+    "user-with-an-id-of-sixty-four-bytes-0123456789012345678901234567",
+    "w"};
 
-static const uint8_t weights[][COMMAND_KIND_MAX + 1] = {
-    [THEME_ALL] =
-        {
-            [COMMAND_INIT] = 1,
-            [COMMAND_SKU_PUT] = 6,
-            [COMMAND_STOCK_ADJUST] = 8,
-            [COMMAND_SALE_PUT] = 10,
-            [COMMAND_SALE_PAUSE] = 2,
-            [COMMAND_SALE_RESUME] = 5,
-            [COMMAND_SALE_CLOSE] = 1,
-            [COMMAND_SALE_CLEAR] = 3,
-            [COMMAND_ELIGIBILITY_GRANT] = 16,
-            [COMMAND_ELIGIBILITY_REVOKE] = 4,
-            [COMMAND_ORDER_PLACE] = 60,
-            [COMMAND_ORDER_CANCEL] = 8,
-            [COMMAND_ORDER_REPLACE] = 10,
-            [COMMAND_PAYMENT_APPLY] = 24,
-            [COMMAND_ORDER_REFUND] = 8,
-            [COMMAND_LEASE_ACQUIRE] = 5,
-            [COMMAND_LEASE_RENEW] = 3,
-            [COMMAND_LEASE_RELEASE] = 3,
-            [COMMAND_DENY_PUT] = 3,
-            [COMMAND_DENY_REMOVE] = 4,
-            [COMMAND_PERSIST_ACK] = 14,
-            [COMMAND_DIGEST_MARK] = 1,
-            [COMMAND_FORMAT_RAISE] = 3,
-            [COMMAND_LIMITS_RAISE] = 2,
-            [COMMAND_ORDER_RECALL] = 24,
-            [COMMAND_STOCK_COUNT] = 4,
-            [COMMAND_STOCK_WRITE_OFF] = 4,
-            [COMMAND_DATABASE_SET] = 1,
-            [COMMAND_PAYMENT_REPORT] = 24,
-            [COMMAND_PAYMENT_RETURNED] = 3,
-            [COMMAND_PAYMENT_REFUNDED] = 10,
-            [COMMAND_ORDER_EXTEND] = 8,
-            [COMMAND_ORDER_REFERENCE] = 6,
-            [COMMAND_ORDER_DESCRIBE] = 6,
-            [COMMAND_ORDERS_PRUNE] = 1,
-            [COMMAND_LINE_ENTER] = 30,
-            [COMMAND_LINE_LEAVE] = 4,
-            [COMMAND_SALE_DRAW] = 8,
-            [COMMAND_NOTE] = 2,
-            [COMMAND_CREDENTIAL_REVOKE] = 1,
-            [COMMAND_AUTHOR_ERASE] = 1,
-            [COMMAND_PAGE_SET] = 3,
-            [COMMAND_ORDER_EXCHANGE] = 12,
-            [COMMAND_PAYMENT_PROGRESS] = 8,
-        },
+static const struct generator_population population = {
+    .skus = GENERATOR_NAMES(skus),
+    .kits = GENERATOR_NAMES(kits),
+    .sales = GENERATOR_NAMES(sales),
+    .users = GENERATOR_NAMES(users),
+    .skus_usual = ARRAY_COUNT(skus),
+    .lines_max = ORDER_LINES_MAX,
+    .order_texts = ORDER_TEXT_COUNT,
+    .text_size_max = UINT32_MAX,
+    .delivery_max = 9,
+    .timeout_ms = 400,
+    .sale_ms = 9000,
+    .author_one_in = 3,
+    .premature_one_in = 20,
+};
+
+/* THEME_ALL has the generator's default mix. */
+static const uint8_t weights[][GENERATOR_WEIGHTS] = {
     [THEME_PAYING] =
         {
             [COMMAND_SALE_PUT] = 3,
@@ -66,11 +41,12 @@ static const uint8_t weights[][COMMAND_KIND_MAX + 1] = {
             [COMMAND_ORDER_REPLACE] = 6,
             [COMMAND_ORDER_EXCHANGE] = 4,
             [COMMAND_ORDER_EXTEND] = 4,
-            [COMMAND_ORDER_DESCRIBE] = 10,
+            [COMMAND_ORDER_DESCRIBE] = 14,
             [COMMAND_PAYMENT_REPORT] = 16,
-            [COMMAND_PAYMENT_PROGRESS] = 24,
+            [COMMAND_PAYMENT_PROGRESS] = 28,
             [COMMAND_ORDER_REFUND] = 6,
             [COMMAND_PERSIST_ACK] = 4,
+            [STORY_RESALE] = 3,
         },
     [THEME_AFTER_SALE] =
         {
@@ -80,12 +56,12 @@ static const uint8_t weights[][COMMAND_KIND_MAX + 1] = {
             [COMMAND_ORDER_PLACE] = 20,
             [COMMAND_PAYMENT_APPLY] = 8,
             [COMMAND_PAYMENT_REPORT] = 10,
-            [COMMAND_ORDER_EXCHANGE] = 26,
+            [COMMAND_ORDER_EXCHANGE] = 28,
             [COMMAND_ORDER_REFUND] = 8,
-            [COMMAND_PAYMENT_REFUNDED] = 12,
+            [COMMAND_PAYMENT_REFUNDED] = 15,
             [COMMAND_PERSIST_ACK] = 10,
             [COMMAND_SALE_CLEAR] = 3,
-            [COMMAND_ORDERS_PRUNE] = 2,
+            [COMMAND_ORDERS_PRUNE] = 4,
         },
     [THEME_WAITING] =
         {
@@ -103,239 +79,95 @@ static const uint8_t weights[][COMMAND_KIND_MAX + 1] = {
         },
 };
 
-static enum command_kind some_kind(struct random_commands *r)
+/* Where each part of the preparation begins. */
+enum {
+    RAISE,
+    DATABASE,
+    SKUS,
+    STOCK = SKUS + ARRAY_COUNT(skus),
+    KITS = STOCK + ARRAY_COUNT(skus),
+    SALES = KITS + ARRAY_COUNT(kits),
+    PREPARATION_STEPS = SALES + 2,
+};
+
+/* Makes a command of the preparation, which leaves something to sell. Returns false if this run omits it. */
+static bool prepare(struct random_commands *r, uint32_t step, struct command *c)
 {
-    const uint8_t *weight = weights[one_in(r, 4) ? THEME_ALL : r->theme];
-    uint32_t total = 0;
-    for (int i = 0; i <= COMMAND_KIND_MAX; i++) {
-        total += weight[i];
+    struct generator *g = &r->generator;
+    if (step == RAISE) {
+        *c = (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {r->format}};
+        return r->theme != THEME_ALL || r->lone; /* the others raise it later, or never */
     }
-    uint32_t at = below(r, total);
-    int kind = 0;
-    while (at >= weight[kind]) {
-        at -= weight[kind++];
+    if (step == DATABASE) {
+        *c = (struct command){.kind = COMMAND_DATABASE_SET, .database_set = {true}};
+        return r->lone;
     }
-    return (enum command_kind)kind;
+    if (step < STOCK) {
+        generator_create_sku(g, skus[step - SKUS], false, c);
+    } else if (step < KITS) {
+        generator_command(g, COMMAND_STOCK_ADJUST, c);
+        c->stock_adjust.sku = str_from(skus[step - STOCK]);
+        c->stock_adjust.delta = 1 + generator_below(g, r->theme == THEME_WAITING ? 7 : 30);
+    } else if (step < SALES) {
+        generator_create_sku(g, kits[step - KITS], true, c);
+        return step - KITS < r->kits;
+    } else {
+        generator_command(g, COMMAND_SALE_PUT, c);
+    }
+    return true;
 }
 
-/* A user asks, whose token was mostly checked for what the sale asks for. */
-static void let_user_ask(struct random_commands *r, struct command *c)
+static void begin_step(struct random_commands *r)
 {
-    const struct model *m = r->model;
-    struct str sale = c->kind == COMMAND_ORDER_PLACE  ? c->order_place.sale
-                      : c->kind == COMMAND_LINE_ENTER ? c->line.sale
-                                                      : c->eligibility.sale;
-    c->scope = STR_LITERAL("u:test");
-    for (int i = 0; i < m->sales_count && m->format >= 2; i++) {
-        if (str_equal(m->sales[i].now.id, sale) && !one_in(r, 6)) {
-            c->claims_version = (uint32_t)m->sales[i].claims_version;
+    struct generator *g = &r->generator;
+    struct command *first = &r->step[0];
+    r->step_next = 0;
+    r->step_count = 1;
+    while (r->prepared < PREPARATION_STEPS) {
+        if (prepare(r, r->prepared++, first)) {
+            return;
         }
     }
-}
-
-/* The same request, written in another way. */
-static void write_otherwise(struct random_commands *r, struct command_line *lines, uint8_t *count)
-{
-    uint32_t at = below(r, *count), other = below(r, *count);
-    const struct command_line line = lines[at];
-    lines[at] = lines[other];
-    lines[other] = line;
-    if (line.quantity > 1 && *count < ORDER_LINES_MAX && one_in(r, 2)) {
-        lines[other].quantity--;
-        lines[(*count)++] = (struct command_line){line.sku, 1};
-    }
-}
-
-/* Mostly what is so: SKUs and sales have changed a few times, orders once or twice. */
-static void expect_something(struct random_commands *r, struct command *c)
-{
-    const struct model *m = r->model;
-    bool of_stock = c->kind == COMMAND_STOCK_ADJUST || c->kind == COMMAND_STOCK_COUNT ||
-                    c->kind == COMMAND_STOCK_WRITE_OFF;
-    bool has_version = of_stock || c->kind == COMMAND_SALE_CLEAR || c->kind == COMMAND_SALE_DRAW ||
-                       c->kind == COMMAND_ORDER_CANCEL || c->kind == COMMAND_ORDER_REPLACE ||
-                       c->kind == COMMAND_ORDER_EXTEND || c->kind == COMMAND_ORDER_REFERENCE ||
-                       c->kind == COMMAND_ORDER_DESCRIBE || c->kind == COMMAND_ORDER_REFUND ||
-                       c->kind == COMMAND_ORDER_EXCHANGE;
-    const struct model_sku *s = &m->skus[m->skus_count > 0 ? below(r, (uint32_t)m->skus_count) : 0];
-    c->if_version = !has_version               ? COMMAND_IF_PRESENT - below(r, 2)
-                    : of_stock && one_in(r, 2) ? command_if_stock(s->version, s->received)
-                                               : 1 + below(r, 4);
-}
-
-static void ask_again(struct random_commands *r, struct command *c)
-{
-    *c = r->history[below(r, r->history_count)];
-    if (c->kind == COMMAND_ORDER_PLACE && !c->order_place.or_line && one_in(r, 2)) {
-        write_otherwise(r, c->order_place.lines, &c->order_place.lines_count);
-    } else if (c->kind == COMMAND_ORDER_REPLACE && one_in(r, 2)) {
-        write_otherwise(r, c->order_replace.lines, &c->order_replace.lines_count);
-    } else if (c->kind == COMMAND_ORDER_CANCEL && c->order_cancel.lines_count > 0) {
-        write_otherwise(r, c->order_cancel.lines, &c->order_cancel.lines_count);
-    } else if (c->kind == COMMAND_ORDER_REFUND && c->order_refund.lines_count > 0) {
-        write_otherwise(r, c->order_refund.lines, &c->order_refund.lines_count);
-    } else if (c->kind == COMMAND_ORDER_EXCHANGE && c->order_exchange.lines_count > 0) {
-        write_otherwise(r, c->order_exchange.lines, &c->order_exchange.lines_count);
-    }
-}
-
-/* A run with a theme begins in the newest format, and has SKUs with parts before its first sales. Returns false after that. */
-static bool set_the_scene(struct random_commands *r, struct command *c)
-{
-    if (r->theme != THEME_ALL && r->model->format < FORMAT_NEWEST) {
-        *c = (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {FORMAT_NEWEST}};
-        return true;
-    }
-    if (r->made == 8 && r->kits > 0) {
-        *c = (struct command){.kind = COMMAND_SKU_PUT,
-                              .sku_put.expected_version = COMMAND_VERSION_ANY};
-        make_kit(r, c, str_from(kits[--r->kits]));
-        return true;
-    }
-    if (r->lone > 0) {
-        *c = r->lone-- == 2
-                 ? (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {r->format}}
-                 : (struct command){.kind = COMMAND_DATABASE_SET, .database_set = {true}};
-        return true;
-    }
-    return false;
-}
-
-static bool is_all_over(const struct model *m)
-{
-    bool over = true;
-    for (int i = 0; i < m->sales_count; i++) {
-        over = over && model_phase(m, i) == SALE_CLOSED;
-    }
-    return over;
-}
-
-static enum command_kind choose_kind(struct random_commands *r)
-{
-    const struct model *m = r->model;
-    enum command_kind kind = some_kind(r);
-    if (r->made < 10) { /* first there must be something to sell */
-        static const uint8_t kinds[] = {COMMAND_SKU_PUT, COMMAND_STOCK_ADJUST, COMMAND_SALE_PUT};
-        kind = (enum command_kind)kinds[r->made < 4 ? 0 : r->made < 8 ? 1 : 2];
-    } else if (r->made == 10 && one_in(r, 2)) {
-        kind = COMMAND_FORMAT_RAISE; /* else late in the run, or never */
-    } else if (r->reselling > 0 ||
-               (r->made % (r->theme == THEME_ALL ? 4 : 32) == 0 && some_late_order(m) != NULL)) {
-        static const uint8_t kinds[] = {COMMAND_PAYMENT_APPLY, COMMAND_STOCK_ADJUST,
-                                        COMMAND_ORDER_PLACE};
-        r->reselling = r->reselling > 0 ? r->reselling : ARRAY_COUNT(kinds);
-        kind = (enum command_kind)kinds[r->reselling - 1];
-    }
-    if (r->theme != THEME_ALL && r->reselling == 0 && kind == COMMAND_ORDER_PLACE &&
-        is_all_over(m)) {
-        kind = COMMAND_SALE_PUT;
-    }
-    for (int i = 0; i < m->sales_count; i++) { /* somebody has waited for the value */
-        kind = m->sales[i].stage == DRAW_SEALED && one_in(r, 4) ? COMMAND_SALE_DRAW : kind;
-    }
-    if (m->format < 2 && kind == COMMAND_PAYMENT_REPORT) {
-        kind = COMMAND_PAYMENT_APPLY;
-    } else if (m->format < 2 && kind == COMMAND_PAYMENT_RETURNED) {
-        kind = COMMAND_ORDER_REFUND;
-    }
-    bool settles = kind == COMMAND_ORDER_CANCEL || kind == COMMAND_PAYMENT_APPLY ||
-                   kind == COMMAND_PAYMENT_REPORT || kind == COMMAND_ORDER_REFUND;
-    bool in_force =
-        m->format >= command_kind_format(kind) || (command_kind_format(kind) == 5 && one_in(r, 4));
-    bool recalls_nothing = kind == COMMAND_ORDER_RECALL && m->no_database;
-    return (settles && m->orders_count == 0) || !in_force || recalls_nothing ? COMMAND_ORDER_PLACE
-                                                                             : kind;
-}
-
-/* Its scope, key and author. */
-static void choose_sender(struct random_commands *r, struct command *c)
-{
-    const struct model *m = r->model;
-    bool pays = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
-    if (pays || !one_in(r, 12)) {
-        c->scope = pays ? STR_LITERAL("pay") : STR_LITERAL("k:test");
-        c->key = str_from(keys[one_in(r, 12) ? below(r, r->keys + 1) : ++r->keys % 1024]);
-    }
-    if (command_kind_is(c->kind, KIND_TAKES_PART) && one_in(r, 2)) {
-        let_user_ask(r, c);
-    } else if ((c->kind == COMMAND_ORDER_EXCHANGE || c->kind == COMMAND_ORDER_CANCEL) &&
-               one_in(r, 4)) {
-        let_buyer_send(r, c, command_order(c));
-    }
-    if (m->format >= 4 && !command_kind_is(c->kind, KIND_OF_NODES) && one_in(r, 3)) {
-        c->author = (struct command_author){one_in(r, 3) ? str_from("") : PICK(r, credentials),
-                                            PICK(r, people), STR_LITERAL("192.0.2.7")};
-    }
-    if (c->kind == COMMAND_PAYMENT_REPORT && one_in(r, r->theme == THEME_PAYING ? 2 : 4)) {
-        c->key = some_payment(r); /* somebody corrects a report */
-        if (one_in(r, 2)) {
-            report_again(r, c);
-        }
-    } else if (c->kind == COMMAND_PAYMENT_REPORT && m->refund_notes_count > 0 &&
-               one_in(r, 4)) { /* its refund came first */
-        c->key = m->refund_notes[m->refund_notes_count - 1].payment;
-    } else if (c->kind == COMMAND_PAYMENT_REFUNDED || c->kind == COMMAND_PAYMENT_PROGRESS) {
-        c->scope = STR_LITERAL("pay");
-        c->key = str_from("");
-    }
-}
-
-/* Returns false if no command waits for a recall. */
-static bool recall_and_retry(struct random_commands *r, struct command *c)
-{
-    if (r->archived != 0) {
-        c->kind = COMMAND_ORDER_RECALL;
-        make_recall(r, c, r->archived);
-        r->archived = 0;
-        return true;
-    }
-    if (r->retries) {
-        *c = r->retry;
-        r->retries = false;
-        return true;
-    }
-    return false;
-}
-
-void random_command(struct random_commands *r, struct command *c)
-{
-    memset(c, 0, sizeof *c);
-    if (set_the_scene(r, c) || recall_and_retry(r, c)) {
+    uint64_t archived = r->archived;
+    r->archived = 0;
+    if (generator_recall(g, archived, first)) {
+        r->step[r->step_count++] = r->retry;
         return;
     }
-    if (r->history_count > 0 && r->made > 10 && one_in(r, 8)) {
-        ask_again(r, c);
+    if (r->history_count > 0 && generator_one_in(g, 8)) {
+        *first = r->history[generator_below(g, r->history_count)];
+        generator_rephrase(g, first);
         return;
     }
-    c->kind = choose_kind(r);
-    make_body(r, c);
-    if (r->reselling > 0) {
-        resell(r, c);
+    bool themed = r->theme != THEME_ALL && !generator_one_in(g, 4);
+    r->step_count = generator_step(g, themed ? weights[r->theme] : NULL, r->step);
+    for (uint32_t i = 0; i < r->step_count; i++) {
+        uint32_t at = r->history_count < RANDOM_HISTORY_MAX
+                          ? r->history_count++
+                          : generator_below(g, RANDOM_HISTORY_MAX);
+        r->history[at] = r->step[i];
     }
-    if (r->model->format >= 3 && command_kind_is(c->kind, KIND_TAKES_CONDITION) && one_in(r, 6)) {
-        expect_something(r, c);
+}
+
+void random_command(struct random_commands *r, const struct engine *engine, struct command *c)
+{
+    r->generator.engine = engine;
+    r->generator.format = r->model->format;
+    r->generator.index = r->model->index;
+    r->generator.now_ms = r->time_ms;
+    if (r->step_next == r->step_count) {
+        begin_step(r);
     }
-    if (r->made < 4) {
-        c->sku_put.sku = str_from(skus[r->made]);
-        c->sku_put.expected_version = r->theme == THEME_ALL ? c->sku_put.expected_version : 0;
-    } else if (r->made < 8) {
-        c->stock_adjust.sku = str_from(skus[r->made - 4]);
-        c->stock_adjust.delta = 1 + below(r, r->theme == THEME_WAITING ? 7 : 30);
-    }
-    r->made++;
-    choose_sender(r, c);
-    r->history[r->history_count < RANDOM_HISTORY_MAX ? r->history_count++
-                                                     : below(r, RANDOM_HISTORY_MAX)] = *c;
+    *c = r->step[r->step_next++];
 }
 
 void random_commands_answered(struct random_commands *r, const struct command *c,
                               const struct reply *reply)
 {
     if (reply->result == RESULT_ARCHIVED && c->kind != COMMAND_ORDER_RECALL &&
-        order_with_id(r->model, reply->order) != NULL && !one_in(r, 3)) {
+        !prng_one_in(&r->prng, 3)) {
         r->archived = reply->order;
         r->retry = *c;
-        r->retries = true;
     }
 }
 
@@ -344,17 +176,23 @@ void random_commands_init(struct random_commands *r, uint64_t seed, const struct
     static const enum theme themes[] = {THEME_ALL,        THEME_ALL,       THEME_ALL,
                                         THEME_ALL,        THEME_PAYING,    THEME_WAITING,
                                         THEME_AFTER_SALE, THEME_AFTER_SALE};
-    *r = (struct random_commands){.prng = prng_init(seed), .model = model};
-    r->theme = themes[below(r, ARRAY_COUNT(themes))];
-    r->format =
-        r->theme == THEME_ALL && one_in(r, 3) ? 2 + below(r, FORMAT_NEWEST - 2) : FORMAT_NEWEST;
-    r->kits = r->theme == THEME_ALL ? 0 : below(r, ARRAY_COUNT(kits) + 1);
-    r->lone = one_in(r, 8) ? 2 : 0;
-    /* once */
-    for (size_t i = 0; keys[ARRAY_COUNT(keys) - 1][0] == '\0' && i < ARRAY_COUNT(keys); i++) {
-        snprintf(keys[i], sizeof keys[i], "%s%zu%s",
-                 i % 7 == 0 ? "a-key-that-is-longer-than-the-smallest-classes-of-texts-0123456789-"
-                            : "k",
-                 i % 3 == 2 ? i - 1 : i, i % 3 == 2 ? AGAIN : "");
+    static char texts[1 << 22];
+    struct generator *g = &r->generator;
+    *r = (struct random_commands){.prng = prng_init(seed), .model = model, .format = FORMAT_NEWEST};
+    *g = (struct generator){.prng = &r->prng,
+                            .population = population,
+                            .orders = random_orders(r),
+                            .texts = writer_init(texts, sizeof texts)};
+    r->theme = themes[generator_below(g, ARRAY_COUNT(themes))];
+    r->lone = generator_one_in(g, 8);
+    if (r->theme != THEME_ALL) {
+        r->kits = generator_below(g, ARRAY_COUNT(kits) + 1);
+    } else if (generator_one_in(g, 2)) {
+        r->format = 2 + generator_below(g, FORMAT_NEWEST - 2);
+    }
+    g->population.lenient = r->theme != THEME_ALL;
+    g->population.contested = r->theme == THEME_WAITING;
+    if (r->theme == THEME_AFTER_SALE) { /* orders leave memory after their sale */
+        g->population.sale_ms = 4000;
     }
 }

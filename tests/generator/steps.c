@@ -1,0 +1,162 @@
+/* steps: chooses what happens next: one command, or a story. A story is a sequence that chance would hardly ever produce. */
+#include "tests/generator/internal.h"
+
+/* ---- stories; each returns how many commands it made, or 0 if the state does not allow it ---- */
+
+/* Adjusts the stock of a SKU so that one unit is available. Returns how many commands that takes. */
+static uint32_t leave_one_unit(struct generator *g, struct str sku, struct command *c)
+{
+    struct sku_view v;
+    if (!engine_get_sku(g->engine, sku, &v) || v.available == 1) {
+        return 0;
+    }
+    generator_command(g, COMMAND_STOCK_ADJUST, c);
+    c->stock_adjust.sku = sku;
+    c->stock_adjust.delta = 1 - v.available;
+    return 1;
+}
+
+/* An order has expired, another buyer reserves the last unit of its SKU, and then its payment arrives. */
+static uint32_t tell_resale(struct generator *g, struct command *out)
+{
+    struct order_view late;
+    struct sale_view sale;
+    if (!find_order(g, EXPIRED, false, NULL, &late) ||
+        !engine_get_sale(g->engine, late.sale, &sale) ||
+        sale.late_payment != LATE_PAYMENT_ACCEPT_IF_AVAILABLE) {
+        return 0;
+    }
+    uint32_t count = leave_one_unit(g, late.lines[0].sku, out);
+    struct command *place = &out[count++];
+    generator_command(g, COMMAND_ORDER_PLACE, place);
+    place->order_place.sale = late.sale;
+    place->order_place.user = some_eligible_user(g, late.sale);
+    place->order_place.lines_count = 1;
+    place->order_place.lines[0] = (struct command_line){.sku = late.lines[0].sku, .quantity = 1};
+    struct command *payment = &out[count++];
+    generator_command(g, COMMAND_PAYMENT_APPLY, payment);
+    pay_order(g, &late, payment);
+    return count;
+}
+
+/* One unit is left, an unpaid order holds more, and somebody waits for two. The line hold then keeps the free unit. */
+static uint32_t tell_wait_for_two(struct generator *g, struct command *out)
+{
+    struct order_view unpaid;
+    if (g->format < 2 || !find_order(g, UNPAID, false, NULL, &unpaid)) {
+        return 0;
+    }
+    uint32_t count = leave_one_unit(g, unpaid.lines[0].sku, out);
+    struct command *entry = &out[count++];
+    generator_command(g, COMMAND_LINE_ENTER, entry);
+    entry->line.sale = unpaid.sale;
+    entry->line.wish = (struct command_line){.sku = unpaid.lines[0].sku, .quantity = 2};
+    return count;
+}
+
+static const struct {
+    uint8_t weight; /* in the default mix */
+    uint32_t (*tell)(struct generator *g, struct command *out);
+} stories[GENERATOR_WEIGHTS] = {
+    [STORY_RESALE] = {.weight = 60, .tell = tell_resale},
+    [STORY_WAIT_FOR_TWO] = {.weight = 3, .tell = tell_wait_for_two},
+};
+
+/* ---- single commands ---- */
+
+static bool is_not_closed(const struct sale_view *sale)
+{
+    return sale->phase != SALE_CLOSED;
+}
+
+/* Replaces a kind that the format or the state makes pointless. */
+static enum command_kind suitable_kind(struct generator *g, enum command_kind kind)
+{
+    struct sale_view sale;
+    uint64_t ids[GENERATOR_ORDERS_MAX];
+    if (one_in(g, 4) && find_sale(g, awaits_draw, &sale)) {
+        return COMMAND_SALE_DRAW;
+    }
+    if (g->format < 2 && kind == COMMAND_PAYMENT_REPORT) {
+        kind = COMMAND_PAYMENT_APPLY;
+    } else if (g->format < 2 && kind == COMMAND_PAYMENT_RETURNED) {
+        kind = COMMAND_ORDER_REFUND;
+    }
+    uint32_t format = command_kind_format(kind);
+    bool allowed =
+        format <= g->format || kind == COMMAND_FORMAT_RAISE || (format == 5 && uses_format_5(g, 1));
+    bool settles = kind == COMMAND_ORDER_CANCEL || kind == COMMAND_PAYMENT_APPLY ||
+                   kind == COMMAND_PAYMENT_REPORT || kind == COMMAND_ORDER_REFUND;
+    if (!allowed || (kind == COMMAND_ORDER_RECALL && !engine_has_database(g->engine)) ||
+        (settles && g->orders.list(g->orders.context, ANY_STATUS, false, ids) == 0)) {
+        kind = COMMAND_ORDER_PLACE;
+    }
+    if (kind == COMMAND_ORDER_PLACE && g->population.lenient &&
+        !find_sale(g, is_not_closed, &sale)) {
+        return COMMAND_SALE_PUT;
+    }
+    return kind;
+}
+
+/* Makes a command. If its order has left memory, the recalls of that order and of its partner in an exchange mostly precede it. */
+static uint32_t make_with_recalls(struct generator *g, enum command_kind kind, struct command *out)
+{
+    struct command c;
+    struct order_view o;
+    uint32_t count = 0;
+    generator_command(g, kind, &c);
+    if (g->format >= 2 && engine_has_database(g->engine) && !one_in(g, 3) &&
+        read_order(g, command_order(&c), &o)) {
+        const uint64_t pair[] = {o.id, o.paid_with != 0 ? o.paid_with : o.replaced_by};
+        for (size_t i = 0; i < ARRAY_COUNT(pair); i++) {
+            if (!one_in(g, 8) && generator_recall(g, pair[i], &out[count])) {
+                count++;
+            }
+        }
+    }
+    out[count++] = c;
+    return count;
+}
+
+/* ---- the choice ---- */
+
+static const uint8_t *default_mix(void)
+{
+    static uint8_t weights[GENERATOR_WEIGHTS];
+    for (uint32_t kind = 1; kind <= COMMAND_KIND_MAX; kind++) {
+        weights[kind] = default_weight((enum command_kind)kind);
+    }
+    for (uint32_t story = COMMAND_KIND_MAX + 1; story < GENERATOR_WEIGHTS; story++) {
+        weights[story] = stories[story].weight;
+    }
+    return weights;
+}
+
+static uint32_t choose_by_weight(struct generator *g, const uint8_t *weights)
+{
+    uint32_t total = 0;
+    for (uint32_t i = 0; i < GENERATOR_WEIGHTS; i++) {
+        total += weights[i];
+    }
+    uint32_t at = below(g, total);
+    uint32_t choice = 0;
+    while (at >= weights[choice]) {
+        at -= weights[choice++];
+    }
+    return choice;
+}
+
+uint32_t generator_step(struct generator *g, const uint8_t *weights,
+                        struct command out[static GENERATOR_STEP_MAX])
+{
+    uint32_t count = 0;
+    while (count == 0) {
+        uint32_t choice = choose_by_weight(g, weights != NULL ? weights : default_mix());
+        if (choice > COMMAND_KIND_MAX) {
+            count = stories[choice].tell(g, out);
+        } else {
+            count = make_with_recalls(g, suitable_kind(g, (enum command_kind)choice), out);
+        }
+    }
+    return count;
+}
