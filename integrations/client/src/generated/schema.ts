@@ -1532,17 +1532,17 @@ export interface components {
             draw_source?: string;
             /**
              * Format: int64
-             * @description how long a payment under way can hold an order, from 1 second to 60 days (default: it does not)
+             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off)
              */
             pending_payment_timeout_ms?: number;
             /**
              * Format: int64
-             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: they are not)
+             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: off)
              */
             line_hold_ms?: number;
             /**
              * Format: date-time
-             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: they cannot)
+             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
              */
             buyer_exchange_until?: string;
             /**
@@ -1675,17 +1675,17 @@ export interface components {
             draw_source?: string;
             /**
              * Format: int64
-             * @description how long a payment under way can hold an order, from 1 second to 60 days (default: it does not); default: 0
+             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off); default: 0
              */
             pending_payment_timeout_ms?: number;
             /**
              * Format: int64
-             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: they are not); default: 0
+             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: off); default: 0
              */
             line_hold_ms?: number;
             /**
              * Format: date-time
-             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: they cannot)
+             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
              */
             buyer_exchange_until?: string;
             /** @description claims that user tokens must have; API keys are exempt */
@@ -1799,17 +1799,17 @@ export interface components {
             draw_source?: string | null;
             /**
              * Format: int64
-             * @description how long a payment under way can hold an order, from 1 second to 60 days (default: it does not)
+             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off)
              */
             pending_payment_timeout_ms?: number | null;
             /**
              * Format: int64
-             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: they are not)
+             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: off)
              */
             line_hold_ms?: number | null;
             /**
              * Format: date-time
-             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: they cannot)
+             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
              */
             buyer_exchange_until?: string | null;
             /** @description claims that user tokens must have; API keys are exempt */
@@ -2124,15 +2124,15 @@ export interface components {
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
             note?: string;
-            /** @description true for an order of a rehearsal, which must not be shipped; absent otherwise */
-            rehearsal?: boolean;
             /** @description true if the order came from the waiting line; absent otherwise */
             from_line?: boolean;
-            /** @description the replaced, exchanged or partly cancelled order that this one succeeds, if any */
+            /** @description true for an order of a rehearsal, which must not be shipped; absent otherwise */
+            rehearsal?: boolean;
+            /** @description the previous order, after a replacement, a partial cancellation or an exchange */
             replaces?: components["schemas"]["OrderId"];
-            /** @description for a cancelled or exchanged order: the order that took its units, if any */
+            /** @description the next order, after a replacement, a partial cancellation or an exchange */
             replaced_by?: components["schemas"]["OrderId"];
-            /** @description for an order that the exchange of a paid order created: the order that has the payment */
+            /** @description the order that has the payment, if the exchange of a paid order created this one */
             paid_with?: components["schemas"]["OrderId"];
             /** @description true while a payment for the unpaid order is under way; absent otherwise */
             payment_pending?: boolean;
@@ -2842,7 +2842,7 @@ export interface components {
             }[];
             postgres: {
                 /**
-                 * @description none: the cluster has no PostgreSQL, or no leader to report it
+                 * @description none: the cluster has no PostgreSQL, or there is no leader to report it
                  * @enum {string}
                  */
                 state: "none" | "configured" | "connected" | "not connected";
@@ -2868,7 +2868,7 @@ export interface components {
                 refused: number[];
                 p50_us: number[];
                 p99_us: number[];
-                /** @description orders placed in the whole cluster; absent if the leader is too old to tell */
+                /** @description orders placed in the whole cluster; absent if the leader runs an older release */
                 cluster_placed?: number[];
                 /** @description 429 and 503 */
                 turned_away: number[];
@@ -2974,7 +2974,7 @@ export interface components {
             version: number;
             sale: components["schemas"]["Id"];
             user: components["schemas"]["Id"];
-            /** @description true in a rehearsal, whose orders must not be shipped; absent otherwise */
+            /** @description true for an order of a rehearsal, which must not be shipped; absent otherwise */
             rehearsal?: boolean;
             lines: {
                 sku: components["schemas"]["Id"];
@@ -2991,8 +2991,6 @@ export interface components {
             currency: components["schemas"]["Currency"];
             /** Format: date-time */
             pay_by: string;
-            /** @description absent if there are none */
-            extras?: components["schemas"]["Extra"][];
             /**
              * Format: int64
              * @description the sum of the order lines; absent if there are no extras
@@ -3001,16 +2999,18 @@ export interface components {
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
             note?: string;
-            /** @description true while a payment is under way; absent otherwise */
-            payment_pending?: boolean;
             /** @description true if the order came from the waiting line; absent otherwise */
             from_line?: boolean;
             /** @description the previous order, after a replacement, a partial cancellation or an exchange */
             replaces?: components["schemas"]["OrderId"];
             /** @description the next order, after a replacement, a partial cancellation or an exchange */
             replaced_by?: components["schemas"]["OrderId"];
-            /** @description the order that has the payment, if an exchange created this one */
+            /** @description absent if there are none */
+            extras?: components["schemas"]["Extra"][];
+            /** @description the order that has the payment, if the exchange of a paid order created this one */
             paid_with?: components["schemas"]["OrderId"];
+            /** @description true while a payment for the unpaid order is under way; absent otherwise */
+            payment_pending?: boolean;
             /** Format: date-time */
             occurred_at: string;
             /** Format: int64 */
@@ -3029,7 +3029,7 @@ export interface components {
             version: number;
             sale: components["schemas"]["Id"];
             user: components["schemas"]["Id"];
-            /** @description true in a rehearsal, whose orders must not be shipped; absent otherwise */
+            /** @description true for an order of a rehearsal, which must not be shipped; absent otherwise */
             rehearsal?: boolean;
             lines: {
                 sku: components["schemas"]["Id"];
@@ -3056,8 +3056,6 @@ export interface components {
             currency: components["schemas"]["Currency"];
             /** Format: date-time */
             pay_by: string;
-            /** @description absent if there are none */
-            extras?: components["schemas"]["Extra"][];
             /**
              * Format: int64
              * @description the sum of the order lines; absent if there are no extras
@@ -3066,16 +3064,18 @@ export interface components {
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
             note?: string;
-            /** @description true while a payment is under way; absent otherwise */
-            payment_pending?: boolean;
             /** @description true if the order came from the waiting line; absent otherwise */
             from_line?: boolean;
             /** @description the previous order, after a replacement, a partial cancellation or an exchange */
             replaces?: components["schemas"]["OrderId"];
             /** @description the next order, after a replacement, a partial cancellation or an exchange */
             replaced_by?: components["schemas"]["OrderId"];
-            /** @description the order that has the payment, if an exchange created this one */
+            /** @description absent if there are none */
+            extras?: components["schemas"]["Extra"][];
+            /** @description the order that has the payment, if the exchange of a paid order created this one */
             paid_with?: components["schemas"]["OrderId"];
+            /** @description true while a payment for the unpaid order is under way; absent otherwise */
+            payment_pending?: boolean;
             /**
              * Format: int64
              * @description the amount of this refund; negative after a failed refund or a won dispute
@@ -3550,7 +3550,7 @@ export interface components {
              */
             code: "INVALID_REQUEST";
         };
-        /** @description An Idempotency-Key is needed */
+        /** @description An Idempotency-Key is required */
         ProblemIdempotencyKeyMissing: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/idempotency-key-missing";
@@ -3595,7 +3595,7 @@ export interface components {
              */
             code: "INVALID_SIGNATURE";
         };
-        /** @description The signed time is too far from now */
+        /** @description The signed timestamp is too far from the current time */
         ProblemStaleTimestamp: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/stale-timestamp";
@@ -3610,7 +3610,7 @@ export interface components {
              */
             code: "STALE_TIMESTAMP";
         };
-        /** @description This caller may not do that */
+        /** @description The caller does not have permission */
         ProblemForbidden: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/forbidden";
@@ -3625,7 +3625,7 @@ export interface components {
              */
             code: "FORBIDDEN";
         };
-        /** @description There is no such thing */
+        /** @description The resource was not found */
         ProblemNotFound: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/not-found";
@@ -3768,7 +3768,7 @@ export interface components {
              */
             code: "VERSION_REQUIRED";
         };
-        /** @description The head of the request is too large */
+        /** @description The request headers are too large */
         ProblemHeadersTooLarge: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/headers-too-large";
@@ -3783,7 +3783,7 @@ export interface components {
              */
             code: "HEADERS_TOO_LARGE";
         };
-        /** @description This method is not supported anywhere */
+        /** @description No route supports this method */
         ProblemMethodUnknown: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/method-unknown";
@@ -3830,7 +3830,7 @@ export interface components {
              */
             code: "IDEMPOTENCY_KEY_REUSED";
         };
-        /** @description It is not the expected version */
+        /** @description The resource does not have the expected version */
         ProblemStaleVersion: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/stale-version";
@@ -3847,7 +3847,7 @@ export interface components {
              */
             code: "STALE_VERSION";
         };
-        /** @description The sale is over */
+        /** @description The sale has ended */
         ProblemSaleClosed: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/sale-closed";
@@ -3877,7 +3877,7 @@ export interface components {
              */
             code: "SALE_PAUSED";
         };
-        /** @description The sale has not begun */
+        /** @description The sale has not opened yet */
         ProblemSaleNotOpen: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/sale-not-open";
@@ -3894,7 +3894,7 @@ export interface components {
              */
             code: "SALE_NOT_OPEN";
         };
-        /** @description Rights are not given out any more */
+        /** @description The eligibility window has closed */
         ProblemEligibilityClosed: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/eligibility-closed";
@@ -3935,7 +3935,7 @@ export interface components {
              */
             code: "ORDER_NOT_EXTENDABLE";
         };
-        /** @description The order has fewer units than that */
+        /** @description The cancellation exceeds the units of the order */
         ProblemCancelTooLarge: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/cancel-too-large";
@@ -3975,7 +3975,7 @@ export interface components {
              */
             code: "NOT_A_REHEARSAL";
         };
-        /** @description The sale has orders, rights or entries */
+        /** @description The sale has orders, eligibilities or entries */
         ProblemSaleInUse: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/sale-in-use";
@@ -3990,7 +3990,7 @@ export interface components {
              */
             code: "SALE_IN_USE";
         };
-        /** @description This user's entry is for something else */
+        /** @description The user already has a different entry */
         ProblemInLine: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/in-line";
@@ -4005,7 +4005,7 @@ export interface components {
              */
             code: "IN_LINE";
         };
-        /** @description Nobody can enter the draw any more */
+        /** @description The draw no longer accepts entries */
         ProblemLineClosed: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/line-closed";
@@ -4022,7 +4022,7 @@ export interface components {
              */
             code: "LINE_CLOSED";
         };
-        /** @description The draw has not come that far */
+        /** @description The draw has not reached this stage yet */
         ProblemNotDrawn: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/not-drawn";
@@ -4054,7 +4054,7 @@ export interface components {
              */
             code: "DRAWN";
         };
-        /** @description This user may not order now */
+        /** @description The user is on the denylist */
         ProblemDenylisted: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/denylisted";
@@ -4071,7 +4071,7 @@ export interface components {
              */
             code: "DENYLISTED";
         };
-        /** @description More units than one order may hold */
+        /** @description The quantity exceeds the limit per order */
         ProblemQuantityLimit: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/quantity-limit";
@@ -4101,7 +4101,7 @@ export interface components {
             status?: 403;
             /** @constant */
             code?: "NOT_ELIGIBLE";
-            /** @description who can change it: "users" ask for their own, or the "shop" alone */
+            /** @description who grants eligibility: "users" request their own, or only the "shop" grants it */
             eligibility_granted_by?: string;
         } & {
             /**
@@ -4110,7 +4110,7 @@ export interface components {
              */
             code: "NOT_ELIGIBLE";
         };
-        /** @description The user's token lacks a proof */
+        /** @description The user token lacks a required claim */
         ProblemClaimRequired: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/claim-required";
@@ -4118,11 +4118,11 @@ export interface components {
             status?: 403;
             /** @constant */
             code?: "CLAIM_REQUIRED";
-            /** @description its name */
+            /** @description the name of the claim */
             claim?: string;
             /**
              * Format: int64
-             * @description it must be a time that is not older; absent: any time, or true
+             * @description the claim must be a time of at most this age; absent: any time, or true
              */
             max_age_ms?: number;
         } & {
@@ -4132,7 +4132,7 @@ export interface components {
              */
             code: "CLAIM_REQUIRED";
         };
-        /** @description All rights are given out */
+        /** @description The sale has reached its limit of eligibilities */
         ProblemEligibilityExhausted: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/eligibility-exhausted";
@@ -4147,7 +4147,7 @@ export interface components {
              */
             code: "ELIGIBILITY_EXHAUSTED";
         };
-        /** @description This user has ordered as much as allowed */
+        /** @description The user has reached the order limit */
         ProblemOrderLimitReached: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/order-limit-reached";
@@ -4217,7 +4217,7 @@ export interface components {
              */
             code: "PRICE_CHANGED";
         };
-        /** @description That would take units that are not free */
+        /** @description The change would remove reserved or sold units */
         ProblemInsufficientStock: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/insufficient-stock";
@@ -4232,7 +4232,7 @@ export interface components {
              */
             code: "INSUFFICIENT_STOCK";
         };
-        /** @description The order cannot be paid any more */
+        /** @description The order can no longer be paid */
         ProblemOrderNotPayable: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/order-not-payable";
@@ -4252,7 +4252,7 @@ export interface components {
              */
             code: "ORDER_NOT_PAYABLE";
         };
-        /** @description The amount is not that of the order */
+        /** @description The amount does not match the order */
         ProblemAmountMismatch: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/amount-mismatch";
@@ -4272,7 +4272,7 @@ export interface components {
              */
             code: "AMOUNT_MISMATCH";
         };
-        /** @description The order cannot be cancelled any more */
+        /** @description The order can no longer be cancelled */
         ProblemOrderNotCancellable: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/order-not-cancellable";
@@ -4308,7 +4308,7 @@ export interface components {
              */
             code: "ORDER_NOT_REFUNDABLE";
         };
-        /** @description That is more than is left of the order */
+        /** @description The refund exceeds what remains of the order */
         ProblemRefundTooLarge: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/refund-too-large";
@@ -4422,7 +4422,7 @@ export interface components {
              */
             code: "EXCHANGE_NOT_ALLOWED";
         };
-        /** @description The new units have another price */
+        /** @description The new units have a different price */
         ProblemPriceDiffers: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/price-differs";
@@ -4478,7 +4478,7 @@ export interface components {
              */
             code: "SKU_HAS_PARTS";
         };
-        /** @description Somebody else holds the lease */
+        /** @description Another owner holds the lease */
         ProblemLeaseHeld: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/lease-held";
@@ -4527,7 +4527,7 @@ export interface components {
              */
             code: "BACKLOG_FULL";
         };
-        /** @description A limit of the engine is reached */
+        /** @description A capacity limit of the cluster is reached */
         ProblemCapacity: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/capacity";
@@ -4596,7 +4596,7 @@ export interface components {
              */
             code: "QUEUE_FULL";
         };
-        /** @description This client has too many requests under way */
+        /** @description This client has too many concurrent requests */
         ProblemTooManyInFlight: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/too-many-in-flight";
@@ -4613,7 +4613,7 @@ export interface components {
              */
             code: "TOO_MANY_IN_FLIGHT";
         };
-        /** @description This client asks too often */
+        /** @description This client has exceeded a rate limit */
         ProblemRateLimited: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/rate-limited";
@@ -4743,7 +4743,7 @@ export interface components {
              */
             code: "OUTCOME_UNKNOWN";
         };
-        /** @description The cluster cannot do this yet */
+        /** @description The cluster does not support this request yet */
         ProblemUnsupported: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/unsupported";
