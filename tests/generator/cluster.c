@@ -69,7 +69,8 @@ bool generator_recall(struct generator *g, uint64_t order, struct command *c)
     struct order_view *o = &c->order_recall.order;
     *c = (struct command){.kind = COMMAND_ORDER_RECALL, .scope = STR_LITERAL("sys")};
     c->order_recall.read_index = g->index;
-    if (engine_get_order(g->engine, order, o) || !read_order(g, order, o)) {
+    bool of_this_batch = order_id_index(order) == g->index; /* the engine may not have it yet */
+    if (of_this_batch || engine_get_order(g->engine, order, o) || !read_order(g, order, o)) {
         return false;
     }
     keep_texts(g, o);
