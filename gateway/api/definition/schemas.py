@@ -567,7 +567,8 @@ SCHEMAS: dict[str, Schema] = {
         "orders!": record({
             "step_ms!": INT,
             **{name: list_of(INT) for name in ("placed!", "refused!", "p50_us!", "p99_us!")},
-            "cluster_placed": field(list_of(INT), "orders placed in the whole cluster; absent if the leader runs an older release"),
+            "cluster_placed": field(list_of(INT),
+                                    "orders placed in the whole cluster; absent if the leader runs an older release"),
             "turned_away!": field(list_of(INT), "429 and 503"),
             "leader_id!": field(list_of(INT), "the leader at the end of each step; 0 if this gateway knew none"),
             "until": field(TIME, "when the last step ended, by the cluster's time"),

@@ -355,7 +355,8 @@ def test_every_change_of_leader(driver):
         lines = driver.find_elements(By.CSS_SELECTOR, ".chart:first-child .leader")
         assert [line.text for line in lines] == ["", "A\nleader: node 3"], [line.text for line in lines]
         history = text_of(driver, ".history")
-        assert "A\nNode 2 is the leader" in history and "A\nNode 3 is the leader" in history and history.count("opened") == 8, history
+        assert "A\nNode 2 is the leader" in history and "A\nNode 3 is the leader" in history, history
+        assert history.count("opened") == 8, history
 
 
 # ---- sales ----

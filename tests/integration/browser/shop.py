@@ -115,7 +115,8 @@ def check_dashboard(driver, base):
     driver.get(ENVIRONMENT["HOLDFAST_ADMIN_URL"] + "/dashboard")
     with open(ENVIRONMENT["HOLDFAST_ADMIN_KEY_FILE"]) as file:
         driver.find_element(By.CSS_SELECTOR, ".key input").send_keys("hf_wrong" + Keys.ENTER)
-        wait("a wrong key is refused", lambda: "does not know this API key" in driver.find_element(By.CSS_SELECTOR, ".wrong").text)
+        wait("a wrong key is refused",
+             lambda: "does not know this API key" in driver.find_element(By.CSS_SELECTOR, ".wrong").text)
         driver.find_element(By.CSS_SELECTOR, ".key input").send_keys(file.read().strip() + Keys.ENTER)
 
     def headline():

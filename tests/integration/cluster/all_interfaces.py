@@ -87,7 +87,8 @@ def test_both_families():
     with running() as (folder, processes):
         assert [port for port in ALL_PORTS if not accepts("::1", port)] == []
         verdicts = check_ports(folder, ())
-        assert [verdict for verdict, detail in verdicts if "is running and listens" in detail] == ["ok"] * len(ALL_PORTS), verdicts
+        assert [verdict for verdict, detail in verdicts if "is running and listens" in detail] == \
+            ["ok"] * len(ALL_PORTS), verdicts
         check_ipv4_callers(folder, processes["holdfastd"])
 
 
@@ -113,7 +114,8 @@ def test_without_ipv6():
     with running(before) as (folder, _):
         assert [port for port in ALL_PORTS if accepts("::1", port)] == []
         verdicts = check_ports(folder, before)
-        assert [verdict for verdict, detail in verdicts if "is running and listens" in detail] == ["ok"] * len(ALL_PORTS), verdicts
+        assert [verdict for verdict, detail in verdicts if "is running and listens" in detail] == \
+            ["ok"] * len(ALL_PORTS), verdicts
 
 
 def test_check_sees_a_holder_of_either_family():

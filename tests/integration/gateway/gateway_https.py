@@ -170,7 +170,7 @@ def test_check_reports_the_certificate(stage):
         assert found.startswith("wrong") and explanation in found, found
     ports = check(stage, chain, key, f"listen-redirect = 127.0.0.1:{stage.node_port}\n"
                                      f"listen-monitoring = 127.0.0.1:{free_port()}")["ports"]
-    assert ports.count("is free") == 3 and "for listen-redirect of holdfast-gateway, is held by holdfastd" in ports, ports
+    assert ports.count("is free") == 3 and "for listen-redirect of holdfast-gateway, is in use by holdfastd" in ports, ports
 
 
 def test_check_separates_warnings_from_errors(stage):

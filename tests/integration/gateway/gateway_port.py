@@ -13,8 +13,8 @@ import struct
 import harness  # noqa: F401
 import own_network
 from clients.metrics import metric, metrics, parse_metrics
+from clusters.further_gateway import FurtherGateway, ordering
 from clusters.gateway import run_gateway_tests
-from further_gateway import FurtherGateway, ordering
 from gateway_harness import Wire
 from processes import PATIENCE_S, Process, free_port, wait, wait_until
 from skips import skip_all

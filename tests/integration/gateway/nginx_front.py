@@ -19,7 +19,7 @@ import harness
 from clients.web import fetch
 from clusters.gateway import run_gateway_tests
 from clusters.signals import frozen
-from further_gateway import FurtherGateway, ordering
+from clusters.further_gateway import FurtherGateway, ordering
 from gateway_harness import Wire
 from gateway_refuses import FIRST, warm
 from processes import PATIENCE_S, Process, free_port, wait

@@ -182,7 +182,7 @@ def test_credentials_and_certificates(outbox):
             hidden = files[0] + ".hidden"
             os.rename(files[0], hidden)
             relay = outbox.relay("--ca-file", files[0])
-            relay.wait_for("sink=good cannot be served: NATS: ")
+            relay.wait_for("sink=good cannot be used: NATS: ")
             os.rename(hidden, files[0])
             wait("it is served", lambda: relay.metric("holdfast_outbox_serving", sink="good") == 1)
 

@@ -355,7 +355,7 @@ def test_sinks_come_and_go(outbox):
     outbox.sql("DELETE FROM holdfast.sinks WHERE name = 'one'")
     wait("one is gone", lambda: relay.metric("holdfast_outbox_serving", sink="one") is None)
     outbox.sql("INSERT INTO holdfast.sinks (name, url, secrets) VALUES ('odd', 'http://h', '{whsec_short}')")
-    relay.wait_for("sink=odd cannot be served: a secret must be")
+    relay.wait_for("sink=odd cannot be used: a secret must be")
 
 
 def test_replay(outbox):

@@ -3,7 +3,6 @@ import concurrent.futures
 import contextlib
 import threading
 
-import harness  # noqa: F401
 from clients.web import fetch
 from processes import Process, wait_until
 
