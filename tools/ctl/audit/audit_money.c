@@ -102,9 +102,10 @@ static void check_money(struct audit *a, PGconn *c)
         }
         const char *currency = PQgetvalue(rows, i, 0);
         char sums[4][MONEY_TEXT_SIZE];
+        /* Programs read the four sums from this text, so its wording must not change. */
         audit_verdict(
             a, "money", currency, taken - returned - due == paid ? AUDIT_GOOD : AUDIT_WRONG,
-            "%s received, %s refunded, %s to refund, paid orders are worth %s",
+            "%s taken, %s returned, %s to return, paid orders are worth %s",
             money_format(taken, currency, sums[0]), money_format(returned, currency, sums[1]),
             money_format(due, currency, sums[2]), money_format(paid, currency, sums[3]));
     }
