@@ -211,8 +211,8 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
             l->format, unrecorded_changes(l->format));
         break;
     }
-    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then follow 'Settle the "
-             "losses' in docs/operations/backup-and-restore.md");
+    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then follow "
+             "docs/reference/restore-losses.md");
 }
 
 /* ---- cluster resume ---- */
