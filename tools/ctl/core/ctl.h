@@ -260,7 +260,7 @@ ctl_handler order_list, order_place_run, order_pay_run, order_cancel_run, order_
     order_exchange_run, order_extend_run, order_set_run, order_refund_run, order_prune,
     order_payments;
 ctl_handler lease_acquire_run, lease_renew_run, lease_release_run;
-ctl_handler payment_returned_run;
+ctl_handler payment_returned_run, payment_refunded_run;
 ctl_handler denylist_add, denylist_remove;
 ctl_handler member_list, member_move_leader, members_add, members_promote, members_demote,
     members_remove, members_move, members_replace, endpoint_status, endpoint_health, endpoint_hash;

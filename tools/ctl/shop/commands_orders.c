@@ -229,6 +229,21 @@ static const struct ctl_command rows[] = {
      "holdfastctl payment returned ch_81\n",
      OPERANDS({"PAYMENT", CTL_TEXT, NULL, "payment id", .flags = CTL_REQUIRED}),
      .role = CTL_WRITER, .run = payment_returned_run},
+    {"payment refunded", "record a refund or chargeback at the payment platform",
+     "Records how much of a payment the platform has refunded in total, like the event\n"
+     "payment.refunded. Use it for an event that the platform will not send again, as after a\n"
+     "restore. Repeating the command has no effect. It needs an admin credential.\n"
+     "\n"
+     "With --as-of, a later report can lower the total, for example after a won dispute.",
+     "holdfastctl payment refunded ch_81 --order 00000G0008041 --total 500 --currency EUR --as-of now\n",
+     OPERANDS({"PAYMENT", CTL_KEY, NULL, "payment id", .flags = CTL_REQUIRED}), OPTIONS(
+       {"total", CTL_U64, "N", "sum of all its refunds and chargebacks, in minor units",
+        .max = INT64_MAX, .flags = CTL_REQUIRED},
+       {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR", .flags = CTL_REQUIRED},
+       {"order", CTL_ORDER, "ORDER", "order that the payment was for"},
+       {"as-of", CTL_TIME, "TIME", "when the total was valid; required for a total of 0"},
+       REASON_OPTION),
+     .role = CTL_WRITER, .run = payment_refunded_run},
 
     {"lease acquire", "acquire a lease (a named lock)",
      "Acquires a lease and prints its fencing token, a number that increases with each new\n"

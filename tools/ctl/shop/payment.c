@@ -1,4 +1,4 @@
-/* payment returned: money that must go back to the buyers. */
+/* payment returned|refunded: money that goes back to the buyers. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,5 +61,37 @@ enum ctl_exit payment_returned_run(struct ctl *ctl)
     ctl_put_money(record, reply.amount, currency);
     ctl_print(ctl, "payment_id=PAYMENT, state, amount:money, currency, order_id=ORDER, log_index",
               record);
+    return CTL_OK;
+}
+
+enum ctl_exit payment_refunded_run(struct ctl *ctl)
+{
+    const char *payment = ctl_text(ctl, "PAYMENT"), *currency = ctl_text(ctl, "currency");
+    struct command command = {.kind = COMMAND_PAYMENT_REFUNDED,
+                              .payment_refunded = {.payment = str_from(payment),
+                                                   .order = ctl_value(ctl, "order")->u64,
+                                                   .amount = (int64_t)ctl_value(ctl, "total")->u64,
+                                                   .reason = ctl_str(ctl, "reason")}};
+    if (!currency_normalize(str_from(currency), command.payment_refunded.currency)) {
+        return ctl_usage(ctl, "'%s' for --currency must be a three-letter code such as EUR",
+                         currency);
+    }
+    if (command.payment_refunded.amount == 0 && !ctl_given(ctl, "as-of")) {
+        return ctl_usage(ctl, "--total 0 needs --as-of");
+    }
+    struct reply reply;
+    enum ctl_exit rv =
+        ctl_resolve_time(ctl, ctl_value(ctl, "as-of"), &command.payment_refunded.as_of_ms);
+    rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    json_t *record = json_pack("{s:s, s:o, s:I}", "payment_id", payment, "order_id",
+                               reply.order != 0 ? ctl_json_order(reply.order) : json_null(),
+                               "refunded_amount", (json_int_t)reply.refunded_amount);
+    ctl_print_reply(ctl,
+                    "payment_id=PAYMENT, order_id=ORDER, refunded_amount:money=REFUNDED IN ALL, "
+                    "currency, log_index",
+                    record, &reply);
     return CTL_OK;
 }
