@@ -367,10 +367,8 @@ def take_over(build, database):
         losses = new.ctl_json("cluster", "resume", "--yes", "--postgres-url", database.url)
         assert [row["id"] for row in losses if row["kind"] == "order"] == lost, losses
         assert [row["id"] for row in losses if row["kind"] == "payment"] == [kept[2], kept[3]], losses
-        # A credential that was revoked after the backup is valid again, until its command is run.
-        assert "support/gone" not in new.ctl("credential", "list").stdout
-        command, = (row["command"] for row in losses if row["id"] == "support/gone")
-        new.ctl(*command.split()[1:])
+        # A credential that was revoked after the backup is revoked again.
+        assert [row["action"] for row in losses if row["id"] == "support/gone"] == ["replayed"], losses
         assert "support/gone" in new.ctl("credential", "list").stdout
         again = place(new, "lost-0", "user-0")
         assert again not in lost + kept

@@ -6,6 +6,7 @@ Usage: restore_losses.py BUILD [Losses.test_name]
 import json
 import os
 import pathlib
+import re
 import subprocess
 import time
 import unittest
@@ -16,11 +17,12 @@ import node_link
 from clients.metrics import metric
 from cluster import Cluster
 from holdfastctl import FAILURE, OK, REFUSED, UNREACHABLE, USAGE, Holdfastctl
-from private_pg import PrivatePostgres
+from private_pg import PrivatePostgres, program
 from time_jump import HOUR_MS, TimeJump
 
 BUILD = harness.build()
 ODD = "-it's $(odd)"  # a shell or an option parser would act on it
+PAGE = (harness.ROOT / "docs/reference/restore-losses.md").read_text(encoding="utf-8")
 
 
 class Losses(unittest.TestCase):
@@ -47,14 +49,20 @@ class Losses(unittest.TestCase):
         self.database.url = url
         return url
 
+    def run_shell(self, command, script=""):
+        environment = {"PATH": f"{self.cluster.holdfastctl.parent}:{os.environ['PATH']}",
+                       "HOLDFAST_ENDPOINTS": ",".join(self.cluster.endpoints()), "HOLDFAST_POSTGRES_URL": self.postgres[1],
+                       "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.admin()}
+        return subprocess.run(["sh", "-ec", command], env=environment, capture_output=True, text=True, timeout=60, input=script)
+
     def shell(self, command):
         """Runs a listed command as an administrator would."""
-        environment = {"PATH": f"{self.cluster.holdfastctl.parent}:{os.environ['PATH']}",
-                       "HOLDFAST_ENDPOINTS": ",".join(self.cluster.endpoints()),
-                       "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.admin()}
-        done = subprocess.run(["sh", "-ec", command], env=environment, capture_output=True, text=True, timeout=60,
-                              stdin=subprocess.DEVNULL)
+        done = self.run_shell(command)
         self.assertEqual(done.returncode, OK, (command, done.stderr))
+
+    def unrepeated(self):
+        listed = self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres)
+        return {(row["kind"], row["id"]) for row in listed if row["action"] == "manual" and row["repeated"] is not True}
 
     def order(self, user, sale="S", sku="A", quantity=1):
         answer = self.cluster.stage.place(sale, user, f"{sale}-{user}", sku, quantity)
@@ -213,10 +221,12 @@ class Losses(unittest.TestCase):
         self.assertLessEqual({("order", gone), ("payment", "wrong-amount"), ("stock_change", "A")},
                              {(row["kind"], row["id"]) for row in losses})
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 5)  # the write-off did not wait for anybody
+        self.assertEqual(self.unrepeated(), {(row["kind"], row["id"]) for row in losses if row["action"] == "manual"})
         for row in losses:
             if row["command"] is not None:
                 self.shell(row["command"])
         self.assertEqual(state(), before)
+        self.assertEqual(self.unrepeated(), {("payment", "wrong-amount")})  # it is refunded at the platform
         for row in self.resume():  # a second run changes nothing
             if row["kind"] in ("stock", "refund") and row["command"] is not None:
                 self.shell(row["command"])
@@ -360,9 +370,11 @@ class Losses(unittest.TestCase):
         self.cluster.stage.put_sale("S", ["pair"], offers=[{"sku": "pair", "unit_price": 250, "oversell_allowance": 3}])
         self.save()
         self.bought("a", "pair")
-        self.lose()
+        self.repeat(self.lose()[1])
         self.resume()
         self.assertEqual(self.cluster.stage.place("S", "b", "b", "pair").code, "SALE_PAUSED")
+        self.cluster.ctl_json("sale", "resume", "S")
+        self.assertEqual(self.sellable(sku="pair"), 2)
 
     def test_lost_exchanges(self):
         self.sale({"M": 9, "L": 2, "cheap": 5, "cap": 5}, [("outfit", "M", "cap")])
@@ -396,7 +408,7 @@ class Losses(unittest.TestCase):
                          ["exchange", "exchange", "refund", "exchange", "exchange", "refund", "exchange", "exchange"])
         for _ in range(2):
             self.repeat(losses)
-            self.assertEqual((self.stock(), orders()), (stock, before))
+            self.assertEqual((self.stock(), orders(), self.unrepeated()), (stock, before, set()))
             self.resume()
         self.cluster.ctl("audit", *self.postgres)
 
@@ -465,6 +477,138 @@ class Losses(unittest.TestCase):
         after[0][4] = (*after[0][4][:4], before[0][4][4])
         self.assertEqual((after, self.stock()), (before, stock))
         self.cluster.ctl("audit", *self.postgres)
+
+    def test_refunds_of_the_platform_keep_their_author_and_their_net_result(self):
+        self.sale({"A": 9})
+        won, pending, charged_again, failed, mixed = orders = [self.bought(user, "A") for user in "abcde"]
+        self.cluster.stage.pay("0000000000000", "stray", 70)
+
+        def total(order, amount, **more):
+            self.report("refunded", order, refunded_amount=amount, **more,
+                        as_of=self.cluster.ctl_json("status", status=None)["time"])
+        self.save()
+        for order, amounts in ((won, (250, 0)), (pending, (250,)), (charged_again, (250, 0, 100))):
+            for amount in amounts:
+                total(order, amount, reason=ODD)
+        for order, amounts in ((failed, (50, 0)), (mixed, (50, 120))):
+            self.cluster.ctl_json("order", "refund", order, "--amount", "50")
+            for amount in amounts:
+                total(order, amount)
+        total(None, 30, payment_id="stray")
+
+        def state():
+            found = [self.cluster.ctl_json("order", "get", order) for order in orders]
+            return ([(o["status"], o["refunded_amount"]) for o in found], self.cluster.ctl_json("sku", "get", "A")["sold"],
+                    [payment["refunded_amount"] for payment in self.cluster.ctl_json("payment", "list")])
+        before = state()
+        self.assertEqual(before, ([("paid", 0), ("refunded", 250), ("paid", 100), ("paid", 0), ("paid", 120)], 4, [30]))
+        _, losses = self.lose()
+        self.assertEqual([(row["id"], row["amount"]) for row in losses if row["kind"] == "refund"],
+                         [(won, 0), (pending, 250), (charged_again, 100), (failed, 50), (failed, -50), (mixed, 50), (mixed, 70)])
+        for _ in range(2):
+            self.repeat(losses)
+            self.assertEqual((state(), self.unrepeated()), (before, set()))
+        self.resume()
+        total(pending, 0)
+        self.assertEqual(self.status(pending), "paid")
+        self.wait_persisted()
+        self.assertEqual([self.database.sql("SELECT payload ->> 'by' FROM holdfast.outbox WHERE type LIKE '%refunded' "
+                                            f"AND aggregateid = '{order}'").split() for order in (won, pending, charged_again)],
+                         [[], ["platform"] * 2, ["platform"]])
+        self.cluster.ctl("audit", *self.postgres)
+
+        # The sequence numbers of the lost events are used again, without gaps, but with higher log indexes.
+        self.assertEqual(self.database.sql("""
+            SELECT count(*) > 0, bool_and(o.log_index > (a.content ->> 'log_index')::bigint),
+                   (SELECT max(sequence) = count(*) FROM holdfast.outbox)
+            FROM holdfast.outbox o JOIN holdfast.set_aside a
+                ON a.kind = 'event' AND (a.content ->> 'sequence')::bigint = o.sequence"""), "t|t|t")
+
+    def test_access_is_taken_away_again_and_resume_names_the_rest(self):
+        self.cluster.shop("S", "A", units=5)
+        self.cluster.ctl_json("sale", "put", "lots", "--offer", "A=250", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",
+                              "--allocation", "draw", "--draws", "+1h", "--draw-source", "dice")
+        self.cluster.ctl_json("eligibility", "grant", "S", "uninvited")
+        self.save()
+        self.cluster.ctl_json("eligibility", "revoke", "S", "uninvited")
+        self.cluster.ctl_json("sale", "put", "lots", "--draws", "now")
+        self.cluster.wait("the draw", lambda: self.cluster.ctl_succeeds("sale", "draw", "lots", "6", "--yes"))
+        for name in ("support/gone", "admin/old"):
+            self.cluster.ctl_json("credential", "revoke", name, "--yes")
+        for user in ("bot", "forgiven", "reprieved"):
+            self.cluster.ctl_json("denylist", "add", user, "--yes")
+        self.cluster.ctl_json("denylist", "remove", "forgiven", "--yes")
+        self.cluster.ctl_json("sale", "put", "trial", "--rehearsal", "--offer", "A=1", "--currency", "EUR", "--opens=-1h",
+                              "--closes", "+1d")
+        self.cluster.ctl_json("sale", "clear", "trial", "--yes")
+        self.wait_persisted()
+        self.wait_audit_log()
+        self.restore()
+
+        def works(name):
+            return self.cluster.ctl_succeeds("order", "list", "--cluster-key-file", self.cluster.link_keys.credential(name))
+        self.assertTrue(works("support/gone"))
+        losses = self.cluster.ctl_json("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres,
+                                       "--cluster-key-file", self.cluster.link_keys.credential("admin/old"))["losses"]
+        self.assertEqual((works("support/gone"), works("admin/old")), (False, True))
+        self.assertIn("still valid", next(row["description"] for row in losses if row["id"] == "admin/old"))
+        self.assertEqual({entry["user_id"] for entry in self.cluster.ctl_json("denylist", "list")}, {"bot", "reprieved"})
+        self.assertEqual([e for e in self.cluster.ctl_json("eligibility", "list", "--sale", "S") if e["granted"]], [])
+        self.cluster.ctl_json("denylist", "remove", "reprieved", "--yes")
+
+        shell = re.search(r"jq -r '\.\[\]\.command // empty' losses\.json \| (.*)", PAGE)[1]
+        done = self.run_shell(shell, "".join(f"{row['command']}\n" for row in losses if row["command"] is not None))
+        self.assertIn("NOT_DRAWN", done.stderr)  # the entries cannot close while time stands still
+        said = self.cluster.ctl("cluster", "resume", "--yes", *self.postgres).stderr
+        self.assertRegex(said, r"1 manual change has not been repeated:\n  staff_change lots: .*\n +holdfastctl sale draw")
+        self.assertFalse(works("admin/old"))
+        self.assertEqual([entry["user_id"] for entry in self.cluster.ctl_json("denylist", "list")], ["bot"])
+        draw = re.search("holdfastctl sale draw.*", said)[0]
+        self.cluster.wait("the draw", lambda: self.run_shell(draw).returncode == OK)
+
+    def test_a_rebuilt_database_lacks_the_webhooks_and_erasures_since_its_dump(self):
+        def webhook(verb, name, *more):
+            self.cluster.ctl_json("webhook", verb, name, *more, *self.postgres)
+        url = "http://127.0.0.1:1/secret-path"  # no relay runs
+        self.cluster.shop("S", "A", units=1)
+        for verb in ("add", "remove"):
+            self.cluster.ctl_json("denylist", verb, "zoe", "--yes")
+        self.wait_persisted()
+        for name in ("kept", "rotated", "removed", "disabled", "replaced"):
+            webhook("add", name, url)
+        folder = pathlib.Path(self.cluster.path("continuous"))
+        path = {"PATH": f"{os.path.dirname(program('pg_dump'))}:{os.environ['PATH']}"}
+        service = self.cluster.start_backup(folder, *self.postgres, environment=path)
+        service.wait_for(r"saved and verified \S+dump")
+        erased = self.cluster.ctl_json("user", "erase", "zoe", "--yes", *self.postgres)["pseudonym"]
+        webhook("rotate-secret", "rotated")
+        webhook("disable", "disabled")
+        webhook("add", "passing", url)
+        for name in ("removed", "replaced", "passing"):
+            webhook("remove", name, "--yes")
+        for name in ("replaced", "new"):
+            webhook("add", name, url)
+        index = self.cluster.node(1).status()["applied_index"]
+        self.cluster.wait("the saved log", lambda: self.cluster.ctl_succeeds(
+            "backup", "restore", folder, self.backup, "--index", index, "--no-postgres"))
+        service.stop()
+        self.cluster.node(1).kill()
+        self.database.sql("DROP SCHEMA holdfast CASCADE")
+        for _ in range(2):
+            self.cluster.ctl("backup", "restore", folder, self.backup, "--index", index, *self.postgres, environment=path,
+                             says="webhooks may be missing")
+        self.restore()
+        losses = self.adopt()["losses"]
+        self.assertEqual([(row["kind"], row["id"], row["command"] is not None) for row in losses],
+                         [("staff_change", erased, False), ("webhook", "rotated", False), ("webhook", "disabled", True),
+                          ("webhook", "removed", True), ("webhook", "replaced", False), ("webhook", "new", False)])
+        self.assertIn("http://127.0.0.1:1;", losses[-1]["description"])
+        self.repeat(losses)
+        webhook("rotate-secret", "rotated", "--at-once")
+        webhook("remove", "replaced", "--yes")
+        webhook("add", "replaced", url)
+        self.cluster.ctl("cluster", "resume", "--yes", *self.postgres, says=("2 manual changes have not", "\n  webhook new"))
+        self.cluster.wait("the warning", lambda: "webhooks may be missing" in self.cluster.ctl("status", status=None).stderr)
 
     def lose_orders(self):
         """Of 10 units of A, 1 is sold, 2 are broken and 4 belong to lost orders: 8 are on the shelf, and 3 may be sold.
@@ -615,12 +759,15 @@ class Losses(unittest.TestCase):
 
     def test_a_waiting_line_gets_no_turn_and_time_stands_still(self):
         self.cluster.shop("S", "A", units=2, allocation="line", payment_timeout_ms=3600000)
-        for user in ("first", "second", "third", "fourth", "fifth"):
+        self.cluster.stage.put_sku("B", 1)
+        self.cluster.ctl_json("sale", "put", "S", "--offer", "B=250", "--orders-per-user", "1")
+        for user in ("first", "second", "third", "fourth", "fifth", "sixth"):
             self.cluster.ctl_json("line", "enter", "S", user, "A")
         orders = {o["user_id"]: o["id"] for o in self.cluster.ctl_json("order", "list")}
         self.assertEqual(set(orders), {"first", "second"})
         self.save()
         self.cluster.ctl_json("order", "cancel", orders["first"])  # the unit goes to the third
+        self.order("fourth", sku="B")  # this reaches the limit of one order
         self.wait_persisted()
         self.restore()
         self.cluster.node(1).kill()  # a new leader proposes no batch for a while, and must answer all the same
@@ -635,6 +782,8 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 1)
         self.resume()
         self.cluster.wait("one turn", lambda: len(self.cluster.ctl_json("order", "list")) == 3)
+        self.assertEqual({order["user_id"] for order in self.cluster.ctl_json("order", "list")}, {"first", "second", "fifth"})
+        self.assertEqual([entry["user_id"] for entry in self.cluster.ctl_json("line", "list", "S")], ["sixth"])
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 0)
         self.cluster.ctl("audit", *self.postgres)
 
@@ -646,14 +795,25 @@ class Losses(unittest.TestCase):
         self.cluster.ctl_json("sale", "resume", "S")
         for user in "abcd":
             self.pay(self.order(user))
+        self.cluster.ctl_json("sale", "put", "S", "--offer", "A=250,oversell=5")
         self.wait_persisted()
         self.restore()
         losses = self.adopt()["losses"]
         self.assertIn("3 more units", json.dumps(losses))
         self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), losses)
-        self.shell(next(row["command"] for row in losses if row["kind"] == "sale"))
-        self.assertIn("3 more units", json.dumps(self.resume()))
+        self.assertEqual([row["action"] for row in losses if row["kind"] == "order"], ["held_back", "manual", "manual", "manual"])
+        self.repeat(losses)
+        self.assertNotIn(("sale", "S"), self.unrepeated())
+        losses = self.resume()
+        self.assertIn("3 more units", json.dumps(losses))
+        self.repeat(losses)
         self.assertEqual(self.cluster.stage.place("S", "e", "e").code, "SALE_PAUSED")
+        advice = {row["kind"]: row["description"].partition("run: ")[2] for row in losses if row["action"] == "manual"}
+        self.shell(advice["sale"])
+        self.assertEqual(self.sellable(), 2)
+        self.cluster.ctl_json("sku", "adjust", "A", "+10")
+        self.shell(advice["stock"])
+        self.assertEqual(self.available(), 5)  # of 11 units, 6 are ordered
 
     def test_late_payments_are_judged_as_before(self):
         stage = self.cluster.stage

@@ -189,6 +189,18 @@ static enum ctl_exit roll_forward(struct ctl *ctl, struct ctl_servers *s,
     return rv;
 }
 
+static enum ctl_exit catch_up(struct ctl *ctl, struct ctl_servers *s,
+                              const struct restore_point *point,
+                              const struct replay_database *database)
+{
+    enum ctl_exit rv = refuse_if_in_use(s);
+    rv = rv == CTL_OK ? resume_mark_rebuilt(s, point->folder->cluster_id) : rv;
+    if (rv == CTL_OK && database->has_audit_log) {
+        rv = losses_mark_dump(s->connections[0], database->audit_id, point->audit_id);
+    }
+    return rv == CTL_OK ? roll_forward(ctl, s, point, database) : rv;
+}
+
 enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
                                const struct restore_point *point, const char **outcome)
 {
@@ -204,12 +216,13 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
     if (rv != CTL_OK) {
         return rv;
     }
-    if (!is_behind(&database, point)) {
+    if (is_behind(&database, point)) {
+        *outcome = loaded ? "restored" : "rolled forward";
+        rv = catch_up(ctl, servers, point, &database);
+    } else {
         *outcome = loaded ? "restored" : "unchanged";
-        return loaded ? resume_mark_rebuilt(servers, point->folder->cluster_id) : CTL_OK;
+        rv = loaded ? resume_mark_rebuilt(servers, point->folder->cluster_id) : CTL_OK;
     }
-    *outcome = loaded ? "restored" : "rolled forward";
-    rv = refuse_if_in_use(servers);
-    rv = rv == CTL_OK ? resume_mark_rebuilt(servers, point->folder->cluster_id) : rv;
-    return rv == CTL_OK ? roll_forward(ctl, servers, point, &database) : rv;
+    return rv == CTL_OK && database.has_audit_log ? losses_warn_of_webhooks(servers->connections[0])
+                                                  : rv;
 }

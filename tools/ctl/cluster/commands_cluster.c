@@ -92,8 +92,9 @@ static const struct ctl_command rows[] = {
      "\n"
      "The command lists every order, payment, refund and staff change that PostgreSQL has and\n"
      "the backup lacks. Like 'persist adopt', it repeats the lost payments and cancellations of\n"
-     "restored orders and takes the units of lost orders off sale, which needs an admin\n"
-     "credential. Other changes are listed with the command that repeats them.\n"
+     "restored orders, repeats revocations and denials, and takes the units of lost orders off\n"
+     "sale, which needs an admin credential. Other changes are listed with the command that\n"
+     "repeats them. Before it ends the hold, it names those that have not been repeated.\n"
      "\n"
      "Use --dry-run first, save the list, and run the commands that you want. The list is\n"
      "available only during the hold.",

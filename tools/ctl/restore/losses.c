@@ -22,11 +22,15 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .sale_changes = json_object(),
                          .eligibilities = json_object(),
                          .entries = json_array(),
+                         .payments = json_object(),
+                         .allowances = json_object(),
+                         .expected = json_array(),
                          .lost_parts = json_object(),
                          .absent = json_object(),
                          .units = json_object(),
                          .held_back = json_object(),
                          .short_skus = json_object(),
+                         .short_sales = json_object(),
                          .rows = json_array()};
 }
 
@@ -34,7 +38,8 @@ void losses_close(struct losses *l)
 {
     json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
                            l->eligibilities, l->entries,    l->units,         l->held_back,
-                           l->short_skus,    l->rows,       l->lost_parts,    l->absent};
+                           l->short_skus,    l->rows,       l->lost_parts,    l->absent,
+                           l->payments,      l->allowances, l->expected,      l->short_sales};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }
@@ -55,6 +60,11 @@ int64_t losses_number(const json_t *object, const char *name)
 void losses_count(json_t *counts, const char *name, int64_t number)
 {
     json_object_set_new(counts, name, json_integer(losses_number(counts, name) + number));
+}
+
+bool losses_is_action(const json_t *entry, const char *action)
+{
+    return strcmp(losses_text(entry, "action"), action) == 0;
 }
 
 /* ---- events of orders ---- */
@@ -115,9 +125,10 @@ json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss
     va_start(arguments, format);
     json_t *description = json_vsprintf(format, arguments);
     va_end(arguments);
-    json_t *row = json_pack("{s:s, s:s, s:s, s:n, s:n, s:o, s:n, s:n}", "kind", kind, "id", id,
+    json_t *row = json_pack("{s:s, s:s, s:s, s:n, s:n, s:o, s:n, s:n, s:o}", "kind", kind, "id", id,
                             "action", actions[action], "amount", "currency", "description",
-                            description, "command", "release_command");
+                            description, "command", "release_command", "repeated",
+                            action == LOSS_MANUAL ? json_false() : json_null());
     CHECK(row != NULL); /* all texts come from JSON, so they are UTF-8 */
     json_array_append_new(l->rows, row);
     return row;
@@ -201,6 +212,13 @@ enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *r
     return rv;
 }
 
+enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Response **response)
+{
+    Holdfast__GetSale body = HOLDFAST__GET_SALE__INIT;
+    body.id = ctl_lend(id);
+    return ctl_find(l->ctl, ASK(GET_SALE, &body, CLIENT_TARGET_LEADER), response);
+}
+
 /* ---- printing ---- */
 
 static void print_commands(const struct losses *l, const char *member, const char *heading)
@@ -228,11 +246,11 @@ static void print_commands(const struct losses *l, const char *member, const cha
 void losses_print(const struct losses *l)
 {
     if (l->ctl->output.format != OUTPUT_TABLE) {
-        ctl_print(l->ctl, COLUMNS ", command, release_command", json_incref(l->rows));
+        ctl_print(l->ctl, COLUMNS ", command, release_command, repeated", json_incref(l->rows));
     } else if (json_array_size(l->rows) > 0) {
         struct output whole = l->ctl->output;
         whole.width = 0; /* no description is cut off */
-        output_print(&whole, COLUMNS, json_incref(l->rows));
+        output_print(&whole, COLUMNS ", repeated", json_incref(l->rows));
         print_commands(l, "command",
                        "To repeat the changes marked manual, run these commands in this order:");
         print_commands(l, "release_command",

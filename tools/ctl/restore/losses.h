@@ -1,11 +1,11 @@
 /* losses: what the old cluster did after the backup that a cluster was restored from. docs/internals/adr/0070
  *
  * `persist adopt` has moved the events of that time to holdfast.set_aside. These files turn them, and the audit entries of
- * that time, into a list. They repeat at once whatever keeps a unit from being sold twice. Everything else gets a command
- * that a person runs.
+ * that time, into a list. They repeat at once whatever keeps a unit from being sold twice, and whatever takes access
+ * away. Everything else gets a command that a person runs.
  *
- *     losses_read → losses_read_parts → losses_settle_orders → losses_list_exchanges → losses_settle_stock
- *       → losses_list_changes → losses_print
+ *     losses_read → losses_settle_access → losses_read_parts → losses_settle_orders → losses_settle_entries
+ *       → losses_list_exchanges → losses_settle_stock → losses_list_changes → losses_check_repeated → losses_print
  *
  * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated. */
 #ifndef TOOLS_CTL_RESTORE_LOSSES_H
@@ -16,7 +16,8 @@
 #include "tools/ctl/import/known_skus.h"
 #include "tools/ctl/postgres/servers.h"
 
-#define LOSSES_TOTALS_FORMAT 5 /* the first data format with extras, exchanges and parts */
+#define LOSSES_AUDIT_LOG_FORMAT 4 /* the first data format with an audit log */
+#define LOSSES_TOTALS_FORMAT    5 /* the first data format with extras, exchanges and parts */
 
 /* The position of the backup. */
 struct backup_point {
@@ -38,8 +39,10 @@ struct losses {
     json_t *sale_changes;  /* sale id: array of payloads */
     json_t *eligibilities; /* aggregate id: the last payload */
     json_t *entries;       /* array of audit entries */
-    int64_t last_index;    /* of the last lost event; it names these losses in idempotency keys */
-    bool any;              /* something was lost that the passing of time does not bring back */
+    json_t *payments; /* order id: its payment's id, if that or a refund by the platform is lost */
+    json_t *allowances; /* sale id: SKU: the offer's oversell allowance in the backup */
+    int64_t last_index; /* of the last lost event; it names these losses in idempotency keys */
+    bool any;           /* something was lost that the passing of time does not bring back */
 
     struct known_skus skus; /* of the restored cluster, for their parts; empty before format 5 */
     /* SKUs that may have had parts and that the cluster lacks: the audit entry that its row's command repeats, or true. */
@@ -48,10 +51,12 @@ struct losses {
     json_t *absent;   /* order id: true, if the cluster does not have it in its last state */
 
     /* These name no SKU with parts, except short_skus. */
-    json_t *units;      /* SKU: by how much the losses changed its available units */
-    json_t *held_back;  /* SKU: the units of lost orders */
-    json_t *short_skus; /* SKU: the units that could not be taken off sale */
-    json_t *rows;       /* the list */
+    json_t *units;       /* SKU: by how much the losses changed its available units */
+    json_t *held_back;   /* SKU: the units of lost orders */
+    json_t *short_skus;  /* SKU: the units that could not be taken off sale */
+    json_t *short_sales; /* sale id: true, if it offers such a SKU and is not closed */
+    json_t *rows;        /* the list */
+    json_t *expected;    /* array of rows, each with an audit entry that its command makes */
 };
 
 void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry);
@@ -59,20 +64,46 @@ void losses_close(struct losses *l);
 
 /* Reads the losses from connected servers whose databases have been adopted. */
 enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s);
+/* Repeats the revocations of credentials and the denials, and lists the removals from the denylist. */
+enum ctl_exit losses_settle_access(struct losses *l);
 /* Reads which SKUs have parts, and lists the lost ones. Nothing else may follow if l->needs_parts is set. */
 enum ctl_exit losses_read_parts(struct losses *l);
 /* Repeats the cancellations and payments of orders that the backup has, and lists the other losses of orders. */
 enum ctl_exit losses_settle_orders(struct losses *l);
+/* Removes the entries of waiting lines that lost orders have ended. */
+enum ctl_exit losses_settle_entries(struct losses *l);
 /* Lists the exchanges of orders that the backup has, and the refunds of exchanged orders. */
 void losses_list_exchanges(struct losses *l);
 /* Takes the units of lost orders and of lost stock changes off sale. */
 enum ctl_exit losses_settle_stock(struct losses *l);
-/* Lists the changes to sales and eligibilities, and what only the audit log knows. */
+/* Lists the changes to sales and eligibilities, and what only the audit log knows. Repeats revocations of eligibilities. */
 enum ctl_exit losses_list_changes(struct losses *l);
+/* Sets the member "repeated" of the manual rows that have a command. It is null if the audit log cannot tell. */
+void losses_check_repeated(struct losses *l);
+/* Names the manual rows that have not been repeated, on standard error. */
+void losses_say_unrepeated(const struct losses *l);
 /* Prints the list. A table is followed by the commands. */
 void losses_print(const struct losses *l);
 
+/* ---- for backup restore; c is the server with the audit log ---- */
+
+/* Notes, before they are rolled forward, that the database lacks the audit entries with ids above `after` up to `last`. */
+enum ctl_exit losses_mark_dump(PGconn *c, uint64_t after, uint64_t last);
+/* Makes `status` warn if these entries show a lost change to a webhook. */
+enum ctl_exit losses_warn_of_webhooks(PGconn *c);
+
 /* ---- for these files ---- */
+
+/* Selects an audit entry as JSON, from the table with the alias a. */
+#define LOSSES_ENTRY_SQL                                                                           \
+    "SELECT json_build_object('id', a.id, 'action', a.action, 'about', a.about, 'user', "          \
+    "a.user_id,"                                                                                   \
+    " 'reason', a.reason, 'amount', a.amount, 'by', coalesce(a.person, a.credential, 'cluster "    \
+    "key'))"
+/* Selects the entries of direct changes to the database that were lost when it was rebuilt. */
+extern const char losses_after_dump_sql[];
+/* Returns a log index between those of the old cluster and those of the restored one. */
+uint64_t losses_old_below(const struct losses *l);
 
 enum loss_action {
     LOSS_NONE,      /* nothing is to be done, or another row covers it */
@@ -87,6 +118,9 @@ json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss
 /* Appends a shell command to the row's member "command" or "release_command". format is what follows "holdfastctl". */
 void losses_add_command(json_t *row, const char *member, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Takes the members of an audit entry that the row's command makes: "action" and its subject, which is "order" for orders and
+ * otherwise "user" or "about", and any of the others. */
+void losses_expect(struct losses *l, json_t *row, json_t *entry);
 /* Sets the row's amount and currency. */
 void losses_set_money(json_t *row, const json_t *amount, const json_t *currency);
 
@@ -96,10 +130,21 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
  * nothing: it gets the refusal that an earlier run got, or else RESULT_OK. */
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply);
 
+/* *response is NULL if the cluster does not have the sale. */
+enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Response **response);
+
 /* Adds the row of a refund. order: whose money it is. After an exchange, the money and the units are in the events of two
  * orders; otherwise both are one event. in_cluster: the cluster has the order as it was before the refund. */
 void losses_list_refund(struct losses *l, const char *order, const json_t *money,
                         const json_t *units, bool in_cluster);
+/* Adds the row of a payment that paid no order. Its money has to go back, or has gone back since. */
+void losses_list_returnable(struct losses *l, const char *id, const json_t *event);
+/* Adds the row of an audit entry about a webhook. */
+void losses_list_webhook(struct losses *l, const json_t *entry);
+/* Repeats the revocation or lists the grant that is the last event of an eligibility. */
+enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const json_t *event);
+/* Corrects the rows of the newest lost orders whose units could not be taken off sale. */
+void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid);
 /* Appends "2 x A, 1 x B", the order lines of an event. */
@@ -111,6 +156,9 @@ void losses_set_order(json_t *row, const json_t *last, const json_t *paid);
  * member: "quantity" or "refunded_now". */
 void losses_count_lines(const struct losses *l, json_t *counts, const json_t *event,
                         const char *member, int64_t factor);
+/* The same for the units that a refund covers. In format 1 every refund covers the whole order. */
+void losses_count_refunded(const struct losses *l, json_t *counts, const json_t *event,
+                           int64_t factor);
 /* The same for the units that an exchange passes from its old order to its new one. Only ordered SKUs that both have count, as
  * in an exchange without restocking. given: the event order.exchanged; placed: order.exchange_placed. */
 void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t *given,
@@ -119,13 +167,16 @@ void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t
 const json_t *losses_find_line(const json_t *event, const char *sku);
 /* Gives the row the command that repeats an audit entry sku.put with parts. Otherwise returns false, and the row says why. */
 bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *entry);
-/* Adds each SKU with a part that is in l->short_skus to these. */
+/* Adds each SKU with a part that is in l->short_skus to these, with the number of its units that cover the shortage. */
 void losses_add_short_parts(struct losses *l);
 
 /* The last lost event of an order that has this type, or NULL. */
 const json_t *losses_find_event(const struct losses *l, const char *order, const char *type);
 bool losses_is_type(const json_t *event, const char *type);
 bool losses_is_refund(const json_t *event);
+bool losses_is_action(const json_t *entry, const char *action);
+/* Whether losses_settle_access handles this audit entry. */
+bool losses_is_access(const json_t *entry);
 /* The order that has the payment, if this event is of an exchanged order or of one that an exchange created; else NULL. */
 const char *losses_first_order(const json_t *event);
 

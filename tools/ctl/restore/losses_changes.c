@@ -1,5 +1,5 @@
-/* The losses of changes to sales, eligibilities, the denylist and credentials. See losses.h. None of them is repeated
- * automatically, because a restore to an earlier time may be meant to undo it. */
+/* The losses of changes to sales, and of what only the audit log knows. See losses.h. None of them is repeated automatically,
+ * because a restore to an earlier time may be meant to undo it. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -14,6 +14,8 @@ struct sale_loss {
     const char *id;
     json_t *fields;
     json_t *offers;                /* SKU: its fields */
+    bool differs;                  /* the definition is not that of the backup */
+    bool is_lowered;               /* an oversell allowance is reduced by lost pre-orders */
     const Holdfast__Sale *present; /* NULL: the backup does not have the sale */
 };
 
@@ -31,6 +33,38 @@ static void fold_change(struct sale_loss *s, const json_t *change)
     {
         json_object_set(to, name, json_object_get(field, "new"));
     }
+}
+
+static bool is_state(const char *field)
+{
+    return strcmp(field, "paused") == 0 || strcmp(field, "closed") == 0 ||
+           strcmp(field, "drawn") == 0;
+}
+
+/* Whether the changes, taken together, leave the sale's definition different from what it was. */
+static bool changes_definition(const struct sale_loss *s, const json_t *changes)
+{
+    json_t *seen = json_object(), *field;
+    struct text key = TEXT_INIT;
+    const char *name;
+    bool differs = false;
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const char *sku = losses_text(json_array_get(changes, i), "sku");
+        const json_t *last = sku[0] != '\0' ? json_object_get(s->offers, sku) : s->fields;
+        json_object_foreach(json_object_get(json_array_get(changes, i), "fields"), name, field)
+        {
+            text_clear(&key);
+            text_appendf(&key, "%s %s", name, sku);
+            if (!is_state(name) && json_object_get(seen, key.data) == NULL) {
+                differs = differs ||
+                          !json_equal(json_object_get(field, "old"), json_object_get(last, name));
+                json_object_set_new(seen, key.data, json_true());
+            }
+        }
+    }
+    text_close(&key);
+    json_decref(seen);
+    return differs;
 }
 
 static const Holdfast__Offer *find_offer(const Holdfast__Sale *sale, const char *sku)
@@ -77,6 +111,28 @@ static bool offers_short_sku(const struct losses *l, const struct sale_loss *s)
     return false;
 }
 
+/* Lost pre-orders have used up a part of the oversell allowance, which the restored SKU cannot record. */
+static void lower_allowance(const struct losses *l, struct sale_loss *s, const char *sku,
+                            int64_t units)
+{
+    const Holdfast__Offer *present = find_offer(s->present, sku);
+    const json_t *changed = json_object_get(json_object_get(s->offers, sku), "oversell_allowance");
+    const json_t *restored = json_object_get(json_object_get(l->allowances, s->id), sku);
+    int64_t allowance = present != NULL ? present->oversell_allowance : 0;
+    if (changed != NULL || restored != NULL) {
+        allowance = json_integer_value(changed != NULL ? changed : restored);
+    }
+    if (allowance == 0) {
+        return;
+    }
+    if (json_object_get(s->offers, sku) == NULL) {
+        json_object_set_new(s->offers, sku, json_object());
+    }
+    json_object_set_new(json_object_get(s->offers, sku), "oversell_allowance",
+                        json_integer(allowance > units ? allowance - units : 0));
+    s->is_lowered = true;
+}
+
 /* Sets the row's command to the `sale put` that restores the definition, if that changed. */
 static void add_definition(json_t *row, const struct sale_loss *s)
 {
@@ -106,48 +162,81 @@ static void add_definition(json_t *row, const struct sale_loss *s)
     text_close(&offers);
 }
 
-static void add_sale_row(struct losses *l, const struct sale_loss *s, const char *by)
+static void add_control(struct losses *l, json_t *row, const char *sale, const char *verb)
 {
-    const json_t *closed = json_object_get(s->fields, "closed");
-    const json_t *paused = json_object_get(s->fields, "paused");
-    bool is_closed = s->present != NULL && s->present->phase == SALE_CLOSED;
-    struct text names = TEXT_INIT;
-    const char *name;
-    json_t *value;
-    json_object_foreach(s->fields, name, value)
-    {
-        text_appendf(&names, "%s%s", names.len > 0 ? ", " : "", name);
-    }
-    json_object_foreach(s->offers, name, value)
-    {
-        text_appendf(&names, "%sthe offer of %s", names.len > 0 ? ", " : "", name);
-    }
-    if (json_is_false(closed) && is_closed) { /* first, because a closed sale cannot be changed */
+    losses_add_command(row, "command", "sale %s%s -- %s", verb,
+                       strcmp(verb, "close") == 0 ? " --yes" : "", shell_word(sale));
+    losses_expect(l, row, json_pack("{s:s+, s:s}", "action", "sale.", verb, "about", sale));
+}
+
+static void expect_put(struct losses *l, json_t *row, const char *sale)
+{
+    losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", sale));
+}
+
+/* The reopening comes first, because a closed sale cannot be changed. */
+static void list_reopening(struct losses *l, const struct sale_loss *s, const char *by)
+{
+    if (json_is_false(json_object_get(s->fields, "closed")) && s->present != NULL &&
+        s->present->phase == SALE_CLOSED) {
         const char *closes = losses_text(s->fields, "closes_at");
         losses_add_command(losses_add(l, "sale", s->id, LOSS_MANUAL, "reopened by %s", by),
                            "command", "sale reopen%s%s -- %s",
                            closes[0] != '\0' ? " --closes=" : "", closes, shell_word(s->id));
     }
-    json_t *row = losses_add(
-        l, "sale", s->id, LOSS_MANUAL, "%s by %s%s%s", s->present == NULL ? "created" : "changed",
-        by, s->present == NULL ? "" : ": ", s->present == NULL ? "" : text_cstring(&names));
-    text_close(&names);
-    add_definition(row, s);
-    if (json_is_true(closed)) {
-        losses_add_command(row, "command", "sale close --yes -- %s", shell_word(s->id));
-    } else if (json_is_true(paused) || offers_short_sku(l, s)) {
-        losses_add_command(row, "command", "sale pause -- %s", shell_word(s->id));
-    } else if (json_is_false(paused) && s->present != NULL) {
-        losses_add_command(row, "command", "sale resume -- %s", shell_word(s->id));
+}
+
+static void describe_changes(struct text *t, const struct sale_loss *s, const char *by)
+{
+    const char *name, *separator = ": ";
+    json_t *value;
+    text_appendf(t, "%s by %s", s->present == NULL ? "created" : "changed", by);
+    if (s->present == NULL) {
+        return;
+    }
+    json_object_foreach(s->fields, name, value)
+    {
+        text_appendf(t, "%s%s", separator, name);
+        separator = ", ";
+    }
+    json_object_foreach(s->offers, name, value)
+    {
+        text_appendf(t, "%sthe offer of %s", separator, name);
+        separator = ", ";
     }
 }
 
+static void add_sale_row(struct losses *l, const struct sale_loss *s, const char *description)
+{
+    const json_t *paused = json_object_get(s->fields, "paused");
+    json_t *row = losses_add(l, "sale", s->id, LOSS_MANUAL, "%s", description);
+    size_t expected = json_array_size(l->expected);
+    add_definition(row, s);
+    if (s->differs || s->is_lowered) {
+        expect_put(l, row, s->id);
+    }
+    if (json_is_true(json_object_get(s->fields, "closed"))) {
+        add_control(l, row, s->id, "close");
+    } else if (json_is_true(paused) || offers_short_sku(l, s)) {
+        add_control(l, row, s->id, "pause");
+    } else if (json_is_false(paused) && s->present != NULL) {
+        add_control(l, row, s->id, "resume");
+    }
+    /* The changes cancel each other, or the draw's own row has them. */
+    bool is_drawn =
+        json_object_get(s->fields, "drawn") != NULL && l->format < LOSSES_AUDIT_LOG_FORMAT;
+    if (json_array_size(l->expected) == expected && !is_drawn) {
+        json_object_set_new(row, "action", json_string("none"));
+        json_object_set_new(row, "command", json_null());
+        json_object_set_new(row, "repeated", json_null());
+    }
+}
+
+/* changes: NULL if the sale only offers a SKU that is short. */
 static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *changes)
 {
-    Holdfast__GetSale body = HOLDFAST__GET_SALE__INIT;
     Holdfast__Response *response;
-    body.id = ctl_lend(id);
-    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_SALE, &body, CLIENT_TARGET_LEADER), &response);
+    enum ctl_exit rv = losses_find_sale(l, id, &response);
     if (rv != CTL_OK) {
         return rv;
     }
@@ -155,62 +244,87 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
                           .fields = json_object(),
                           .offers = json_object(),
                           .present = response != NULL ? response->sales->items[0] : NULL};
-    const json_t *change = NULL;
+    struct text description = TEXT_INIT;
+    const char *by = "", *sku;
+    json_t *units;
     for (size_t i = 0; i < json_array_size(changes); i++) {
-        change = json_array_get(changes, i);
-        fold_change(&s, change);
+        fold_change(&s, json_array_get(changes, i));
+        by = losses_text(json_array_get(changes, i), "by");
     }
-    add_sale_row(l, &s, losses_text(change, "by"));
+    s.differs = changes_definition(&s, changes);
+    if (changes != NULL) {
+        list_reopening(l, &s, by);
+        describe_changes(&description, &s, by);
+    }
+    json_object_foreach(l->short_skus, sku, units)
+    {
+        lower_allowance(l, &s, sku, json_integer_value(units));
+    }
+    if (s.is_lowered) {
+        text_appendf(
+            &description,
+            "%slost pre-orders have used its oversell allowance, which the command lowers; "
+            "to continue the sale afterwards, run: holdfastctl sale resume -- %s",
+            changes != NULL ? "; " : "", shell_word(id));
+    }
+    if (description.len > 0) {
+        add_sale_row(l, &s, description.data);
+    }
+    text_close(&description);
     json_decref(s.fields);
     json_decref(s.offers);
     ctl_free(response);
     return CTL_OK;
 }
 
-/* ---- eligibilities ---- */
-
-static void list_eligibility(struct losses *l, const json_t *event)
+static enum ctl_exit list_sales(struct losses *l)
 {
-    const char *sale = losses_text(event, "sale"), *user = losses_text(event, "user");
-    const char *use_by = losses_text(event, "use_by");
-    bool granted = json_is_true(json_object_get(event, "granted"));
-    if (json_object_get(event, "lapsed") != NULL || json_object_get(event, "rehearsal") != NULL) {
-        return;
+    enum ctl_exit rv = CTL_OK;
+    const char *id;
+    json_t *value;
+    json_object_foreach(l->sale_changes, id, value)
+    {
+        rv = rv == CTL_OK ? list_sale(l, id, value) : rv;
     }
-    json_t *row = losses_add(l, "eligibility", user, LOSS_MANUAL, "%s for %s",
-                             granted ? "granted" : "revoked", sale);
-    losses_add_command(row, "command", "eligibility %s%s%s -- %s %s", granted ? "grant" : "revoke",
-                       use_by[0] != '\0' ? " --use-by=" : "", use_by, shell_word(sale),
-                       shell_word(user));
+    json_object_foreach(l->short_sales, id, value)
+    {
+        if (rv == CTL_OK && json_object_get(l->sale_changes, id) == NULL) {
+            rv = list_sale(l, id, NULL);
+        }
+    }
+    return rv;
 }
 
 /* ---- what only the audit log knows ---- */
+
+static const char *advise(const json_t *entry)
+{
+    if (losses_is_action(entry, "person.erase")) {
+        return "; the restore brought the person's data back: after selling has resumed, repeat "
+               "user erase with the name from your own records";
+    }
+    if (losses_is_action(entry, "sale.draw")) {
+        return "; if the backup is older than the end of the entries, run the command after "
+               "selling has resumed";
+    }
+    return "";
+}
 
 static void list_entry(struct losses *l, const json_t *entry)
 {
     const char *action = losses_text(entry, "action"), *reason = losses_text(entry, "reason");
     const char *about = losses_text(entry, "about"), *user = losses_text(entry, "user");
-    bool denies = strcmp(action, "denylist.put") == 0;
     bool puts_sku = strcmp(action, "sku.put") == 0;
     const json_t *kit = puts_sku ? json_object_get(l->lost_parts, about) : NULL;
     if (kit == entry || json_is_true(kit)) {
         return; /* it has a row; if that has no command, this one would create it without parts */
     }
-    const char *advice = denies ? "; add --until if the denial was temporary"
-                         : strcmp(action, "person.erase") == 0
-                             ? "; the restore brought the person's data back: after selling has "
-                               "resumed, repeat user erase with the name from your own records"
-                             : "";
     json_t *row = losses_add(l, "staff_change", user[0] != '\0' ? user : about, LOSS_MANUAL,
-                             "%s by %s%s", action, losses_text(entry, "by"), advice);
-    if (denies) {
-        losses_add_command(row, "command", "denylist add --yes --reason=%s -- %s",
-                           shell_word(reason), shell_word(user));
-    } else if (strcmp(action, "denylist.remove") == 0) {
-        losses_add_command(row, "command", "denylist remove --yes -- %s", shell_word(user));
-    } else if (strcmp(action, "credential.revoke") == 0) {
-        losses_add_command(row, "command", "credential revoke --yes -- %s", shell_word(about));
-    } else if (puts_sku && losses_number(entry, "amount") > 0) {
+                             "%s by %s%s", action, losses_text(entry, "by"), advise(entry));
+    losses_expect(l, row,
+                  json_pack("{s:s, s:s, s:s, s:s}", "action", action, "about", about, "user", user,
+                            "reason", reason));
+    if (puts_sku && losses_number(entry, "amount") > 0) {
         (void)losses_add_kit_command(l, row, entry);
     } else if (puts_sku) {
         losses_add_command(row, "command", "sku put --title=%s -- %s", shell_word(reason),
@@ -220,6 +334,9 @@ static void list_entry(struct losses *l, const json_t *entry)
                            shell_word(reason));
     } else if (strcmp(action, "sale.clear") == 0) {
         losses_add_command(row, "command", "sale clear --yes -- %s", shell_word(about));
+    } else if (strcmp(action, "line.leave") == 0) {
+        losses_add_command(row, "command", "line leave -- %s %s", shell_word(about),
+                           shell_word(user));
     }
 }
 
@@ -227,7 +344,12 @@ static void list_entries(struct losses *l, bool of_skus)
 {
     for (size_t i = 0; i < json_array_size(l->entries); i++) {
         const json_t *entry = json_array_get(l->entries, i);
-        if ((strcmp(losses_text(entry, "action"), "sku.put") == 0) == of_skus) {
+        if (losses_is_action(entry, "sku.put") != of_skus || losses_is_access(entry)) {
+            continue;
+        }
+        if (strncmp(losses_text(entry, "action"), "webhook.", strlen("webhook.")) == 0) {
+            losses_list_webhook(l, entry);
+        } else {
             list_entry(l, entry);
         }
     }
@@ -235,17 +357,13 @@ static void list_entries(struct losses *l, bool of_skus)
 
 enum ctl_exit losses_list_changes(struct losses *l)
 {
-    enum ctl_exit rv = CTL_OK;
     const char *id;
     json_t *value;
     list_entries(l, true); /* before the sales that offer these SKUs */
-    json_object_foreach(l->sale_changes, id, value)
-    {
-        rv = rv == CTL_OK ? list_sale(l, id, value) : rv;
-    }
+    enum ctl_exit rv = list_sales(l);
     json_object_foreach(l->eligibilities, id, value)
     {
-        list_eligibility(l, value);
+        rv = rv == CTL_OK ? losses_settle_eligibility(l, id, value) : rv;
     }
     list_entries(l, false);
     return rv;

@@ -170,6 +170,8 @@ static void list_texts(struct losses *l, const struct exchange *x)
         if (needs_text(l, x, name)) {
             losses_add_command(row, "command", "order set " NEW_ID " --%s=%s", x->new_id, name,
                                shell_word(losses_text(last_event(l, x->new_id), name)));
+            losses_expect(l, row,
+                          json_pack("{s:s, s:s}", "action", "order.describe", "order", x->new_id));
         }
     }
 }
@@ -266,6 +268,8 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
     text_clear(&t);
     if (x.given != NULL) {
         set_command(row, l, &x);
+        losses_expect(l, row,
+                      json_pack("{s:s, s:s}", "action", "order.exchange", "order", x.old_id));
         if (changes_units(&x)) {
             write_changed_prices(&t, l, &x);
         }

@@ -1,10 +1,8 @@
-/* The losses of orders, payments and refunds. See losses.h.
+/* The losses of orders and their payments. See losses.h.
  *
  * An order that was placed after the backup cannot be brought back, because its id is its place in a log that is gone. Its
  * units are held back. For an order that the backup has, the end of its reservation is repeated: a cancellation frees
- * units that a lost order may have taken, and a payment keeps them from being sold when the order expires. A refund is only
- * listed, because its event may make a shop send the money a second time. The units that it restocked count as a lost
- * delivery, and its command restocks nothing, so the stock is right whether or not anybody runs that command. */
+ * units that a lost order may have taken, and a payment keeps them from being sold when the order expires. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -50,16 +48,6 @@ static struct history read_history(const char *id, const json_t *events)
     return h;
 }
 
-/* Adds factor × the units that a refund covers. In format 1 every refund covers the whole order. */
-static void count_refunded(const struct losses *l, json_t *counts, const json_t *event,
-                           int64_t factor)
-{
-    const json_t *line = json_array_get(json_object_get(event, "lines"), 0);
-    losses_count_lines(l, counts, event,
-                       json_object_get(line, "refunded_now") != NULL ? "refunded_now" : "quantity",
-                       factor);
-}
-
 /* ---- orders whose units are held back ---- */
 
 /* Takes out the units that an exchange has restocked or passed on. The others have left the stock, and stay off sale. So do
@@ -83,7 +71,7 @@ static json_t *units_kept(const struct losses *l, const struct history *h)
     for (size_t i = 0; i < json_array_size(h->events); i++) {
         const json_t *event = json_array_get(h->events, i);
         if (losses_is_refund(event) && json_is_true(json_object_get(event, "restocked"))) {
-            count_refunded(l, kept, event, -1);
+            losses_count_refunded(l, kept, event, -1);
         } else if (losses_is_type(event, "order.exchanged")) {
             subtract_exchanged(l, kept, event);
         }
@@ -126,6 +114,9 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     if (losses_text(h->paid, "payment")[0] != '\0') {
         text_appendf(&t, "; payment %s", losses_text(h->paid, "payment"));
     }
+    if (json_object_get(h->placed, "from_line") != NULL) {
+        text_appendf(&t, "; served from the waiting line");
+    }
     if (json_object_get(h->last, "payment_pending") != NULL) {
         text_appendf(&t, "; a payment is pending");
     }
@@ -149,6 +140,42 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     if (exchanged != NULL && losses_text(row, "release_command")[0] == '\0') {
         json_object_set_new(row, "action", json_string("none")); /* the next order has the units */
     }
+}
+
+/* Subtracts the order's units from the shortages. Returns whether it had any of these SKUs. */
+static bool covers_shortage(const struct losses *l, const char *id, json_t *shortages)
+{
+    struct history h = read_history(id, json_object_get(l->orders, id));
+    json_t *kept = units_kept(l, &h), *units;
+    const char *sku;
+    bool any = false;
+    json_object_foreach(kept, sku, units)
+    {
+        if (json_integer_value(units) > 0 && losses_number(shortages, sku) > 0) {
+            losses_count(shortages, sku, -json_integer_value(units));
+            any = true;
+        }
+    }
+    json_decref(kept);
+    return any;
+}
+
+void losses_mark_short_orders(const struct losses *l, json_t *rows)
+{
+    json_t *shortages = json_deep_copy(l->short_skus);
+    for (size_t i = json_array_size(rows); json_object_size(shortages) > 0 && i-- > 0;) {
+        json_t *row = json_array_get(rows, i);
+        if (strcmp(losses_text(row, "action"), "held_back") == 0 &&
+            covers_shortage(l, losses_text(row, "id"), shortages)) {
+            json_object_set_new(row, "action", json_string("manual"));
+            json_object_set_new(row, "repeated", json_false());
+            json_object_set_new(
+                row, "description",
+                json_sprintf("%s; its units are not in stock, so they could not be held back",
+                             losses_text(row, "description")));
+        }
+    }
+    json_decref(shortages);
 }
 
 /* ---- what is repeated ---- */
@@ -231,89 +258,6 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
     return rv;
 }
 
-/* ---- what a person repeats ---- */
-
-static void write_refund_options(struct text *t, const json_t *money, const json_t *units)
-{
-    const json_t *lines = json_object_get(units, "lines");
-    bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
-    for (size_t i = 0; partial && i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        if (losses_number(line, "refunded_now") > 0) {
-            has_units = true;
-            text_appendf(t, " --line %s=%" PRId64, shell_word(losses_text(line, "sku")),
-                         losses_number(line, "refunded_now"));
-        }
-    }
-    if (partial && !has_units) {
-        text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
-    }
-    if (losses_text(money, "reason")[0] != '\0') {
-        text_appendf(t, " --reason=%s", shell_word(losses_text(money, "reason")));
-    }
-}
-
-/* Units that count as sold again were never on sale in between, so nothing is held back for them. */
-static bool restores_units(const json_t *event)
-{
-    const json_t *lines = json_object_get(event, "lines");
-    bool any = false;
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        any = any || losses_number(json_array_get(lines, i), "refunded_now") < 0;
-    }
-    return any;
-}
-
-void losses_list_refund(struct losses *l, const char *order, const json_t *money,
-                        const json_t *units, bool in_cluster)
-{
-    const json_t *amount = json_object_get(money, "refunded_now");
-    bool reversed = json_integer_value(amount) < 0 || restores_units(units);
-    const char *by = losses_text(money, "by");
-    bool restocked = in_cluster && !reversed && json_is_true(json_object_get(units, "restocked"));
-    json_t *row =
-        losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s%s",
-                   restores_units(units) ? "a refund was reversed, and its units count as sold "
-                                           "again: resend the payment platform's event"
-                   : reversed ? "a refund was reversed: resend the payment platform's event"
-                              : "the order was refunded",
-                   by[0] != '\0' && !reversed ? " by " : "", reversed ? "" : by,
-                   restocked ? "; its restocked units are included in the stock rows" : "");
-    if (restocked) {
-        count_refunded(l, l->units, units, 1);
-    }
-    losses_set_money(row, amount != NULL ? amount : json_object_get(money, "amount"),
-                     json_object_get(money, "currency"));
-    if (in_cluster && !reversed) {
-        struct text options = TEXT_INIT;
-        char step[40];
-        snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
-        write_refund_options(&options, money, units);
-        losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
-                           text_cstring(&options), losses_key(l, step, order));
-        text_close(&options);
-    }
-}
-
-/* A payment that paid no order. Its money has to go back, or has gone back since. */
-static void list_returnable(struct losses *l, const char *id, const json_t *event)
-{
-    bool lost = json_is_true(json_object_get(event, "lost"));
-    bool returned = losses_is_type(event, "payment.returned");
-    json_t *row = losses_add(
-        l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL, "%s",
-        returned ? "the payment did not pay for any order and was refunded"
-        : losses_is_type(event, "payment.partially_returned")
-            ? "the payment did not pay for any order and was partially refunded: resend the "
-              "payment platform's events"
-            : "the payment did not pay for any order: refund it on the payment platform");
-    losses_set_money(row, json_object_get(event, "paid_amount"),
-                     json_object_get(event, "paid_currency"));
-    if (returned && !lost) {
-        losses_add_command(row, "command", "payment returned -- %s", shell_word(id));
-    }
-}
-
 /* ---- all orders ---- */
 
 static enum ctl_exit settle_order(struct losses *l, const struct history *h)
@@ -332,7 +276,7 @@ static enum ctl_exit settle_order(struct losses *l, const struct history *h)
     if (rv == CTL_OK && !in_cluster && !in_chain) {
         list_order(l, h, h->ended == NULL);
     }
-    /* After the end of a reservation a refund is that of a late payment, which list_returnable has. */
+    /* After the end of a reservation a refund is that of a late payment, which losses_list_returnable has. */
     bool has_ended = h->ended != NULL || h->is_refund_due;
     for (size_t i = 0; rv == CTL_OK && !has_ended && !in_chain && i < json_array_size(h->events);
          i++) {
@@ -382,7 +326,7 @@ enum ctl_exit losses_settle_orders(struct losses *l)
                       : rv; /* it is known now which first orders are absent */
     json_object_foreach(l->returnable, id, value)
     {
-        list_returnable(l, id, value);
+        losses_list_returnable(l, id, value);
     }
     return rv;
 }

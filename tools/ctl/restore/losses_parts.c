@@ -58,8 +58,11 @@ void losses_add_short_parts(struct losses *l)
     for (size_t i = 0; i < l->skus.count; i++) {
         const struct known_sku *s = &l->skus.skus[i];
         for (size_t p = 0; p < s->parts_count; p++) {
-            if (json_object_get(l->short_skus, s->parts[p].sku) != NULL) {
-                losses_count(l->short_skus, s->id, 0);
+            int64_t quantity = s->parts[p].quantity;
+            int64_t units =
+                (losses_number(l->short_skus, s->parts[p].sku) + quantity - 1) / quantity;
+            if (units > losses_number(l->short_skus, s->id)) {
+                json_object_set_new(l->short_skus, s->id, json_integer(units));
             }
         }
     }

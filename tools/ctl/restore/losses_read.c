@@ -25,13 +25,26 @@
 
 /* The actions that change the cluster's state and leave no event. An entry's id is made from its log index. */
 #define ENTRIES_SQL                                                                                \
-    "SELECT json_build_object('action', action, 'about', about, 'user', user_id,"                  \
-    " 'reason', reason, 'amount', amount, 'by', coalesce(person, credential, 'cluster key'))"      \
-    " FROM holdfast.audit_log WHERE outcome = 'OK' AND action IN ('sku.put', 'sale.draw',"         \
+    LOSSES_ENTRY_SQL                                                                               \
+    " FROM holdfast.audit_log a WHERE outcome = 'OK' AND action IN ('sku.put', 'sale.draw',"       \
     " 'sale.clear', 'page.set', 'line.enter', 'line.leave', 'denylist.put', 'denylist.remove',"    \
     " 'credential.revoke', 'person.erase', 'format.raise')"                                        \
     " AND id / %d < %" PRIu64 " AND (id / %d > %" PRIu64                                           \
     " OR round(extract(epoch FROM happened_at) * 1000) > %" PRId64 ") ORDER BY id"
+
+/* The event of a refund does not name the payment. That of a lost order is not needed. */
+#define PAYMENTS_SQL                                                                               \
+    "SELECT json_build_object('order', holdfast.order_id_text(order_id), 'payment', payment_id)"   \
+    " FROM holdfast.payments WHERE outcome = 'paid' AND order_id IN"                               \
+    " (SELECT holdfast.order_id(content ->> 'aggregateid')" LOST_EVENTS                            \
+    " AND content ->> 'aggregatetype' = 'order' AND content -> 'payload' ->> 'by' = 'platform')"
+
+/* The cluster cannot tell these once a listed command has lowered them. */
+#define ALLOWANCES_SQL                                                                             \
+    "SELECT DISTINCT ON (sale_id, sku) json_build_object('sale', sale_id, 'sku', sku,"             \
+    " 'allowance', fields -> 'oversell_allowance' -> 'new') FROM holdfast.sale_changes"            \
+    " WHERE fields ? 'oversell_allowance' AND log_index < %" PRIu64                                \
+    " ORDER BY sale_id, sku, sequence DESC"
 
 static bool begins_with(const char *text, const char *prefix)
 {
@@ -53,6 +66,9 @@ static void take_event(struct losses *l, json_t *row)
     bool by_time = strcmp(type, "order.expired") == 0 || json_object_get(event, "lapsed") != NULL;
     if (begins_with(type, "order.")) {
         append_to(l->orders, id, event);
+        if (strcmp(type, "order.paid") == 0 && json_object_get(event, "payment") != NULL) {
+            json_object_set(l->payments, id, json_object_get(event, "payment"));
+        }
     } else if (strcmp(type, "stock.changed") == 0) {
         json_array_append(l->stock_changes, event);
     } else if (strcmp(type, "sale.changed") == 0) {
@@ -84,6 +100,21 @@ static void take_entry(struct losses *l, json_t *row)
 {
     json_array_append(l->entries, row);
     l->any = true;
+}
+
+static void take_payment(struct losses *l, json_t *row)
+{
+    json_object_set(l->payments, losses_text(row, "order"), json_object_get(row, "payment"));
+}
+
+static void take_allowance(struct losses *l, json_t *row)
+{
+    const char *sale = losses_text(row, "sale");
+    if (json_object_get(l->allowances, sale) == NULL) {
+        json_object_set_new(l->allowances, sale, json_object());
+    }
+    json_object_set(json_object_get(l->allowances, sale), losses_text(row, "sku"),
+                    json_object_get(row, "allowance"));
 }
 
 static enum ctl_exit fail(PGconn *c, const char *why)
@@ -172,15 +203,26 @@ static enum ctl_exit read_servers(struct losses *l, struct ctl_servers *s, const
     return rv;
 }
 
+uint64_t losses_old_below(const struct losses *l)
+{
+    return l->backup.new_index - SAME_CLUSTER;
+}
+
 enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
 {
     const struct backup_point *b = &l->backup;
-    uint64_t old_below = b->new_index - SAME_CLUSTER;
+    uint64_t old_below = losses_old_below(l);
     char sql[1024];
     snprintf(sql, sizeof sql, LAST_INDEX_SQL, b->time_ms);
     enum ctl_exit rv = read_servers(l, s, "holdfast.set_aside", sql, take_last_index);
     snprintf(sql, sizeof sql, EVENTS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
     rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_event) : rv;
+    snprintf(sql, sizeof sql, PAYMENTS_SQL, b->time_ms);
+    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_payment) : rv;
+    snprintf(sql, sizeof sql, ALLOWANCES_SQL, old_below);
+    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.sale_changes", sql, take_allowance) : rv;
+    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.audit_log", losses_after_dump_sql, take_entry)
+                      : rv;
     snprintf(sql, sizeof sql, ENTRIES_SQL, BATCH_COMMANDS_MAX, old_below, BATCH_COMMANDS_MAX,
              b->index != 0 ? b->index : old_below, b->time_ms);
     return rv == CTL_OK ? read_servers(l, s, "holdfast.audit_log", sql, take_entry) : rv;

@@ -5,7 +5,8 @@
  * and PostgreSQL may lack the last orders that took them. The units of lost orders also get a ledger entry of their own,
  * for later stock counts: proto/record/held_back.h.
  *
- * Failure modes: a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are then paused. */
+ * Failure modes: a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are then paused, and
+ * their rows lower the oversell allowances (losses_changes.c). */
 #include <inttypes.h>
 
 #include "base/clock.h"
@@ -15,7 +16,8 @@
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
-#define REASON "held back after a restore"
+#define REASON   "held back after a restore"
+#define REPEATED "repeated after a restore"
 
 _Static_assert(HELD_BACK_INDEX_MIN <= RESTORE_INDEX_GAP && HELD_BACK_TERM_MIN <= RESTORE_TERMS,
                "stock counts recognize a restored cluster by these");
@@ -132,9 +134,12 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
         }
         if (sum > 0) {
             losses_add_command(row, "command",
-                               "sku adjust --reason 'repeated after a restore' --idempotency-key "
+                               "sku adjust --reason '" REPEATED "' --idempotency-key "
                                "%s -- %s %" PRId64,
                                losses_key(l, "add", id), shell_word(id), sum);
+            losses_expect(l, row,
+                          json_pack("{s:s, s:s, s:s}", "action", "stock.adjust", "about", id,
+                                    "reason", REPEATED));
         }
     }
     if (rv == CTL_OK && left > 0) {
@@ -143,8 +148,11 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
             l, "stock", id, LOSS_MANUAL,
             "lost orders contain %" PRId64
             " more units than can be taken off sale, so the sales that offer this SKU are paused: "
-            "reduce its stock or oversell allowance by that number before you resume them",
-            left);
+            "lower their oversell allowances with the commands of their rows before you resume "
+            "them. After the next "
+            "delivery, you can raise them again and run: holdfastctl sku write-off --reason "
+            "'" REASON "' -- %s %" PRId64,
+            left, shell_word(id), left);
     }
     ctl_free(response);
     return rv;
@@ -159,7 +167,8 @@ static enum ctl_exit pause_if_short(struct losses *l, const Holdfast__Sale *sale
                                 .sale_control = {.sale = str_from(sale->id),
                                                  .expected_version = COMMAND_VERSION_ANY}};
             struct reply reply;
-            return losses_submit(l, &c, &reply);
+            json_object_set_new(l->short_sales, sale->id, json_true());
+            return l->dry ? CTL_OK : losses_submit(l, &c, &reply);
         }
     }
     return CTL_OK;
@@ -216,6 +225,5 @@ enum ctl_exit losses_settle_stock(struct losses *l)
         rv = rv == CTL_OK ? settle_sku(l, sku, json_integer_value(value)) : rv;
     }
     losses_add_short_parts(l);
-    return rv == CTL_OK && !l->dry && json_object_size(l->short_skus) > 0 ? pause_short_sales(l)
-                                                                          : rv;
+    return rv == CTL_OK && json_object_size(l->short_skus) > 0 ? pause_short_sales(l) : rv;
 }

@@ -10,7 +10,6 @@
 #include "base/clock.h"
 
 #define STOCK_EVENTS_FORMAT 2 /* the first data format whose stock changes reach PostgreSQL */
-#define AUDIT_LOG_FORMAT    4 /* the first data format with an audit log */
 
 static json_t *take_rows(struct losses *l)
 {
@@ -38,7 +37,8 @@ static enum ctl_exit settle(struct losses *l)
     if (!l->any) {
         return CTL_OK;
     }
-    enum ctl_exit rv = losses_read_parts(l);
+    enum ctl_exit rv = losses_settle_access(l);
+    rv = rv == CTL_OK ? losses_read_parts(l) : rv;
     if (rv != CTL_OK || l->needs_parts) {
         return rv;
     }
@@ -46,11 +46,13 @@ static enum ctl_exit settle(struct losses *l)
      * for that of a missing unit, as long as the SKU has one. Exchanges come last, because they may need a lost offer. */
     json_t *sku_rows = take_rows(l);
     rv = losses_settle_orders(l);
+    rv = rv == CTL_OK ? losses_settle_entries(l) : rv;
     json_t *order_rows = take_rows(l);
     losses_list_exchanges(l);
     json_t *exchange_rows = take_rows(l);
     append_rows(l, sku_rows);
     rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
+    losses_mark_short_orders(l, order_rows);
     append_rows(l, order_rows);
     rv = rv == CTL_OK ? losses_list_changes(l) : rv;
     append_rows(l, exchange_rows);
@@ -166,7 +168,7 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
 /* The staff changes that a data format records nowhere in PostgreSQL, or "". */
 static const char *unrecorded_changes(uint32_t format)
 {
-    return format >= AUDIT_LOG_FORMAT ? ""
+    return format >= LOSSES_AUDIT_LOG_FORMAT ? ""
            : format >= STOCK_EVENTS_FORMAT
                ? "denials and revoked credentials"
                : "changes to stock and sales, denials and revoked credentials";
@@ -176,7 +178,7 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
 {
     switch (outcome) {
     case RESUME_SELLING:
-        if (l->format < AUDIT_LOG_FORMAT) {
+        if (l->format < LOSSES_AUDIT_LOG_FORMAT) {
             ctl_say("warning: in data format %u, PostgreSQL does not record %s, so any that came "
                     "after the backup are lost",
                     l->format, unrecorded_changes(l->format));
@@ -280,7 +282,8 @@ static void say_unknown(const struct losses *l, bool asked)
                 "changes that reached neither the backup nor PostgreSQL, or later entries in "
                 "waiting lines%s%s",
                 time, l->any ? "the later changes in the list" : "no later change",
-                l->format < AUDIT_LOG_FORMAT ? ", or later " : "", unrecorded_changes(l->format));
+                l->format < LOSSES_AUDIT_LOG_FORMAT ? ", or later " : "",
+                unrecorded_changes(l->format));
     }
     ctl_say("check the payment platform for payments since that time. If the order was restored, "
             "record its payment with 'order pay'. If the order is unknown, take its units off sale "
@@ -296,6 +299,7 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     if (rv != CTL_OK) {
         return rv;
     }
+    losses_check_repeated(l);
     losses_print(l);
     if (l->needs_parts) {
         say_needs_parts();
@@ -305,6 +309,7 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     if (l->dry) {
         return CTL_OK;
     }
+    losses_say_unrepeated(l);
     rv = ctl_confirm(
         ctl, cluster,
         "selling will resume, and any manual changes that you have not repeated remain lost");

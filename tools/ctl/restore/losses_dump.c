@@ -1,0 +1,102 @@
+/* The changes that a rebuilt database lacks although the backup knows of them. See losses.h.
+ *
+ * Webhooks and erasures change PostgreSQL directly, so rolling a dump forward brings back only their audit entries. `backup
+ * restore` notes the range of these entries in a comment, which every version of the schema can carry. The next
+ * cluster.resume outdates it. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "net/client/cluster_health.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/restore/losses.h"
+
+#define COMMENT "rolled forward from entry "
+/* One row with the range's ends `after` and `last`, or none. */
+#define RANGE_SQL                                                                                  \
+    "SELECT m[1]::bigint AS after, m[2]::bigint AS last FROM regexp_match("                        \
+    "obj_description('holdfast.audit_log'::regclass, 'pg_class'),"                                 \
+    " '^" COMMENT "([0-9]+) to ([0-9]+)$') m WHERE m IS NOT NULL AND NOT EXISTS"                   \
+    " (SELECT FROM holdfast.audit_log r WHERE r.id > m[2]::bigint AND r.action = "                 \
+    "'cluster.resume')"
+
+/* The entries in the range that no later entry supersedes, and whose effect the table of sinks lacks. An entry follows its
+ * change within seconds, so the dump can have the change without the entry. */
+#define MISSING_SQL                                                                                \
+    " FROM (" RANGE_SQL ") r JOIN holdfast.audit_log a ON a.id > r.after AND a.id <= r.last"       \
+    " LEFT JOIN holdfast.sinks s ON s.name = a.about"                                              \
+    " WHERE a.outcome IN ('OK', 'UNKNOWN') AND CASE a.action"                                      \
+    "  WHEN 'person.erase' THEN true"                                                              \
+    "  WHEN 'webhook.add' THEN s.name IS NULL OR EXISTS (SELECT FROM holdfast.audit_log b"         \
+    "   WHERE b.id > r.after AND b.id < a.id AND b.action = 'webhook.remove'"                      \
+    "   AND b.about = a.about AND b.happened_at > s.created_at)"                                   \
+    "  WHEN 'webhook.remove' THEN s.name IS NOT NULL"                                              \
+    "  WHEN 'webhook.enable' THEN NOT s.enabled"                                                   \
+    "  WHEN 'webhook.disable' THEN s.enabled"                                                      \
+    "  WHEN 'webhook.rotate-secret' THEN s.created_at < a.happened_at"                             \
+    "   AND coalesce(s.rotated_at < a.happened_at - interval '5 s', true) END"                     \
+    " AND NOT EXISTS (SELECT FROM holdfast.audit_log b WHERE b.id > a.id AND b.about = a.about"    \
+    "  AND b.outcome = 'OK' AND (b.action = a.action OR a.action <> 'person.erase'"                \
+    "   AND b.action IN ('webhook.add', 'webhook.remove') OR a.action IN ('webhook.enable',"       \
+    "   'webhook.disable') AND b.action IN ('webhook.enable', 'webhook.disable')))"
+
+const char losses_after_dump_sql[] = LOSSES_ENTRY_SQL MISSING_SQL " ORDER BY a.id";
+
+static enum ctl_exit run(PGconn *c, const char *sql)
+{
+    PGresult *result = PQexec(c, sql);
+    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
+    PQclear(result);
+    if (!done) {
+        ctl_say("cannot record what the database lacks: %s", postgres_error(c));
+        ctl_hint("the same command with the URL of the schema's owner");
+    }
+    return done ? CTL_OK : CTL_FAILURE;
+}
+
+enum ctl_exit losses_mark_dump(PGconn *c, uint64_t after, uint64_t last)
+{
+    char earlier[24], sql[160];
+    /* An interrupted run has already rolled some entries forward. */
+    if (postgres_value(c, RANGE_SQL, NULL, earlier, sizeof earlier) != 1) {
+        snprintf(earlier, sizeof earlier, "%" PRIu64, after);
+    }
+    snprintf(sql, sizeof sql,
+             "COMMENT ON TABLE holdfast.audit_log IS '" COMMENT "%s to %" PRIu64 "'", earlier,
+             last);
+    return run(c, sql);
+}
+
+enum ctl_exit losses_warn_of_webhooks(PGconn *c)
+{
+    if (postgres_value(c, "SELECT" MISSING_SQL " AND a.action <> 'person.erase'", NULL, NULL, 0) <=
+        0) {
+        return CTL_OK;
+    }
+    ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
+    /* A schema without the column is skipped. */
+    return run(c, "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
+                  " EXCEPTION WHEN undefined_column THEN NULL; END $$");
+}
+
+void losses_list_webhook(struct losses *l, const json_t *entry)
+{
+    const char *name = losses_text(entry, "about"), *by = losses_text(entry, "by");
+    const char *change = strchr(losses_text(entry, "action"), '.') + 1;
+    if (strcmp(change, "add") == 0) {
+        const char *origin = strchr(losses_text(entry, "reason"), ':');
+        losses_add(l, "webhook", name, LOSS_MANUAL,
+                   "webhook.add by %s%s; its path, event types and secret are lost: remove an "
+                   "older webhook of this name, run webhook add --from-start, and give the "
+                   "receiver the new secret",
+                   by, origin != NULL ? origin : "");
+    } else if (strcmp(change, "rotate-secret") == 0) {
+        losses_add(l, "webhook", name, LOSS_MANUAL,
+                   "webhook.rotate-secret by %s; the old secret is in use again: run webhook "
+                   "rotate-secret --at-once, and give the receiver the new secret",
+                   by);
+    } else {
+        json_t *row = losses_add(l, "webhook", name, LOSS_MANUAL, "webhook.%s by %s", change, by);
+        losses_add_command(row, "command", "webhook %s%s %s", change,
+                           strcmp(change, "remove") == 0 ? " --yes" : "", shell_word(name));
+    }
+}

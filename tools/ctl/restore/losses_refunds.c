@@ -1,0 +1,240 @@
+/* The losses of refunds, and of payments that paid no order. See losses.h.
+ *
+ * A refund is only listed, because its event may make a shop send the money a second time. The units that it restocked
+ * count as a lost delivery, and its command restocks nothing, so the stock is right whether or not anybody runs that command.
+ *
+ * A refund that the payment platform reported is repeated as such a report, with the time of its event. It keeps its author,
+ * and a dispute that is won later can still reverse it. Consecutive reports of one order become one row with their net result. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/restore/losses.h"
+
+#define PLATFORM           "platform" /* the author of the refunds that the payment platform reports */
+#define DATED_TOTAL_FORMAT 3          /* the first data format in which such a report has a time */
+
+void losses_count_refunded(const struct losses *l, json_t *counts, const json_t *event,
+                           int64_t factor)
+{
+    const json_t *line = json_array_get(json_object_get(event, "lines"), 0);
+    losses_count_lines(l, counts, event,
+                       json_object_get(line, "refunded_now") != NULL ? "refunded_now" : "quantity",
+                       factor);
+}
+
+/* ---- refunds that the platform reported ---- */
+
+/* What the platform reports: how much of a payment was refunded in total at some time. */
+struct platform_total {
+    const char *payment, *order, *currency, *reason;
+    int64_t amount;
+    int64_t as_of_ms;
+};
+
+static int64_t time_of(const json_t *event)
+{
+    int64_t ms = 0;
+    (void)clock_parse_rfc3339(str_from(losses_text(event, "occurred_at")), &ms);
+    return ms;
+}
+
+static void add_total_command(struct losses *l, json_t *row, const struct platform_total *total)
+{
+    struct text options = TEXT_INIT;
+    if (total->order[0] != '\0') {
+        text_appendf(&options, " --order %s", shell_word(total->order));
+    }
+    if (l->format >= DATED_TOTAL_FORMAT) {
+        char time[CLOCK_RFC3339_SIZE];
+        clock_format_rfc3339(total->as_of_ms, time);
+        text_appendf(&options, " --as-of %s", time);
+    }
+    if (total->reason[0] != '\0') {
+        text_appendf(&options, " --reason=%s", shell_word(total->reason));
+    }
+    losses_add_command(row, "command", "payment refunded --total %" PRId64 " --currency %s%s -- %s",
+                       total->amount, shell_word(total->currency), text_cstring(&options),
+                       shell_word(total->payment));
+    losses_expect(l, row,
+                  json_pack("{s:s, s:s}", "action", "payment.refunded", "order", total->order));
+    text_close(&options);
+}
+
+static bool is_report(const json_t *event)
+{
+    return losses_is_refund(event) && strcmp(losses_text(event, "by"), PLATFORM) == 0;
+}
+
+/* Returns the first of the consecutive reports that end with this one, or NULL if another report follows it. */
+static const json_t *find_first_report(const json_t *events, const json_t *last)
+{
+    const json_t *first = NULL;
+    bool is_after = false;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        if (!losses_is_refund(event) && !losses_is_type(event, "order.exchanged")) {
+            continue;
+        }
+        if (is_after) {
+            return is_report(event) ? NULL : first;
+        }
+        if (!is_report(event)) {
+            first = NULL;
+        } else if (first == NULL) {
+            first = event;
+        }
+        is_after = event == last;
+    }
+    return first;
+}
+
+static const char *describe_reports(int64_t change)
+{
+    if (change > 0) {
+        return "the order was refunded by " PLATFORM;
+    }
+    return change < 0 ? "a refund was reversed by " PLATFORM
+                      : "the order was refunded by " PLATFORM ", and the refund was reversed";
+}
+
+/* Whether units that a refund had taken count as sold again. They were never on sale in between, so nothing is held back. */
+static bool restores_units(const json_t *event)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    bool any = false;
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        any = any || losses_number(json_array_get(lines, i), "refunded_now") < 0;
+    }
+    return any;
+}
+
+static void list_reports(struct losses *l, const char *order, const json_t *last,
+                         const json_t *units, bool in_cluster)
+{
+    /* After an exchange, PostgreSQL can lack the event of the order that has the money. */
+    bool has_money = strcmp(losses_text(last, "order"), order) == 0;
+    const json_t *first =
+        has_money ? find_first_report(json_object_get(l->orders, order), last) : last;
+    if (first == NULL) {
+        return;
+    }
+    int64_t before = losses_number(first, "refunded_amount") - losses_number(first, "refunded_now");
+    int64_t after = losses_number(last, "refunded_amount");
+    const char *payment = has_money ? losses_text(l->payments, order) : "";
+    json_t *row = losses_add(
+        l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE, "%s%s%s",
+        describe_reports(has_money ? after - before : 1),
+        after < before && restores_units(units) ? ", and its units count as sold again" : "",
+        in_cluster && payment[0] == '\0' ? ": resend the payment platform's event" : "");
+    ctl_put_money(row, after - before, losses_text(last, "currency"));
+    if (!in_cluster || payment[0] == '\0') {
+        return;
+    }
+    struct platform_total total = {.payment = payment,
+                                   .order = order,
+                                   .currency = losses_text(last, "currency"),
+                                   .reason = "",
+                                   .amount = before,
+                                   .as_of_ms = time_of(last) - 1};
+    /* Only a reported total can fall, and the report of a refund that the shop had recorded leaves no event. */
+    if (after < before) {
+        add_total_command(l, row, &total);
+    }
+    total.reason = losses_text(last, "reason");
+    total.amount = after;
+    total.as_of_ms = time_of(last);
+    add_total_command(l, row, &total);
+}
+
+/* ---- refunds that the shop recorded ---- */
+
+static void write_refund_options(struct text *t, const json_t *money, const json_t *units)
+{
+    const json_t *lines = json_object_get(units, "lines");
+    bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
+    for (size_t i = 0; partial && i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        if (losses_number(line, "refunded_now") > 0) {
+            has_units = true;
+            text_appendf(t, " --line %s=%" PRId64, shell_word(losses_text(line, "sku")),
+                         losses_number(line, "refunded_now"));
+        }
+    }
+    if (partial && !has_units) {
+        text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
+    }
+    if (losses_text(money, "reason")[0] != '\0') {
+        text_appendf(t, " --reason=%s", shell_word(losses_text(money, "reason")));
+    }
+}
+
+void losses_list_refund(struct losses *l, const char *order, const json_t *money,
+                        const json_t *units, bool in_cluster)
+{
+    if (is_report(money)) {
+        list_reports(l, order, money, units, in_cluster);
+        return;
+    }
+    const json_t *amount = json_object_get(money, "refunded_now");
+    const char *by = losses_text(money, "by");
+    bool restocked = in_cluster && json_is_true(json_object_get(units, "restocked"));
+    json_t *row =
+        losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE,
+                   "the order was refunded%s%s%s", by[0] != '\0' ? " by " : "", by,
+                   restocked ? "; its restocked units are included in the stock rows" : "");
+    if (restocked) {
+        losses_count_refunded(l, l->units, units, 1);
+    }
+    losses_set_money(row, amount != NULL ? amount : json_object_get(money, "amount"),
+                     json_object_get(money, "currency"));
+    if (in_cluster) {
+        struct text options = TEXT_INIT;
+        char step[40];
+        snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
+        write_refund_options(&options, money, units);
+        losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
+                           text_cstring(&options), losses_key(l, step, order));
+        losses_expect(l, row,
+                      json_pack("{s:s, s:s, s:O}", "action", "order.refund", "order", order,
+                                "amount", json_object_get(row, "amount")));
+        text_close(&options);
+    }
+}
+
+/* ---- payments that paid no order ---- */
+
+void losses_list_returnable(struct losses *l, const char *id, const json_t *event)
+{
+    bool lost = json_is_true(json_object_get(event, "lost"));
+    bool returned = losses_is_type(event, "payment.returned");
+    bool in_part = losses_is_type(event, "payment.partially_returned");
+    const char *state = ": refund it on the payment platform";
+    if (returned) {
+        state = " and was refunded";
+    } else if (in_part) {
+        state = lost ? " and was partially refunded: resend the payment platform's events"
+                     : ", and the platform has reported another refunded total";
+    }
+    json_t *row = losses_add(l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL,
+                             "the payment did not pay for any order%s", state);
+    losses_set_money(row, json_object_get(event, "paid_amount"),
+                     json_object_get(event, "paid_currency"));
+    if (lost) {
+        return;
+    }
+    if (in_part || strcmp(losses_text(event, "returned_by"), PLATFORM) == 0) {
+        const struct platform_total total = {
+            .payment = id,
+            .order = losses_text(event, "order"),
+            .currency = losses_text(event, "paid_currency"),
+            .reason = "",
+            .amount = losses_number(event, in_part ? "refunded_amount" : "paid_amount"),
+            .as_of_ms = time_of(event)};
+        add_total_command(l, row, &total);
+    } else {
+        losses_add_command(row, "command", "payment returned -- %s", shell_word(id));
+        losses_expect(l, row, json_pack("{s:s, s:s}", "action", "payment.returned", "about", id));
+    }
+}
