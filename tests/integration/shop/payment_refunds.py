@@ -265,7 +265,7 @@ def still_due():
         if verdict["check"] == "money" and verdict["subject"] != "unreadable":
             digits = {"JPY": 0, "KWD": 3}.get(verdict["subject"], 2)
             due = f"{listed.get(verdict['subject'], 0) / 10 ** digits:.{digits}f}"
-            assert f" refunded, {due} {verdict['subject']} to refund" in verdict["detail"], (verdict, listed)
+            assert f" returned, {due} {verdict['subject']} to return" in verdict["detail"], (verdict, listed)
     return listed
 
 

@@ -174,7 +174,7 @@ def test_postgresql():
     taken, = rows("SELECT sum(amount) FROM holdfast.payments WHERE currency = 'EUR'"
                   " AND returned_by IS DISTINCT FROM 'corrected'")
     sums, = (v["detail"] for v in ctl("audit") if (v["check"], v["subject"]) == ("money", "EUR"))
-    assert sums.startswith(f"{int(taken) / 100:.2f} EUR received"), (taken, sums)
+    assert sums.startswith(f"{int(taken) / 100:.2f} EUR taken"), (taken, sums)
 
 
 def test_reference():
