@@ -196,14 +196,6 @@ class Process:
         wait_until(lambda: self.count(says) > before or not self.running())
         assert self.count(says) > before, f"{self.name} never said {says!r}:\n" + "\n".join(self.lines[-30:])
 
-    @contextlib.contextmanager
-    def frozen(self):
-        self.child.send_signal(signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            self.child.send_signal(signal.SIGCONT)
-
     def wait_exit(self, patience_s=PATIENCE_S):
         """Waits until it ends by itself and all its lines are read. Returns the exit status."""
         code = self.child.wait(patience_s)

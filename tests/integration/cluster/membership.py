@@ -12,6 +12,7 @@ import uuid
 
 import harness
 from cluster import Cluster, Load
+from clusters.signals import frozen
 from holdfastctl import FAILURE, REFUSED, UNKNOWN, UNREACHABLE, USAGE
 from processes import free_port
 from timing import attempts, within
@@ -202,7 +203,7 @@ def test_mistakes():
 
         # The leader proposes this change, and then finds that nobody answers.
         two.raft, two.address = new_addresses()
-        with one.process.frozen():
+        with frozen(one.process.pid):
             c.ctl("member", "move", two.id, two.raft, two.address, "--yes", "--timeout", "3s", status=UNKNOWN,
                   says="the outcome is unknown")
             c.ctl("member", "list", "--timeout", "1s", "--endpoints", f"{leader.address},{new_addresses()[0]}",
