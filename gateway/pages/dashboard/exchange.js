@@ -37,7 +37,7 @@ function aboutMoney(order, difference, sum) {
             + (difference && order.extras?.length ? " Its extras, such as delivery and discounts, are removed." : "")
     }
     return difference > 0 ? `The new articles cost ${sum(difference)} more. The buyer does not pay for that.`
-        : difference < 0 ? `The new articles cost ${sum(-difference)} less. You return that, less its share of any discount, with your payment platform.`
+        : difference < 0 ? `The new articles cost ${sum(-difference)} less. Refund that amount, less its share of any discount, through your payment platform.`
         : "No money changes hands."
 }
 
@@ -60,5 +60,5 @@ export async function exchange(order, name, sum) {
     const done = restock && await change(`/v1/orders/${order.order_id}/exchange`,
         { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false } })
     return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
-        + (done.refunded_now > 0 ? ` Now return ${sum(done.refunded_now)} with your payment platform.` : "") }
+        + (done.refunded_now > 0 ? ` Now refund ${sum(done.refunded_now)} through your payment platform.` : "") }
 }

@@ -63,11 +63,11 @@ async function refund(order, sum) {
     const first = order.paid_with ? await ask(`/v1/orders/${order.paid_with}`).catch(() => null) : order
     if (!first) return await tell("Nothing was changed", `Order ${order.paid_with}, which has the payment, cannot be read now. Try again.`) && ""
     const holds = order.status === "paid", units = theUnits(heldUnits(order)).toLowerCase(), left = first.amount - first.refunded_amount
-    const restock = await confirm(`Refund ${nameOf(order)}?`, `The order ends, and the buyer gets ${sum(left)} back. holdfast moves no money: return it with your payment platform.`
+    const restock = await confirm(`Refund ${nameOf(order)}?`, `The order ends, and the buyer gets ${sum(left)} back. holdfast moves no money: refund it through your payment platform.`
         + (holds ? "" : " The order holds no units."), `Refund ${sum(left)}`,
         holds ? { label: `What becomes of ${units}?`, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
     const done = restock && await change(`/v1/orders/${order.order_id}/refund`, { restock: restock === "yes" })
-    return done && `${nameOf(order)} is refunded. Now return ${sum(done.refunded_now)} with your payment platform.`
+    return done && `${nameOf(order)} is refunded. Now refund ${sum(done.refunded_now)} through your payment platform.`
 }
 
 const DEEDS = { extend: ["15 more minutes…", extend], cancel: ["Cancel order…", cancel], refund: ["Refund…", refund],

@@ -62,7 +62,7 @@ NO_LEADER = {"status": "no leader: nothing can be ordered", "takes_orders": Fals
              "postgres": {"state": "none", "servers": [], "events_pending": 0, "lag_ms": 0}}
 STATES = {"well": ({}, "ok", "Accepting orders. Nothing needs attention."),
           "node down": (NODE_DOWN, "warn", "Accepting orders. Node 2 does not respond: start it."),
-          "PostgreSQL away": (NO_DATABASE, "warn", "Accepting orders. PostgreSQL does not respond: start it."),
+          "PostgreSQL away": (NO_DATABASE, "warn", "Accepting orders. The leader cannot connect to PostgreSQL."),
           "both": (BOTH, "warn", "Accepting orders. Node 2 does not respond: start it."),
           "no leader": (NO_LEADER, "stop", "Not accepting orders. Nodes 1 and 2 do not respond: start them.")}
 
@@ -248,12 +248,12 @@ def test_what_matters_first(driver):
                 assert place(driver, ".chart")[1] < most, (headline, width)
             text = text_of(driver, "body")
             away = "PostgreSQL" in "".join(cluster.get("problems", []))
-            assert text.count(ERROR) == text.count("PostgreSQL does not respond") == away, text
+            assert text.count(ERROR) == text.count("cannot connect to PostgreSQL") == away, text
             assert "45 s behind" not in text and "not ready: " not in text, text
         assert text_of(driver, "summary") == "14 closed sales" and "Advent" not in shown(driver)
         assert len(driver.find_elements(By.CLASS_NAME, "sale")) == 3
     health = (harness.ROOT / "net/client/cluster_health.c").read_text()
-    for words in ("does not answer: start it", "nothing is written to PostgreSQL", "PostgreSQL is away",
+    for words in ("does not answer: start it", "nothing is written to PostgreSQL", "PostgreSQL is unavailable",
                   ": events wait in memory", " s behind", " is not ready"):
         assert words in health, f"the page looks for “{words}” in vain"
 
@@ -477,7 +477,7 @@ def test_orders(driver):
         assert "the buyer gets €129.00 back. holdfast moves no money" in text_of(driver, ".ask p")
         assert text_of(driver, ".ask label").startswith("What becomes of the 2 units?")
         press_with_keys(driver, "Refund €129.00")
-        eventually(driver, lambda: "Now return €129.00" in text_of(driver, ".find p"), "nobody says that it is done")
+        eventually(driver, lambda: "Now refund €129.00" in text_of(driver, ".find p"), "nobody says that it is done")
         assert gateway.changed.pop() == ("/v1/orders/0C4M7A1C00R02/refund", {"restock": False})
         assert not driver.find_elements(By.CSS_SELECTOR, ".found button"), "nothing is left to do"
 

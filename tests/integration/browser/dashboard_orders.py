@@ -60,7 +60,7 @@ def check_exchanges(driver, c):
     assert [shown[name] for name in ("Goods", "Delivery", LABEL, "Total")] == ["€60.00", "€4.90", "-€6.00", "€58.90"], shown
 
     question, second = exchange(driver, c, first, ["adult", "child"], "", "Exchange")
-    assert "€18.00 less" in question and "Now return €16.20" in text_of(driver, ".find p"), question  # less a tenth
+    assert "€18.00 less" in question and "Now refund €16.20" in text_of(driver, ".find p"), question  # less a tenth
     question, third = exchange(driver, c, second, ["adult", "adult"], "bob", "Waive €18.00 and exchange")
     shown = facts(driver)
     assert (shown["Buyer"], shown["Exchanged from"], shown["Paid with"]) == ("bob", second, first), shown
@@ -74,7 +74,7 @@ def check_exchanges(driver, c):
     eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €42.70", "the rest of the first payment is not named")
     press_with_keys(driver, "Refund €42.70")
     wait_for_card(driver, third, "refunded")
-    assert "Now return €42.70" in text_of(driver, ".find p")
+    assert "Now refund €42.70" in text_of(driver, ".find p")
 
 
 def check_payment_under_way(driver, c):
