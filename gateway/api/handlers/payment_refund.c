@@ -88,7 +88,8 @@ static void refund_unsupported(struct exchange *x, const struct command *refund)
     if (refund->payment_refunded.as_of_ms == 0) {
         payment_ignore(x, "NO_PAYMENT",
                        "Recording a refund from the payment platform requires data format 2. "
-                       "Refund the order manually.");
+                       "If the payment was refunded in full, record that with "
+                       "`holdfastctl order refund`, which transfers no money.");
     } else if (c.payment_refunded.amount > 0) {
         payment_submit_refund(x, &c);
     } else {
