@@ -19,7 +19,6 @@
 #include "tools/ctl/core/host_config.h"
 
 #define NOT_BEGUN_PATIENCE_MS 1000 /* after a request that found no leader */
-#define UNKNOWN_ANSWER        "unrecognized response from the node"
 
 enum ctl_exit ctl_read_keys(const char *file, struct link_keys *keys)
 {
@@ -203,7 +202,8 @@ static enum ctl_exit explain_status(Holdfast__Status status, const char **wrong)
                                               "the node could not serve the read in time"},
         [HOLDFAST__STATUS__STATUS_NOT_LEADER] = {CTL_UNREACHABLE, "the node is not the leader"},
         [HOLDFAST__STATUS__STATUS_BUSY] = {CTL_UNREACHABLE, "the node is busy"},
-        [HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN] = {CTL_UNKNOWN, UNKNOWN_ANSWER},
+        [HOLDFAST__STATUS__STATUS_OUTCOME_UNKNOWN] = {CTL_UNKNOWN,
+                                                      "the node could not confirm the change"},
         [HOLDFAST__STATUS__STATUS_MALFORMED] = {CTL_FAILURE,
                                                 "the node does not understand the request"},
         [HOLDFAST__STATUS__STATUS_UNSUPPORTED] =
@@ -211,7 +211,7 @@ static enum ctl_exit explain_status(Holdfast__Status status, const char **wrong)
                           "not in force (holdfastctl cluster format)"},
     };
     bool there = (size_t)status < ARRAY_COUNT(known) && known[status].wrong != NULL;
-    *wrong = there ? known[status].wrong : UNKNOWN_ANSWER;
+    *wrong = there ? known[status].wrong : "unrecognized response from the node";
     return there ? known[status].rv : CTL_FAILURE;
 }
 

@@ -211,7 +211,7 @@ static enum ctl_exit stop_recalls(struct pruning *p)
 
 static void print(struct pruning *p, bool dry)
 {
-    ctl_print(p->ctl, "orders, older_than, stay, to_return=MONEY TO RETURN, pruned",
+    ctl_print(p->ctl, "orders, older_than, stay, to_return=AWAITING REFUND, pruned",
               json_pack("{s:I, s:s, s:I, s:I, s:b}", "orders", p->orders, "older_than", p->moment,
                         "stay", p->stay, "to_return", p->to_return, "pruned", !dry));
 }

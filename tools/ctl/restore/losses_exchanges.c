@@ -119,7 +119,8 @@ static void write_changed_prices(struct text *t, const struct losses *l, const s
         }
     }
     if (t->len > 0) {
-        text_appendf(t, "). To repeat it, restore those prices");
+        text_appendf(t, "). The sale must have its latest prices again before selling resumes. "
+                        "To repeat the exchange, set the earlier prices temporarily");
     }
 }
 

@@ -218,7 +218,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl payment list\n",
      OPTIONS(LIST_OPTIONS),
      READS(LIST_PAYMENTS,
-           "payment_id=PAYMENT, amount:money, currency, refunded_amount:money=BACK, reason, "
+           "payment_id=PAYMENT, amount:money, currency, refunded_amount:money=REFUNDED, reason, "
            "order_id=ORDER, received_at=RECEIVED, paid_at=SENT, unreadable")},
     {"payment returned", "mark a payment as refunded",
      "Removes a payment from the list of payments to refund. If an order was waiting for this\n"

@@ -32,7 +32,7 @@ static void print_refund(struct ctl *ctl, const struct reply *r)
     json_object_set_new(record, "refunded_amount", json_integer(all));
     ctl_print_reply(ctl,
                     "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
-                    "refunded_amount:money=REFUNDED IN ALL",
+                    "refunded_amount:money=TOTAL REFUNDED",
                     record, r);
 }
 
@@ -351,7 +351,7 @@ static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
     json_object_set_new(record, "replaces", ctl_json_order(old));
     json_object_set_new(record, "paid_with", paid ? ctl_json_order(r->token) : json_null());
     json_object_set_new(record, "refunded_now", json_integer(paid ? r->refunded_amount : 0));
-    ctl_print_reply(ctl, CHANGED ", replaces, paid_with, refunded_now:money=TO RETURN", record, r);
+    ctl_print_reply(ctl, CHANGED ", replaces, paid_with, refunded_now:money=TO REFUND", record, r);
     if (paid && r->refunded_amount > 0) {
         memcpy(currency, r->currency, CURRENCY_SIZE);
         order_id_format(r->token, first);

@@ -60,7 +60,7 @@ enum ctl_exit order_payments(struct ctl *ctl)
         }
         ctl_print(ctl,
                   "at=WHEN, what, amount:money, currency, payment_id=PAYMENT, by, reason, "
-                  "returned_at=RETURNED, refunded_amount:money=BACK",
+                  "returned_at=RETURNED, refunded_amount:money=REFUNDED",
                   records);
         explain_payment(ctl);
     }
