@@ -102,7 +102,7 @@ def test_interrupted():
             waits(c, c.node(3), "'holdfastctl cluster init'")
             command = threading.Thread(target=lambda c=c: c.ctl("cluster", "init", "--yes", "--wait", "1s", status=None))
             command.start()
-            c.node(1 + round_).process.wait_for("a new cluster begins")
+            c.node(1 + round_).process.wait_for(r"a new cluster begins with \d+ members")
             c.node(1 + round_).kill()
             command.join()
             c.node(1 + round_).start()
