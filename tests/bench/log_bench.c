@@ -35,6 +35,7 @@
 #include "base/log.h"
 #include "raft/log/wal_core.h"
 #include "raft/replica.h"
+#include "tests/unit/free_port.h"
 
 #define NODES              3
 #define WARM_UP_NS         1000000000u
@@ -296,18 +297,6 @@ static void plain_main(struct node *n)
     io->close(io, file);
     wal_io_posix_destroy(io);
     free(memory);
-}
-
-static uint16_t free_port(void)
-{
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    struct sockaddr_in address = {.sin_family = AF_INET};
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t length = sizeof address;
-    CHECK(bind(fd, (struct sockaddr *)&address, sizeof address) == 0);
-    CHECK(getsockname(fd, (struct sockaddr *)&address, &length) == 0);
-    close(fd);
-    return ntohs(address.sin_port);
 }
 
 static double ms(const struct histogram *h, double q)

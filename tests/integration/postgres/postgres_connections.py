@@ -24,7 +24,7 @@ from own_mounts import unshare_mounts
 from postgres_server import give_to_server
 from postgres_servers import PgBouncer, Silent, Standby
 from private_pg import PrivatePostgres
-from processes import PATIENCE_S, Process, wait
+from processes import PATIENCE_S, Process, free_port, wait
 from relay_stage import Certificate
 from skips import require_postgres, skip_part
 from time_jump import HOUR_MS, TimeJump
@@ -204,8 +204,7 @@ class Encrypted(PrivatePostgres):
     """Takes encrypted connections on loopback, with a certificate of localhost."""
 
     def __init__(self, files):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.port = free.getsockname()[1]
+        self.port = free_port()
         self.files = files
         super().__init__("listen_addresses=127.0.0.1", f"port={self.port}", "ssl=on")
 

@@ -13,7 +13,7 @@ import time
 
 import harness
 from clients.webhooks import CUT, HANG, Response
-from processes import wait, wait_until
+from processes import free_port, wait, wait_until
 from relay_stage import SECRET, SHARDS, Certificate, Receiver, run_relay_tests
 from timing import attempts, in_time
 
@@ -157,13 +157,12 @@ def check_retry_after(outbox, sink):
 
 def test_nobody_is_there_yet(outbox):
     """A port where nobody listens, then somebody does."""
-    port = Receiver()
-    port.close()
-    outbox.add_sink("late", port.url)
+    port = free_port()
+    outbox.add_sink("late", f"http://127.0.0.1:{port}/events")
     relay = outbox.relay()
     outbox.emit(100)
     relay.wait_for("sink=late is unavailable, events wait")
-    receiver = Receiver(port=port.server_port)
+    receiver = Receiver(port=port)
     receiver.wait_for(100)
     outbox.wait_until_noted("late")
 

@@ -12,6 +12,9 @@ import sys
 import tempfile
 import unittest
 
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../../tools/local"))
+from processes import free_port  # noqa: E402
+
 CTL = os.path.abspath(sys.argv.pop(1))
 
 
@@ -24,10 +27,7 @@ class Check(unittest.TestCase):
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.addCleanup(self.listener.close)
         self.taken = self.listener.getsockname()[1]
-        self.free = []
-        for _ in range(4):
-            with socket.create_server(("127.0.0.1", 0)) as free:
-                self.free.append(free.getsockname()[1])
+        self.free = [free_port() for _ in range(4)]
 
     def write(self, name, text):
         path = os.path.join(self.folder, name)
