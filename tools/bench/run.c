@@ -131,6 +131,9 @@ int run_recover(struct run *r)
     if (!r->killed) {
         return 0;
     }
+    if (r->kill_ns == 0 || (!r->restarted && run_restart_node(r) != 0)) {
+        return -1;
+    }
     if (cluster_wait_ready(&r->cluster, &r->new_leader) != 0) {
         return -1;
     }

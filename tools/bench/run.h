@@ -59,7 +59,8 @@ void run_kill_leader(struct run *r, uint64_t count, const char *what);
 void run_measure_failover(struct run *r, const struct crowd_call *call);
 /* Starts the killed node again, in the background. */
 int run_restart_node(struct run *r);
-/* After a kill, waits until all nodes are ready. Also fails if the restart has failed. */
+/* After a kill, restarts the node if that is still to do, and waits until all nodes are ready.
+ * Also fails if the kill or the restart has failed. */
 int run_recover(struct run *r);
 
 #endif

@@ -384,7 +384,7 @@ void http_client_submit(struct http_client *c, struct http_exchange *x)
 {
     CHECK(x->done != NULL && x->request_size > 0);
     c->in_flight++;
-    x->deadline_ns = clock_monotonic_ns() + (x->timeout_ns != 0 ? x->timeout_ns : c->timeout_ns);
+    x->deadline_ns = clock_monotonic_ns() + c->timeout_ns;
     if (!c->sweeping) {
         c->sweeping = true;
         uv_timer_start(&c->sweep, sweep_cb, SWEEP_INTERVAL_MS, SWEEP_INTERVAL_MS);

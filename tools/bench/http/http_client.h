@@ -43,7 +43,6 @@ typedef void (*http_done_cb)(struct http_exchange *x, enum http_failure failure,
 struct http_exchange {
     const char *request; /* a whole request; lent until done */
     size_t request_size;
-    uint64_t timeout_ns; /* from submit, waiting included; 0: the client's */
     http_done_cb done;
     /* the rest is the client's */
     STAILQ_ENTRY(http_exchange) next;
@@ -53,7 +52,8 @@ struct http_exchange {
 struct http_client;
 
 /* Prepares `connections` connections to url ("http://host:port" or "https://host:port", nothing
- * after it); they are opened when first needed. Returns NULL after saying on stderr what is wrong with the url. */
+ * after it); they are opened when first needed. timeout_ms counts from the submit, including any wait
+ * for a connection. Returns NULL after saying on stderr what is wrong with the url. */
 struct http_client *http_client_create(uv_loop_t *loop, const char *url, unsigned connections,
                                        uint64_t timeout_ms);
 /* Closes everything and runs the loop until that is done; nothing may be in flight. Frees. */
