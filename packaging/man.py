@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Writes a man page from what a program says about itself: man.py PROGRAM [COMMAND...] > PROGRAM.1
+"""Writes a man page from what a program says about itself: man.py PROGRAM > PROGRAM.1
 
-`PROGRAM --help` begins with "NAME: SUMMARY"; `PROGRAM COMMAND --help` adds a section for each command.
+`PROGRAM --help` begins with "NAME: SUMMARY"; `PROGRAM COMMAND --help` adds a section for each command that it lists.
 """
 import pathlib
 import re
@@ -22,10 +22,16 @@ def section(heading: str, text: str) -> str:
     return f".SH {heading}\n.nf\n{roff(text.strip(chr(10)))}\n.fi\n"
 
 
-def page(program: str, commands: list[str]) -> str:
+def find_commands(text: str) -> list[str]:
+    listing = text.partition("\ncommands:\n")[2].partition("\n\n")[0]
+    return [line.split()[0] for line in listing.splitlines()]
+
+
+def page(program: str) -> str:
     first, _, rest = help_of(program).partition("\n")
     name, _, summary = first.partition(": ")
     assert name == pathlib.Path(program).name and summary, f"{program} --help begins with {first!r}"
+    commands = find_commands(rest)
     text = (f".TH {roff(name.upper())} 1 \"\" holdfast holdfast\n.SH NAME\n{roff(name)} \\- {roff(summary)}\n"
             f".SH SYNOPSIS\n.B {roff(name)}\n" + (".I COMMAND\n" if commands else "") + "[options]\n")
     text += section("DESCRIPTION", rest)
@@ -35,4 +41,4 @@ def page(program: str, commands: list[str]) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(page(sys.argv[1], sys.argv[2:]))
+    sys.stdout.write(page(sys.argv[1]))

@@ -38,9 +38,9 @@ custom_target('man-pages', output: 'man1', input: ['../docs/reference/cli.md', '
   command: [find_program('python3'), files('command_pages.py'), '@OUTPUT@', '@INPUT@'],
   install: true, install_tag: 'man', install_dir: get_option('mandir'))
 
-foreach documented : [[holdfastd], [holdfast_gateway], [holdfast_relay], [holdfast_bench, 'orders', 'sale', 'failover']]
-  name = documented[0].name()
+foreach documented : [holdfastd, holdfast_gateway, holdfast_relay, holdfast_bench]
+  name = documented.name()
   custom_target('man-' + name, output: name + '.1', capture: true, depend_files: 'man.py',
-    command: [find_program('python3'), files('man.py')] + documented,
+    command: [find_program('python3'), files('man.py'), documented],
     install: true, install_dir: get_option('mandir') / 'man1')
 endforeach

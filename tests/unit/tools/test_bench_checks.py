@@ -20,6 +20,7 @@ import tempfile
 
 FAKE = pathlib.Path(__file__).with_name("fake_gateway.py")
 FAKE_CTL = FAKE.with_name("fake_ctl.sh")
+MAN = FAKE.resolve().parents[3] / "packaging/man.py"
 ORDERS = ["orders", "--duration", "500ms", "--warmup", "0s", "--connections", "8", "--stock", "5"]
 SALE = ["sale", "--buyers", "300", "--units", "20", "--eligibilities", "200", "--payers", "14", "--early", "6",
         "--lead", "2500ms", "--registering", "500ms", "--rush", "400ms", "--payment-timeout", "2s",
@@ -29,6 +30,8 @@ DRAW = ["draw", "--buyers", "200", "--units", "10", "--payers", "7", "--twice", 
 PAGES = ["pages", "--pages", "200", "--listeners", "10", "--units", "20", "--lead", "2s", "--rush", "400ms", "--after", "1s"]
 RUSH = ["rush", "--people", "400", "--units", "100", "--lead", "3s", "--within", "600ms", "--patience", "2s",
         "--payment-timeout", "2s", "--connections", "40", "--limit", "30s", "--ctl", FAKE_CTL]
+# It ends within the two seconds after which a rush restarts the killed node.
+SHORT_RUSH = [*RUSH, "--patience", "0s", "--lapse", "0", "--cancel", "0", "--kill-leader", "--restart-command", "true"]
 EVENTS = [*SALE, "--limit", "10s", "--events", "--ctl", FAKE_CTL]
 # What is run, against which fault, the exit status it must have, and what it must say.
 CASES = [
@@ -82,6 +85,8 @@ CASES = [
     ("rush, too few connections", [*RUSH, "--connections", "4"], "slow", 0,
      "all 4 connections were in use. Increase --connections"),
     ("rush, too few processors", RUSH, "paused", 0, "the load generator did not get enough CPU time"),
+    ("rush, over soon after the kill", SHORT_RUSH, "", 0, "restarting node 1"),
+    ("rush, the leader cannot be killed", SHORT_RUSH, "no-node", 1, "node-1 is not running"),
     ("rush, far from holdfastctl", ["rush", "--kill-leader"], "moved", 1,
      "holdfastctl was not found next to this program or in PATH; give its path with --ctl"),
     ("draw", DRAW, "", 0, "every unit is accounted for"),
@@ -118,24 +123,31 @@ def run(bench, folder, case):
     return good, text
 
 
-def describe(fake, port, folder):
-    """The state file's content: the first gateway is the only process."""
-    start = pathlib.Path(f"/proc/{fake.pid}/stat").read_text().rpartition(")")[2].split()[19]
+def identify(process):
+    start = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()[19]
+    return {"pid": process.pid, "start": int(start)}
+
+
+def describe(processes, port, folder):
+    """The state file's content."""
     return {"secrets": {"user_token_secret_file": str(folder / "key")}, "gateway": {"port": port},
-            "processes": {"gateway": {"pid": fake.pid, "start": int(start)}}}
+            "processes": {name: identify(process) for name, process in processes.items()}}
 
 
 def play(bench, folder, case, pace):
     name, arguments, fault, status, says = case
     arguments = [slower(str(a), pace) for a in arguments]
     with subprocess.Popen([sys.executable, FAKE, "--fault", fault], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True) as fake:
+                          text=True) as fake, subprocess.Popen(["cat"], stdin=subprocess.PIPE) as node:
         try:
+            processes = {"gateway": fake}
+            if "--kill-leader" in arguments and fault != "no-node":
+                processes["node-1"] = node
             ports = fake.stdout.readline().split()[1:]
             url, other = ("http://127.0.0.1:" + port for port in ports)
             arguments = [a.replace("URL", url).replace("OTHER", other) for a in arguments]
             state = pathlib.Path(tempfile.mkdtemp(dir=folder))
-            (state / "demo.json").write_text(json.dumps(describe(fake, int(ports[0]), folder)))
+            (state / "demo.json").write_text(json.dumps(describe(processes, int(ports[0]), folder)))
             (state / "env").write_text(f"export HOLDFAST_URL={url}")
             command = ["sh", "-c", PAUSE.format(3 * pace), "sh", bench] if fault == "paused" else [bench]
             command = [shutil.copy(bench, state)] if fault == "moved" else command
@@ -151,8 +163,15 @@ def play(bench, folder, case, pace):
     return good, f"{'ok  ' if good else 'FAIL'} {name}: status {done.returncode}, pace {pace}\n" + ("" if good else done.stdout)
 
 
+def check_man_page(bench):
+    page = subprocess.run([sys.executable, MAN, bench], stdout=subprocess.PIPE, text=True, check=True, timeout=60).stdout
+    described = re.findall(r'^\.SH "holdfast\\-bench (\w+)"$', page, re.MULTILINE)
+    assert set(described) == {"failover", *(arguments[0] for _, arguments, *_ in CASES)}, described
+
+
 def main():
     bench = sys.argv[1]
+    check_man_page(bench)
     with tempfile.TemporaryDirectory() as name, concurrent.futures.ThreadPoolExecutor(4) as pool:
         folder = pathlib.Path(name)
         (folder / "key").write_text("an-api-key-for-tests\n")
