@@ -99,19 +99,31 @@ static const struct sale_change_view *escape_sale_change(struct escape *x,
     return c;
 }
 
+static void escape_extras(struct escape *x, union persister_value *v)
+{
+    struct extra *items = copy(x, v->extras.items, v->extras.count * sizeof *items);
+    for (uint32_t i = 0; i < v->extras.count; i++) {
+        escape(x, &items[i].label);
+    }
+    v->extras.items = items;
+}
+
 static const union persister_value *escape_values(struct escape *x, const struct persister_event *e)
 {
     union persister_value *values = copy(x, e->values, ORDER_FIELD_COUNT * sizeof *values);
     for (int i = 0; i < ORDER_FIELD_COUNT; i++) {
         union persister_value *v = &values[i];
-        if (order_field_rules[i].kind == ORDER_KIND_TEXT) {
+        switch (order_field_rules[i].kind) {
+        case ORDER_KIND_FLAG:
+        case ORDER_KIND_BOOLEAN:
+        case ORDER_KIND_ORDER:
+            break;
+        case ORDER_KIND_TEXT:
             escape(x, &v->text);
-        } else if (order_field_rules[i].kind == ORDER_KIND_EXTRAS) {
-            struct extra *items = copy(x, v->extras.items, v->extras.count * sizeof *items);
-            for (uint32_t k = 0; k < v->extras.count; k++) {
-                escape(x, &items[k].label);
-            }
-            v->extras.items = items;
+            break;
+        case ORDER_KIND_EXTRAS:
+            escape_extras(x, v);
+            break;
         }
     }
     return values;

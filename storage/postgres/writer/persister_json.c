@@ -210,10 +210,17 @@ static size_t fields_size(const struct persister_event *e)
     for (uint32_t rest = e->fields; rest != 0; rest &= rest - 1) {
         int i = __builtin_ctz(rest);
         size += FIELD_FIXED_SIZE;
-        if (order_field_rules[i].kind == ORDER_KIND_TEXT) {
+        switch (order_field_rules[i].kind) {
+        case ORDER_KIND_FLAG:
+        case ORDER_KIND_BOOLEAN:
+        case ORDER_KIND_ORDER:
+            break;
+        case ORDER_KIND_TEXT:
             size += 6 * (size_t)e->values[i].text.len;
-        } else if (order_field_rules[i].kind == ORDER_KIND_EXTRAS) {
+            break;
+        case ORDER_KIND_EXTRAS:
             size += extras_size(&e->values[i]);
+            break;
         }
     }
     return size;

@@ -612,6 +612,54 @@ static struct event_view add_with_all_fields(enum event_kind kind)
     return v;
 }
 
+/* JSON needs six bytes for each byte of this text. */
+static struct str longest_text(uint32_t size)
+{
+    static char text[PERSISTER_EVENT_SIZE_MAX];
+    memset(text, '\1', sizeof text);
+    return (struct str){text, size};
+}
+
+static void test_largest_order(void **unused)
+{
+    (void)unused;
+    count = 0;
+    struct event_view v = add_with_all_fields(EVENT_ORDER_PLACED);
+    v.sale = v.user = longest_text(ID_SIZE_MAX);
+    v.order.amount = 0;
+    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
+        v.order.texts[i] = longest_text(order_text_rules[i].size_max);
+    }
+    v.order.lines_count = ORDER_LINES_MAX;
+    for (int i = 0; i < ORDER_LINES_MAX; i++) {
+        v.order.lines[i] = (struct line_view){longest_text(ID_SIZE_MAX), UINT32_MAX, INT64_MAX};
+    }
+    v.order.extras.count = EXTRAS_MAX;
+    for (int i = 0; i < EXTRAS_MAX; i++) {
+        v.order.extras.items[i] =
+            (struct extra){longest_text(EXTRA_LABEL_SIZE_MAX), -INT64_MAX / EXTRAS_MAX};
+    }
+    keep(&v);
+
+    struct text payload = TEXT_INIT;
+    persister_write_payload(&payload, events[0]); /* it checks its own bound */
+    json_t *event = json_loads(text_cstring(&payload), JSON_REJECT_DUPLICATES, NULL);
+    assert_int_equal(json_array_size(json_object_get(event, "lines")), ORDER_LINES_MAX);
+    assert_int_equal(json_array_size(json_object_get(event, "extras")), EXTRAS_MAX);
+    assert_int_equal(json_string_length(json_object_get(event, "note")), v.order.note.len);
+    json_decref(event);
+    text_close(&payload);
+
+    struct persister_rows rows;
+    struct str f[15 + ORDER_FIELD_COUNT];
+    persister_rows_init(&rows);
+    persister_rows_build(&rows, cluster, events, 1);
+    struct copy c = copy_open(&rows.copies[COPY_ORDERS]);
+    assert_int_equal(copy_next(&c, f), ARRAY_COUNT(f));
+    assert_true(str_equal(f[15 + ORDER_FIELD_NOTE], v.order.note));
+    persister_rows_close(&rows);
+}
+
 static void test_every_optional_field_reaches_event_and_row(void **unused)
 {
     (void)unused;
@@ -679,6 +727,7 @@ int main(void)
         cmocka_unit_test(test_sale_change),
         cmocka_unit_test(test_payments),
         cmocka_unit_test(test_details),
+        cmocka_unit_test(test_largest_order),
         cmocka_unit_test(test_every_optional_field_reaches_event_and_row),
         cmocka_unit_test(test_event_id),
     };
