@@ -50,6 +50,7 @@ static const struct generator_population population = {
     .sale_ms = 60000,
     .author_one_in = 2,
     .hostile_one_in = 4,
+    .mistake_one_in = 8,
 };
 
 static struct block_store store;
@@ -369,7 +370,7 @@ static void cover_format(uint32_t format, bool write_seeds)
         if (write_seeds && n < SEEDS_PER_FORMAT) {
             char name[32];
             snprintf(name, sizeof name, "format-%u-%02u", format, n + 1);
-            fuzz_seed(name, script, sizeof script / 4); /* a replay runs it hundreds of times */
+            fuzz_seed(name, script, sizeof script / 3); /* a replay runs it hundreds of times */
         }
     }
 }

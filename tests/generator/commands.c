@@ -113,7 +113,8 @@ void generator_command(struct generator *g, enum command_kind kind, struct comma
         c->if_version = some_condition(g, c);
     }
     bool may_have_author = !command_kind_is(kind, KIND_OF_NODES) || is_hostile(g);
-    if (may_have_author && uses(g, 4, kind == COMMAND_NOTE ? 1 : g->population.author_one_in)) {
+    bool needs_author = kind == COMMAND_NOTE && !one_in(g, g->population.mistake_one_in);
+    if (may_have_author && uses(g, 4, needs_author ? 1 : g->population.author_one_in)) {
         make_author(g, &c->author);
     }
 }

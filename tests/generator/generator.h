@@ -17,6 +17,8 @@ struct engine;
 enum {
     STORY_RESALE = COMMAND_KIND_MAX + 1,
     STORY_WAIT_FOR_TWO,
+    STORY_MANY_ATTEMPTS,
+    STORY_FAILED_REFUND,
     GENERATOR_WEIGHTS,
 };
 
@@ -44,6 +46,7 @@ struct generator_population {
     /* How often these occur, as one in so many; 0: never. */
     uint32_t author_one_in;    /* a command has an author */
     uint32_t hostile_one_in;   /* a text is odd or at its limit; numbers are so more rarely */
+    uint32_t mistake_one_in;   /* a note has no author, or a part of an order an unknown SKU */
     uint32_t premature_one_in; /* something of format 5 is used before that format is in force */
 };
 

@@ -10,6 +10,8 @@
 #define NO_TEXT     STR_LITERAL("")
 #define UNKNOWN_SKU STR_LITERAL("X") /* which no command creates */
 
+#define PAYMENT_ATTEMPTS 7 /* payments under way for one order; more than it remembers */
+
 /* Sets of statuses. */
 #define UNPAID     (1u << ORDER_PENDING_PAYMENT)
 #define PAID       (1u << ORDER_PAID)

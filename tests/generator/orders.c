@@ -12,7 +12,7 @@ int64_t goods_amount(const struct order_view *o)
 void make_extras(struct generator *g, struct extras *x)
 {
     static const int64_t amounts[] = {5, 5, 19, 120, 0, -3, -7, -10, -10, -20};
-    x->count = one_in(g, 10) ? EXTRAS_MAX : 1 + below(g, 2);
+    x->count = one_in(g, 10) ? EXTRAS_MAX : 1 + below(g, is_hostile(g) ? EXTRAS_MAX : 2);
     for (uint32_t i = 0; i < x->count; i++) {
         int64_t amount = amounts[below(g, ARRAY_COUNT(amounts))];
         x->items[i].label = some_name(g, EXTRA_LABEL_SIZE_MAX);
@@ -79,6 +79,9 @@ static uint8_t own_lines(struct generator *g, const struct order_view *o,
     for (uint32_t i = 0; i < count; i++) {
         lines[i].sku = o->lines[(first + i) % o->lines_count].sku;
         lines[i].quantity = one_in(g, 3) ? some_quantity(g, 3) : 1;
+    }
+    if (one_in(g, g->population.mistake_one_in)) {
+        lines[count - 1].sku = UNKNOWN_SKU;
     }
     return (uint8_t)count;
 }

@@ -3,8 +3,6 @@
 
 #include "tests/generator/internal.h"
 
-#define ATTEMPTS 7 /* payments under way for one order; more than it remembers */
-
 static void use_payment_scope(struct generator *g, struct command *c)
 {
     if (!is_hostile(g) || !one_in(g, 8)) {
@@ -16,10 +14,12 @@ static void use_payment_scope(struct generator *g, struct command *c)
 
 /* Under format 1 the ID is one that later payments rarely repeat, because of a known fault. The engine does not remember which
  * payment paid an order under format 1. If that payment is reported again after the format was raised and the answer has expired,
- * it is listed as one to return. Once the order has been recalled, engine_check reports this. */
+ * it is listed as one to return. Once the order has been recalled, engine_check reports this.
+ * The same happens if one ID is used in two scopes, which no gateway does. */
 void pay_order(struct generator *g, const struct order_view *o, struct command *c)
 {
-    c->key = g->format >= 2 ? usual_payment(g, o->id) : new_key(g);
+    bool repeatable = g->format >= 2 && str_equal(c->scope, STR_LITERAL("pay"));
+    c->key = repeatable ? usual_payment(g, o->id) : new_key(g);
     c->payment.order = o->id;
     c->payment.amount = o->amount;
     memcpy(c->payment.currency, o->currency, sizeof o->currency);
@@ -115,7 +115,8 @@ void make_progress(struct generator *g, struct command *c)
     use_payment_scope(g, c);
     c->key = is_hostile(g) ? c->key : NO_TEXT;
     c->payment_progress.order = o.id;
-    c->payment_progress.payment = usual_payment(g, one_in(g, 4) ? below(g, ATTEMPTS) : o.id);
+    c->payment_progress.payment =
+        usual_payment(g, one_in(g, 4) ? below(g, PAYMENT_ATTEMPTS) : o.id);
     c->payment_progress.failed = o.payment_pending ? !one_in(g, 3) : one_in(g, 6);
 }
 

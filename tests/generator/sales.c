@@ -52,6 +52,9 @@ static void make_times(struct generator *g, struct command_sale *d)
     if (one_in(g, 3)) {
         d->eligibility_opens_ms = g->now_ms + below(g, 50);
         d->eligibility_closes_ms = d->eligibility_opens_ms + below(g, 200);
+        if (is_hostile(g)) { /* the window only has an end */
+            d->eligibility_opens_ms = 0;
+        }
     }
     if (d->eligibility_closes_ms > d->closes_ms) {
         d->closes_ms = d->eligibility_closes_ms;
@@ -140,7 +143,9 @@ static void make_lenient(struct generator *g, struct command_sale *d)
 void make_sale(struct generator *g, struct command *c)
 {
     struct command_sale *d = &c->sale_put;
-    d->id = some_of(g, g->population.sales);
+    struct order_view unpaid;
+    bool has_orders = is_hostile(g) && find_order(g, UNPAID, false, NULL, &unpaid);
+    d->id = has_orders ? unpaid.sale : some_of(g, g->population.sales);
     d->title = some_prose(g, TITLE_SIZE_MAX);
     d->expected_version = some_version(g);
     memcpy(d->currency, one_in(g, 4) ? "JPY" : "EUR", sizeof d->currency);

@@ -1,4 +1,6 @@
 /* steps: chooses what happens next: one command, or a story. A story is a sequence that chance would hardly ever produce. */
+#include <string.h>
+
 #include "tests/generator/internal.h"
 
 /* ---- stories; each returns how many commands it made, or 0 if the state does not allow it ---- */
@@ -54,12 +56,55 @@ static uint32_t tell_wait_for_two(struct generator *g, struct command *out)
     return count;
 }
 
+/* The buyer begins several payments for one order, and some of them fail. */
+static uint32_t tell_many_attempts(struct generator *g, struct command *out)
+{
+    struct order_view unpaid;
+    if (g->format < 5 || !find_order(g, UNPAID, false, NULL, &unpaid)) {
+        return 0;
+    }
+    uint32_t first = below(g, PAYMENT_ATTEMPTS);
+    for (uint32_t i = 0; i < GENERATOR_STEP_MAX; i++) {
+        generator_command(g, COMMAND_PAYMENT_PROGRESS, &out[i]);
+        out[i].payment_progress.order = unpaid.id;
+        out[i].payment_progress.payment = usual_payment(g, (first + i) % PAYMENT_ATTEMPTS);
+        out[i].payment_progress.failed = one_in(g, 5);
+    }
+    return GENERATOR_STEP_MAX;
+}
+
+/* The platform refunds a payment that must be returned. After another command, that refund fails. */
+static uint32_t tell_failed_refund(struct generator *g, struct command *out)
+{
+    struct return_view due;
+    if (g->format < 3 || !find_return(g, &due)) {
+        return 0;
+    }
+    uint32_t count = 0;
+    struct command *refund = &out[count++];
+    generator_command(g, COMMAND_PAYMENT_REFUNDED, refund);
+    refund->payment_refunded.payment = due.payment;
+    refund->payment_refunded.order = due.order;
+    refund->payment_refunded.amount = one_in(g, 2) ? due.amount : due.amount / 2;
+    refund->payment_refunded.as_of_ms = g->now_ms;
+    memcpy(refund->payment_refunded.currency, due.currency, sizeof due.currency);
+    generator_command(g, one_in(g, 2) ? COMMAND_PAYMENT_REPORT : COMMAND_PERSIST_ACK,
+                      &out[count++]);
+    struct command *failure = &out[count++];
+    *failure = *refund;
+    failure->payment_refunded.amount = 0;
+    failure->payment_refunded.as_of_ms++;
+    return count;
+}
+
 static const struct {
     uint8_t weight; /* in the default mix */
     uint32_t (*tell)(struct generator *g, struct command *out);
 } stories[GENERATOR_WEIGHTS] = {
     [STORY_RESALE] = {.weight = 60, .tell = tell_resale},
     [STORY_WAIT_FOR_TWO] = {.weight = 3, .tell = tell_wait_for_two},
+    [STORY_MANY_ATTEMPTS] = {.weight = 2, .tell = tell_many_attempts},
+    [STORY_FAILED_REFUND] = {.weight = 3, .tell = tell_failed_refund},
 };
 
 /* ---- single commands ---- */

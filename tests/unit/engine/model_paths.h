@@ -16,6 +16,7 @@
     X(HOLD_ENDED, "payment: failed")                                                               \
     X(HOLD_EXPIRED, "payment: failed late")                                                        \
     X(HOLD_EXTENDED, "payment: extended")                                                          \
+    X(ATTEMPT_FORGOTTEN, "payment: forgotten")                                                     \
     X(EXCHANGE_UNPAID, "exchange: unpaid")                                                         \
     X(EXCHANGE_BY_BUYER, "exchange: by buyer")                                                     \
     X(EXCHANGE_HANDED_OVER, "exchange: hand-over")                                                 \

@@ -12,7 +12,7 @@ enum result model_check_not_held(const struct model_order *o, struct reply *r)
 }
 
 /* A payment that has failed stays so. When the list is full, the oldest failed one makes room. */
-static void note_attempt(struct model_order *o, struct str payment, bool failed)
+static void note_attempt(struct model *m, struct model_order *o, struct str payment, bool failed)
 {
     for (int i = 0; i < o->attempts_count; i++) {
         if (str_equal(o->attempts[i].payment, payment)) {
@@ -22,6 +22,7 @@ static void note_attempt(struct model_order *o, struct str payment, bool failed)
     }
     for (int i = 0; o->attempts_count == MODEL_ATTEMPTS && i < MODEL_ATTEMPTS; i++) {
         if (o->attempts[i].failed) {
+            m->reached[PATH_ATTEMPT_FORGOTTEN]++;
             o->attempts_count--;
             memmove(&o->attempts[i], &o->attempts[i + 1],
                     (size_t)(o->attempts_count - i) * sizeof o->attempts[0]);
@@ -66,7 +67,7 @@ enum result model_payment_progress(struct model *m, const struct command *c, str
         r->token = o->replaced_by;
         return RESULT_ORDER_NOT_PAYABLE;
     }
-    note_attempt(&next, c->payment_progress.payment, c->payment_progress.failed);
+    note_attempt(m, &next, c->payment_progress.payment, c->payment_progress.failed);
     next.held = false;
     for (int i = 0; i < next.attempts_count; i++) {
         next.held = next.held || !next.attempts[i].failed;

@@ -27,6 +27,7 @@ static const struct generator_population population = {
     .timeout_ms = 400,
     .sale_ms = 9000,
     .author_one_in = 3,
+    .mistake_one_in = 20,
     .premature_one_in = 20,
 };
 
@@ -43,10 +44,12 @@ static const uint8_t weights[][GENERATOR_WEIGHTS] = {
             [COMMAND_ORDER_EXTEND] = 4,
             [COMMAND_ORDER_DESCRIBE] = 14,
             [COMMAND_PAYMENT_REPORT] = 16,
-            [COMMAND_PAYMENT_PROGRESS] = 28,
+            [COMMAND_PAYMENT_PROGRESS] = 22,
             [COMMAND_ORDER_REFUND] = 6,
             [COMMAND_PERSIST_ACK] = 4,
+            [COMMAND_DENY_PUT] = 1,
             [STORY_RESALE] = 3,
+            [STORY_MANY_ATTEMPTS] = 4,
         },
     [THEME_AFTER_SALE] =
         {
