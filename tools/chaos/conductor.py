@@ -112,7 +112,7 @@ class Conductor:
         except Interrupted:
             self.interrupted = True
         except Exception:
-            self.problem("the run failed with an error: " + traceback.format_exc())
+            self.problem("the run broke: " + traceback.format_exc())  # check/liveness.py looks for " broke: ".
         self.end(watcher)
         return self.judge()
 
