@@ -104,7 +104,7 @@ static void judge_postgres(struct judgement *j, const struct cluster_view *v)
         return;
     }
     if (p == NULL) {
-        add(j, "the leader does not report the status of PostgreSQL");
+        add(j, "the leader does not tell how PostgreSQL is");
         return;
     }
     if (!p->connected) {
@@ -221,10 +221,10 @@ static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l
     if (ready && v->leader->format >= LIMITS_FORMAT) {
         return; /* it is about to be */
     }
-    snprintf(text, sizeof text, "%s will be raised from %" PRIu64 " to %" PRIu64 " %s%s", name,
-             l->max, room,
-             ready ? "once the data format is 3: see holdfastctl cluster format"
-                   : "once these nodes are also restarted with the new value: ",
+    snprintf(text, sizeof text, "%s goes up from %" PRIu64 " to %" PRIu64 " %s%s", name, l->max,
+             room,
+             ready ? "with data format 3: holdfastctl cluster format"
+                   : "once these were restarted with it, too: ",
              smaller);
     tell(ctx, text);
 }

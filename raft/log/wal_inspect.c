@@ -168,7 +168,7 @@ static void look_segment(struct look *l, struct wal_io *io, struct wal_inspect_s
     if (before != NULL && s->number != before->number + 1) {
         char missing[WAL_IO_NAME_SIZE];
         wal_name(missing, WAL_NAME_SEGMENT, before->number + 1);
-        find(l, WAL_FINDING_DAMAGE, missing, 0, "is missing, as are %llu more before %s",
+        find(l, WAL_FINDING_DAMAGE, missing, 0, "is missing, and %llu more up to %s",
              (unsigned long long)(s->number - before->number - 2), s->name);
     }
     uint64_t size = s->size / WAL_BLOCK_SIZE * WAL_BLOCK_SIZE;

@@ -50,7 +50,7 @@ static void put_servers_away(const struct group *g, struct text *lines)
     for (size_t i = 0;
          g->role == REPLICA_LEADER && persist_driver_get_status(g->persist, i, &server); i++) {
         char what[96];
-        snprintf(what, sizeof what, "PostgreSQL%s%s is unavailable: events wait in memory",
+        snprintf(what, sizeof what, "PostgreSQL%s%s is away: events wait in memory",
                  several ? " server " : "", several ? server.name : "");
         put_attention(lines, !server.connected, what);
     }
@@ -67,7 +67,7 @@ static void put_attentions(const struct node *n, struct text *lines)
     put_attention(lines, g->checkpoints.failures > 0, "checkpoints cannot be written");
     int64_t apart_ms = clock_watch_clock(n->clock)->wall_difference_ms;
     put_attention(lines, apart_ms >= CLUSTER_APART_MS || apart_ms <= -CLUSTER_APART_MS,
-                  "the cluster's time differs from the wall clocks: sales open early or late");
+                  "the cluster's time is not that of the wall clocks: sales open early or late");
     put_servers_away(g, lines);
     put_rows_missing(g, lines);
     put_attention(lines, persist_driver_sinks_suspect(g->persist), CLUSTER_SINKS_SUSPECT);

@@ -76,8 +76,8 @@ static void verify_identity(const char *directory, struct data_dir_report *r)
         [IDENTITY_NEW] = "member of a new cluster that has not started yet",
         [IDENTITY_REFILLING] = "refilling",
         [IDENTITY_REMOVED] = "removed from its cluster",
-        [IDENTITY_WAITING] = "waiting for a cluster",
-        [IDENTITY_TOLD] = "waiting, and was told to start a cluster"};
+        [IDENTITY_WAITING] = "waits for a cluster",
+        [IDENTITY_TOLD] = "waits, and was told to start a cluster"};
     int rv = identity_read(directory, &r->identity);
     if (rv == 1) {
         log_error("%s/identity: is missing. " ADVICE_REBUILD, directory);
@@ -148,7 +148,7 @@ static void verify_log(const char *directory, struct data_dir_report *r,
              "entries %llu to %llu, term %llu, vote %llu%s", (unsigned long long)v.base_index + 1,
              (unsigned long long)v.last_index, (unsigned long long)v.term,
              (unsigned long long)v.vote,
-             v.torn_bytes > 0 ? "; an incomplete last write is ignored" : "");
+             v.torn_bytes > 0 ? "; an incomplete last write is left out" : "");
 }
 
 /* What a part logs belongs into its detail. */

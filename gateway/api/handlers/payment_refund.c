@@ -23,21 +23,22 @@ static bool is_too_much(const struct command *c, const struct reply *r)
            strcmp(c->payment_refunded.currency, r->currency) == 0;
 }
 
-/* What somebody should know of a refund that was recorded; returns false when there is nothing. */
+/* What somebody should know of a refund that was recorded; returns false when there is nothing. Programs read the amounts
+ * from these texts, so the words around the amounts must not change. */
 static bool explain_refunded(const struct command *c, const struct reply *r, bool left,
                              char out[static DETAIL_SIZE])
 {
     char some[MONEY_TEXT_SIZE], all[MONEY_TEXT_SIZE];
     if (r->detail != SUBJECT_PAYMENT && r->amount < 0) {
         snprintf(out, DETAIL_SIZE,
-                 "A refund of %s was reversed. If the refund failed, you still owe the buyer this "
-                 "amount.",
+                 "%s that had gone back are here again. If a refund failed, the buyer still has to "
+                 "get them.",
                  money_format(-r->amount, r->currency, some));
         return true;
     }
     if (left) {
         snprintf(out, DETAIL_SIZE,
-                 "This payment must be refunded in full: %s of %s is still outstanding.",
+                 "This payment must go back as a whole: %s of %s are still to be returned.",
                  money_format(r->amount - r->refunded_amount, r->currency, some),
                  money_format(r->amount, r->currency, all));
         return true;
@@ -47,7 +48,7 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
     }
     int64_t total = c->payment_refunded.amount;
     snprintf(out, DETAIL_SIZE,
-             "The refunds total %s, which is %s more than was paid. Check them at the payment "
+             "%s went back in all, %s more than was paid: check the refunds at the payment "
              "platform. The difference is not recorded.",
              money_format(total, r->currency, all),
              money_format(total - r->refunded_amount, r->currency, some));

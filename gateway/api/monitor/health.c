@@ -31,7 +31,7 @@ static void put_node(struct out *o, const struct client_node_info *n)
     } else if (!n->connected) {
         out_format(o, "    node %llu not connected\n", id);
     } else if (n->startup_phase == 4) {
-        out_format(o, "    node %llu waiting for a cluster to start\n", id);
+        out_format(o, "    node %llu waiting for a cluster to begin\n", id);
     } else if (n->startup_phase != 0) {
         out_format(o, "    node %llu %s: %u %%\n", id, phase_name(n->startup_phase),
                    n->startup_total > 0 ? (unsigned)(n->startup_done * 100 / n->startup_total) : 0);

@@ -118,7 +118,7 @@ class Limits(unittest.TestCase):
             self.restart(cluster.node(1), MORE)
             self.restart(cluster.node(2), MOST)
             cluster.wait("status names the third", lambda: any(
-                "once these nodes are also restarted with the new value: node 1, node 3" in w
+                "once these were restarted with it, too: node 1, node 3" in w
                 for w in status(cluster)[1]["warnings"]))
             self.assertFalse(asking.served.is_set())
             self.assertEqual(limit(cluster, "users_max"), {"name": "users_max", "used": USERS, "max": USERS})

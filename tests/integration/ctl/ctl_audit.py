@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """holdfastctl audit: green after orders of every kind, red after each way of tampering. One test: ctl_case.py tells how."""
 
+import re
+
 import harness  # noqa: F401
 from clusters.signals import frozen
 from ctl_case import CLI, CLUSTER, OPEN, Case, main, start, stock
@@ -75,6 +77,21 @@ class TheAudit(Case):
             for check in ("digest", "invariants", "conservation"):
                 self.assertTrue(verdicts[check, node]["ok"])
         self.assertGreaterEqual(int(verdicts["orders row by row", "PostgreSQL"]["detail"].split()[0]), 6)
+
+    def test_figures_keep_their_wording(self):
+        """These figures appear only in `detail`, so scripts read them from the text."""
+        details = {(check, re.sub(r"\d[\d.]*", "N", v["detail"])) for (check, _), v in self.green().items()}
+        self.assertLessEqual({
+            ("orders row by row", "N compared, N wrong, N only in PostgreSQL (finished), N changed meanwhile"),
+            ("orders by shard", "N rows in a wrong shard"),
+            ("orders by status", "engine: N of N in sum; PostgreSQL: N of N"),
+            ("stock by SKU", "N SKUs, N reserved, N sold, N wrong"),
+            ("eligibilities", "N granted, N of sales that are over, N wrong"),
+            ("watermarks", "N of N shards, N wrong"),
+            ("outbox", "N events of N to N expected: N missing, N double"),
+            ("outbox = orders", "N orders whose events tell something else"),
+            ("payments", "N payment events, N orders that do not fit theirs"),
+            ("money", "N EUR taken, N EUR returned, N EUR to return, paid orders are worth N EUR")}, details)
 
     def test_without_postgres(self):
         self.expect(OK, "audit", "--no-postgres", says="all green")
@@ -177,7 +194,7 @@ class TheAudit(Case):
             refuse = ("INSERT INTO holdfast.undelivered (sink, shard, sequence, aggregateid, state) "
                       "SELECT 'a-sink', shard, sequence, aggregateid, 'dead' FROM holdfast.outbox WHERE sequence = 3")
             CLUSTER.sql(refuse)
-            self.assertIn("1 failed events", self.green()["sink", "a-sink"]["detail"])
+            self.assertIn("1 events refused", self.green()["sink", "a-sink"]["detail"])
             for moved in ("+ 1000000", "- 1000000"):  # beyond the watermark; before what was refused
                 self.save("delivered", "sink = 'a-sink'")
                 self.tamper(f"UPDATE holdfast.delivered SET sequence = sequence {moved}",

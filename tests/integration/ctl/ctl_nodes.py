@@ -111,7 +111,7 @@ class Nodes(Case):
         """It gets no log, and need not run."""
         self.assertEqual(CLUSTER.ctl_json("status")["status"], "healthy")
         self.assertEqual({n["id"]: n["role"] for n in CLUSTER.ctl_json("endpoint", "status")}[spare], "spare")
-        self.expect(OK, "endpoint", "health", says="spare: it receives no log")
+        self.expect(OK, "endpoint", "health", says="spare: it gets no log")
         self.assertNotIn(spare, [n["id"] for n in CLUSTER.ctl_json("endpoint", "hash")])
         self.expect(OK, "audit", says="all green")
 

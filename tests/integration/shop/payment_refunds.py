@@ -60,7 +60,8 @@ def test_to_return():
     report("e6", bob, "ch2")
     report("e7", bob, "ch3")
     part = refunded("e8", "ch3", 400, bob)
-    assert (part["outcome"], part["state"]) == ("refunded", "to_return") and "6.00 EUR of 10.00 EUR" in part["detail"], part
+    assert (part["outcome"], part["state"]) == ("refunded", "to_return"), part
+    assert part["detail"].endswith("6.00 EUR of 10.00 EUR are still to be returned."), part
     item, = http("GET", "/v1/payments?state=to_return")["items"]
     assert (item["payment_id"], item["amount"], item["refunded_amount"]) == ("ch3", 1000, 400), item
     assert ctl("payment", "list")[0]["refunded_amount"] == 400
@@ -176,7 +177,7 @@ def test_too_much():
     report("e22", jan, "ch11")
     answer = refunded("e23", "ch11", 1700, jan)
     assert (answer["status"], answer["refunded_amount"]) == ("refunded", 1000), answer
-    assert answer["detail"].startswith("The refunds total 17.00 EUR, which is 7.00 EUR more than was paid"), answer
+    assert answer["detail"].startswith("17.00 EUR went back in all, 7.00 EUR more than was paid"), answer
 
 
 def test_pay_with_nothing():
@@ -200,7 +201,8 @@ def test_money_comes_again():
     assert now(500, 1)["refunded_amount"] == 500
     assert now(0, 1)["refunded_amount"] == now(500, 2)["refunded_amount"] == 500
     failed = now(0, 3)
-    assert (failed["refunded_amount"], failed["status"]) == (0, "paid") and "5.00 EUR" in failed["detail"], failed
+    assert (failed["refunded_amount"], failed["status"]) == (0, "paid"), failed
+    assert failed["detail"].startswith("5.00 EUR that had gone back are here again"), failed
     older = now(500, 2)
     assert older["refunded_amount"] == 0 and "detail" not in older, older
     before = stock()

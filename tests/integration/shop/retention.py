@@ -264,7 +264,7 @@ class Retention(unittest.TestCase):
                 AND {column} NOT IN (SELECT id FROM holdfast.orders)"""), 0, table)
         self.assertEqual(self.sums(), before)
         told = [v["detail"] for v in audit() if v["check"] == "pruned orders"]
-        self.assertRegex(told[0], f"^{over - 1}, placed up to 20")
+        self.assertRegex(told[0], f"^{over - 1}, placed until 20")
 
         # A backup that still has them in memory cannot take the database over; one of now can.
         adopt_it = ("--cluster-id", "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", "--dry-run")

@@ -175,7 +175,7 @@ static void not_all_is_visible(void **state)
     begin();
     view.persist = NULL;
     check("degraded: orders are taken, and something needs attention",
-          "the leader does not report the status of PostgreSQL;");
+          "the leader does not tell how PostgreSQL is;");
     view.persist_hidden = true;
     check("healthy", "");
     assert_string_equal(cluster_postgres_state(&view), "configured");
@@ -293,15 +293,16 @@ static void a_limit_goes_up(void **state)
     assert_string_equal(told, "");
     users[0].room = 2000;
     cluster_warn(&view, tell, NULL);
-    assert_string_equal(told, "users-max will be raised from 1000 to 2000 once these nodes are "
-                              "also restarted with the new value: "
-                              "node 2, node 3;");
+    assert_string_equal(
+        told, "users-max goes up from 1000 to 2000 once these were restarted with it, too: "
+              "node 2, node 3;");
     users[1].room = 2000;
     nodes[2].n_limits = 0; /* an older program */
     told[0] = '\0';
     cluster_warn(&view, tell, NULL);
-    assert_string_equal(told, "users-max will be raised from 1000 to 2000 once these nodes are "
-                              "also restarted with the new value: node 3;");
+    assert_string_equal(
+        told,
+        "users-max goes up from 1000 to 2000 once these were restarted with it, too: node 3;");
     nodes[2].n_limits = 1;
     users[2].room = 2000;
     told[0] = '\0';
@@ -309,10 +310,8 @@ static void a_limit_goes_up(void **state)
     assert_string_equal(told, ""); /* the leader does the rest */
     nodes[1].format = 2;
     cluster_warn(&view, tell, NULL);
-    assert_string_equal(
-        told,
-        "users-max will be raised from 1000 to 2000 once the data format is 3: see holdfastctl "
-        "cluster format;");
+    assert_string_equal(told, "users-max goes up from 1000 to 2000 with data format 3: holdfastctl "
+                              "cluster format;");
     check("healthy", "");
 }
 

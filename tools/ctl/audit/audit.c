@@ -236,7 +236,7 @@ enum ctl_exit audit_run(struct ctl *ctl)
         audit_verdict(&a, "PostgreSQL", "-", persist.configured ? AUDIT_WRONG : AUDIT_OPEN, "%s",
                       persist.configured
                           ? "the nodes write to PostgreSQL: give --postgres-url (or --no-postgres)"
-                          : "the nodes have no PostgreSQL");
+                          : "the nodes have none");
     }
     servers_release(&a.servers);
     if (rv != CTL_OK && rv != CTL_UNREACHABLE) {

@@ -32,7 +32,7 @@ struct audit {
 
 enum audit_result { AUDIT_GOOD, AUDIT_WRONG, AUDIT_OPEN /* could not be told; does not count */ };
 
-/* Adds a line. subject: "node 2", "PostgreSQL", … */
+/* Adds a line. subject: "node 2", "PostgreSQL", … Programs read figures from the text, so do not reword one that has any. */
 void audit_verdict(struct audit *a, const char *check, const char *subject,
                    enum audit_result result, const char *format, ...)
     __attribute__((format(printf, 5, 6)));

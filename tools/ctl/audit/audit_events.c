@@ -108,8 +108,8 @@ static void check_outbox(struct audit *a, const struct audit_engine *e, PGconn *
                   (count != last - pruned || 2 * sum == (pruned + 1 + last) * count);
     bool whole = first == pruned + 1 && last == pruned + count && last == expected;
     audit_verdict(a, "outbox", "PostgreSQL", single && whole ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%" PRId64 " events, expected numbers %" PRId64 " to %" PRId64 ": %" PRId64
-                  " missing, %" PRId64 " duplicated",
+                  "%" PRId64 " events of %" PRId64 " to %" PRId64 " expected: %" PRId64
+                  " missing, %" PRId64 " double",
                   count, pruned + 1, expected,
                   (last > expected ? last : expected) - pruned - distinct, count - distinct);
 }
@@ -153,7 +153,7 @@ static void check_outbox_orders(struct audit *a, PGconn *c, int64_t pruned)
     int64_t wrong = audit_number(rows, 0, 0);
     const char *example = PQgetvalue(rows, 0, 1);
     audit_verdict(a, "outbox = orders", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%" PRId64 " orders that do not match their events%s%s", wrong,
+                  "%" PRId64 " orders whose events tell something else%s%s", wrong,
                   wrong > 0 ? ", such as " : "", example);
     PQclear(rows);
 }
@@ -194,7 +194,7 @@ void audit_sinks(struct audit *a, PGconn *c)
                 ahead = audit_number(rows, i, 5);
         audit_verdict(a, "sink", PQgetvalue(rows, i, 0),
                       gone == 0 && beyond == 0 && ahead == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                      "%s; %" PRId64 " failed events, %" PRId64
+                      "%s; %" PRId64 " events refused, %" PRId64
                       " of them gone from the outbox, %" PRId64 " beyond its cursor; %" PRId64
                       " cursors beyond the watermark",
                       audit_number(rows, i, 1) != 0 ? "enabled" : "disabled",

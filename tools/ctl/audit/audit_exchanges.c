@@ -150,8 +150,8 @@ static void judge_all(struct audit *a, const struct audit_engine *e, const struc
         }
     }
     audit_verdict(a, "exchanges", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%zu orders in %zu chains, %zu wrong, %zu changed during the audit%s", count,
-                  chains, wrong, changed, example);
+                  "%zu orders in %zu chains, %zu wrong, %zu changed meanwhile%s", count, chains,
+                  wrong, changed, example);
 }
 
 void audit_exchanges(struct audit *a, const struct audit_engine *e, PGconn *c)

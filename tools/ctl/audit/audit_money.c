@@ -33,7 +33,7 @@ static void check_payments(struct audit *a, PGconn *c)
     }
     int64_t wrong = audit_number(rows, 0, 0);
     audit_verdict(a, "payments", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%s payment events, %" PRId64 " orders that do not match their payments%s%s",
+                  "%s payment events, %" PRId64 " orders that do not fit theirs%s%s",
                   PQgetvalue(rows, 0, 2), wrong, wrong > 0 ? ", such as " : "",
                   PQgetvalue(rows, 0, 1));
     PQclear(rows);
@@ -50,7 +50,7 @@ static void tell_unreadable(struct audit *a, PGconn *c)
     for (int i = 0; rows != NULL && i < PQntuples(rows); i++) {
         audit_verdict(a, "money", "unreadable", AUDIT_GOOD,
                       "%" PRId64 " payments whose amount or currency could not be read, %" PRId64
-                      " of them to refund: not included in the totals",
+                      " of them to return: the sums leave them out",
                       audit_number(rows, i, 1), audit_number(rows, i, 2));
     }
     PQclear(rows);
@@ -102,7 +102,6 @@ static void check_money(struct audit *a, PGconn *c)
         }
         const char *currency = PQgetvalue(rows, i, 0);
         char sums[4][MONEY_TEXT_SIZE];
-        /* Programs read the four sums from this text, so its wording must not change. */
         audit_verdict(
             a, "money", currency, taken - returned - due == paid ? AUDIT_GOOD : AUDIT_WRONG,
             "%s taken, %s returned, %s to return, paid orders are worth %s",
@@ -124,7 +123,7 @@ static void tell_pruned_orders(struct audit *a, PGconn *c)
                     "), sum(orders) FROM holdfast.pruned_orders HAVING count(*) > 0");
     for (int i = 0; rows != NULL && i < PQntuples(rows); i++) { /* of several servers */
         audit_verdict(a, "pruned orders", "PostgreSQL", AUDIT_GOOD,
-                      "%s, placed up to %s: included in the totals", PQgetvalue(rows, i, 1),
+                      "%s, placed until %s: the sums count them", PQgetvalue(rows, i, 1),
                       PQgetvalue(rows, i, 0));
     }
     PQclear(rows);

@@ -195,8 +195,8 @@ static void check_eligibilities(struct audit *a, const struct audit_engine *e, P
     }
     PQclear(rows);
     audit_verdict(a, "eligibilities", "PostgreSQL", wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                  "%zu granted, %zu in sales that have ended, %zu wrong%s", e->rights_count,
-                  retired, wrong, example);
+                  "%zu granted, %zu of sales that are over, %zu wrong%s", e->rights_count, retired,
+                  wrong, example);
 }
 
 static bool check_identity(struct audit *a, const struct audit_engine *e, PGconn *c)
@@ -326,7 +326,7 @@ static enum ctl_exit run_round(struct audit *a, PGconn *c, bool *stable)
     if (rv == CTL_OK && !drained) {
         audit_verdict(a, "persister caught up", "leader", AUDIT_WRONG, "%s%s%s",
                       !p.configured ? "the nodes have no PostgreSQL"
-                      : p.connected ? "connected, but behind"
+                      : p.connected ? "it is connected but behind"
                                     : "no connection",
                       p.error[0] != '\0' ? ": " : "", p.error);
     } else if (rv == CTL_OK) {

@@ -218,8 +218,8 @@ static void judge_totals(struct audit *a, const struct comparison *c)
                     c->totals[s].engine_amount == c->totals[s].rows_amount;
         audit_verdict(a, "orders by status", order_status_name((enum order_status)s),
                       same ? AUDIT_GOOD : AUDIT_WRONG,
-                      "engine: %" PRIu64 " orders worth %" PRId64 "; PostgreSQL: %" PRIu64
-                      " worth %" PRId64,
+                      "engine: %" PRIu64 " of %" PRId64 " in sum; PostgreSQL: %" PRIu64
+                      " of %" PRId64,
                       c->totals[s].engine_count, c->totals[s].engine_amount,
                       c->totals[s].rows_count, c->totals[s].rows_amount);
     }
@@ -298,13 +298,13 @@ void audit_rows_compare(struct audit *a, const struct audit_engine *e)
     }
     if (count == 0) {
         audit_verdict(a, "orders row by row", "PostgreSQL", c.wrong == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                      "%" PRIu64 " compared, %" PRIu64 " wrong, %" PRIu64
-                      " only in PostgreSQL (finished), %zu changed during the audit%s",
+                      "%" PRIu64 " compared, %" PRIu64 " wrong, %" PRIu64 " only in PostgreSQL "
+                      "(finished), %zu changed meanwhile%s",
                       c.compared, c.wrong, c.retired, e->orders_replayed,
                       text_cstring(&c.examples));
         audit_verdict(a, "orders by shard", "PostgreSQL",
                       c.wrong_shards == 0 ? AUDIT_GOOD : AUDIT_WRONG,
-                      "%" PRIu64 " rows in the wrong shard", c.wrong_shards);
+                      "%" PRIu64 " rows in a wrong shard", c.wrong_shards);
         judge_totals(a, &c);
     }
     text_close(&c.examples);

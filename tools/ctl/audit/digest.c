@@ -32,8 +32,7 @@ static void ask(struct ctl *ctl, struct digest_node *node, uint64_t index)
             node->known = true;
             node->digest = response->digest;
         } else if (forgotten) {
-            node->wrong =
-                "has no digest for this log index"; /* restarted, or caught up by an install */
+            node->wrong = "does not remember the mark"; /* restarted, or caught up by an install */
         }
         ctl_free(response);
         if (node->known || forgotten) {

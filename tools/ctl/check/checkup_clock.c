@@ -25,10 +25,9 @@ static void judge_kernel(struct checkup *c)
                      "the kernel reports that no time service synchronises this host's clock");
     } else if (t.maxerror > ERROR_US_MAX) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT, "chronyc tracking, chronyc sources",
-                     "the clock is synchronised, but may be off by up to %ld ms",
-                     t.maxerror / 1000);
+                     "the clock is synchronised, but may be wrong by %ld ms", t.maxerror / 1000);
     } else {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "synchronised to within %ld ms",
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "synchronised, and wrong by at most %ld ms",
                      t.maxerror / 1000);
     }
 }
@@ -71,7 +70,7 @@ static void judge_chrony(struct checkup *c)
                      CHRONY_SLEW " 500 in /etc/chrony/chrony.conf, then systemctl restart chrony",
                      "chrony may slew the clock so fast that the nodes treat it as faulty");
     } else {
-        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "chrony slews the clock by at most %.0f ppm",
+        checkup_tell(c, VERDICT_OK, SUBJECT, NULL, "chrony changes its pace by at most %.0f ppm",
                      slew);
     }
 }

@@ -175,7 +175,7 @@ static void judge_writes(struct checkup *c, const char *directory, const struct 
     bool slow = seen->median_us > SLOW_US;
     checkup_tell(c, slow ? VERDICT_WARNING : VERDICT_OK, SUBJECT,
                  slow ? "a disk with power-loss protection: docs/operations/sizing.md, Disk" : NULL,
-                 "a synced write in %s takes %.2f ms (slowest: %.2f ms)%s", directory,
+                 "a synced write in %s takes %.2f ms, at most %.2f ms%s", directory,
                  (double)seen->median_us / 1e3, (double)seen->longest_us / 1e3,
                  slow ? "; every order waits for such a write" : "");
 }

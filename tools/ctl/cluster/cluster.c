@@ -104,15 +104,15 @@ static const char *find_ailment(const struct cluster_member *m, const struct lag
         return NULL;
     }
     if (s == NULL) {
-        return "does not respond: start it, or check its address and root key";
+        return "does not answer: start it, or compare its address and root key";
     }
     if (!s->ready || s->leader_id == 0) {
-        return s->waiting_for[0] != '\0' ? "has no data and is waiting: see below"
-               : s->installing           ? "is copying data from the other nodes"
-               : s->leader_id == 0       ? "has no leader"
+        return s->waiting_for[0] != '\0' ? "has no data and waits: see below"
+               : s->installing           ? "is being filled from its peers"
+               : s->leader_id == 0       ? "knows no leader"
                                          : "is not ready";
     }
-    snprintf(progress, 80, "has %" PRIu64 " of %" PRIu64 " log entries", lag->match[i],
+    snprintf(progress, 80, "has %" PRIu64 " of %" PRIu64 " entries", lag->match[i],
              lag->last_index);
     return s->disk_low                  ? "its disk is nearly full"
            : s->checkpoint_failures > 0 ? "cannot write checkpoints: see its log"
@@ -133,10 +133,9 @@ enum ctl_exit endpoint_health(struct ctl *ctl)
         const struct cluster_member *m = &s.view.members[i];
         char progress[80];
         const char *ailment = find_ailment(m, &lag, i, progress);
-        const char *detail = ailment != NULL ? ailment
-                             : m->role == MEMBER_SPARE
-                                 ? "spare: it receives no log and does not have to be running"
-                                 : survey_role_name(m->status->role);
+        const char *detail = ailment != NULL           ? ailment
+                             : m->role == MEMBER_SPARE ? "spare: it gets no log, and need not run"
+                                                       : survey_role_name(m->status->role);
         json_array_append_new(records,
                               json_pack("{s:O, s:O, s:b, s:s}", "id", json_object_get(node, "id"),
                                         "address", json_object_get(node, "address"), "healthy",

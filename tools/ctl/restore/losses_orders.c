@@ -163,7 +163,7 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
     enum ctl_exit rv = l->dry ? CTL_OK : losses_submit(l, &c, &reply);
     losses_add(l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s",
                losses_text(h->last, "user"),
-               losses_is_type(h->ended, "order.expired") ? "had expired and is now cancelled"
+               losses_is_type(h->ended, "order.expired") ? "had expired, and is cancelled"
                                                          : "was cancelled");
     return rv;
 }
@@ -302,11 +302,10 @@ static void list_returnable(struct losses *l, const char *id, const json_t *even
     bool returned = losses_is_type(event, "payment.returned");
     json_t *row = losses_add(
         l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL, "%s",
-        returned ? "the payment did not pay for any order and was refunded"
+        returned ? "the payment paid no order, and was returned"
         : losses_is_type(event, "payment.partially_returned")
-            ? "the payment did not pay for any order and was partially refunded: resend the "
-              "payment platform's events"
-            : "the payment did not pay for any order: refund it on the payment platform");
+            ? "the payment paid no order, and was returned in part: resend the platform's events"
+            : "the payment paid no order: return it at the payment platform");
     losses_set_money(row, json_object_get(event, "paid_amount"),
                      json_object_get(event, "paid_currency"));
     if (returned && !lost) {

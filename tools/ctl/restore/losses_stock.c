@@ -123,10 +123,10 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
                    -sum - left == 1 ? "unit is" : "units are");
     }
     if (rv == CTL_OK && (sum > 0 || is_new)) {
-        json_t *row = losses_add(
-            l, "stock", id, LOSS_MANUAL,
-            "%s%" PRId64 " delivered or restocked units remain after subtracting lost orders",
-            is_new ? "the SKU is not in the backup; " : "", sum > 0 ? sum : 0);
+        json_t *row =
+            losses_add(l, "stock", id, LOSS_MANUAL,
+                       "%s%" PRId64 " delivered or restocked units are left after lost orders",
+                       is_new ? "the SKU is new; " : "", sum > 0 ? sum : 0);
         if (is_new) {
             losses_add_command(row, "command", "sku put -- %s", shell_word(id));
         }
@@ -139,12 +139,11 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
     }
     if (rv == CTL_OK && left > 0) {
         losses_count(l->short_skus, id, left);
-        losses_add(
-            l, "stock", id, LOSS_MANUAL,
-            "lost orders contain %" PRId64
-            " more units than can be taken off sale, so the sales that offer this SKU are paused: "
-            "reduce its stock or oversell allowance by that number before you resume them",
-            left);
+        losses_add(l, "stock", id, LOSS_MANUAL,
+                   "lost orders have %" PRId64 " more units than can be taken off sale, so the "
+                   "SKU's sales are paused: lower its stock or oversell allowance by that number "
+                   "before you resume them",
+                   left);
     }
     ctl_free(response);
     return rv;

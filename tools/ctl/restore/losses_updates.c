@@ -24,9 +24,9 @@ static enum ctl_exit replay_hold(struct losses *l, const char *id, const json_t 
         rv = losses_submit(l, &c, &reply);
     }
     losses_add(l, "order_change", id, reply.result == RESULT_OK ? LOSS_REPLAYED : LOSS_MANUAL,
-               "a payment is pending, and the payment deadline %s to %s: after selling has "
-               "resumed, resend the payment platform's payment.pending event",
-               reply.result == RESULT_OK ? "is extended" : "could not be extended", pay_by);
+               "a payment is under way, and the order %s it until %s: resend the platform's event "
+               "payment.pending when selling has resumed",
+               reply.result == RESULT_OK ? "waits for" : "should wait for", pay_by);
     return rv;
 }
 
@@ -42,8 +42,8 @@ static enum ctl_exit settle_deadline(struct losses *l, const char *id, const jso
     }
     if (!pending && order->payment_pending) {
         losses_add(l, "order_change", id, LOSS_MANUAL,
-                   "the pending payment has failed: after selling has resumed, resend the payment "
-                   "platform's payment.failed event");
+                   "the payment that was under way has failed: resend the platform's event "
+                   "payment.failed when selling has resumed");
     }
     if (strcmp(pay_by, present) > 0) {
         json_t *row = losses_add(l, "order_change", id, LOSS_MANUAL,
