@@ -2,7 +2,7 @@
  * all of them what happened. The figures beside them are of now, or of the moment under the pointer; arrow keys do the same. */
 import { $, clock, few, make, minute, now, put, show } from "./parts.js"
 
-const STEPS = 120, WORDS_PX = 110 /* of a mark */, SVG = "http://www.w3.org/2000/svg"
+const STEPS = 120, WORDS_REM = 7 /* of a mark */, SVG = "http://www.w3.org/2000/svg"
 const perSecond = name => o => o[name].map(n => n * 1000 / o.step_ms)
 const milliseconds = name => o => o[name].map(us => us ? us / 1000 : null) /* 0: there was no order */
 
@@ -56,7 +56,8 @@ function shapesOf(series, lines, y) {
 
 /* What happened, as lines through the chart. Only the first chart has the letters, and words where there is room. */
 function marks(events, first) {
-    const places = events.map(e => Math.min(1, (e.t - timeOf(0)) / (timeOf(STEPS - 1) - timeOf(0)))), words = WORDS_PX / ($(".plot")?.clientWidth || 600)
+    const places = events.map(e => Math.min(1, (e.t - timeOf(0)) / (timeOf(STEPS - 1) - timeOf(0))))
+    const words = WORDS_REM * parseFloat(getComputedStyle(document.documentElement).fontSize) / ($(".plot")?.clientWidth || 600)
     return events.map((e, i) => {
         const after = (places[i + 1] ?? 1) - places[i] > words, before = places[i] - (places[i - 1] ?? 0) > words
         const line = make("i", { className: (e.leader ? "leader" : "") + (after ? "" : " late") })
