@@ -1,10 +1,10 @@
 # Real TLS clients, each in a network namespace from which nothing else can be reached. Python is Debian's, which has selenium.
 foreach name, programs : {
-  'clients': ['curl', 'node', 'openssl', 'chromium', 'chromedriver', 'certutil'],
+  'real_clients': ['curl', 'node', 'openssl', 'chromium', 'chromedriver', 'certutil'],
   'scan': ['testssl'],
   'renewal': ['certbot', 'pebble', 'curl', 'systemd-sysusers'],
 }
-  test('https-' + name, needs, args: [programs, '--', '/usr/bin/python3', files(name + '.py'), meson.project_build_root()],
+  test('https-' + name.replace('_', '-'), needs, args: [programs, '--', '/usr/bin/python3', files(name + '.py'), meson.project_build_root()],
     suite: 'https', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 

@@ -1,6 +1,6 @@
 """Real clients place orders over HTTPS, and verify the certificate. Needs root, for a network of its own.
 
-    clients.py BUILD [NAME …]        only the tests with these names
+    real_clients.py BUILD [NAME …]   only the tests with these names
 """
 import contextlib
 import json
