@@ -413,7 +413,7 @@ class Losses(unittest.TestCase):
         withheld = [row["description"] for row in losses if row["kind"] in ("exchange", "refund") and row["command"] is None]
         self.assertEqual(len(withheld), 2, losses)
         self.assertIn("(at the time, cheap cost 200, A cost 250). The sale must have its latest prices again", withheld[0])
-        self.shell("\n".join(description.partition(" and run: ")[2] for description in withheld))
+        self.shell("\n".join(description.partition("this repeats it: ")[2] for description in withheld))
         self.assertEqual(self.cluster.ctl_json("order", "get", repriced)["refunded_amount"], 250)
         self.cluster.ctl("order", "exchange", order, "--user", "b", status=REFUSED, says="not resumed")  # it is not listed
         self.cluster.ctl_json("order", "refund", order)

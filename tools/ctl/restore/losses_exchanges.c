@@ -120,18 +120,19 @@ static void write_changed_prices(struct text *t, const struct losses *l, const s
     }
     if (t->len > 0) {
         text_appendf(t, "). The sale must have its latest prices again before selling resumes. "
-                        "To repeat the exchange, set the earlier prices temporarily");
+                        "With the earlier prices set temporarily");
     }
 }
 
-/* Moves the row's command into its description, for a person who has removed the obstacle. */
+/* Moves the row's command into its description, for a person who has removed the obstacle. Scripts find it by the words
+ * before it. */
 static void withhold_command(json_t *row, const char *why)
 {
     if (losses_text(row, "command")[0] != '\0') {
-        json_object_set_new(row, "description",
-                            json_sprintf("%s; no command is listed, because %s and run: %s",
-                                         losses_text(row, "description"), why,
-                                         losses_text(row, "command")));
+        json_object_set_new(
+            row, "description",
+            json_sprintf("%s; no command is listed, because %s, this repeats it: %s",
+                         losses_text(row, "description"), why, losses_text(row, "command")));
         json_object_set_new(row, "command", json_null());
     }
 }
@@ -356,8 +357,8 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
         }
         for (; !is_whole && row < json_array_size(l->rows); row++) {
             withhold_command(json_array_get(l->rows, row),
-                             "an earlier exchange has no command either. Repeat that exchange "
-                             "first, then stay in the same shell");
+                             "an earlier exchange has no command either. After that exchange, "
+                             "in the same shell");
         }
     }
     free((void *)events);
