@@ -190,7 +190,7 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
     enum ctl_exit rv = l->dry ? CTL_OK : losses_submit(l, &c, &reply);
     losses_add(l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s",
                losses_text(h->last, "user"),
-               losses_is_type(h->ended, "order.expired") ? "had expired and is now cancelled"
+               losses_is_type(h->ended, "order.expired") ? "had expired, and is cancelled"
                                                          : "was cancelled");
     return rv;
 }

@@ -210,15 +210,15 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     bool lost = json_is_true(json_object_get(event, "lost"));
     bool returned = losses_is_type(event, "payment.returned");
     bool in_part = losses_is_type(event, "payment.partially_returned");
-    const char *state = ": refund it on the payment platform";
+    const char *state = ": return it at the payment platform";
     if (returned) {
-        state = " and was refunded";
+        state = ", and was returned";
     } else if (in_part) {
-        state = lost ? " and was partially refunded: resend the payment platform's events"
+        state = lost ? ", and was returned in part: resend the platform's events"
                      : ", and the platform has reported another refunded total";
     }
     json_t *row = losses_add(l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL,
-                             "the payment did not pay for any order%s", state);
+                             "the payment paid no order%s", state);
     losses_set_money(row, json_object_get(event, "paid_amount"),
                      json_object_get(event, "paid_currency"));
     if (lost) {

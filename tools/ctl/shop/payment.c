@@ -90,7 +90,7 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
                                reply.order != 0 ? ctl_json_order(reply.order) : json_null(),
                                "refunded_amount", (json_int_t)reply.refunded_amount);
     ctl_print_reply(ctl,
-                    "payment_id=PAYMENT, order_id=ORDER, refunded_amount:money=REFUNDED IN ALL, "
+                    "payment_id=PAYMENT, order_id=ORDER, refunded_amount:money=TOTAL REFUNDED, "
                     "currency, log_index",
                     record, &reply);
     return CTL_OK;
