@@ -191,7 +191,7 @@ def behind(t, role):
     held = leader.status()["last_index"]
     t.cluster.wait("many entries that it lacks", lambda: leader.status()["last_index"] > held + 100)
     health = t.cluster.ctl("endpoint", "health", status=FAILURE)
-    assert re.search(r"has \d+ of \d+ log entries", health.stdout), health.stdout
+    assert re.search(r"has \d+ of \d+ entries", health.stdout), health.stdout
     t.mend(node)
     t.cluster.wait("all healthy", lambda: t.cluster.ctl_succeeds("endpoint", "health"))
     t.tell(f"far behind, {role}", "health said so")
