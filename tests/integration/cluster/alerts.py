@@ -143,7 +143,7 @@ class Monitored(unittest.TestCase):
             self.soon("the alert", lambda: self.prometheus.fires("HoldfastPostgresAway"))
             self.cluster.wait("the metric, too", lambda: self.prometheus.query("holdfast_persist_lag_seconds > 2"))
             # Orders go on, so the node stays in service, and says what is wrong.
-            self.assertIn("[!]PostgreSQL is unavailable", self.leader_is_ready())
+            self.assertIn("[!]PostgreSQL is away", self.leader_is_ready())
             server.run("start")
             self.cluster.wait("all is well again", lambda: self.status()[0] == 0)
 
