@@ -96,7 +96,6 @@ static SSL_CTX *create_context(void)
     /* An idle connection keeps no record buffers, and no handshake tries to build a chain. */
     SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
     SSL_CTX_set_alpn_select_cb(c, select_protocol_cb, NULL);
-    tickets_enable(c, clock_monotonic_ms());
     return c;
 }
 
@@ -124,6 +123,7 @@ static bool load(struct tls_server *t, const struct versions *versions,
         SSL_CTX_free(next);
         return false;
     }
+    tickets_enable(next, clock_monotonic_ms());
     SSL_CTX_free(t->context);
     t->context = next;
     t->expires_ms = info->expires_ms;

@@ -346,16 +346,21 @@ def test_a_late_worker_reloads_what_the_supervisor_read(stage):
         stage.write_secrets()
 
 
+def renew_certificate(stage):
+    """Replaces the key and the certificate, and returns the latter."""
+    stage.authority.issue(stage.path("next.pem"), stage.path("next.key"))
+    for suffix in "key", "pem":
+        os.replace(stage.path(f"next.{suffix}"), stage.path(f"tls.{suffix}"))
+    return pathlib.Path(stage.path("tls.pem")).read_text()
+
+
 def test_files_that_are_watched(stage):
     old, new = Key(stage, "ES256", "old"), Key(stage, "ES256", "new")
     chain, jwks = pathlib.Path(stage.path("tls.pem")), pathlib.Path(stage.path("jwks.json"))
     publish(stage, old)
     start(stage, "--user-token-jwks-file", str(jwks), "--user-token-issuer", ISSUER, "--user-token-audience", "shop")
     publish(stage, new)
-    stage.authority.issue(stage.path("next.pem"), stage.path("next.key"))
-    for suffix in "key", "pem":
-        os.replace(stage.path(f"next.{suffix}"), stage.path(f"tls.{suffix}"))
-    renewed, headers = chain.read_text(), {"Authorization": "Bearer " + new.token("alice")}
+    renewed, headers = renew_certificate(stage), {"Authorization": "Bearer " + new.token("alice")}
 
     def in_force():
         statuses = [answer.status for answer in ask_each(stage, "/v1/orders?sale_id=open", headers)]
@@ -375,16 +380,17 @@ def test_files_that_are_watched(stage):
         chain.write_text(renewed)
 
 
-def test_sessions_resume_at_every_worker(stage):
+def test_sessions_resume_at_every_worker_until_the_key_changes(stage):
     start(stage)
 
-    def visit(context, session):
+    def visit(context, session, resumes=True):
         with Wire(stage.ports["public"]) as wire:
             wire.socket = context.wrap_socket(wire.socket, server_hostname="localhost", session=session)
             worker = worker_of(ask(stage, wire))
-            assert wire.socket.session_reused == (session is not None)
+            assert wire.socket.session_reused == (resumes and session is not None)
             return worker, wire.socket.session
 
+    tickets = {}
     for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
         context = stage.authority.client_context()
         context.maximum_version = version
@@ -392,6 +398,17 @@ def test_sessions_resume_at_every_worker(stage):
         assert wait_until(lambda: seen.add(visit(context, ticket)[0]) or len(seen) == 2)
         replace_all(stage)
         assert wait_until(lambda: seen.add(visit(context, ticket)[0]) or len(seen) == 4)
+        tickets[context] = ticket
+
+    def visit_both_workers(context, ticket, resumes):
+        seen = set()
+        assert wait_until(lambda: seen.add(visit(context, ticket, resumes)[0]) or len(seen) == 2)
+
+    renewed = renew_certificate(stage)
+    assert wait_until(lambda: certificates(stage) == {renewed}, every_s=0.1)
+    for context, ticket in tickets.items():
+        visit_both_workers(context, ticket, resumes=False)
+        visit_both_workers(context, visit(context, None)[1], resumes=True)
 
 
 # ---- metrics, logs and limits ----

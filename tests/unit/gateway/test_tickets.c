@@ -66,15 +66,24 @@ static void a_ticket_resumes_in_its_own_and_the_next_period(void **state)
     }
 }
 
-static void a_ticket_outlives_a_new_certificate(void **state)
+static void a_ticket_outlives_a_reload_but_not_its_private_key(void **state)
 {
-    SSL_SESSION *ticket;
+    char path[SCRATCH_SIZE + sizeof "/tls.pem"];
     (void)state;
-    assert_false(visit(TLS1_3_VERSION, NULL, &ticket));
-    tls_server_close(server);
-    server = tls_client_open_server(directory);
-    assert_true(visit(TLS1_3_VERSION, ticket, NULL));
-    SSL_SESSION_free(ticket);
+    snprintf(path, sizeof path, "%s/tls.pem", directory);
+    for (size_t i = 0; i < ARRAY_COUNT(versions); i++) {
+        SSL_SESSION *ticket, *renewed;
+        assert_false(visit(versions[i], NULL, &ticket));
+        tls_server_close(server);
+        server = tls_server_open(path, path);
+        assert_true(visit(versions[i], ticket, NULL));
+        tls_server_close(server);
+        server = tls_client_open_server(directory); /* with a new key */
+        assert_false(visit(versions[i], ticket, &renewed));
+        assert_true(visit(versions[i], renewed, NULL));
+        SSL_SESSION_free(ticket);
+        SSL_SESSION_free(renewed);
+    }
 }
 
 /* The ticket that a forked process issues after it has rotated its keys so many times. */
@@ -117,12 +126,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_ticket_resumes_in_its_own_and_the_next_period),
-        cmocka_unit_test(a_ticket_outlives_a_new_certificate),
+        cmocka_unit_test(a_ticket_outlives_a_reload_but_not_its_private_key),
         cmocka_unit_test(forked_processes_agree),
     };
-    SSL_CTX *first = SSL_CTX_new(TLS_server_method());
-    tickets_enable(first, now_ms); /* the first call sets the beginning of the periods */
-    SSL_CTX_free(first);
+    tickets_create(now_ms); /* the first call sets the beginning of the periods */
     scratch_create(directory, "tickets");
     server = tls_client_open_server(directory);
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
