@@ -215,6 +215,8 @@ void gateway_start(struct gateway *g)
     /* Who mends things gets in, and who watches. */
     g->listeners[LISTENER_ADMIN].reserve = HTTP_RESERVE_MAX;
     g->listeners[LISTENER_MONITORING].reserve = HTTP_RESERVE_MAX / 2;
+    g->listeners[LISTENER_ADMIN].priority = true;
+    g->listeners[LISTENER_MONITORING].priority = true;
     g->auth_cache = auth_cache_create();
     admission_init(&g->admission, g->shared->admission, g->worker);
     g->hot_sales = hot_sales_create(g);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "gateway/http/listener.h"
 
 #define FREED_PART   16 /* of the budget */
 #define TRUSTED_PART 4  /* of the budget, which a trusted client loses last */
@@ -113,6 +114,12 @@ static int compare_by_held(const void *left, const void *right)
     return compare(a->connection->waiting_since_ms, b->connection->waiting_since_ms);
 }
 
+/* During its handshake, a client at a priority listener cannot have shown an API key yet. */
+static bool is_preferred(const struct connection *c)
+{
+    return c->client.is_trusted || (c->listener->priority && connection_tls_is_incomplete(c));
+}
+
 /* Lists the charged connections in the order of eviction, and returns their number. */
 static size_t list_candidates(const struct http_server *s, struct candidate *list)
 {
@@ -128,8 +135,7 @@ static size_t list_candidates(const struct http_server *s, struct candidate *lis
         const struct connection *c = list[i].connection;
         bool is_first = i == 0 || list[i - 1].client != list[i].client;
         list[i].held = (is_first ? 0 : list[i - 1].held) + c->charge;
-        list[i].is_spared =
-            c->client.is_trusted && list[i].held <= s->limits.buffers_max / TRUSTED_PART;
+        list[i].is_spared = is_preferred(c) && list[i].held <= s->limits.buffers_max / TRUSTED_PART;
     }
     qsort(list, count, sizeof *list, compare_by_held);
     return count;

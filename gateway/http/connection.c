@@ -173,7 +173,7 @@ void connection_close(struct connection *c, enum http_end why)
         connection_write_tls_end(c);
     }
     c->state = CONNECTION_CLOSING;
-    handshakes_remove(&s->handshakes, &c->turn);
+    handshakes_remove(connection_handshakes(c), &c->turn);
     wait_leave(c);
     budget_charge(c);
     if (c->dirty) {

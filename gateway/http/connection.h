@@ -91,7 +91,9 @@ void connection_answered(struct connection *c, struct http_exchange *x);
 void connections_receive(struct http_server *s);
 /* Writes all that is ready, and enforces the budget. Once after connections_receive and once before the loop waits. */
 void connections_flush(struct http_server *s);
-/* Advances one waiting TLS handshake, and further ones until uv_hrtime reaches until_ns. */
+/* Where the TLS handshakes of this connection's listener wait. */
+struct handshakes *connection_handshakes(const struct connection *c);
+/* Advances one waiting TLS handshake of each kind of listener, and further ones until uv_hrtime reaches until_ns. */
 void connections_shake_hands(struct http_server *s, uint64_t until_ns);
 /* Ends what took too long. Every HTTP_TICK_MS. */
 void connections_tick(struct http_server *s);

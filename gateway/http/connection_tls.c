@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "gateway/http/budget.h"
 #include "gateway/http/connection.h"
+#include "gateway/http/listener.h"
 
 static void decrypt(struct connection *c, struct str input)
 {
@@ -44,9 +45,14 @@ static void decrypt(struct connection *c, struct str input)
     }
 }
 
+struct handshakes *connection_handshakes(const struct connection *c)
+{
+    return c->listener->priority ? &c->server->priority_handshakes : &c->server->handshakes;
+}
+
 static void queue_handshake(struct connection *c, const char *data, size_t size)
 {
-    struct handshakes *all = &c->server->handshakes;
+    struct handshakes *all = connection_handshakes(c);
     c->hello = realloc(c->hello, c->hello_size + size);
     CHECK(c->hello != NULL);
     memcpy(c->hello + c->hello_size, data, size);
@@ -110,16 +116,25 @@ static void advance_handshake(struct connection *c)
     connection_mark_dirty(c); /* the flush resumes reading, or notices that the input has ended */
 }
 
-void connections_shake_hands(struct http_server *s, uint64_t until_ns)
+/* Advances at least one waiting handshake, and further ones until the time is up. */
+static void advance_handshakes(struct http_server *s, struct handshakes *waiting, uint64_t until_ns)
 {
     struct handshake_turn *turn;
-    while ((turn = handshakes_take(&s->handshakes)) != NULL) {
+    while ((turn = handshakes_take(waiting)) != NULL) {
         advance_handshake(container_of(turn, struct connection, turn));
         connections_flush(s);
         if (uv_hrtime() >= until_ns) {
             return;
         }
     }
+}
+
+/* The priority listeners come first and may use all the time. The others still get one step, so a
+ * flood at a priority listener cannot stop them. */
+void connections_shake_hands(struct http_server *s, uint64_t until_ns)
+{
+    advance_handshakes(s, &s->priority_handshakes, until_ns);
+    advance_handshakes(s, &s->handshakes, until_ns);
 }
 
 bool connection_tls_is_incomplete(const struct connection *c)

@@ -5,7 +5,9 @@
  * that opens thousands of connections delays another one's handshake by only one of its own.
  *
  * Handshakes that the server has already answered hold memory and are cheap to finish. They wait in
- * a queue of their own, which gets two of every three turns. Within http/ only. */
+ * a queue of their own, which gets two of every three turns.
+ *
+ * A server has one set of queues for its priority listeners, and one for the others. Within http/ only. */
 #ifndef GATEWAY_HTTP_HANDSHAKES_H
 #define GATEWAY_HTTP_HANDSHAKES_H
 
@@ -19,7 +21,7 @@ struct handshake_turn {
     struct handshake_queue *queue; /* NULL: it does not wait */
 };
 
-/* A zeroed queue is empty. Each peer has one. */
+/* A zeroed queue is empty. Each peer has one in each set. */
 struct handshake_queue {
     TAILQ_HEAD(handshake_turns, handshake_turn) turns;
     TAILQ_ENTRY(handshake_queue) link;

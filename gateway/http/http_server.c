@@ -49,7 +49,7 @@ static void check_cb(uv_check_t *handle)
     uint64_t began_ns = s->tls != NULL ? uv_hrtime() : 0;
     connections_receive(s);
     connections_flush(s);
-    if (s->handshakes.waiting_count > 0) {
+    if (http_server_handshakes_waiting(s) > 0) {
         uint64_t now_ns = uv_hrtime();
         connections_shake_hands(s, now_ns + (now_ns - began_ns));
     }
@@ -64,7 +64,7 @@ static void prepare_cb(uv_prepare_t *handle)
 {
     struct http_server *s = handle->data;
     connections_flush(s);
-    if (s->handshakes.waiting_count > 0) {
+    if (http_server_handshakes_waiting(s) > 0) {
         CHECK(uv_timer_start(&s->no_sleep, no_sleep_cb, 0, 0) == 0);
     }
 }
@@ -76,6 +76,7 @@ void http_server_start(struct http_server *s)
     s->tick_due_ns = uv_hrtime() + HTTP_TICK_MS * 1000000ull;
     renew_date(s);
     handshakes_init(&s->handshakes);
+    handshakes_init(&s->priority_handshakes);
     out_init(&s->decrypted, s->tls_memory[0], sizeof s->tls_memory[0]);
     out_init(&s->encrypted, s->tls_memory[1], sizeof s->tls_memory[1]);
     CHECK(uv_timer_init(s->loop, &s->no_sleep) == 0);

@@ -125,7 +125,7 @@ struct http_server {
     uv_prepare_t prepare; /* after timers: writes */
     uv_timer_t tick;
     uv_timer_t no_sleep; /* due at once while handshakes wait, so that polling does not block */
-    struct handshakes handshakes;
+    struct handshakes handshakes, priority_handshakes; /* by the listener's `priority` */
     struct out decrypted, encrypted; /* lent during one read, and during one batch of writes */
     uint64_t tick_due_ns;
     struct connection *connections, *dirty;
@@ -146,6 +146,12 @@ struct http_server {
 };
 
 void http_server_start(struct http_server *s);
+
+/* The number of TLS handshakes that wait for CPU time. */
+static inline uint64_t http_server_handshakes_waiting(const struct http_server *s)
+{
+    return s->handshakes.waiting_count + s->priority_handshakes.waiting_count;
+}
 
 /* Writes what is ready, if many connections have answers: the first of a crowd need not wait until
  * those of all are composed. Not from within one of the callbacks above. */

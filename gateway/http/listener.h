@@ -13,6 +13,7 @@ struct listener {
     unsigned reserve; /* connections that only this listener may have beyond connections_max */
     bool shared;      /* other processes may listen at this port too; all of them must say so */
     bool plain;       /* it serves plain HTTP even if the server has a certificate */
+    bool priority;    /* its TLS handshakes do not wait behind those of other listeners */
     unsigned port;    /* set when it is opened */
     uv_tcp_t tcp;
     bool open;

@@ -13,6 +13,7 @@
 
 #include "base/check.h"
 #include "gateway/http/connection.h"
+#include "gateway/http/listener.h"
 
 #define SEARCH_MAX 16 /* connections looked at for one victim */
 
@@ -22,7 +23,7 @@ struct peer {
     struct peer *prev, *next; /* with as many connections */
     unsigned count;
     struct connection *first, *last;
-    struct handshake_queue handshakes;
+    struct handshake_queue handshakes, priority_handshakes;
 };
 
 struct peers {
@@ -204,7 +205,7 @@ unsigned peers_connections(const struct connection *c)
 
 struct handshake_queue *peers_handshakes(const struct connection *c)
 {
-    return &c->peer->handshakes;
+    return c->listener->priority ? &c->peer->priority_handshakes : &c->peer->handshakes;
 }
 
 struct connection *peers_choose_victim(struct peers *all, const struct connection *newcomer)

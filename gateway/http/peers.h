@@ -46,7 +46,7 @@ void peers_leave(struct peers *all, struct connection *c);
 /* Connections of the peer that c belongs to. */
 unsigned peers_connections(const struct connection *c);
 
-/* Where the handshakes of c's peer wait. It must be empty when the peer's last connection leaves. */
+/* The queue of c's peer for c's kind of listener. It must be empty when the peer's last connection leaves. */
 struct handshake_queue *peers_handshakes(const struct connection *c);
 
 /* Which connection is to end so that newcomer, which has entered, can stay; NULL: none of those that

@@ -428,7 +428,7 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     CHECK(pending_count == 0);
     CHECK(g->waits.heap.count == 0 && g->http.dirty == NULL && g->http.connections == NULL);
     CHECK(g->http.buffered_size == 0 && g->http.bodies_size == 0);
-    CHECK(g->http.handshakes.waiting_count == 0);
+    CHECK(http_server_handshakes_waiting(&g->http) == 0);
     end_handles(g);
     arena_reset(&arena);
     if (engine != NULL) {

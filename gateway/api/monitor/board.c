@@ -147,7 +147,7 @@ static void add_gauges(struct gauges *to, const struct board_slot *s)
     ADD(to->requests, g->http.requests_count);
     ADD(to->buffered_size, g->http.buffered_size);
     ADD(to->admitted, g->admission.class_count);
-    ADD(to->handshakes_waiting, g->http.handshakes.waiting_count);
+    to->handshakes_waiting += http_server_handshakes_waiting(&g->http);
 }
 
 /* Of all workers that ever had this slot. It reads again only if a worker was retired meanwhile. */

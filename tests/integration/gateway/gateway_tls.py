@@ -31,8 +31,8 @@ def closed(stage, reason):
 class Client(Wire):
     """A TLS client whose encrypted bytes the test can delay, split or change."""
 
-    def __init__(self, stage, source="127.0.0.1", context=None):
-        super().__init__(stage.ports["public"], source)
+    def __init__(self, stage, source="127.0.0.1", context=None, listener="public"):
+        super().__init__(stage.ports[listener], source)
         self.incoming, self.outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         self.session = (context or stage.tls).wrap_bio(self.incoming, self.outgoing, server_hostname="localhost")
 
@@ -290,6 +290,11 @@ def test_timeouts(stage):
     assert silent.read().status == 200
 
 
+def crowd(count):
+    """Different loopback addresses."""
+    return [f"127.1.{n // 250}.{n % 250 + 1}" for n in range(count)]
+
+
 def stall_handshakes(stage, source, count):
     hello = Client(stage).hello()
     sockets = [socket.create_connection(("127.0.0.1", stage.ports["public"]), PATIENCE_S, (source, 0)) for _ in range(count)]
@@ -316,6 +321,14 @@ def test_stalled_handshakes_count_against_the_budget(stage):
     assert metric(stage, "holdfast_http_buffered_bytes") <= 8 << 20
     patient.send(patient.encrypt(LIVE))
     assert patient.read().status == 200
+
+    # A dashboard's handshakes are the oldest, and hold more than those of any buyer.
+    dashboard = [Client(stage, "127.0.0.4", listener="admin").shake_hands() for _ in range(6)]
+    stalled += [stall_handshakes(stage, address, 1) for address in crowd(300)]
+    assert wait_until(lambda: closed(stage, "buffers") >= 500)
+    for client in dashboard:
+        client.send(client.encrypt(LIVE))
+        assert client.read().status == 200
     del stalled
 
 
@@ -339,9 +352,34 @@ def test_handshakes_wait_behind_requests_and_take_turns(stage):
     assert all(wire.socket.recv(1) for wire in flood if wire is not flood[300])
 
 
+def test_monitoring_and_administration_pass_the_buyers(stage):
+    """The messages of 200 buyers arrive first, and those of a probe and an administrator are still answered before them."""
+    stage.restart("--head-timeout", "10m", "--listen-monitoring", "127.0.0.1:0")
+    stage.ports["monitoring"] = int(stage.gateway.wait_for(r"listening kind=monitoring .*port=(\d+)")[1])
+    buyers = [Client(stage, address) for address in crowd(200)]
+    staff = [Client(stage, crowd(1)[0], listener=listener) for listener in ("monitoring", "admin")]  # a buyer's address
+    assert wait_until(lambda: metric(stage, "holdfast_http_connections") >= 203)
+
+    def expect_staff_first(message):
+        with frozen(stage.gateway.pid):
+            for clients in buyers, staff:
+                for client in clients:
+                    client.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
+                    client.send(message(client))
+                assert wait_until(lambda: all(map(is_delivered, clients)))
+        last_of_staff = max(map(arrival, staff))
+        assert sum(arrival(buyer) < last_of_staff for buyer in buyers) <= 1  # Buyers get one step in each turn of the loop.
+
+    expect_staff_first(Client.hello)
+    for client in buyers + staff:
+        client.shake_hands()
+    expect_staff_first(lambda client: client.encrypt(LIVE))
+    assert all(client.read().status == 200 for client in staff + buyers)
+
+
 def arrival(wire):
     """When the kernel received the first bytes, as (seconds, nanoseconds)."""
-    _, ((_, _, stamp),), _, _ = wire.socket.recvmsg(1, 64)
+    _, ((_, _, stamp),), _, _ = wire.socket.recvmsg(1, 64, socket.MSG_PEEK)
     return struct.unpack("ll", stamp)
 
 
