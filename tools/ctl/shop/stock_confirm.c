@@ -2,11 +2,12 @@
 
 #include <unistd.h>
 
-/* A script that captures the output, or runs the command in the background, has nobody to answer. */
+/* A script has nobody to answer. It is recognised by an output format for programs, by captured output, or by running the
+ * command in the background. */
 static bool should_ask(const struct ctl *ctl)
 {
-    return !ctl_given(ctl, "yes") && isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) &&
-           tcgetpgrp(STDIN_FILENO) == getpgrp();
+    return !ctl_given(ctl, "yes") && ctl->output.format == OUTPUT_TABLE && isatty(STDOUT_FILENO) &&
+           isatty(STDERR_FILENO) && tcgetpgrp(STDIN_FILENO) == getpgrp();
 }
 
 bool stock_is_emptied(int64_t available, int64_t change)

@@ -1,7 +1,8 @@
 /* stock_confirm: asks a person at a terminal before a command takes the last available units of a SKU off sale.
  *
- * Unlike other confirmations, this one is never required: without a terminal, or with --yes, nothing is read and nothing
- * is asked. It guards against a typo and reserves nothing, so the stock may change while the person answers. */
+ * Unlike other confirmations, this one is never required: without a terminal, or with --yes, -o json or -o plain, nothing
+ * is read and nothing is asked. It guards against a typo and reserves nothing, so the stock may change while the person
+ * answers. */
 #ifndef TOOLS_CTL_STOCK_CONFIRM_H
 #define TOOLS_CTL_STOCK_CONFIRM_H
 
