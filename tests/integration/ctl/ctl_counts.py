@@ -159,8 +159,10 @@ class Counts(Case):
         self.count("sku,stock\nown,10\n")
         self.open_sale("own", "own")
         self.sell("own", "own", ["u1", "u2", "u3"])
-        self.expect(OK, "sku", "import", "-", "--shipped-until", "-1h", stdin="sku,stock,reserved\nown,10,3\n",
-                    says="in 1 row, the committed units may belong to unshipped orders")
+        for options, warns in ((), True), (("--column", "committed=reserved"), False):
+            _, err = self.expect(OK, "sku", "import", "-", "--shipped-until", "-1h", *options,
+                                 stdin="sku,stock,reserved\nown,10,3\n")
+            self.assertEqual("warning: standard input: in 1 row, the committed units may belong to unshipped" in err, warns, err)
         self.assertEqual(count(10, 3), 7)
         self.assertEqual(count(10, 5), 5, "two are certainly for other orders")
         self.assertEqual(count(10, 3), 5, "it is not certain that these two are free again")
@@ -263,13 +265,14 @@ class LastUnits(Case):
                 self.assertIn("no units of last will be left for sale", self.asked)
                 self.assertEqual((self.at_terminal(command, "last"), self.available("last")), (OK, 0))
                 self.fill("last")
-                self.assertEqual((self.at_terminal(command + " --yes"), self.available("last")), (OK, 0))
-                self.fill("last")
+                for option in (" --yes", " -o json"):
+                    self.assertEqual((self.at_terminal(command + option), self.available("last")), (OK, 0))
+                    self.fill("last")
                 self.assertEqual(self.expect(OK, "sku", *command.split())[1], "")
                 self.assertEqual(self.available("last"), 0)
 
     def test_a_script_at_a_terminal(self):
-        for form in ("{} </dev/null", "{} >/dev/null", "{} 2>/dev/null"):
+        for form in ("{} </dev/null", "{} >/dev/null", "{} 2>/dev/null", "{} -o plain"):
             self.fill("script")
             self.assertEqual((self.at_terminal(form.format("write-off script 10")), self.available("script")), (OK, 0))
 

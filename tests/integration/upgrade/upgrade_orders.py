@@ -45,8 +45,8 @@ class Orders(Shop):
     def order(self, name: str) -> dict:
         return self.get("/v1/orders/" + self.ids[name])
 
-    def place(self, name: str, sale: str) -> None:
-        body = {"sale_id": sale, "user_id": name, "lines": [{"sku": "small", "quantity": 1}]}
+    def place(self, name: str, sale: str, sku: str = "small") -> None:
+        body = {"sale_id": sale, "user_id": name, "lines": [{"sku": sku, "quantity": 1}]}
         self.ids[name] = self.post(name, "/v1/orders", body)["order_id"]
 
     def report(self, name: str, **more: object) -> dict:
@@ -123,11 +123,22 @@ def expect_refusals(shop: Orders) -> None:
     shop.cluster.ctl("order", "exchange", shop.ids["running-exchanged"], "--user", "friend", status=REFUSED, says="format")
 
 
+def import_committed_units(shop: Orders, sku: str) -> tuple[int, str]:
+    """Sells 3 of 10 units, and imports a count with 3 committed ones. Returns the available units and the messages."""
+    shop.stage.put_sku(sku, 10)
+    shop.stage.put_sale(sku, [sku])
+    for name in (f"{sku}-{n}" for n in range(3)):
+        shop.place(name, sku, sku)
+        assert shop.report(name)["outcome"] == "paid"
+    done = shop.cluster.ctl("sku", "import", "-", "--shipped-until", "-1h", "--lower", stdin=f"sku,stock,committed\n{sku},10,3\n")
+    return shop.get(f"/v1/skus/{sku}")["available"], done.stderr
+
+
 def raise_format(shop: Orders) -> None:
     c, words = shop.cluster, ("cluster", "format", "raise", "--to", 5, "--yes")
     c.ctl(*words, status=REFUSED, says="migrate up")
     c.ctl("migrate", "up", "--postgres-url", shop.url)
-    c.ctl(*words)
+    c.ctl(*words, says="--column unavailable=HEADING")
     options = {"pending_payment_timeout_ms": 2 * format_2.MONTH_MS}
     c.wait("the gateway knows the format", lambda: shop.admin("PATCH", "/v1/sales/running", options).status == 200)
 
@@ -160,6 +171,7 @@ def upgrade(shop: Orders, new: pathlib.Path) -> None:
     c = shop.cluster
     before = answers_to_new_events(shop, "old")
     assert [a["outcome"] for a in before] == ["ignored", "ignored", "rejected", "paid", "paid"], before
+    assert import_committed_units(shop, "count-old")[0] == 4
     c.shop("S", "A", units=10000000)
     with Load(c, "S", "A", threads=2, pause_s=0.02) as load:
         c.holdfastctl = new / PROGRAMS[2]
@@ -170,7 +182,10 @@ def upgrade(shop: Orders, new: pathlib.Path) -> None:
         replace_gateway(c, new)
         expect_refusals(shop)
         assert answers_to_new_events(shop, "new") == before
+        assert import_committed_units(shop, "count-new")[0] == 4
         raise_format(shop)
+        available, messages = import_committed_units(shop, "count-raised")
+        assert available == 7 and "warning:" in messages, (available, messages)
         mixture(c, load, 0)
     load.check()
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "proto/format.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/import/sku_import.h"
 
 /* The members as the leader knows them. Returns the newest format that all of them read. */
 static uint32_t put_members(json_t *record, const Holdfast__NodeStatusResult *s)
@@ -67,6 +68,19 @@ static enum ctl_exit raise_format(struct ctl *ctl, uint32_t format)
     return cluster_change_setting(ctl, ASK(FORMAT_RAISE, &body), "the format was not raised");
 }
 
+/* Names what existing scripts and API keys do differently afterwards. A confirmation's text is not enough, because
+ * --confirm skips it. */
+static void say_changes(uint64_t format)
+{
+    if (format >= IMPORT_OVERLAP_FORMAT) {
+        ctl_say("from format 5 on, sku import assumes that a file's committed units may be "
+                "unshipped orders of this cluster. If the other system does not know these "
+                "orders, add --column unavailable=HEADING to your imports, or they can oversell");
+        ctl_say("from format 5 on, backend API keys can discount an order down to a total of 0, "
+                "and the extras of payment events count");
+    }
+}
+
 enum ctl_exit cluster_format(struct ctl *ctl)
 {
     const struct ctl_value *to = ctl_value(ctl, "to");
@@ -83,6 +97,7 @@ enum ctl_exit cluster_format(struct ctl *ctl)
         ctl_hint("holdfastctl cluster format, which shows whether a newer format is available");
         return CTL_USAGE;
     }
+    say_changes(to->u64);
     enum ctl_exit rv =
         ctl_confirm(ctl, ctl_text(ctl, "to"),
                     "releases that do not support format %" PRIu64

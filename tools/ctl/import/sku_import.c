@@ -224,12 +224,21 @@ static void say_held_back(const struct import *m, const char *path)
 
 static void say_overlapping(const struct import *m, const char *path)
 {
-    if (m->overlapping > 0) {
-        ctl_say("%s: in %zu %s, the committed units may belong to unshipped orders of this "
-                "cluster. Units up to that number did not change the stock",
+    if (m->overlapping == 0) {
+        return;
+    }
+    if (m->format < IMPORT_OVERLAP_FORMAT) {
+        ctl_say("%s: in %zu %s, both the committed units and the unshipped orders of this cluster "
+                "are subtracted. From data format %u on, they can count as the same units",
+                path, COUNTED(m->overlapping, "row"), IMPORT_OVERLAP_FORMAT);
+        ctl_hint("to keep this result, map the column with --column unavailable=HEADING");
+    } else if (!m->file.is_committed_mapped) {
+        ctl_say("warning: %s: in %zu %s, the committed units may belong to unshipped orders of "
+                "this cluster, so units up to that number did not change the stock. If they "
+                "belong to other orders, they can be sold twice",
                 path, COUNTED(m->overlapping, "row"));
-        ctl_hint("if the other system does not know these orders, name its column of committed "
-                 "units with --column unavailable=NAME");
+        ctl_hint("map the column with --column unavailable=HEADING if the other system does not "
+                 "know this cluster's orders, or with --column committed=HEADING if it does");
     }
 }
 

@@ -59,6 +59,9 @@ struct import {
     enum ctl_exit rv;
 };
 
+/* From this data format on, the committed units of a count may be unshipped orders of this cluster. */
+#define IMPORT_OVERLAP_FORMAT 5u
+
 /* The cluster remembers a delivery for 24 hours; less some for clocks that differ. */
 #define IMPORT_REMEMBERED_S (20 * 3600)
 

@@ -19,7 +19,8 @@
  *
  * The other system's committed units are not part of the count. They may belong to its own orders, or to this cluster's
  * unshipped orders, which `sold` has taken off sale already. The file does not say which, so it gives a range of totals,
- * and the total moves only as far as it must to be in that range.
+ * and the total moves only as far as it must to be in that range. Before data format 5 they are always subtracted: scripts of
+ * release 0.2.0 rely on that, and would otherwise oversell after an upgrade.
  *
  * A negative count is a backlog of orders, which were sold but cannot have been shipped. It counts as 0 and never raises
  * the total. */
@@ -194,7 +195,8 @@ static int64_t find_total(struct import *m, const struct change *c, int64_t held
     int64_t least = larger(counted, 0) + shipped - held;
     int64_t most = larger(counted + overlap, 0) + shipped - held;
     m->overlapping += most > least ? 1 : 0;
-    int64_t total = larger(least, smaller(c->before, most));
+    int64_t total =
+        m->format >= IMPORT_OVERLAP_FORMAT ? larger(least, smaller(c->before, most)) : least;
     return counted < 0 ? smaller(total, c->before) : total;
 }
 

@@ -464,6 +464,7 @@ static void find_columns_of_count(struct stock_columns *c, const struct sheet_ro
             c->at[COLUMN_PRODUCT_TYPE] = i;
         }
     }
+    f->is_committed_mapped = find_given(c, COLUMN_COMMITTED, &given) != NULL;
     /* What is known of a column of stock is not known of each of several. */
     for (enum stock_column i = COLUMN_RECOUNT; i <= COLUMN_UNAVAILABLE; i++) {
         if (c->places_count > 1 && c->at[i] != 0) {

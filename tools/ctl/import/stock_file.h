@@ -54,6 +54,7 @@ struct stock_file {
     bool adds;                            /* it has the column `add` */
     bool has_received;                    /* it has the column `received` */
     bool counts;                          /* each row has `counted`, and neither received nor add */
+    bool is_committed_mapped;             /* the user has named the column of committed units */
     char export_id[STOCK_EXPORT_ID_SIZE]; /* of the column `export`; empty: none */
     int64_t exported_s;                   /* when, as seconds since 1970; 0: unknown */
     struct text faults;                   /* a line each */
