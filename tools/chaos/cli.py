@@ -85,6 +85,12 @@ def show(values, result, lines):
     print(json.dumps(result) if values.output == "json" else "\n".join(lines))
 
 
+def need_libraries(kinds: set[str], missing: dict[str, str]) -> None:
+    """For runs that choose among these kinds. missing: why each unavailable kind is unavailable, from nemesis.here()."""
+    if lacking := {kind for kind in kinds if missing.get(kind) == needs.NO_LIBRARIES}:
+        raise Stop(ENVIRONMENT, needs.describe_lack(lacking), needs.INSTALL_LIBRARIES)
+
+
 def need_build(values):
     for name in programs.missing(values.build):
         raise Stop(ENVIRONMENT, f"{programs.path(values.build, name)} does not exist",
@@ -318,6 +324,7 @@ def do_run(values):
     kinds, missing = nemesis.here(values.build)
     plan = s.plan(values.seed, values.time, values.workload, set(kinds))
     asked = None if s.options is None else set(faults.KINDS) if s.options.kinds == "all" else set(s.options.kinds)
+    need_libraries(asked or set(), missing)
     result = conduct(plan, new_directory(values, "run"), values, values.keep,
                      [f"{k}: {missing[k]}" for k in sorted(missing) if asked and k in asked])
     tell(result, values)
@@ -409,6 +416,7 @@ def do_matrix(values):
     with stop_at(ValueError, USAGE):
         combos = matrix.only(combos, values.only) if values.only else combos
     here = nemesis.here(values.build)
+    wanted = {kind for c in combos for kind in c[1].kinds()}
     possible = [c for c in combos if not matrix.left_out(c, here)]
     if values.sample is not None:
         combos = matrix.sample(possible, values.sample, values.seed)
@@ -419,6 +427,7 @@ def do_matrix(values):
         print(f"{len(combos)} combinations", file=sys.stderr)
         return OK
     need_build(values)
+    need_libraries(wanted, here[1])
     out, earlier = continued(values, "matrix")
     summary = matrix.Summary(out, "matrix", {"command": command_line(), "seed": values.seed, "time_s": values.time}, earlier)
     done, plans = matrix.decided(earlier), []
@@ -494,6 +503,7 @@ def do_soak(values):
             raise Stop(USAGE, said)
     need_build(values)
     available, missing = nemesis.here(values.build)
+    need_libraries(set(kinds or faults.KINDS), missing)
     out, earlier = continued(values, "soak")
     summary = matrix.Summary(out, "soak", {"command": command_line(), "seed": values.seed, "left_out": missing}, earlier)
 

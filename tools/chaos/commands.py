@@ -9,8 +9,8 @@ EXITS = (
     (OK, "ok", "The command succeeded. For run, replay, matrix, soak and check, all checkers passed."),
     (VIOLATION, "violation", "A checker found a violation. The output names it, and the run directory is kept."),
     (USAGE, "usage", "The command line or a scenario file is invalid, or a directory contains no run. Nothing was done."),
-    (ENVIRONMENT, "environment", "The programs are not built, PostgreSQL is missing, the cluster did not start, or "
-     "DIR contains no cluster."),
+    (ENVIRONMENT, "environment", "The programs are not built, PostgreSQL is missing, a fault needs the missing package "
+     "holdfast-faults, the cluster did not start, or DIR contains no cluster."),
     (REFUSED, "refused", "The target or the current state does not allow the operation. Nothing was changed."),
     (UNKNOWN, "no verdict", "The run was interrupted, or a checker could not run. The files written so far are kept."),
 )

@@ -126,6 +126,7 @@ class Conductor:
         self.left_out += gone
         self.schedule = [e for e in plan.schedule if e.kind in kinds]
         self.write_run()
+        self.require_libraries()
         for text in gone:
             self.progress.say(f"left out: {text}")
         if wanted and not self.schedule:
@@ -134,6 +135,15 @@ class Conductor:
         self.history = history.Writer(self.out / "history.jsonl")
         self.load = self.make_load()
         self.load.prepare()
+
+    def require_libraries(self) -> None:
+        """A missing package can be installed, so it is no reason to leave faults out and still report a good run."""
+        if self.stand.has_libraries:
+            return
+        needing = {e.kind for e in self.plan.schedule
+                   if e.kind in faults.KINDS and faults.make(self.stand, e.kind, **e.parameters).needs_libraries()}
+        if needing:
+            raise RuntimeError(f"{needs.describe_lack(needing)}; {needs.INSTALL_LIBRARIES}")
 
     def make_load(self):
         options = workload.Options(kind=self.plan.workload, seed=self.plan.seed, **self.plan.workload_options)

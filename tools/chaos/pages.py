@@ -67,7 +67,8 @@ def markdown():
             f"A tool to {SUMMARY}. This page describes every command, option and exit status. "
             "[tools/chaos/README.md](../../tools/chaos/README.md) explains faults, scenario files and reports.\n\n"
             "The package `holdfast` installs the tool as `holdfast-chaos`. Most disk faults and all clock faults also need "
-            "the package `holdfast-faults`. In a source checkout, run `tools/chaos/holdfast-chaos`. "
+            "the package `holdfast-faults`. Without it, a run that includes such a fault fails with status 3. "
+            "In a source checkout, run `tools/chaos/holdfast-chaos`. "
             "Results are written to standard output; progress and messages are written to standard error. "
             "Durations have a unit, as in `200ms`, `3s`, `5m` or `1h`.\n\n"
             "## Exit status\n\n| status | name | meaning |\n|---|---|---|\n")

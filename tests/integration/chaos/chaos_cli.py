@@ -21,6 +21,7 @@ import cli
 import conductor
 import history
 import leftovers
+import programs
 from processes import wait_until
 
 BUILD = harness.build()
@@ -54,8 +55,8 @@ class Tool(unittest.TestCase):
     def tearDown(self):
         shutil.rmtree(self.folder, ignore_errors=True)
 
-    def run_tool(self, *words, status=None):
-        done = subprocess.run([TOOL, *map(str, words), "--build", str(BUILD)], capture_output=True, text=True,
+    def run_tool(self, *words, status=None, build=BUILD):
+        done = subprocess.run([TOOL, *map(str, words), "--build", str(build)], capture_output=True, text=True,
                               timeout=PATIENCE_S, stdin=subprocess.DEVNULL)
         if status not in (None, done.returncode):
             self.fail(f"{words} ended with {done.returncode}, not {status}\n{done.stdout}\n{done.stderr}\n{self.found()}")
@@ -187,6 +188,30 @@ class Runs(Tool):
         lines[at] = json.dumps(line)
         (out / "history.jsonl").write_text("\n".join(lines) + "\n")
         self.run_tool("check", out, status=1)
+
+    def test_without_the_libraries(self):
+        """Their faults fail the run. Faults that are unavailable for another reason are left out."""
+        installed = self.folder / "usr"
+        (installed / "bin").mkdir(parents=True)
+        for name in programs.PROGRAMS:
+            (installed / "bin" / name).symlink_to(programs.path(BUILD, name))
+
+        def expect_failure(kind, *words):
+            out = tempfile.mkdtemp(dir=self.folder)
+            done = self.run_tool(*words, "--out", out, status=3, build=installed)
+            self.assertRegex(done.stdout + done.stderr, f"(?s)needed for .*{kind}.*the package holdfast-faults")
+
+        for kind in ("slow-disk", "disk-full", "clock-jump"):
+            self.scenario.write_text(SHORT + f"at 2s inject {kind} n2 for 1s\n")
+            expect_failure(kind, "run", self.scenario)
+        self.scenario.write_text(SHORT + "[nemesis]\nkinds = pause slow-disk\n")
+        expect_failure("slow-disk", "run", self.scenario)
+        expect_failure("slow-disk", "soak", "--minutes", 1)
+        expect_failure("slow-disk", "matrix", "--sample", 1)
+
+        self.scenario.write_text(SHORT + "at 2s inject failpoint n2 for 1s\n")
+        done = self.run_tool("run", self.scenario, "--out", self.folder / "good", status=0, build=installed)
+        self.assertIn("left out: failpoint", done.stdout)
 
     def test_interrupted(self):
         """It ends soon, leaves nothing running and says what there was; a fault was active."""

@@ -99,6 +99,10 @@ class Fault:
 
     # ---- what callers use ----
 
+    def needs_libraries(self) -> bool:
+        """Whether it uses the fault-injection libraries with these parameters on this stand."""
+        return self.preloads
+
     def inject(self, target=None, before=None):
         """Acts now. Bounded: returns within some seconds, when the fault is in force. Returns self.
         before(self): called when the victims are known and nothing is done yet; what it raises ends it."""

@@ -52,6 +52,9 @@ class KernelFault(DiskFault):
     def missing(cls, stand):
         return needs.missing(["own-disk"], stand) and needs.missing(["faultio"], stand)
 
+    def needs_libraries(self) -> bool:
+        return self.how != self.real and not self.is_real()
+
     def is_real(self):
         return self.how in ("auto", self.real) and self.stand.own_disks
 

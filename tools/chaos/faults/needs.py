@@ -78,6 +78,7 @@ def has_workers(gateway_options):
 WITHOUT = "the nodes of this cluster run without the fault-injection libraries"
 NO_FAILPOINTS = "needs programs built with -Dfailpoints=true"
 NO_LIBRARIES = "needs libfaultio and libfaultclock (Debian: holdfast-faults)"
+INSTALL_LIBRARIES = "install the package holdfast-faults, or in a source checkout build all targets"
 STAND = {
     "namespaces": (lambda s: s.network_kind == "namespaces", "this cluster does not use network namespaces"),
     "proxy": (lambda s: s.network_kind == "proxy", "this cluster does not use the proxy network"),
@@ -91,6 +92,10 @@ STAND = {
     "relay": (lambda s: s.relays, "this cluster has no relay"),
     "failpoints": (lambda s: s.failpoints, NO_FAILPOINTS),
 }
+
+
+def describe_lack(kinds: set[str]) -> str:
+    return f"libfaultio and libfaultclock are missing, and are needed for {', '.join(sorted(kinds))}"
 
 
 def missing(needs, stand):
