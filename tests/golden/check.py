@@ -167,7 +167,7 @@ def check(build, directory):
 
 def main():
     build = pathlib.Path(sys.argv[1])
-    for directory in [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("v*")):
+    for directory in [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("format*-*")):
         check(build, directory)
 
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that holdfastctl gives programs what an earlier release gave them: JSON, `-o plain` and exit statuses.
+"""Checks that holdfastctl gives programs what earlier releases gave them: JSON, `-o plain` and exit statuses.
 
-    cli.py BUILD FOLDER             runs cli_script.py with the programs in BUILD and compares with FOLDER/output.jsonl
-    cli.py --record BUILD FOLDER    writes FOLDER/output.jsonl and FOLDER/commands.txt; BUILD is that of the release
+    cli.py BUILD                    runs cli_script.py once with the programs in BUILD, and compares with each cli-COMMIT/
+    cli.py --record COMMIT BUILD    writes output.jsonl and commands.txt in cli-COMMIT/; BUILD is that of the release
 
 An object may have new members, and a row of `-o plain` may have new columns at its end. Any other difference fails.
 A recording has a placeholder such as `<number>` wherever cli_script.py declares that a value varies.
@@ -34,6 +34,7 @@ from private_pg import PrivatePostgres  # noqa: E402
 from processes import PATIENCE_S, Process, free_port, wait_until  # noqa: E402
 
 FORMATS = ("json", "plain")
+INPUTS = HERE / "cli-feda2b08"
 STOCK_BETTER_S = 10  # engine/sales/stock_report.c
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{3})?Z"
 FIXED_TIME = r"(?:2020|21\d\d)-01-01T00:00:00(?:\.000)?Z"  # those that the script names
@@ -58,16 +59,16 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 class Run:
     """One cluster, on which the script runs in one output format."""
 
-    def __init__(self, build: pathlib.Path, inputs: pathlib.Path, folder: pathlib.Path, postgres: PrivatePostgres,
-                 receiver: str) -> None:
+    def __init__(self, build: pathlib.Path, folder: pathlib.Path, postgres: PrivatePostgres, receiver: str) -> None:
         self.build, self.folder, self.postgres = build, folder, postgres
         self.url = postgres.database(folder.name)
         self.processes: list[Process] = []
-        self.names = {"dir": str(folder), "inputs": str(inputs), "build": str(build), "receiver": receiver,
+        self.names = {"dir": str(folder), "inputs": str(INPUTS), "build": str(build), "receiver": receiver,
                       "closed": f"127.0.0.1:{free_port()}", **cli_script.NAMES}
         self.names.update({f"{kind}{n}": f"127.0.0.1:{free_port()}" for kind in ("raft", "node") for n in range(1, 5)})
         files = {**cli_script.FILES, "servers": f"second {postgres.database(folder.name + '2')}\n"}
         for name, text in files.items():
+            (folder / name).parent.mkdir(exist_ok=True)
             programs.write_private(folder / name, text)
         self.environment = {
             **{k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG", "XDG_"))},
@@ -152,6 +153,13 @@ class Run:
         self.wait("outbox list", lambda sinks: [(s["retry"], s["delivered_to"]) for s in sinks] == [(1, newest), (0, newest)])
         relay.stop()
 
+    def back_up(self) -> None:
+        """Runs the backup service until its folder can be restored."""
+        service = self.spawn("holdfastctl", "backup", "run", self.fill("$dir/continuous"), "--no-postgres", *self.fill(
+            "--endpoints $node1 --cluster-key-file $dir/ann.credential").split())
+        self.wait(self.fill("backup verify $dir/continuous"), bool)
+        service.stop()
+
     def command(self, line: str, remarks: list[str], output: str) -> dict:
         arguments = [*map(self.fill, shlex.split(line)), "-o", output]
         done = self.ctl(*arguments)
@@ -165,10 +173,10 @@ class Run:
             return {"exit": done.returncode, "out": json.loads(text), "stderr": done.stderr}
         return {"exit": done.returncode, "out": [row.split("\t") for row in text.splitlines()], "stderr": done.stderr}
 
-    def play(self, output: str) -> list[dict]:
+    def play(self, release: str, output: str) -> list[dict]:
         results = []
         try:
-            for line, remarks in steps():
+            for line, remarks in steps(release):
                 if line.startswith("!"):
                     action, *arguments = self.fill(line).split()[1:]
                     getattr(self, action)(*arguments)
@@ -184,17 +192,17 @@ class Run:
         return results
 
 
-def steps() -> Iterator[tuple[str, list[str]]]:
-    for text in filter(None, cli_script.SCRIPT.splitlines()):
+def steps(release: str) -> Iterator[tuple[str, list[str]]]:
+    for text in filter(None, cli_script.SCRIPTS[release].splitlines()):
         line, _, remarks = text.partition(" # ")
         yield line, remarks.split()
 
 
-def commands() -> list[tuple[str, list[str]]]:
-    return [step for step in steps() if not step[0].startswith("!")]
+def commands(release: str) -> list[tuple[str, list[str]]]:
+    return [step for step in steps(release) if not step[0].startswith("!")]
 
 
-def play(build: pathlib.Path, inputs: pathlib.Path) -> dict[str, list[dict]]:
+def play(build: pathlib.Path, release: str) -> dict[str, list[dict]]:
     """Returns the result of each command, by output format."""
     with contextlib.ExitStack() as stack:
         postgres = stack.enter_context(PrivatePostgres())
@@ -208,8 +216,8 @@ def play(build: pathlib.Path, inputs: pathlib.Path) -> dict[str, list[dict]]:
         runs = {}
         for output in FORMATS:
             (folder / output).mkdir()
-            run = Run(build, inputs, folder / output, postgres, f"127.0.0.1:{receiver.server_port}")
-            runs[output] = pool.submit(run.play, output)
+            run = Run(build, folder / output, postgres, f"127.0.0.1:{receiver.server_port}")
+            runs[output] = pool.submit(run.play, release, output)
         return {output: run.result() for output, run in runs.items()}
 
 
@@ -306,39 +314,50 @@ def uncovered(folder: pathlib.Path, golden: list[dict]) -> Iterator[str]:
             yield f"`{name}` must either print data in the recording or be listed in NOT_PINNED"
 
 
-def check(build: pathlib.Path, folder: pathlib.Path) -> int:
+def compare(release: str, played: dict[str, list[dict]]) -> Iterator[str]:
+    """Yields each difference from the recording of a release, whose commands are the first of those that were played."""
+    folder = HERE / f"cli-{release}"
     golden = [json.loads(line) for line in (folder / "output.jsonl").read_text().splitlines()]
-    if [step["command"] for step in golden] != [line for line, _ in commands()]:
-        sys.exit("cli_script.py differs from the recording: record it again with a build of the release (README.md)")
-    faults = list(uncovered(folder, golden))
-    for output, results in play(build, folder).items():
-        for step, (line, remarks), result in zip(golden, commands(), results, strict=True):
+    if [step["command"] for step in golden] != [line for line, _ in commands(release)]:
+        yield "cli_script.py differs from the recording: record it again with a build of the release (README.md)"
+        return
+    yield from uncovered(folder, golden)
+    for output, results in played.items():
+        for step, (line, remarks), result in zip(golden, commands(release), results[:len(golden)], strict=True):
             old = step[output]
             if result["exit"] != old["exit"]:
-                faults.append(f"{line}: {output}: exit status {result['exit']}, was {old['exit']}\n{result['stderr']}")
+                yield f"{line}: {output}: exit status {result['exit']}, was {old['exit']}\n{result['stderr']}"
             else:
                 any_rows = "rows=any" in remarks or "rows=first" in remarks
-                faults += [f"{line}: {fault}" for fault in differences(old["out"], result["out"], output, any_rows)]
-    print("\n".join(faults) or f"{len(golden)} commands print what they printed in {folder.name}")
+                yield from (f"{line}: {fault}" for fault in differences(old["out"], result["out"], output, any_rows))
+
+
+def check(build: pathlib.Path) -> int:
+    releases = list(cli_script.SCRIPTS)
+    played = play(build, releases[-1])
+    faults = [f"{release}: {fault}" for release in releases for fault in compare(release, played)]
+    print("\n".join(faults) or f"{len(commands(releases[-1]))} commands print what they printed in {' and '.join(releases)}")
     return 1 if faults else 0
 
 
-def record(build: pathlib.Path, folder: pathlib.Path) -> None:
+def record(build: pathlib.Path, release: str) -> None:
+    folder = HERE / f"cli-{release}"
+    folder.mkdir(exist_ok=True)
     usage = subprocess.run([programs.path(build, "holdfastctl"), "--help"], capture_output=True, text=True, check=True).stdout
-    names = re.findall(r"^  (\S+(?: \S+)?)  ", usage.partition("\nCommands:\n")[2].partition("\nOptions")[0], re.MULTILINE)
+    names = re.findall(r"^  (\w\S*(?: \S+)?)  ", usage.partition("\nCommands:\n")[2], re.MULTILINE)
     (folder / "commands.txt").write_text("".join(name + "\n" for name in names))
-    results = play(build, folder)
+    results = play(build, release)
     golden = [{"command": line, **{output: recording(line, remarks, output, results[output][i]) for output in FORMATS}}
-              for i, (line, remarks) in enumerate(commands())]
+              for i, (line, remarks) in enumerate(commands(release))]
     (folder / "output.jsonl").write_text("".join(json.dumps(step) + "\n" for step in golden))
 
 
 def main() -> int:
-    build, folder = (pathlib.Path(argument).resolve() for argument in sys.argv[-2:])
+    build = pathlib.Path(sys.argv[-1]).resolve()
     if sys.argv[1] == "--record":
-        record(build, folder)
+        record(build, sys.argv[2])
         return 0
-    return check(build, folder)
+    return check(build)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,8 @@ address, a path or an id. Remarks follow ` # `:
 NOT_PINNED = {
     "completion": "prints a shell script in every output format",
     "node metrics": "prints the Prometheus text format in every output format",
+    "backup run": "is a service, and only logs",
+    "serve": "is a service, and only logs",
 }
 
 # JSON members of any command of which only the type is pinned. Times and unnamed order ids are recognised by their form.
@@ -20,12 +22,13 @@ VARYING_MEMBERS = """
 detail cure error log_index created_index changed_index raised_index applied_index commit_index checkpoint_index last_index
 first_index match_index index term last_term sequence digest from_digest bytes blocks commit duration_ms paused_ms secret
 postgres_url format format_newest readers events_first events_next events_total last_event delivered_to persist_lag_ms
+backup_warning
 """.split()
 
 # The same for single commands: JSON members, and columns of `-o plain` counted from 1. `numbers` stands for every number.
 # A leading `?` also leaves the type open. They vary between runs, hosts or releases, or are text for people.
 VARYING = {
-    "version": "version 2 3",
+    "version": "version 2 3 4",
     "key add": "id sha256 key 3 4",
     "check": "?cure 3 ?4",
     "cluster init": "6",
@@ -37,8 +40,8 @@ VARYING = {
     **dict.fromkeys(("eligibility grant", "eligibility revoke", "denylist add", "denylist remove"), "5"),
     **dict.fromkeys(("line leave", "credential revoke"), "4"),
     **dict.fromkeys(("line enter", "line show", "line list"), "entry_id 9"),
-    **dict.fromkeys(("order place", "order replace", "order extend", "order set", "order cancel", "order pay", "order refund"),
-                    "6"),
+    **dict.fromkeys(("order place", "order replace", "order extend", "order set", "order cancel", "order pay", "order refund",
+                     "order exchange"), "6"),
     "webhook add": "4",
     "webhook test": "id 4 5 6",
     "webhook rotate-secret": "2",
@@ -49,7 +52,13 @@ VARYING = {
     "shard list": "4 5",
     "shard move": "rows 3 4 5",
     "persist status": "3 4 6",
-    "persist adopt": "numbers",
+    "persist adopt": "numbers description command",
+    "cluster resume": "description command 6 7",
+    "backup verify": "numbers",
+    "backup restore": "3 5 6",
+    "setup": "action 2",
+    "config export": "mode owner group 2 3 4",
+    "config import": "path mode owner group 1 2 3 4",
     "audit": "4",
     "status": "used max 3 6 13",
     "top": "numbers disk version ?commit_p50_us ?commit_p99_us ?write_us ?5 ?6",
@@ -79,6 +88,8 @@ FILES = {
     "root.key": "5e" * 32 + "\n",
     "known-keys": "anna support 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n",
     "stock.csv": "sku,title,received\nC,Cable,1\n",
+    "count.csv": "sku,stock,committed\nlarge,20,1\nsmall,many,0\n",
+    "etc/ctl.ini": "[holdfastctl]\ntimeout = 5s\n",
     "wrong.ini": "[holdfastd]\nno-such-option = 1\n",
     "small.ini": "[holdfastd]\n" + SMALL,
 }
@@ -97,7 +108,7 @@ election-timeout = {timeout}
 """ + SMALL
 
 OPEN = "--opens 2020-01-01T00:00:00Z --closes 2120-01-01T00:00:00Z"
-SCRIPT = f"""
+FEDA2B08 = f"""
 version
 no-such-command
 sku
@@ -347,3 +358,49 @@ demo up --dir $dir/demo --nodes 1 --no-postgres --node-config $dir/small.ini
 demo status --dir $dir/demo # rows=any
 demo down --dir $dir/demo --wipe --yes
 """
+
+# What 3e526ac3 added, on the restored cluster.
+ADDED_IN_3E526AC3 = f"""
+! start 1 10s $restored
+! ready
+cluster resume --dry-run # rows=any
+cluster resume --yes # rows=any
+cluster resume --yes
+! settle
+webhook clear-warning
+
+sku put small --title Small
+sku put large --title Large
+sku adjust small +10
+sku adjust large +10
+sku put pair --part small=2
+sku get pair
+sale put shirts --currency EUR --offer small=250 --offer large=300 --offer pair=400 {OPEN}
+sale put shirts --line-hold 10m --pending-payment-timeout 120h --buyer-exchange-until 2119-01-01T00:00:00Z
+sale get shirts
+order place shirts --user fay --line pair # =kit
+order get $kit
+order place shirts --user gus --line small # =shirt
+order set $shirt --extra Delivery=490 --extra Voucher=-100
+order pay $shirt --idempotency-key payment-3
+order exchange $shirt --line large
+order exchange $shirt --line large --waive-difference # =exchanged
+! settle
+order get $shirt
+order list --user gus
+sku import $dir/count.csv --shipped-until 2020-01-01T00:00:00Z --skip-bad-rows
+
+! back_up
+backup verify $dir/continuous # rows=first
+backup verify $dir/none
+backup restore $dir/continuous $dir/newest --no-postgres
+! stop
+
+setup --dir $dir/host --postgres none --dry-run # rows=first
+config export $dir/exported $dir/known-keys --config-dir $dir/etc --passphrase-file $dir/root.key # rows=any
+config import $dir/exported --root $dir/etc --passphrase-file $dir/root.key # rows=first
+config import $dir/exported --root $dir/etc --passphrase-file $dir/small.ini
+"""
+
+# Each script begins with the one before it, so one run of the last serves all recordings.
+SCRIPTS = {"feda2b08": FEDA2B08, "3e526ac3": FEDA2B08 + ADDED_IN_3E526AC3}

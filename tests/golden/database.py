@@ -72,7 +72,7 @@ def check(build: pathlib.Path, server: PrivatePostgres, directory: pathlib.Path)
 
 def main() -> None:
     build = pathlib.Path(sys.argv[1])
-    directories = [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("v*"))
+    directories = [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("format*-*"))
     with PrivatePostgres() as server:
         if server.url is None:
             print("skipped: PostgreSQL is not installed")

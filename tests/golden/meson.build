@@ -1,6 +1,6 @@
 # What earlier versions wrote: README.md. All read every format* directory there is.
 golden_directories = ['format1-4bd068a', 'format1-6223a82', 'format2-6223a82', 'format3-911ef5e6', 'format4-a582f06b',
-                      'format5-e9a868d0']
+                      'format5-e9a868d0', 'format5-3e526ac3']
 golden_paths = []
 decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
@@ -30,8 +30,7 @@ foreach data_format : ['1', '2', '3', '4', '5']
     args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
     suite: 'main', timeout: 180, depends: [first_format, holdfast_gateway, holdfastctl])
 endforeach
-# What holdfastctl of that commit printed for programs.
-test('golden-cli-feda2b08', find_program('python3'),
-  args: [files('cli.py'), meson.project_build_root(), meson.current_source_dir() / 'cli-feda2b08'],
+# What holdfastctl of each release in cli_script.py printed for programs.
+test('golden-cli', find_program('python3'), args: [files('cli.py'), meson.project_build_root()],
   suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
 test('golden-columns', find_program('python3'), args: files('columns.py'), suite: 'tidy')

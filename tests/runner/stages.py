@@ -65,6 +65,7 @@ FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true",), ta
     "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
 FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
 
+EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3")
 PACKAGES = ("integrations/client", "integrations/checkout")
 WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 
@@ -85,7 +86,7 @@ STAGES = {
                    "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
-                     prepare=(("tests/support/earlier_build.py", GCC.folder, "4bd068a", "6223a82", "feda2b08"),)),
+                     prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),
     "faults": Stage(GCC, (Run(("sim-long",), perturb=True), clusters("faults")), further_builds=(FAILPOINTS,)),
     "lint": Stage(GCC, (Run(("lint",)),), setup="lint",
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),

@@ -59,7 +59,7 @@ def main() -> None:
             apply_first(server, url, stage)
         for first in range(0, SHARDS, 32):
             server.sql(f"SELECT holdfast.create_shards({first}, {first + 31})", url)
-        for dump in sorted((harness.ROOT / "tests/golden").glob("v*/database.sql.xz")):
+        for dump in sorted((harness.ROOT / "tests/golden").glob("format*/database.sql.xz")):
             others[dump.parent.name] = url = server.database(dump.parent.name)
             server.load(url, lzma.decompress(dump.read_bytes()))
             if server.sql("SELECT max(version) FROM holdfast.schema_migrations", url) == newest:
