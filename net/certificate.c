@@ -112,14 +112,14 @@ static void copy_name(X509 *leaf, struct certificate_info *info)
     }
 }
 
-static bool check_leaf(const struct source *from, X509 *leaf, int64_t wall_ms)
+static bool check_leaf(const struct source *from, X509 *leaf, int64_t wall_ms, bool accepts_expired)
 {
     char when[CLOCK_RFC3339_SIZE];
     int64_t begins_ms = time_ms(X509_get0_notBefore(leaf));
     from->info->begins_ms = begins_ms;
     from->info->expires_ms = time_ms(X509_get0_notAfter(leaf));
     copy_name(leaf, from->info);
-    if (from->info->expires_ms <= wall_ms) {
+    if (from->info->expires_ms <= wall_ms && !accepts_expired) {
         clock_format_rfc3339(from->info->expires_ms, when);
         return refuse(from, "the certificate for %s expired at %s; renew it", from->info->name,
                       when);
@@ -152,7 +152,8 @@ static bool use_intermediates(const struct source *from, BIO *content, SSL_CTX *
            refuse(from, "an intermediate certificate is damaged or incomplete");
 }
 
-static bool use_chain(const struct source *from, SSL_CTX *context, int64_t wall_ms)
+static bool use_chain(const struct source *from, SSL_CTX *context, int64_t wall_ms,
+                      bool accepts_expired)
 {
     BIO *content = read_file(from);
     if (content == NULL) {
@@ -163,7 +164,7 @@ static bool use_chain(const struct source *from, SSL_CTX *context, int64_t wall_
     if (leaf == NULL) {
         refuse(from, "the file has no complete certificate in PEM format, which begins with "
                      "-----BEGIN CERTIFICATE-----");
-    } else if (check_leaf(from, leaf, wall_ms)) {
+    } else if (check_leaf(from, leaf, wall_ms, accepts_expired)) {
         good = SSL_CTX_use_certificate(context, leaf) == 1
                    ? use_intermediates(from, content, context)
                    : refuse(from,
@@ -203,12 +204,13 @@ static bool use_key(const struct source *from, SSL_CTX *context, const char *cha
 }
 
 bool certificate_load(SSL_CTX *context, const char *chain_path, const char *key_path,
-                      int64_t wall_ms, struct certificate_info *info)
+                      int64_t wall_ms, bool accepts_expired, struct certificate_info *info)
 {
     const struct source chain = {"tls-cert-file", chain_path, info};
     const struct source key = {"tls-key-file", key_path, info};
     ERR_clear_error();
-    bool good = use_chain(&chain, context, wall_ms) && use_key(&key, context, chain_path);
+    bool good =
+        use_chain(&chain, context, wall_ms, accepts_expired) && use_key(&key, context, chain_path);
     ERR_clear_error();
     return good;
 }

@@ -16,8 +16,9 @@ struct certificate_info {
 
 /* Reads both PEM files, which may be the same file, and installs them in the context. Returns false
  * and sets info->error if a file cannot be read or parsed, if the key does not belong to the
- * certificate, or if the certificate is not valid for a TLS server at wall_ms. */
+ * certificate, or if the certificate is not valid for a TLS server at wall_ms. With accepts_expired,
+ * one that was valid earlier passes. */
 bool certificate_load(SSL_CTX *context, const char *chain_path, const char *key_path,
-                      int64_t wall_ms, struct certificate_info *info);
+                      int64_t wall_ms, bool accepts_expired, struct certificate_info *info);
 
 #endif

@@ -133,6 +133,12 @@ static bool check_https_options(void)
     return true;
 }
 
+/* An expired certificate can be renewed only while the gateway runs and answers the authority's challenges. */
+static struct tls_server *open_certificate(void)
+{
+    return tls_server_open(given.tls_cert_file, given.tls_key_file, given.acme_dir != NULL);
+}
+
 /* Sets *tls, to NULL if the options ask for plain HTTP. Returns 0, or -1 after logging. */
 static int open_tls(struct tls_server **tls)
 {
@@ -147,7 +153,7 @@ static int open_tls(struct tls_server **tls)
         log_error("HTTPS needs both tls-cert-file and tls-key-file; they may name the same file");
         return -1;
     }
-    *tls = tls_server_open(given.tls_cert_file, given.tls_key_file);
+    *tls = open_certificate();
     return *tls != NULL ? 0 : -1;
 }
 
@@ -268,7 +274,7 @@ bool settings_reload(void)
 
 bool settings_load_certificate(void)
 {
-    struct tls_server *next = tls_server_open(given.tls_cert_file, given.tls_key_file);
+    struct tls_server *next = open_certificate();
     if (next != NULL) {
         tls_server_close(held.tls);
         held.tls = next;

@@ -115,11 +115,11 @@ static void warn_of_expiry(struct tls_server *t, uint64_t monotonic_ms)
 }
 
 /* versions: of the files before they are read, so that a change meanwhile causes another load. */
-static bool load(struct tls_server *t, const struct versions *versions,
+static bool load(struct tls_server *t, const struct versions *versions, bool accepts_expired,
                  struct certificate_info *info)
 {
     SSL_CTX *next = create_context();
-    if (!certificate_load(next, t->paths[0], t->paths[1], clock_wall_ms(), info)) {
+    if (!certificate_load(next, t->paths[0], t->paths[1], clock_wall_ms(), accepts_expired, info)) {
         SSL_CTX_free(next);
         return false;
     }
@@ -144,14 +144,15 @@ static bool load(struct tls_server *t, const struct versions *versions,
     return true;
 }
 
-struct tls_server *tls_server_open(const char *chain_path, const char *key_path)
+struct tls_server *tls_server_open(const char *chain_path, const char *key_path,
+                                   bool accepts_expired)
 {
     struct certificate_info info;
     struct tls_server *t = check_calloc(1, sizeof *t);
     t->paths[0] = check_strdup(chain_path);
     t->paths[1] = check_strdup(key_path);
     struct versions versions = read_versions(t);
-    if (!load(t, &versions, &info)) {
+    if (!load(t, &versions, accepts_expired, &info)) {
         log_error("%s", info.error);
         tls_server_close(t);
         return NULL;
@@ -177,7 +178,7 @@ static bool poll_files(struct tls_server *t)
         t->failures = 0;
         return false;
     }
-    if (load(t, &versions, &info)) {
+    if (load(t, &versions, false, &info)) {
         return true;
     }
     t->failures = memcmp(&versions, &t->refused, sizeof versions) == 0 ? t->failures + 1 : 1;

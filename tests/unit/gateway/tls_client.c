@@ -28,7 +28,7 @@ struct tls_server *tls_client_open_server(const char *directory)
     CHECK(PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL) == 1 && fclose(file) == 0);
     X509_free(certificate);
     EVP_PKEY_free(key);
-    struct tls_server *server = tls_server_open(path, path);
+    struct tls_server *server = tls_server_open(path, path, false);
     CHECK(server != NULL);
     return server;
 }

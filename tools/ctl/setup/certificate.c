@@ -118,7 +118,7 @@ static bool check_files(const struct setup *s, const char *chain, const char *ke
     struct certificate_info info = {0};
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     CHECK(context != NULL);
-    bool good = certificate_load(context, chain, key, clock_wall_ms(), &info);
+    bool good = certificate_load(context, chain, key, clock_wall_ms(), false, &info);
     X509 *own = good ? SSL_CTX_get0_certificate(context) : NULL;
     if (!good) {
         ctl_say("the gateway cannot use the certificate: %s", info.error);
