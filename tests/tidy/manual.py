@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks what can go stale in the manual: paths, commands and their flags, counts, dates in examples, and lengths.
+"""Checks what can go stale in the manual: paths, commands, flags, counts, dates in examples, exposed secrets, and lengths.
 
 Usage: manual.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 """
@@ -24,6 +24,8 @@ OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
 COUNTS = {"planted bugs": "tests/planted/*/*.patch", "fuzz targets": "tests/fuzz/fuzz_*.c"}
 # A sale whose example has a fixed date stops working on that day.
 FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['\"]?20\d\d-")
+# A redirection creates a file that every user can read, unless the umask was set.
+SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credential|tar|dump)\b)", re.IGNORECASE)
 WORDS_MAX = {"docs/guides/first-drop.md": 1500}  # Commands count too.
 
 Line = tuple[str, str]  # The place as path:line, and the text.
@@ -93,6 +95,16 @@ def fixed_dates(lines: list[Line]) -> Iterator[str]:
     return (f"{place}: this example has a date that will pass" for place, line in lines if FIXED_DATE.search(line))
 
 
+def exposed_secrets(lines: list[Line]) -> Iterator[str]:
+    is_exposed = False
+    for place, line in lines:
+        if line.lstrip().startswith("```"):
+            is_exposed = line.strip() in ("```", "```sh")
+        is_exposed = is_exposed and "umask 077" not in line
+        if is_exposed and SECRET_OUTPUT.search(line):
+            yield f"{place}: every user can read this file; pipe into install -m 600 /dev/stdin FILE"
+
+
 def lengths(root: pathlib.Path) -> Iterator[str]:
     for name, limit in WORDS_MAX.items():
         if (root / name).exists() and (words := len((root / name).read_text().split())) > limit:
@@ -104,7 +116,7 @@ def main() -> int:
     files = tracked(root)
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(root, pages), *commands(root, pages),
-                *counts(root, pages), *fixed_dates(pages), *lengths(root)]
+                *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages), *lengths(root)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
 

@@ -23,6 +23,9 @@ CASES = [
     ("README.md", "1 fuzz targets", None),
     ("README.md", "16 fuzz targets", "there are 1 fuzz targets"),
     ("README.md", "--opens 2031-01-01T00:00:00Z", "a date that will pass"),
+    ("README.md", "```sh\ntar -c . > ~/config.tar\n```", "every user can read"),
+    ("README.md", "```sh\numask 077\n```\n```sh\nopenssl rand 8 >a.secret\n```", "every user can read"),
+    ("README.md", "```sh\numask 077\nopenssl rand 8 >a.secret\n```", None),
     ("docs/guides/first-drop.md", "word " * 1500, None),
     ("docs/guides/first-drop.md", "word " * 1501, "1501 words"),
 ]
