@@ -41,7 +41,7 @@ services:
     stop_grace_period: 60s
     restart: unless-stopped
 
-  # Writes the configuration and the secrets. Later runs change nothing, and fail if the data volume was emptied.
+  # Writes the configuration and the secrets. Later runs apply changed flags, and fail if the data volume was emptied.
   setup:
     <<: *holdfast
     build:

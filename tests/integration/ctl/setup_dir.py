@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""`holdfastctl setup --dir`: questions, files, repetition, bundles and wrong answers. tests/integration/setup has the same
-command on hosts with systemd.
+"""`holdfastctl setup --dir`: questions, files, repetition, bundles, and answers that are wrong or corrected.
+tests/integration/setup has the same command on hosts with systemd.
 
 Usage: setup_dir.py BUILD [TEST...]
 """
+import contextlib
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -31,6 +33,11 @@ ONE = ("--dir", "d", "--hosts", "localhost", "--postgres", "none", "--yes")
 THREE = ("--dir", "d", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", "none", "--yes")
 
 
+def names_in(certificate):
+    return subprocess.run(["openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", certificate], capture_output=True,
+                          text=True, check=True).stdout
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-setup-", dir="/var/tmp"))  # `check` refuses a tmpfs
@@ -45,7 +52,7 @@ class Case(unittest.TestCase):
         done = self.setup(*words, **more)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stderr, r"ok +configuration +holdfast-gateway accepts .*/admin.ini")
-        self.assertNotRegex(done.stderr, r"(?m)^(wrong|warning) +(configuration|certificate|key|postgresql)")
+        self.assertNotRegex(done.stderr, r"(?m)^(wrong|warning) +(configuration|certificate|key|postgresql|setup)")
         return done
 
     def tree(self):
@@ -58,6 +65,46 @@ class Case(unittest.TestCase):
         self.assertIn(message, done.stderr)
         self.assertEqual(self.tree(), before)
         return done
+
+    def edit(self, name, old, new):
+        text = (self.dir / name).read_text()
+        self.assertIn(old, text)
+        (self.dir / name).write_text(text.replace(old, new))
+
+    def correct(self, *words, **more):
+        """Runs setup with these flags alone, and returns the names of the files that it has changed."""
+        before = self.tree()
+        self.printed = self.finish("--dir", "d", "--yes", *words, **more).stderr
+        after = self.tree()
+        self.assertEqual(json.loads(self.setup("--dir", "d", "--dry-run", "-o", "json", *words, **more).stdout), [])
+        return {name[2:] for name in {*before, *after} if before.get(name, 0) != after.get(name, 0)} - {"setup.json"}
+
+    def findings(self, subject):
+        done = subprocess.run([CTL, "check", "-o", "json"], env={**ENVIRONMENT, "HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")},
+                              capture_output=True, text=True, check=False)
+        return [row for row in json.loads(done.stdout) if row["subject"] == subject and row["verdict"] != "ok"]
+
+    def follow(self, command, **environment):
+        """Carries out advice word for word."""
+        path = f"{CTL.parent}:{os.environ['PATH']}"
+        done = subprocess.run(["bash", "-eo", "pipefail", "-c", command], env={**ENVIRONMENT, "PATH": path, **environment},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    @contextlib.contextmanager
+    def serving(self):
+        with subprocess.Popen([CTL, "serve", self.dir], env=ENVIRONMENT, stderr=subprocess.DEVNULL) as serve:
+            try:
+                yield
+            finally:
+                serve.terminate()
+
+    def ctl(self, *words):
+        return CLI.ctl(*words, environment={"HOLDFAST_CONTEXT": str(self.dir / "ctl.ini")})
+
+    def wait_until_ready(self):
+        ready = ["curl", "-sf", "--noproxy", "*", "-o", "/dev/null", "http://127.0.0.1:8082/readyz"]
+        wait("a ready gateway", lambda: subprocess.run(ready, check=False).returncode == 0)
 
     def interrupt(self, *missing):
         """Leaves what a setup leaves that is killed before it has written these files."""
@@ -99,13 +146,13 @@ class OneHost(Case):
         self.assertEqual(self.tree(), before)
         missing = self.setup(*ONE, HOLDFAST_CONTEXT="/no/ctl.ini")
         self.assertEqual((missing.returncode, missing.stdout), (2, ""))
-        self.refuses("gateway.ini", *ONE, "--domain", "other.example")
         self.refuses("cannot reach a node at 127.0.0.1", "--dir", "d", "--hosts", "localhost,b,c")
 
         configuration = self.dir / "backup.conf"
         configuration.write_text(configuration.read_text().replace("/d/backup\n", "/moved\n"))
-        summary = json.loads(self.finish(*ONE, "--backup-dir", "d/backup", "-o", "json").stdout)
-        self.assertEqual(summary["backup_dir"], str(self.folder / "moved"))
+        done = self.finish(*ONE, "--backup-dir", "d/backup", "-o", "json")
+        self.assertEqual(json.loads(done.stdout)["backup_dir"], str(self.folder / "moved"))
+        self.assertIn("only repeats the earlier answer", done.stderr)
         self.assertTrue((self.folder / "moved").is_dir())
 
         # Without its data, the host never gets the permission to found a cluster again.
@@ -123,9 +170,15 @@ class OneHost(Case):
         whole = self.tree()
         self.assertEqual(whole["d/.holdfast-notes"], b"mine")
         self.interrupt("api-keys", "self-signed.crt", "gateway.credential", "backup.credential", "node.ini", "backup.conf")
-        self.refuses("no service has started yet", *ONE, "--domain", "other.example")
         self.finish("--dir", "d", "--yes")
         self.assertEqual(self.tree(), whole)
+
+        # The answer that made it fail can be corrected.
+        self.interrupt("self-signed.crt", "admin.ini", "backup.conf")
+        self.finish(*ONE, "--domain", "other.example:9443", "--backup-dir", "disk")
+        self.assertEqual({name for name, content in self.tree().items() if content != whole.get(name)},
+                         {"d/gateway.ini", "d/backup.conf", "d/tls.pem", "d/self-signed.crt", "d/setup.json"})
+        self.assertIn("DNS:other.example", names_in(self.dir / "self-signed.crt"))
 
     def test_questions(self):
         terminal = Terminal([CTL, "setup", "--dir", self.dir], ENVIRONMENT)
@@ -156,7 +209,8 @@ class OneHost(Case):
         self.assertEqual((self.dir / "gateway.credential").stat().st_mode & 0o077, 0)
         self.assertIn("already set up", self.finish(*ONE, "--shop-system", "yes").stderr)
         self.assertEqual(self.tree(), after)
-        self.refuses("gateway/NAME", *ONE, "--shop-system", "no")
+        self.assertEqual(self.correct("--shop-system", "no"), {"gateway.credential"})
+        self.assertEqual((self.dir / "gateway.credential").read_bytes(), before["d/gateway.credential"])
 
     def test_wrong_answers(self):
         for message, words in (
@@ -198,7 +252,7 @@ class OneHost(Case):
         self.refuses("private key", *ONE, "--certificate", "good.crt")
         self.refuses("not for shop.example", *ONE, "--certificate", "good.crt,good.key", "--domain", "shop.example")
 
-        # Only the self-signed certificate is ever replaced. This key was saved on Windows, without a last line break.
+        # This key was saved on Windows, without a last line break.
         self.finish(*ONE)
         self.refuses("expired at", *ONE, "--certificate", "expired.crt,expired.key")
         key = self.folder / "good.key"
@@ -206,7 +260,108 @@ class OneHost(Case):
         self.finish(*ONE, "--certificate", "good.crt,good.key")
         self.assertIn((self.folder / "good.crt").read_text(), (self.dir / "tls.pem").read_text())
         self.assertFalse((self.dir / "self-signed.crt").exists())
-        self.refuses("tls.pem", *ONE, "--certificate", "other.crt,other.key")
+        first = (self.dir / "tls.pem").read_bytes()
+        self.assertEqual(self.correct("--certificate", "other.crt,other.key"), {"tls.pem", "tls.pem.1"})
+        self.assertEqual(((self.dir / "tls.pem.1").read_bytes(), (self.dir / "tls.pem.1").stat().st_mode & 0o77), (first, 0))
+        self.refuses("is not for shop.example", *ONE, "--domain", "shop.example")
+
+        # The same flag installs renewed files, but never older or missing ones.
+        other = str(self.folder / "other.crt"), str(self.folder / "other.key")
+        for days, changed in (300, {"tls.pem", "tls.pem.2"}), (200, set()):
+            authority.issue(*other, expires_in_s=days * DAY_S)
+            self.assertEqual(self.correct("--certificate", "other.crt,other.key"), changed)
+        os.unlink(other[0])
+        self.assertEqual(self.correct("--certificate", "other.crt,other.key"), set())
+        self.assertEqual(self.correct("--certificate", "self-signed"), {"tls.pem", "tls.pem.3", "self-signed.crt"})
+
+        # A compose file repeats its flags after the administrator has written a certificate to tls.pem.
+        (self.dir / "tls.pem").write_bytes(first)
+        self.assertEqual(self.correct("--certificate", "self-signed"), set())
+
+
+class Corrections(Case):
+    def test_answers_change_and_edits_stay(self):
+        self.finish(*ONE, "--domain", "shpo.example")
+        self.edit("gateway.ini", "listen = :8443\n", "Listen = 127.0.0.1:8443 ; not :8443 of the others\nhsts = 5m\n")
+        self.edit("backup.conf", "--keep 7d", "--keep 30d")
+        (self.dir / "gateway.ini").chmod(0o640)
+        edited = (self.dir / "gateway.ini").read_text()
+        self.refuses("This needs confirmation", "--dir", "d", "--domain", "shop.example")
+        self.assertEqual(self.correct("--domain", "shop.example"), {"tls.pem", "self-signed.crt"})
+        self.assertIn("DNS:shop.example", names_in(self.dir / "tls.pem"))
+        self.assertIn("https://shop.example:8443", self.finish(*ONE).stdout)
+
+        self.assertEqual(self.correct("--domain", "shop.example:9443"), {"gateway.ini"})
+        self.assertIn("serve is running, restart it", self.printed)
+        self.assertEqual((self.dir / "gateway.ini").read_text(), edited.replace("1:8443", "1:9443"))
+        self.assertEqual((self.dir / "gateway.ini").stat().st_mode & 0o777, 0o640)
+        self.assertEqual(self.correct("--listen-admin", "127.0.0.1:8181"), {"admin.ini"})
+        self.assertIn("\nlisten-admin = 127.0.0.1:8181\n", (self.dir / "admin.ini").read_text())
+        self.assertEqual(self.correct("--backup-dir", "d/second"), {"backup.conf", "second"})
+        self.assertRegex((self.dir / "backup.conf").read_text(), r"(?s)DIRECTORY=\S*/d/second\n.*--keep 30d")
+
+        self.refuses("port 7101 is needed for the node", *ONE, "--domain", "shop.example:7101")
+        self.refuses("must not overlap with", *ONE, "--backup-dir", "d/data/backup")
+        self.refuses("To start over with an empty shop", "--dir", "d", "--yes", "--postgres", "postgresql://a@localhost:1/b")
+        self.refuses("append them: --hosts 127.0.0.1,", *THREE)
+
+        self.edit("gateway.ini", "1:9443", "1:10443")
+        self.edit("gateway.ini", "hsts = 5m", "sign-in-url = https://shop.example/sign-in")
+        self.refuses("try: set it to :7443 there", *ONE, "--domain", "shop.example:7443")
+        self.edit("gateway.ini", "1:10443", "1:7443")
+        self.assertEqual(self.correct("--domain", "www.example:7443"), {"tls.pem", "self-signed.crt"})
+        self.assertIn("still name shop.example: sign-in-url", self.printed)
+
+    def test_a_host_that_is_set_up_starts(self):
+        self.finish(*ONE)
+        with open(self.dir / "node.ini", "a", encoding="utf-8") as file:
+            file.write("low-space = 1000000GiB\n")
+        self.edit("node.ini", re.search("low-space = .*\n", (self.dir / "node.ini").read_text())[0], "")
+        self.assertRegex(self.finish(*ONE).stderr, "wrong .* less than low-space")
+
+    def test_the_host_gets_another_address(self):
+        subprocess.run(["ip", "address", "add", "10.0.0.7/32", "dev", "lo"], check=True)
+        self.finish("--dir", "d", "--hosts", "10.0.0.7", "--postgres", "none", "--yes")
+        with self.serving():
+            self.wait_until_ready()
+            self.ctl("sku", "put", "kept")
+        subprocess.run(["ip", "address", "del", "10.0.0.7/32", "dev", "lo"], check=True)
+        self.assertEqual([(row["verdict"], row["detail"]) for row in self.findings("cluster")], [
+            ("wrong", "gateways cannot reach this host's node at 10.0.0.7:7101, because that is not an address of this host")])
+        done = self.setup("--dir", "d", "--hosts", "10.0.0.2", "--yes")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        with self.serving():
+            self.wait_until_ready()
+            self.follow(self.findings("setup")[0]["cure"])
+            self.assertEqual(self.findings("setup") + self.findings("cluster"), [])
+            self.assertIn("10.0.0.2:7001", self.ctl("member", "list").stdout)
+            self.ctl("sku", "get", "kept")
+
+    def test_check_notices_what_is_broken(self):
+        self.finish(*ONE)
+        whole = self.tree()
+        for name in "gateway.credential", "backup.credential", "admin.credential", "tls.pem":
+            (self.dir / name).unlink()
+        (self.dir / "backup").rmdir()
+        (self.dir / "root.key").chmod(0o644)
+        found = self.findings("setup")
+        for words in "restore gateway.credential", "restore backup.credential", "mode of root.key", "certificate", "d/backup":
+            self.assertIn(words, str(found))
+        self.follow(found[0]["cure"])
+        self.assertEqual({name for name in whole if self.tree()[name] != whole[name]}, {"d/tls.pem", "d/self-signed.crt"})
+        self.assertEqual(self.findings("setup") + self.findings("configuration"), [])
+
+        (self.dir / "tls.pem").write_text("damaged")
+        self.assertIn("--certificate self-signed", self.findings("setup")[0]["cure"])
+        self.assertEqual(self.correct("--certificate", "self-signed"), {"tls.pem", "tls.pem.1", "self-signed.crt"})
+
+        # A secret is never replaced by a new one, and nothing is derived from a missing one.
+        (self.dir / "root.key").unlink()
+        (self.dir / "gateway.credential").unlink()
+        before = self.tree()
+        self.setup(*ONE)
+        self.assertEqual(self.tree(), before)
+        self.assertRegex(str(self.findings("setup")), "root.key is missing.*config import")
 
 
 class Bundles(Case):
@@ -244,6 +399,27 @@ class Bundles(Case):
         self.interrupt("user.secret")
         self.refuses("needs its bundle", "--dir", "d", "--yes")
 
+    def test_files_of_other_users_are_not_adopted(self):
+        self.assertEqual(self.setup(*THREE).returncode, 0)
+        planted = self.folder / "host-2.bundle"
+        os.chown(planted, 65534, 65534)
+        self.refuses("host-2.bundle already exists, but it is not a private file", *THREE)
+        os.chown(planted, 0, 0)
+        planted.chmod(0o644)
+        self.refuses("not a private file", *THREE)
+        planted.unlink()
+        planted.symlink_to("host-1.bundle")
+        self.refuses("not a private file", *THREE)
+        planted.unlink()
+        self.folder.chmod(0o777)
+        self.refuses("every user can replace files", *THREE)
+        self.folder.chmod(0o700)
+
+        self.finish(*ONE)
+        self.interrupt()
+        os.chown(self.dir / "setup.json", 65534, 65534)
+        self.refuses("belongs to the user with the ID 65534", *ONE)
+
 
 class Growing(Case):
     def test_bundles_have_the_secrets_and_edits_are_named(self):
@@ -251,7 +427,7 @@ class Growing(Case):
         with open(self.dir / "gateway.ini", "a", encoding="utf-8") as file:
             file.write("user-token-issuer = shop\n")
         Authority(self.folder / "authority").issue(str(self.folder / "a.crt"), str(self.folder / "a.key"))
-        self.refuses("first replace the certificate", *THREE, "--certificate", "a.crt,a.key")
+        self.refuses("first change --certificate", *THREE, "--certificate", "a.crt,a.key")
         done = self.setup(*THREE)
         self.assertEqual(re.findall("your changes to .*/(.*)", done.stderr), ["gateway.ini: user-token-issuer"])
         self.assertEqual(sorted(p.name for p in self.folder.glob("*.bundle")), ["host-2.bundle", "host-3.bundle"])
@@ -296,6 +472,21 @@ class Database(Case):
             self.assertEqual({name for name, content in self.tree().items() if b" @/" in (content or b"")},
                              {"d/pgpass", "d/relay.pgpass", "d/backup.pgpass"})
 
+            # A cluster that has never run takes any empty database.
+            for name in "second", "third":
+                server.sql(f"CREATE DATABASE {name} OWNER shop ENCODING 'UTF8' TEMPLATE template0")
+            self.edit("backup.conf", "--keep 7d", "--keep 30d")
+            for name in "second", "my shop":
+                self.assertEqual(self.correct(*answers(name)[4:6], PGPASSWORD=password),
+                                 {"node.ini", "relay.ini", "backup.conf", "ctl.ini"})
+                self.assertIn("the schema is up to date", self.printed)
+
+            (self.dir / "pgpass").unlink()
+            self.follow(self.findings("setup")[0]["cure"])
+            (self.dir / "relay.pgpass").write_text("*:*:*:*:wrong\n")
+            self.assertIn("the relay cannot connect", self.findings("postgresql")[0]["detail"])
+            shutil.copy(self.dir / "pgpass", self.dir / "relay.pgpass")
+
             # The database has been used by this cluster, so a new data directory must not found it again.
             cluster_id = json.loads((self.dir / "setup.json").read_text())["cluster_id"]
             server.sql(f"INSERT INTO holdfast.cluster (cluster_id, shards) VALUES ('{cluster_id}', 4)",
@@ -304,6 +495,13 @@ class Database(Case):
             self.finish("--dir", "d", "--yes")
             self.assertIn("state waiting", (self.dir / "data/identity").read_text())
             self.refuses("orders of another holdfast cluster", *answers("my shop", "e"), PGPASSWORD=password)
+
+            # Once the node has run, the new database must have a copy of the old one.
+            (self.dir / "data/log").mkdir()
+            done = self.refuses("does not have this cluster's orders", *answers("third"), PGPASSWORD=password)
+            self.follow(re.search("env -u PGPASSWORD pg_dump .*", done.stderr)[0], PGPASSWORD=password)
+            self.correct(*answers("third")[4:6], PGPASSWORD=password)
+            self.assertRegex((self.dir / "backup.conf").read_text(), r"--keep 30d --postgres-url \S*/third\?")
 
 
 if __name__ == "__main__":

@@ -5,8 +5,10 @@
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
+import time
 
 import harness  # noqa: F401
 from certificates import DAY_S
@@ -171,6 +173,32 @@ def test_check_reports_the_certificate(stage):
     ports = check(stage, chain, key, f"listen-redirect = 127.0.0.1:{stage.node_port}\n"
                                      f"listen-monitoring = 127.0.0.1:{free_port()}")["ports"]
     assert ports.count("is free") == 3 and "for listen-redirect of holdfast-gateway, is in use by holdfastd" in ports, ports
+
+
+def test_an_expired_certificate_can_be_renewed(stage):
+    """The gateway starts with it if it answers challenges, and does not take one up while it watches the files."""
+    def expiry():
+        metrics = plain(stage, "/metrics", listener="admin").body  # a TLS client would refuse the certificate
+        return float(re.search(rb"(?m)^holdfast_tls_certificate_expiry\S* (.*)", metrics)[1])
+
+    folder = pathlib.Path(stage.path("acme-expired" + CHALLENGES))
+    folder.mkdir(parents=True)
+    (folder / "token").write_text("proof")
+    acme = stage.path("acme-expired")
+    files = issue(stage, "tls", 90, -1)
+    found = check(stage, *files, f"listen-redirect = 127.0.0.1:0\nacme-dir = {acme}")["certificate"]
+    assert found.startswith("wrong") and "expired at" in found, found
+    stage.changed = True
+    stage.gateway.stop()
+    stage.start_gateway("--listen-redirect", "127.0.0.1:0", "--acme-dir", acme)
+    stage.ports["redirect"] = int(stage.gateway.wait_for(r"listening kind=redirect .*port=(\d+)")[1])
+    assert plain(stage, CHALLENGES + "token").body == b"proof"
+    issue(stage, "tls", 90, 89)
+    assert wait_until(lambda: expiry() > time.time(), every_s=0.1)
+    issue(stage, "tls", 90, -1)
+    stage.gateway.wait_for("expired at.*the previous certificate stays in use")
+    stage.expect(200, "GET", "/livez")
+    issue(stage, "tls", 90, 89)
 
 
 def test_check_separates_warnings_from_errors(stage):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`holdfastctl setup` with wrong answers, and killed in each of its steps: mishaps.py BUILD|PACKAGE.deb
+"""`holdfastctl setup` with wrong and corrected answers, on a damaged host, and killed in each step: mishaps.py BUILD|PACKAGE.deb
 
 Exit status 77: this machine cannot run the test.
 """
@@ -18,9 +18,11 @@ from processes import wait_until
 
 SEED = 38
 SETUP = "holdfastctl setup --yes"
-# Everything that setup can change, apart from PostgreSQL.
-SURVEY = """find /etc/holdfast /etc/systemd/system /var/lib/holdfast* /mnt -xdev -printf '%p %s %u %m\\n' 2>/dev/null || true
+# Everything that setup can change, apart from PostgreSQL and the directories in which services write.
+SURVEY = """find /etc/holdfast /etc/systemd/system /var/lib/holdfast* /mnt -xdev -type d -user holdfast -prune -print -o \\
+                -type d -user holdfast-backup -prune -print -o -printf '%p %s %u %m\\n' 2>/dev/null || true
             systemctl list-units --no-legend 'holdfast*'"""
+SUBJECTS = ("setup", "configuration", "certificate", "key", "cluster", "ports", "postgresql")
 PSQL = "runuser -u postgres -- psql -XAt"
 # The metapackage alone, from a repository on the host: the server's programs are those of the machine below.
 REPOSITORY = """
@@ -49,6 +51,24 @@ class Administrator:
         assert all(re.search(message, done.stdout) for message in messages), done.stdout
         assert self.run(SURVEY) == before, done.stdout
         print(f"refused: {messages[0]}", flush=True)
+
+    def findings(self):
+        """What `check` objects to, apart from this machine's disk, memory and clock."""
+        rows = json.loads(self.run("holdfastctl check -o json 2>/dev/null || true"))
+        return [row for row in rows if row["verdict"] != "ok" and row["subject"] in SUBJECTS]
+
+    def cure(self, *problems):
+        """`check` names each problem, and the advice for the first one repairs everything."""
+        found = self.findings()
+        rows = [next((row for row in found if problem in row["detail"]), None) for problem in problems]
+        assert all(rows), found
+        self.run(rows[0]["cure"])
+        self.wait_for("curl -sf http://127.0.0.1:8083/readyz")
+        assert wait_until(lambda: not self.findings(), every_s=1), self.findings()
+        print(f"cured: {problems[0]}", flush=True)
+
+    def wait_for(self, script):
+        assert wait_until(lambda: self.host.run(script).returncode == 0, 120, every_s=0.5), self.host.run(script)
 
     def hold_port(self, port):
         self.run(f"""systemd-run --unit=other-{port} python3 -m http.server --directory /srv {port}
@@ -111,12 +131,81 @@ def share_postgres(admin, flags):
     admin.run("holdfastctl backup verify /mnt/backup/holdfast; curl -sSf -o /dev/null http://127.0.0.1:8181/dashboard")
 
 
-def move_backup(admin):
-    admin.is_refused("--backup-dir /mnt/other", "change DIRECTORY")
-    admin.run(f"""sed -i 's|^DIRECTORY=.*|DIRECTORY=/mnt/other|' /etc/holdfast/backup.conf
-                  {SETUP}
-                  systemctl restart holdfast-backup""")
-    assert wait_until(lambda: admin.host.run("holdfastctl backup verify /mnt/other").returncode == 0, every_s=0.5)
+def correct_answers(admin):
+    admin.is_refused(f"--domain {admin.host.name}", "port 443, for HTTPS, is in use", "port 80, ")
+    admin.is_refused("--listen-admin 127.0.0.1:8081", "port 8081, for administration, is in use")
+    admin.is_refused("--backup-dir /root/backup", "cannot access /root/backup")
+    admin.is_refused("--hosts nowhere", "does not resolve")
+    assert "postgres-url" not in admin.run("holdfastctl setup --backup-dir /mnt/other --dry-run")
+    admin.run(f"""
+        systemctl stop other-80 other-443 other-8081
+        node=$(systemctl show -p MainPID holdfastd)
+        {SETUP} --domain {admin.host.name} --listen-admin 127.0.0.1:8081 --backup-dir /mnt/other
+        test "$node" = "$(systemctl show -p MainPID holdfastd)"
+        curl -sSfL --cacert /etc/holdfast/self-signed.crt http://{admin.host.name}/livez
+        curl -sSf -o /dev/null http://127.0.0.1:8081/dashboard
+        holdfastctl backup verify /mnt/backup/holdfast""")
+    admin.wait_for("holdfastctl backup verify /mnt/other")
+    admin.run(f"""{SETUP} --backup-dir /var/lib/holdfast-backup
+                  test ! -e /etc/systemd/system/holdfast-backup.service.d/setup.conf""")
+    admin.wait_for("holdfastctl backup verify /var/lib/holdfast-backup")
+
+
+def share_the_port(admin):
+    """setup reloads and restarts the instances of workers.md, and never starts the unit that conflicts with them."""
+    pids = "systemctl show -p MainPID -p ActiveState holdfast-gateway holdfast-gateway@8085 holdfast-gateway@8086"
+    admin.run("systemctl disable --now holdfast-gateway; systemctl enable --now holdfast-gateway@8085 holdfast-gateway@8086")
+    admin.wait_for("curl -sf http://127.0.0.1:8085/readyz && curl -sf http://127.0.0.1:8086/readyz")
+    before = admin.run(pids)
+    admin.run(f"{SETUP} --shop-system yes")
+    assert admin.run(pids) == before
+    for port in 8085, 8086:
+        admin.wait_for(f"journalctl -u holdfast-gateway@{port} | grep shop/host-1")
+    admin.run(f"""{SETUP} --domain {admin.host.name}:8443
+                  curl -sSf --cacert /etc/holdfast/self-signed.crt https://{admin.host.name}:8443/livez""")
+    assert admin.run(pids).count("=active") == 2 and "already set up" in admin.run(SETUP)
+
+
+def repair_damage(admin):
+    admin.run("""
+        systemctl stop 'postgresql@*' holdfast-gateway@8086; systemctl disable --now holdfast-relay
+        cd /etc/holdfast; chown root pgpass; chmod 600 api-keys; chmod 644 backup.pgpass; rm admin-gateway.credential
+        rm /etc/systemd/system/postgresql@*/holdfast.conf""")
+    assert "create the role" not in admin.run("holdfastctl setup --dry-run")
+    admin.cure("start this host's PostgreSQL", "restart PostgreSQL after a failure", "holdfast-gateway@8086", "holdfast-relay",
+               "mode of pgpass", "mode of api-keys", "mode of backup.pgpass", "restore admin-gateway.credential")
+    admin.run("""echo a-long-passphrase > p; holdfastctl config export host-1.config --passphrase-file p
+                 rm /etc/holdfast/relay.ini""")
+    assert admin.findings()[0]["cure"].startswith("holdfastctl config import host-1.config"), admin.findings()
+    admin.run("holdfastctl config import host-1.config --passphrase-file p")
+
+
+def rename_host(admin):
+    admin.run(f"sed -i 's/{admin.host.name}/renamed/' /etc/hostname /etc/hosts")
+    admin.host.reboot()
+    assert admin.host.run(SETUP).returncode == 1
+    admin.cure("because that name does not resolve")
+    assert "renamed:7001" in admin.run("holdfastctl member list")
+    admin.wait_for("curl -sf http://127.0.0.1:8085/readyz")
+    admin.run("holdfastctl sku adjust a +1; holdfastctl audit --wait 120s")
+
+
+def fill_disk_of_postgres(admin):
+    """The server ends when its recovery finds no space for the log, and comes back when there is space. A stop by hand lasts."""
+    unit = "postgresql@$(ls /etc/postgresql)-main"
+    folder = admin.run("echo /var/lib/postgresql/*/main/pg_wal").strip()
+    admin.run(f"""
+        systemctl stop {unit}
+        cp -a {folder} /root; mount -t tmpfs -o size=128m tmpfs {folder}; cp -aT pg_wal {folder}
+        systemctl start {unit}
+        cat /dev/zero > {folder}/filler || true
+        cd /; {PSQL} -c "SELECT pg_logical_emit_message(true, 'large', repeat('x', 130000000))" || true""")
+    admin.wait_for(f"test $(systemctl show --value -p NRestarts {unit}) -ge 2")
+    admin.run(f"rm {folder}/filler")
+    admin.wait_for("holdfastctl migrate status")
+    admin.run("holdfastctl sku adjust a +1; holdfastctl audit --wait 120s")
+    admin.run("cd /; runuser -u postgres -- pg_ctlcluster $(ls /etc/postgresql) main stop")
+    admin.wait_for(f"test $(systemctl show --value -p ActiveState {unit}) = inactive")
 
 
 def serve_as_root(admin):
@@ -174,7 +263,9 @@ def kill_in_every_step(admin):
 def test(folder, package):
     admin = Administrator(folder, package, 1)
     share_postgres(admin, give_wrong_answers(admin))
-    move_backup(admin)
+    for scenario in correct_answers, share_the_port, repair_damage, rename_host, fill_disk_of_postgres:
+        scenario(admin)
+        print(f"ok: {scenario.__name__}", flush=True)
     for number, scenario in enumerate((kill_in_every_step, serve_as_root), 2):
         admin.host.power_off()
         admin = Administrator(folder, package, number)

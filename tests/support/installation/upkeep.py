@@ -62,8 +62,9 @@ def check_dashboard(reader):
 
 
 def check_repeated(reader):
-    """setup succeeds and restarts nothing. It may only record that the cluster has begun since its last run."""
+    """Nothing needs repair, so setup restarts nothing. It may only record that the cluster has begun since its last run."""
     reader.do(reader.nodes, f"""
+        {{ holdfastctl check || true; }} | grep 'everything that setup has made is in place'
         before=$({STATE})
         holdfastctl setup --yes
         test "$before" = "$({STATE})" """)

@@ -104,6 +104,7 @@ enum ctl_exit check_run(struct ctl *ctl)
     }
     checkup_cluster(&c);
     checkup_database(&c);
+    checkup_setup(&c);
     if (ctl->output.format != OUTPUT_TABLE) {
         ctl_print(ctl, "verdict, subject, detail, cure", json_incref(c.records));
     }

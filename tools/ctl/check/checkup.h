@@ -78,9 +78,19 @@ void checkup_ports(struct checkup *c, const struct checkup_program *p);
 void checkup_cluster(struct checkup *c); /* with checkup_keys */
 void checkup_keys(struct checkup *c);
 void checkup_database(struct checkup *c);
+void checkup_setup(struct checkup *c);
+
+struct checkup_setup {
+    bool uses_systemd;
+    char command[512]; /* "holdfastctl setup", with --dir if it needs that */
+};
+/* False: this user's `holdfastctl setup` did not write the configuration that is checked. */
+bool checkup_find_setup(const struct checkup *c, struct checkup_setup *found);
 
 /* Tries to take a numeric address, without listening there. Returns 0 or an errno. */
 int checkup_try_address(const char *host, uint16_t port);
+/* Returns 0 if one of the host's addresses belongs to this machine, ENOENT if it has none, or else EADDRNOTAVAIL. */
+int checkup_locate_host(const char *name);
 /* The process that keeps others from listening at this numeric address. Of several that share it, that of `p`. Returns its
  * id; 0: it cannot be seen. */
 int checkup_find_listener(const struct checkup_program *p, const char *host, uint16_t port,

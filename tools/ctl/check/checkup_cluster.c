@@ -1,6 +1,7 @@
 /* The other nodes, as the programs of this host know them: reachable at both ports, with this host's key, and of the
  * same cluster. */
 #include <errno.h>
+#include <limits.h>
 #include <netdb.h>
 #include <poll.h>
 #include <sodium.h>
@@ -12,6 +13,7 @@
 #include "base/check.h"
 #include "net/link/address.h"
 #include "tools/ctl/check/checkup.h"
+#include "tools/ctl/core/shell.h"
 
 #define SUBJECT     "cluster"
 #define PATIENCE_MS 2000
@@ -167,6 +169,49 @@ static void judge_node(struct checkup *c, const char *address, const struct link
     client_sync_close(session);
 }
 
+static void append_own_cure(const struct checkup *c, const struct checkup_program *node,
+                            const char *host, struct text *cure)
+{
+    char name[256] = "";
+    struct checkup_setup setup;
+    (void)gethostname(name, sizeof name - 1);
+    if (checkup_find_setup(c, &setup) && strchr(checkup_value(node, "member"), ',') == NULL &&
+        checkup_locate_host(name) == 0) {
+        text_appendf(cure, "%s --hosts %s --yes", setup.command, shell_word(name));
+    } else if (address_is_numeric(host)) {
+        text_appendf(cure, "docs/operations/membership.md, Change a node's address");
+    } else {
+        text_appendf(cure, "map %s to this host's address in /etc/hosts or in your DNS", host);
+    }
+}
+
+/* This host's node need not run, but its address must lead here. Behind NAT, it is not one of this host's own. A node that
+ * has never started may be meant for another container. */
+static void judge_own_address(struct checkup *c, const struct checkup_program *node,
+                              const char *address)
+{
+    char host[ADDRESS_HOST_SIZE], bracketed[ADDRESS_HOST_SIZE + 2], log[PATH_MAX];
+    uint16_t port;
+    if (address_parse(address, host, &port) != 0) {
+        return;
+    }
+    snprintf(bracketed, sizeof bracketed, strchr(host, ':') != NULL ? "[%s]" : "%s", host);
+    int error = checkup_locate_host(bracketed);
+    if (error == 0 ||
+        (error != ENOENT && (checkup_value(node, "listen-node") != NULL || reach(address) == 0))) {
+        return;
+    }
+    const char *data_dir = checkup_value(node, "data-dir");
+    snprintf(log, sizeof log, "%s/log", data_dir != NULL ? data_dir : "");
+    struct text cure = TEXT_INIT;
+    append_own_cure(c, node, host, &cure);
+    checkup_tell(
+        c, access(log, F_OK) == 0 ? VERDICT_WRONG : VERDICT_WARNING, SUBJECT, text_cstring(&cure),
+        "gateways cannot reach this host's node at %s, because %s", address,
+        error == ENOENT ? "that name does not resolve" : "that is not an address of this host");
+    text_close(&cure);
+}
+
 static void judge_members(struct checkup *c, const struct checkup_program *node)
 {
     const char *at = checkup_value(node, "member"), *id = checkup_value(node, "id");
@@ -175,7 +220,8 @@ static void judge_members(struct checkup *c, const struct checkup_program *node)
     bool keyed = checkup_read_keys(node, &keys); /* else that was told */
     while (at != NULL && checkup_next_member(&at, &m)) {
         if (id != NULL && strcmp(m.id, id) == 0) {
-            (void)is_new(c, m.node); /* this host's own need not run */
+            (void)is_new(c, m.node);
+            judge_own_address(c, node, m.node);
             continue;
         }
         int error = reach(m.raft);

@@ -1,4 +1,5 @@
 /* PostgreSQL: reachable, its encoding, its schema, and what the role may do. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -105,9 +106,46 @@ static bool read_url(struct checkup *c, const struct checkup_program *p, char ur
     return given != NULL && str_copy(url, URL_SIZE, str_from(given));
 }
 
-/* The relay's role has other rights, and its database is that of a node. */
+struct attempt {
+    struct connect_config config;
+    bool is_other_user;
+};
+
+static void try_connecting(const void *question, void *error)
+{
+    const struct attempt *a = question;
+    if (a->is_other_user) {
+        (void)unsetenv("HOME"); /* libpq would look for root's certificates */
+    }
+    PGconn *connection = connect_database(&a->config, error);
+    if (connection != NULL) {
+        *(char *)error = '\0';
+    }
+    PQfinish(connection);
+}
+
+/* The relay's role has other rights, and its database is that of a node, so only its own password file is in question. */
+static void judge_relay(struct checkup *c, const struct checkup_program *relay)
+{
+    char error[CONNECT_ERROR_SIZE] = "";
+    const char *url = checkup_value(relay, "postgres-url");
+    const struct attempt a = {{.url = url,
+                               .application_name = "holdfastctl",
+                               .purpose = CONNECT_SESSION,
+                               .timeout_ms = c->ctl->timeout_ms},
+                              relay->user != NULL};
+    if (url != NULL && strstr(url, "passfile=") != NULL && strstr(url, "...") == NULL &&
+        checkup_run_as(relay->user, try_connecting, &a, error, sizeof error) && error[0] != '\0') {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT,
+                     "correct the URL or its password file: docs/operations/postgresql.md, Change "
+                     "the password",
+                     "the relay cannot connect with the URL in %s: %s", relay->file, error);
+    }
+}
+
 void checkup_database(struct checkup *c)
 {
+    size_t wrong = c->wrong;
     char known[CHECKUP_PROGRAMS_MAX + 1][URL_SIZE], *url = known[0];
     const char *own = ctl_text(c->ctl, "postgres-url");
     size_t count = 0;
@@ -122,6 +160,11 @@ void checkup_database(struct checkup *c)
         if (there) {
             judge(c, url);
             url = known[++count];
+        }
+    }
+    for (size_t i = 0; i < c->programs_count && c->wrong == wrong; i++) {
+        if (strcmp(c->programs[i].name, "holdfast-relay") == 0) {
+            judge_relay(c, &c->programs[i]);
         }
     }
 }

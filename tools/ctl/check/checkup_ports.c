@@ -41,6 +41,26 @@ int checkup_try_address(const char *host, uint16_t port)
     return error;
 }
 
+int checkup_locate_host(const char *name)
+{
+    char address[2 * ADDRESS_HOST_SIZE], host[ADDRESS_HOST_SIZE], numeric[NI_MAXHOST];
+    uint16_t port;
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
+    snprintf(address, sizeof address, "%s:0", name);
+    if (address_parse(address, host, &port) != 0 || getaddrinfo(host, NULL, &hints, &found) != 0) {
+        return ENOENT;
+    }
+    bool is_local = false;
+    for (const struct addrinfo *a = found; a != NULL && !is_local; a = a->ai_next) {
+        is_local = getnameinfo(a->ai_addr, a->ai_addrlen, numeric, sizeof numeric, NULL, 0,
+                               NI_NUMERICHOST) == 0 &&
+                   checkup_try_address(numeric, 0) == 0;
+    }
+    freeaddrinfo(found);
+    return is_local ? 0 : EADDRNOTAVAIL;
+}
+
 struct listener {
     const char *host;
     uint16_t port;

@@ -170,8 +170,8 @@ static void take_message(char *log, const char *beginning, char message[static M
 static void report_certificate(struct checkup *c, const char *loaded, const char *expiring)
 {
     if (expiring[0] != '\0') {
-        checkup_tell(c, VERDICT_WARNING, "certificate", "renew it; see docs/operations/https.md",
-                     "%s", expiring);
+        checkup_tell(c, strstr(expiring, "expired") != NULL ? VERDICT_WRONG : VERDICT_WARNING,
+                     "certificate", "renew it; see docs/operations/https.md", "%s", expiring);
     } else if (loaded[0] != '\0') {
         checkup_tell(c, VERDICT_OK, "certificate", NULL, "holdfast-gateway %s", loaded);
     }
@@ -213,7 +213,11 @@ static bool look_at(struct checkup *c, const struct service *p, const char *file
         return true;
     }
     if (a.status != 0) {
-        snprintf(cure, sizeof cure, "correct the file, then run %s --config %s --check-config",
+        struct checkup_setup setup;
+        snprintf(cure, sizeof cure, "%scorrect the file, then run %s --config %s --check-config",
+                 checkup_find_setup(c, &setup)
+                     ? "follow the advice under 'setup' below, if there is any. Otherwise "
+                     : "",
                  p->program, shell_word(file));
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure, "%s rejects %s: %s", p->program, file,
                      find_reason(a.error, p->program));

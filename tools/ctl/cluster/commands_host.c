@@ -19,9 +19,9 @@ static const struct ctl_command rows[] = {
      "terminal, it asks for each of the first six options that you omit.\n"
      "\n"
      "The command checks the answers before it changes anything, and shows its plan. You can\n"
-     "repeat it after any interruption. It never overwrites a secret or a configuration file,\n"
-     "except that a later --certificate replaces its own self-signed certificate, and a later\n"
-     "--shop-system yes replaces the gateway's credential.\n"
+     "repeat it after any interruption. To correct an answer later, run it again with that\n"
+     "option. It then changes only the lines that follow from the answer, keeps your own edits,\n"
+     "and restarts the services concerned. Without options, it repairs what it has set up.\n"
      "\n"
      "With several --hosts, it only writes one bundle for each host into the current directory.\n"
      "Each host then runs setup with its bundle. See docs/operations/deploy.md.",
@@ -140,8 +140,9 @@ static const struct ctl_command rows[] = {
     {"check", "check this host before a start or a change",
      "Checks the configuration of the installed programs, the data directory and its disk, the\n"
      "memory, the clock, ports, key files, the gateway's certificate, the other nodes and\n"
-     "PostgreSQL. The command changes nothing and does not need a running node. Run it as root,\n"
-     "so that it can check the permissions of the service accounts.\n"
+     "PostgreSQL. On a host that setup has made, it also lists what setup would repair. The\n"
+     "command changes nothing and does not need a running node. Run it as root, so that it can\n"
+     "check the permissions of the service accounts.\n"
      "\n"
      "Each check is reported as ok, warning or wrong, with advice on how to fix it. The exit\n"
      "status is 1 if any check is reported as wrong.",

@@ -119,7 +119,9 @@ static bool parse_hosts(struct setup *s, const char *text, struct text *normal)
     for (size_t i = 0; good && i < s->hosts_count; i++) {
         if (s->hosts_count > 1 && is_loopback(s->hosts[i])) {
             ctl_say("the other hosts cannot reach a node at %s", s->hosts[i]);
-            ctl_hint("the names by which the hosts reach each other");
+            ctl_hint("the names by which the hosts reach each other%s",
+                     s->progress == PROGRESS_NONE ? ""
+                                                  : "; first rename this host with --hosts NAME");
             return false;
         }
         text_appendf(normal, "%s%s", i > 0 ? "," : "", s->hosts[i]);
@@ -283,30 +285,29 @@ static void default_listen_admin(const struct setup *s, struct text *t)
 static const struct answer {
     const char *name;     /* of its flag */
     const char *question; /* NULL: only the flag gives it */
-    const char *file;     /* in which it is changed later */
     void (*initial)(const struct setup *s, struct text *t);
     bool (*parse)(struct setup *s, const char *text, struct text *normal);
 } answers[] = {
     {"hosts",
      "Which hosts run holdfast? Give this host's name, or three names separated by commas.",
-     "node.ini", default_hosts, parse_hosts},
+     default_hosts, parse_hosts},
     {"domain", "Which domain name do buyers use? Add :PORT if the default port is in use.",
-     "gateway.ini", default_domain, parse_domain},
+     default_domain, parse_domain},
     {"certificate",
      "Which certificate? 'certbot' gets one from Let's Encrypt, and accepts its terms of service.\n"
      "Browsers warn about 'self-signed'. For your own, give its PEM file, or CHAIN,KEY.",
-     SETUP_CERTIFICATE, default_certificate, parse_certificate},
+     default_certificate, parse_certificate},
     {"postgres",
      "Which PostgreSQL? 'local' installs it on a single host. Otherwise give a URL such as\n"
      "postgresql://ROLE:PASSWORD@HOST/DATABASE, or 'none' to run without webhooks and history.",
-     "node.ini", default_postgres, parse_postgres},
+     default_postgres, parse_postgres},
     {"backup-dir", "Which directory holds the backup? Choose one on another disk if you can.",
-     "backup.conf", default_backup_dir, parse_backup_dir},
+     default_backup_dir, parse_backup_dir},
     {"shop-system",
      "Will a shop system confirm and refund orders with an API key over the public address?\n"
      "'yes' permits the public gateway to refund orders. You can enable this later.",
-     "gateway.credential", default_shop_system, parse_shop_system},
-    {"listen-admin", NULL, "admin.ini", default_listen_admin, parse_listen_admin},
+     default_shop_system, parse_shop_system},
+    {"listen-admin", NULL, default_listen_admin, parse_listen_admin},
 };
 
 bool answers_set(struct setup *s, const char *name, const char *text)
@@ -418,77 +419,64 @@ enum ctl_exit answers_collect(struct setup *s)
     return good ? CTL_OK : CTL_USAGE;
 }
 
-/* A host that is set up accepts more hosts, a shop system, and a real certificate in place of the self-signed one. */
-static bool may_change(struct setup *s, const char *name, const char *before)
+bool answers_is_given(const struct setup *s, const char *name)
 {
-    if (s->progress < PROGRESS_CONFIGURED || ctl_given(s->ctl, "BUNDLE")) {
-        return false;
-    }
-    if (strcmp(name, "certificate") == 0) {
-        s->has_new_certificate = certificate_is_self_signed(s);
-        return s->has_new_certificate;
-    }
-    if (strcmp(name, "shop-system") == 0) {
-        s->has_new_shop_system = s->has_shop_system;
-        return s->has_new_shop_system;
-    }
-    size_t size = strlen(before);
-    const char *now = answers_get(s, name);
-    return strcmp(name, "hosts") == 0 && strncmp(now, before, size) == 0 && now[size] == ',';
+    return s->before != NULL && ctl_given(s->ctl, name);
 }
 
-static void refuse_change(const struct setup *s, const struct answer *a, const char *before)
+bool answers_is_changed(const struct setup *s, const char *name)
 {
-    ctl_say("--%s was already set to %s, and setup cannot change it", a->name, before);
-    if (ctl_given(s->ctl, "BUNDLE")) {
-        ctl_hint("the same command without --%s", a->name);
-    } else if (s->progress == PROGRESS_ANSWERED) {
-        ctl_hint("the same command without --%s; or, since no service has started yet, empty %s "
-                 "and %s and start over",
-                 a->name, s->dir, s->data_dir);
-    } else if (strcmp(a->name, "hosts") == 0) {
-        ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME", before);
-    } else if (strcmp(a->name, "shop-system") == 0) {
-        ctl_hint(
-            "give the gateway a credential named gateway/NAME: see docs/operations/credentials.md");
-    } else if (strcmp(a->name, "backup-dir") == 0) {
-        ctl_hint("change DIRECTORY in %s, run setup without --backup-dir, and restart the backup",
-                 files_path(s, a->file).text);
-    } else {
-        ctl_hint("the same command without --%s; to change it, edit %s", a->name,
-                 files_path(s, a->file).text);
+    if (s->before == NULL || name == NULL) {
+        return s->before != NULL && !json_equal(s->before->answers, s->answers);
     }
+    return strcmp(answers_get(s->before, name), answers_get(s, name)) != 0;
+}
+
+/* An answer without a flag is validated again, because it may depend on one that has changed. */
+static bool reconcile(struct setup *s, const char *name)
+{
+    const char *recorded = answers_get(s->before, name);
+    if (!(ctl_given(s->ctl, name) ? set_from_flag(s, name) : answers_set(s, name, recorded))) {
+        return false;
+    }
+    if (ctl_given(s->ctl, "BUNDLE") && answers_is_changed(s, name)) {
+        ctl_say("--%s was already set to %s when the bundle was written", name, recorded);
+        ctl_hint("the same command without --%s; afterwards, correct it with holdfastctl setup "
+                 "--%s on each host",
+                 name, name);
+        return false;
+    }
+    return true;
+}
+
+/* A flag that repeats the record must not undo what the administrator has written into a file since. */
+static void keep_edited(const struct setup *s, const char *name, char *value, const char *edited,
+                        size_t size)
+{
+    if (answers_is_changed(s, name)) {
+        return;
+    }
+    if (answers_is_given(s, name) && strcmp(value, edited) != 0) {
+        ctl_say("warning: --%s only repeats the earlier answer, so your later setting %s stays",
+                name, edited);
+        ctl_hint("--%s %s first, and then --%s %s", name, edited, name, value);
+    }
+    memcpy(value, edited, size);
 }
 
 enum ctl_exit answers_reconcile(struct setup *s)
 {
-    size_t hosts_before = s->hosts_count;
-    const struct setup recorded = *s;
-    bool good = true;
+    s->before = check_malloc(sizeof *s->before);
+    *s->before = *s;
+    s->before->answers = json_deep_copy(s->answers);
     /* The hosts come last, because the other answers were valid for the hosts that they were given with. */
-    for (size_t i = ARRAY_COUNT(answers); good && i-- > 0;) {
-        const struct answer *a = &answers[i];
-        if (!ctl_given(s->ctl, a->name)) {
-            continue;
+    for (size_t i = 1; i <= ARRAY_COUNT(answers); i++) {
+        if (!reconcile(s, answers[i % ARRAY_COUNT(answers)].name)) {
+            return CTL_USAGE;
         }
-        json_t *kept = json_incref(json_object_get(s->answers, a->name));
-        const char *before = json_string_value(kept);
-        good = set_from_flag(s, a->name);
-        if (good && strcmp(answers_get(s, a->name), before) != 0 &&
-            !may_change(s, a->name, before)) {
-            refuse_change(s, a, before);
-            good = false;
-        }
-        json_decref(kept);
     }
-    /* A flag that repeats the record must not hide what the files say now. */
-    memcpy(s->backup_dir, recorded.backup_dir, sizeof s->backup_dir);
-    memcpy(s->listen_admin, recorded.listen_admin, sizeof s->listen_admin);
-    if (good && s->hosts_count > hosts_before && s->has_new_certificate) {
-        return ctl_usage(s->ctl, "first replace the certificate, and then add the hosts");
-    }
-    if (s->hosts_count > hosts_before) {
-        s->hosts_known = hosts_before;
-    }
-    return good ? CTL_OK : CTL_USAGE;
+    keep_edited(s, "backup-dir", s->backup_dir, s->before->backup_dir, sizeof s->backup_dir);
+    keep_edited(s, "listen-admin", s->listen_admin, s->before->listen_admin,
+                sizeof s->listen_admin);
+    return CTL_OK;
 }

@@ -1,9 +1,11 @@
 /* Bundles: one file for each host, with the record that the host will have and the secrets that all hosts share.
  *
  * Each host derives its own credentials and configuration from its bundle, exactly as a single host does from its answers. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -22,10 +24,11 @@ static struct setup_path bundle_name(size_t node_id)
 
 /* ---- reading ---- */
 
-static json_t *load(const char *path)
+/* path: its name in messages. */
+static json_t *load_from(const char *source, const char *path)
 {
     struct text wrong = TEXT_INIT;
-    json_t *bundle = ctl_read_json(path, &wrong);
+    json_t *bundle = ctl_read_json(source, &wrong);
     const json_t *files = json_object_get(bundle, "files");
     bool is_complete = json_is_string(json_object_get(files, "pgpass"));
     for (size_t i = 0; i < ARRAY_COUNT(shared_secrets); i++) {
@@ -65,7 +68,7 @@ static bool has_text(const json_t *object, const char *name, const char *text)
 
 bool bundle_read(struct setup *s, const char *path)
 {
-    json_t *bundle = load(path);
+    json_t *bundle = load_from(path, path);
     bool good = bundle != NULL;
     if (good && s->progress == PROGRESS_NONE) {
         good = state_unpack(s, bundle, path);
@@ -163,10 +166,45 @@ static bool prepare_growing(struct setup *s)
     return answers_set(s, "postgres", url);
 }
 
+/* Whoever wrote a bundle, or could read it, knows its root key. */
+static json_t *load_own(const char *path)
+{
+    struct stat status;
+    json_t *bundle = NULL;
+    int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd >= 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) &&
+        status.st_uid == geteuid() && (status.st_mode & 077) == 0) {
+        char opened[32];
+        snprintf(opened, sizeof opened, "/proc/self/fd/%d", fd);
+        bundle = load_from(opened, path);
+    } else {
+        ctl_say("%s already exists, but it is not a private file of this user, so others may know "
+                "its secrets",
+                path);
+        ctl_hint("run setup in a directory of your own, such as your home directory");
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    return bundle;
+}
+
+/* Without the sticky bit, every user could replace the bundles before they are used. */
+static bool check_directory(void)
+{
+    struct stat status;
+    if (stat(".", &status) == 0 && (status.st_mode & (S_IWOTH | S_ISVTX)) == S_IWOTH) {
+        ctl_say("every user can replace files in the current directory");
+        ctl_hint("run setup in a directory of your own, such as your home directory");
+        return false;
+    }
+    return true;
+}
+
 /* Continues an interrupted run with the secrets of a bundle that it wrote. */
 static bool adopt_earlier(struct setup *s, const char *path, bool is_first)
 {
-    json_t *bundle = load(path);
+    json_t *bundle = load_own(path);
     const char *cluster_id = json_string_value(json_object_get(bundle, "cluster_id"));
     bool fits = cluster_id != NULL && json_equal(json_object_get(bundle, "answers"), s->answers) &&
                 ((is_first && s->hosts_known == 0) || strcmp(cluster_id, s->cluster_id) == 0);
@@ -195,13 +233,14 @@ static bool write_bundle(struct setup *s, size_t node_id, json_t *shared)
     return good;
 }
 
-static bool write_missing(struct setup *s)
+/* It replaces those that exist, so none that has appeared in the meantime survives. */
+static bool write_all(struct setup *s)
 {
     json_t *shared = files_pack_shared(s);
     bool good = shared != NULL;
     files_remove_temporary(".");
     for (size_t id = s->hosts_known + 1; good && id <= s->hosts_count; id++) {
-        good = access(bundle_name(id).text, F_OK) == 0 || write_bundle(s, id, shared);
+        good = write_bundle(s, id, shared);
     }
     json_decref(shared);
     return good;
@@ -236,8 +275,9 @@ static void explain_next(const struct setup *s)
 
 enum ctl_exit bundles_write(struct setup *s)
 {
-    bool good = s->hosts_known == 0 || (check_own_address(s) && prepare_growing(s)),
-         is_first = true;
+    bool good =
+        check_directory() && (s->hosts_known == 0 || (check_own_address(s) && prepare_growing(s)));
+    bool is_first = true;
     for (size_t id = s->hosts_known + 1; good && id <= s->hosts_count; id++) {
         if (access(bundle_name(id).text, F_OK) == 0) {
             good = adopt_earlier(s, bundle_name(id).text, is_first);
@@ -253,7 +293,7 @@ enum ctl_exit bundles_write(struct setup *s)
     CHECK(sizes_choose(&s->machine, &sizes));
     fprintf(stderr, "Plan:\n  1. write a bundle for each new host into this directory, with %s\n",
             sizes.summary);
-    if (!ctl_given(s->ctl, "dry-run") && !write_missing(s)) {
+    if (!ctl_given(s->ctl, "dry-run") && !write_all(s)) {
         return CTL_FAILURE;
     }
     print_bundles(s);

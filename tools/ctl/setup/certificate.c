@@ -1,7 +1,6 @@
-/* The gateway's certificate: self-signed, from files, or from certbot. docs/operations/https.md
+/* The gateway's certificate: self-signed, or from files. docs/operations/https.md
  *
- * A gateway needs a certificate before it can answer certbot's challenge, so certbot replaces a self-signed one. That is the
- * only certificate that setup ever replaces. */
+ * setup renews its own self-signed certificate by itself. It replaces any other only on request, and keeps a copy. */
 #include "net/certificate.h"
 
 #include <errno.h>
@@ -22,26 +21,7 @@
 
 #define DAY_S            86400L
 #define SELF_SIGNED_DAYS 820 /* Apple's clients accept at most 825 */
-
-#define CERTBOT_NAME    "holdfast" /* apart from the administrator's own certificates */
-#define CERTBOT_LINEAGE "/etc/letsencrypt/live/" CERTBOT_NAME
-#define CERTBOT_RENEWAL "/etc/letsencrypt/renewal/" CERTBOT_NAME ".conf"
-
-#define CERTBOT_MARK                                                                               \
-    "# Installed by certbot" /* the first line of a file that certbot may replace */
-
-static const char hook[] =
-    "#!/bin/sh -e\n"
-    "# certbot's deploy hook: gives the gateway each new certificate in one step.\n"
-    "# It leaves a certificate alone that you have installed yourself.\n"
-    "[ \"$1\" = first ] || grep -qx '" CERTBOT_MARK "' /etc/holdfast/tls.pem || exit 0\n"
-    "umask 077\n"
-    "echo '" CERTBOT_MARK "' |\n"
-    "    cat - \"$RENEWED_LINEAGE/privkey.pem\" \"$RENEWED_LINEAGE/fullchain.pem\" > "
-    "/etc/holdfast/tls.new\n"
-    "chgrp holdfast-gateway /etc/holdfast/tls.new\n"
-    "chmod 640 /etc/holdfast/tls.new\n"
-    "mv /etc/holdfast/tls.new /etc/holdfast/tls.pem\n";
+#define RENEWAL_DAYS     14  /* before it expires, when the gateway begins to warn */
 
 /* ---- a self-signed certificate ---- */
 
@@ -113,6 +93,12 @@ static void generate(const struct setup *s, struct text *pem)
 
 /* ---- certificates from elsewhere ---- */
 
+static bool has_domain(const struct setup *s, X509 *certificate)
+{
+    return X509_check_host(certificate, s->domain, 0, 0, NULL) == 1 ||
+           X509_check_ip_asc(certificate, s->domain, 0) == 1;
+}
+
 static bool check_files(const struct setup *s, const char *chain, const char *key, const char *cure)
 {
     struct certificate_info info = {0};
@@ -123,8 +109,7 @@ static bool check_files(const struct setup *s, const char *chain, const char *ke
     if (!good) {
         ctl_say("the gateway cannot use the certificate: %s", info.error);
         ctl_hint("%s", cure);
-    } else if (X509_check_host(own, s->domain, 0, 0, NULL) != 1 &&
-               X509_check_ip_asc(own, s->domain, 0) != 1) {
+    } else if (!has_domain(s, own)) {
         ctl_say("the certificate is for %s, not for %s", info.name, s->domain);
         ctl_hint("--domain with a name that the certificate covers, or another certificate");
         good = false;
@@ -173,7 +158,7 @@ bool certificate_provide(const struct setup *s, struct text *pem)
            append_file(s->chain_file, pem);
 }
 
-/* ---- replacing the self-signed certificate ---- */
+/* ---- the installed certificate ---- */
 
 bool certificate_is_self_signed(const struct setup *s)
 {
@@ -187,62 +172,158 @@ bool certificate_is_self_signed(const struct setup *s)
     return same;
 }
 
-static bool is_from_certbot(const struct setup *s)
+static enum certificate_origin find_origin(const struct setup *s)
 {
-    char line[sizeof CERTBOT_MARK + 2];
-    return file_read_line(files_path(s, SETUP_CERTIFICATE).text, line, sizeof line) == 0 &&
-           strcmp(line, CERTBOT_MARK) == 0;
+    char line[sizeof SETUP_CERTBOT_MARK + 2];
+    if (!files_exist(s, SETUP_CERTIFICATE)) {
+        return ORIGIN_MISSING;
+    }
+    if (file_read_line(files_path(s, SETUP_CERTIFICATE).text, line, sizeof line) == 0 &&
+        strcmp(line, SETUP_CERTBOT_MARK) == 0) {
+        return ORIGIN_CERTBOT;
+    }
+    /* An interrupted run may not have written the public part yet. */
+    bool is_fresh = s->progress < PROGRESS_CONFIGURED && s->before != NULL &&
+                    s->before->certificate != CERTIFICATE_FILE;
+    return is_fresh || certificate_is_self_signed(s) ? ORIGIN_SELF_SIGNED : ORIGIN_OWN;
 }
 
-bool certificate_is_pending(struct setup *s)
+static struct certificate_state inspect(const struct setup *s, const char *chain, const char *key)
 {
-    switch (s->certificate) {
-    case CERTIFICATE_CERTBOT: /* after a restore, certbot's own files are missing */
-        return s->progress < PROGRESS_CONFIGURED || certificate_is_self_signed(s) ||
-               (is_from_certbot(s) && access(CERTBOT_RENEWAL, F_OK) != 0);
-    case CERTIFICATE_FILE:
-        return certificate_is_self_signed(s);
-    case CERTIFICATE_SELF_SIGNED:
-        break;
-    }
-    return s->has_new_certificate;
+    struct certificate_info info = {0};
+    struct certificate_state state = {.origin = ORIGIN_OWN};
+    SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+    CHECK(context != NULL);
+    state.is_complete = certificate_load(context, chain, key, clock_wall_ms(), true, &info);
+    state.is_valid = state.is_complete && clock_wall_ms() < info.expires_ms;
+    state.has_domain = state.is_complete && has_domain(s, SSL_CTX_get0_certificate(context));
+    state.expires_ms = info.expires_ms;
+    SSL_CTX_free(context);
+    return state;
 }
 
-static bool run_certbot(struct setup *s)
+struct certificate_state certificate_inspect(const struct setup *s)
 {
-    const struct setup_path hook_path = files_path(s, "install-certificate");
-    if (!host_install_package("certbot") ||
-        (!files_exist(s, "install-certificate") && !files_write(hook_path.text, hook, 0755))) {
+    const struct setup_path path = files_path(s, SETUP_CERTIFICATE);
+    struct certificate_state state = inspect(s, path.text, path.text);
+    state.origin = find_origin(s);
+    return state;
+}
+
+/* The administrator may have given the gateway other files, or put it behind a proxy. */
+static bool is_in_use(const struct setup *s)
+{
+    struct setup_path file;
+    return s->progress < PROGRESS_CONFIGURED ||
+           (files_read_option(s, "gateway.ini", "tls-cert-file", file.text, sizeof file.text) &&
+            strcmp(file.text, files_path(s, SETUP_CERTIFICATE).text) == 0);
+}
+
+static bool lacks_new_domain(const struct setup *s, const struct certificate_state *installed)
+{
+    return s->before != NULL && strcmp(s->domain, s->before->domain) != 0 && !installed->has_domain;
+}
+
+/* A flag that only repeats the answer, as in a compose file, must not undo a renewal that was written to tls.pem. */
+static bool needs_files(const struct setup *s, const struct certificate_state *installed)
+{
+    const struct certificate_state source = inspect(s, s->chain_file, s->key_file);
+    bool is_better = !installed->is_valid ||
+                     (installed->has_domain && source.expires_ms > installed->expires_ms);
+    return source.is_valid && source.has_domain &&
+           (installed->origin == ORIGIN_MISSING || installed->origin == ORIGIN_SELF_SIGNED ||
+            lacks_new_domain(s, installed) || (answers_is_given(s, "certificate") && is_better));
+}
+
+static bool needs_self_signed(const struct setup *s, const struct certificate_state *installed)
+{
+    bool is_given = answers_is_given(s, "certificate");
+    if (installed->origin == ORIGIN_MISSING || installed->origin == ORIGIN_SELF_SIGNED) {
+        return !installed->has_domain ||
+               installed->expires_ms < clock_wall_ms() + RENEWAL_DAYS * DAY_S * 1000;
+    }
+    if (s->certificate ==
+        CERTIFICATE_CERTBOT) { /* the gateway must start to answer the challenge */
+        return !installed->is_complete && (is_given || installed->origin == ORIGIN_CERTBOT);
+    }
+    return is_given && (!installed->is_valid || lacks_new_domain(s, installed));
+}
+
+bool certificate_is_pending(const struct setup *s)
+{
+    if (s->progress < PROGRESS_CONFIGURED &&
+        !(s->progress == PROGRESS_ANSWERED && files_exist(s, SETUP_CERTIFICATE))) {
+        return false; /* it is written with the other files */
+    }
+    const struct certificate_state installed = certificate_inspect(s);
+    bool is_changed = answers_is_changed(s, "certificate");
+    if (s->certificate == CERTIFICATE_FILE) {
+        return is_changed || (is_in_use(s) && needs_files(s, &installed));
+    }
+    if (is_changed && s->certificate == CERTIFICATE_SELF_SIGNED &&
+        installed.origin != ORIGIN_SELF_SIGNED) {
+        return true;
+    }
+    return is_in_use(s) && needs_self_signed(s, &installed);
+}
+
+bool certificate_check_installed(const struct setup *s)
+{
+    const struct setup_path path = files_path(s, SETUP_CERTIFICATE);
+    const struct certificate_state installed = certificate_inspect(s);
+    if (answers_is_changed(s, "certificate") && !is_in_use(s)) {
+        ctl_say("warning: the gateway does not use %s", path.text);
+        ctl_hint("set tls-cert-file and tls-key-file in gateway.ini to that file, and restart the "
+                 "gateway");
+    }
+    if (certificate_is_pending(s)) {
+        struct text pem = TEXT_INIT;
+        bool good = certificate_provide(s, &pem);
+        text_close(&pem);
+        return good;
+    }
+    if (!is_in_use(s) || certbot_is_pending(s)) {
+        return true;
+    }
+    if (installed.origin != ORIGIN_MISSING && lacks_new_domain(s, &installed)) {
+        ctl_say("the certificate in %s is not for %s", path.text, s->domain);
+        ctl_hint("add --certificate with files for that domain, or --certificate self-signed");
         return false;
     }
-    if (host_run(HOST_WORDS("certbot", "certonly", "--non-interactive", "--agree-tos",
-                            "--register-unsafely-without-email", "--keep-until-expiring",
-                            "--cert-name", CERTBOT_NAME, "--domain", s->domain, "--key-type",
-                            "ecdsa", "--webroot", "--webroot-path", SETUP_ACME_DIR, "--deploy-hook",
-                            hook_path.text),
-                 NULL) != 0) {
-        ctl_say("certbot could not obtain a certificate. The shop is running with its previous "
-                "certificate");
-        ctl_hint("make %s resolve to this host, and open port 80 to the internet", s->domain);
-        return false;
+    if (!installed.is_valid && s->progress >= PROGRESS_CONFIGURED) {
+        ctl_say("warning: the certificate in %s is missing, damaged or expired", path.text);
+        ctl_hint("run setup with --certificate and valid files, or with --certificate self-signed");
+    } else if (s->certificate == CERTIFICATE_FILE && answers_is_given(s, "certificate") &&
+               !inspect(s, s->chain_file, s->key_file).is_valid) {
+        ctl_say("warning: %s has no valid certificate with its key, so the installed one stays",
+                s->chain_file);
     }
-    static const char lineage[] = "RENEWED_LINEAGE=" CERTBOT_LINEAGE;
-    return host_must(HOST_WORDS("env", lineage, hook_path.text, "first"));
+    return true;
+}
+
+void certificate_describe(struct setup *s, struct text *t)
+{
+    if (!certificate_is_pending(s)) {
+        return;
+    }
+    if (s->certificate == CERTIFICATE_FILE) {
+        text_appendf(t, "install the certificate %s", s->chain_file);
+    } else {
+        text_appendf(t, "install a new self-signed certificate for %s", s->domain);
+    }
 }
 
 bool certificate_install(struct setup *s)
 {
-    if (s->certificate == CERTIFICATE_SELF_SIGNED) {
-        return state_write(s, s->progress);
-    }
     struct text pem = TEXT_INIT;
-    bool good = state_write(s, s->progress) &&
-                (s->certificate == CERTIFICATE_CERTBOT
-                     ? run_certbot(s)
-                     : certificate_provide(s, &pem) &&
-                           files_replace(s, SETUP_CERTIFICATE, text_cstring(&pem)));
-    if (good) {
+    bool good = certificate_provide(s, &pem) &&
+                (find_origin(s) != ORIGIN_OWN || files_keep_copy(s, SETUP_CERTIFICATE)) &&
+                files_replace(s, SETUP_CERTIFICATE, text_cstring(&pem));
+    if (good && s->certificate == CERTIFICATE_FILE) {
         (void)unlink(files_path(s, SETUP_SELF_SIGNED).text);
+    } else if (good) {
+        good = files_replace(s, SETUP_SELF_SIGNED,
+                             strstr(text_cstring(&pem), "-----BEGIN CERTIFICATE-----"));
     }
     text_close(&pem);
     return good;

@@ -32,7 +32,7 @@ void config_append_url(const struct setup *s, const char *passfile, struct text 
 static void append_heading(const char *what, const char *program, struct text *t)
 {
     text_appendf(t,
-                 "; %s\n; Written by holdfastctl setup, which never changes it again. "
+                 "; %s\n; Written by holdfastctl setup, which keeps your changes. "
                  "`%s --help` lists all options.\n[%s]\n",
                  what, program, program);
 }
@@ -65,7 +65,7 @@ static struct sizes choose_sizes(const struct setup *s)
     return sizes;
 }
 
-void config_node(const struct setup *s, struct text *t)
+static void config_node(const struct setup *s, struct text *t)
 {
     append_heading("The node.", "holdfastd", t);
     text_appendf(t, "id = %zu\ndata-dir = %s\ncluster-id = %s\n", s->node_id, s->data_dir,
@@ -92,7 +92,7 @@ static void append_gateway(const struct setup *s, const char *credential, struct
     append_file(s, "payment-secret-file", "payment.secret", t);
 }
 
-void config_gateway(const struct setup *s, struct text *t)
+static void config_gateway(const struct setup *s, struct text *t)
 {
     append_heading("The gateway for buyers and back ends.", "holdfast-gateway", t);
     text_appendf(t, "listen = :%u\n", s->port);
@@ -110,7 +110,7 @@ void config_gateway(const struct setup *s, struct text *t)
     text_appendf(t, "%s", choose_sizes(s).gateway);
 }
 
-void config_admin(const struct setup *s, struct text *t)
+static void config_admin(const struct setup *s, struct text *t)
 {
     append_heading("The gateway for staff and the dashboard. Its credential has all permissions, "
                    "so buyers must not be able to reach it.",
@@ -120,17 +120,17 @@ void config_admin(const struct setup *s, struct text *t)
     text_appendf(t, "%s", choose_sizes(s).admin);
 }
 
-void config_relay(const struct setup *s, struct text *t)
+static void config_relay(const struct setup *s, struct text *t)
 {
     append_heading("The relay, which delivers events to webhooks.", "holdfast-relay", t);
     append_database(s, "relay.pgpass", t);
 }
 
-void config_backup(const struct setup *s, struct text *t)
+static void config_backup(const struct setup *s, struct text *t)
 {
     text_appendf(t,
-                 "; The continuous backup.\n; Written by holdfastctl setup, which never changes it "
-                 "again. `holdfastctl backup run --help` lists all options.\n"
+                 "; The continuous backup.\n; Written by holdfastctl setup, which keeps your "
+                 "changes. `holdfastctl backup run --help` lists all options.\n"
                  "DIRECTORY=%s\nHOLDFAST_ENDPOINTS=",
                  s->backup_dir);
     config_append_endpoints(s, t);
@@ -145,10 +145,31 @@ void config_backup(const struct setup *s, struct text *t)
     text_appendf(t, "\n");
 }
 
-void config_ctl(const struct setup *s, struct text *t)
+static void config_ctl(const struct setup *s, struct text *t)
 {
     append_heading("How holdfastctl reaches the cluster.", "holdfastctl", t);
     append_nodes(s, "endpoints", t);
     append_file(s, "cluster-key-file", "admin.credential", t);
     append_database(s, "pgpass", t);
+}
+
+void config_generate(const struct setup *s, const char *file, struct text *t)
+{
+    static void (*const generators[SERVICES])(const struct setup *s, struct text *t) = {
+        [SERVICE_NODE] = config_node,     [SERVICE_GATEWAY] = config_gateway,
+        [SERVICE_ADMIN] = config_admin,   [SERVICE_RELAY] = config_relay,
+        [SERVICE_BACKUP] = config_backup,
+    };
+    for (enum service_kind kind = 0; kind < SERVICES; kind++) {
+        if (strcmp(file, services[kind].file) == 0) {
+            generators[kind](s, t);
+            return;
+        }
+    }
+    config_ctl(s, t);
+}
+
+const char *config_file(size_t index)
+{
+    return index < SERVICES ? services[index].file : "ctl.ini";
 }

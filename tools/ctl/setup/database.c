@@ -1,4 +1,4 @@
-/* A database that the administrator names: its URL, its password, and whether the cluster can use it. Nothing here writes. */
+/* A database that the administrator names: its URL, its password, and whether the cluster can use it. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -294,4 +294,15 @@ bool database_check(struct setup *s, bool warns)
     }
     PQfinish(c);
     return good && check_as_node(s);
+}
+
+/* ---- the schema ---- */
+
+bool database_create_schema(struct setup *s)
+{
+    struct text url = TEXT_INIT;
+    config_append_url(s, "pgpass", &url);
+    bool good = host_must_ctl(s, HOST_WORDS("migrate", "up", "--postgres-url", text_cstring(&url)));
+    text_close(&url);
+    return good;
 }

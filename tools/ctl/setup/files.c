@@ -7,14 +7,13 @@
 #include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/config/options.h"
 #include "proto/credential.h"
-#include "tools/ctl/backup/config_host.h"
-#include "tools/ctl/serve/environment_file.h"
 #include "tools/ctl/setup/setup.h"
 
 #define FILE_SIZE_MAX    (1 << 20)
@@ -32,8 +31,7 @@ struct file {
     bool is_shared; /* the same on all hosts, so a bundle has it */
     /* Appends the content, or nothing if this host needs no such file. */
     bool (*generate)(struct setup *s, const struct file *f, struct text *t);
-    const char *credential;                                /* its name without the node's ID */
-    void (*config)(const struct setup *s, struct text *t); /* instead of generate */
+    const char *credential; /* its name without the node's ID */
 };
 
 /* ---- generating ---- */
@@ -152,6 +150,12 @@ static bool copy_self_signed(struct setup *s, const struct file *f, struct text 
     return pem != NULL;
 }
 
+static bool generate_config(struct setup *s, const struct file *f, struct text *t)
+{
+    config_generate(s, f->name, t);
+    return true;
+}
+
 /* In the order in which they are written: a file comes after those from which it derives, and a service's configuration
  * comes last, because it lets the unit start. */
 static const struct file files[] = {
@@ -174,12 +178,12 @@ static const struct file files[] = {
      .credential = "admin/gateway"},
     {"backup.credential", SERVICE_BACKUP, ACCESS_SERVICE, .generate = generate_credential,
      .credential = "operator/backup"},
-    {"ctl.ini", SERVICE_NODE, ACCESS_ALL, .config = config_ctl},
-    {"node.ini", SERVICE_NODE, ACCESS_ALL, .config = config_node},
-    {"gateway.ini", SERVICE_GATEWAY, ACCESS_ALL, .config = config_gateway},
-    {"admin.ini", SERVICE_ADMIN, ACCESS_ALL, .config = config_admin},
-    {"relay.ini", SERVICE_RELAY, ACCESS_ALL, .config = config_relay},
-    {"backup.conf", SERVICE_BACKUP, ACCESS_ALL, .config = config_backup},
+    {"ctl.ini", SERVICE_NODE, ACCESS_ALL, .generate = generate_config},
+    {"node.ini", SERVICE_NODE, ACCESS_ALL, .generate = generate_config},
+    {"gateway.ini", SERVICE_GATEWAY, ACCESS_ALL, .generate = generate_config},
+    {"admin.ini", SERVICE_ADMIN, ACCESS_ALL, .generate = generate_config},
+    {"relay.ini", SERVICE_RELAY, ACCESS_ALL, .generate = generate_config},
+    {"backup.conf", SERVICE_BACKUP, ACCESS_ALL, .generate = generate_config},
 };
 
 static const struct file *find_file(const char *name)
@@ -215,7 +219,7 @@ const char *files_find_existing(const struct setup *s)
     return NULL;
 }
 
-static bool read_file(const struct setup *s, const char *name, struct text *content)
+bool files_read(const struct setup *s, const char *name, struct text *content)
 {
     struct text wrong = TEXT_INIT;
     bool good = ctl_read_file(files_path(s, name).text, FILE_SIZE_MAX, content, &wrong);
@@ -226,19 +230,22 @@ static bool read_file(const struct setup *s, const char *name, struct text *cont
     return good;
 }
 
-const char *files_content(struct setup *s, const char *name)
+bool files_generate(struct setup *s, const char *name, struct text *content)
 {
     const struct file *f = find_file(name);
+    return f->generate(s, f, content);
+}
+
+const char *files_content(struct setup *s, const char *name)
+{
     struct text content = TEXT_INIT;
     bool good = true;
     if (s->progress != PROGRESS_NONE && files_exist(s, name)) {
-        good = read_file(s, name, &content);
+        good = files_read(s, name, &content);
     } else if (json_object_get(s->files, name) != NULL) {
         return json_string_value(json_object_get(s->files, name));
-    } else if (f->config != NULL) {
-        f->config(s, &content);
     } else {
-        good = f->generate(s, f, &content);
+        good = files_generate(s, name, &content);
     }
     if (good) {
         json_object_set_new(s->files, name, ctl_json_text(text_cstring(&content)));
@@ -261,75 +268,6 @@ json_t *files_pack_shared(struct setup *s)
         }
     }
     return shared;
-}
-
-/* Returns the options of an .ini text by name, and closes the text. */
-static json_t *parse_options(struct text *content)
-{
-    json_t *options = json_object();
-    char *rest = content->data;
-    for (char *line, *name, *value; (line = strsep(&rest, "\r\n")) != NULL;) {
-        if (options_split_line(line, &name, &value)) {
-            json_object_set_new(options, name, ctl_json_text(value));
-        }
-    }
-    text_close(content);
-    return options;
-}
-
-static json_t *read_options(const struct setup *s, const char *file)
-{
-    struct text content = TEXT_INIT;
-    if (files_exist(s, file) && !read_file(s, file, &content)) {
-        text_close(&content);
-    }
-    return parse_options(&content);
-}
-
-bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
-                       size_t size)
-{
-    json_t *options = read_options(s, file);
-    const char *text = json_string_value(json_object_get(options, option));
-    bool found = text != NULL && strlen(text) < size && str_copy(value, size, str_from(text));
-    json_decref(options);
-    return found;
-}
-
-bool files_read_backup_variable(const struct setup *s, const char *name, char *value, size_t size)
-{
-    const char *file = services[SERVICE_BACKUP].file;
-    struct text content = TEXT_INIT;
-    struct words variables = {0};
-    if (files_exist(s, file) && read_file(s, file, &content)) {
-        (void)environment_file_parse(text_cstring(&content), &variables);
-    }
-    const char *text = words_get(&variables, name);
-    bool found = text != NULL && strlen(text) < size && str_copy(value, size, str_from(text));
-    words_close(&variables);
-    text_close(&content);
-    return found;
-}
-
-void files_append_edits(const struct setup *s, const char *file, struct text *names)
-{
-    /* These differ between hosts, or a bundle takes them from the file. */
-    static const char ignored[] =
-        " cluster-id data-dir drain-delay member nodes postgres-url workers ";
-    struct text generated = TEXT_INIT;
-    find_file(file)->config(s, &generated);
-    json_t *expected = parse_options(&generated), *actual = read_options(s, file), *value;
-    const char *name;
-    json_object_foreach(actual, name, value)
-    {
-        char word[80];
-        snprintf(word, sizeof word, " %.64s ", name);
-        if (strstr(ignored, word) == NULL && !json_equal(value, json_object_get(expected, name))) {
-            text_appendf(names, " %s", name);
-        }
-    }
-    json_decref(expected);
-    json_decref(actual);
 }
 
 /* ---- writing ---- */
@@ -359,9 +297,8 @@ bool files_write(const char *path, const char *content, mode_t mode)
     return write_file(path, content, (struct config_attributes){mode, (uid_t)-1, (gid_t)-1});
 }
 
-bool files_replace(struct setup *s, const char *name, const char *content)
+static struct config_attributes choose_attributes(const struct setup *s, const struct file *f)
 {
-    const struct file *f = find_file(name);
     const struct passwd *user = host_user(s, services[f->service].user);
     struct config_attributes a = {f->access == ACCESS_ALL ? 0644 : 0600, (uid_t)-1, (gid_t)-1};
     if (user != NULL && f->access == ACCESS_SERVICE) {
@@ -370,14 +307,64 @@ bool files_replace(struct setup *s, const char *name, const char *content)
         a.group = user->pw_gid;
         a.mode = 0640;
     }
-    return write_file(files_path(s, name).text, content, a);
+    return a;
 }
 
-bool files_renew_credential(struct setup *s, const char *name)
+bool files_describe(const struct setup *s, size_t index, struct setup_file *file)
 {
+    if (index >= ARRAY_COUNT(files)) {
+        return false;
+    }
+    const struct file *f = &files[index];
+    *file = (struct setup_file){.name = f->name,
+                                .source = f->generate == copy_passfile ? "pgpass" : NULL,
+                                .user = f->access != ACCESS_ROOT ? services[f->service].user : NULL,
+                                .attributes = choose_attributes(s, f)};
+    if (f->credential != NULL) {
+        file->source = "root.key";
+    } else if (f->generate == generate_passfile) {
+        file->source = "relay.pgpass";
+    }
+    return true;
+}
+
+bool files_replace(struct setup *s, const char *name, const char *content)
+{
+    return write_file(files_path(s, name).text, content, choose_attributes(s, find_file(name)));
+}
+
+bool files_rewrite(const struct setup *s, const char *name, const char *content)
+{
+    struct stat status;
+    char *path = realpath(files_path(s, name).text, NULL); /* a symbolic link stays one */
+    if (path == NULL || stat(path, &status) != 0) {
+        ctl_say("cannot write %s: %s", files_path(s, name).text, strerror(errno));
+        free(path);
+        return false;
+    }
+    struct config_attributes a = {status.st_mode & 0777, (uid_t)-1, (gid_t)-1};
+    if (geteuid() == 0) {
+        a.owner = status.st_uid;
+        a.group = status.st_gid;
+    }
+    bool good = write_file(path, content, a);
+    free(path);
+    return good;
+}
+
+bool files_keep_copy(const struct setup *s, const char *name)
+{
+    char copy[64];
+    unsigned number = 0;
+    do {
+        snprintf(copy, sizeof copy, "%s.%u", name, ++number);
+    } while (files_exist(s, copy));
     struct text content = TEXT_INIT;
-    bool good = generate_credential(s, find_file(name), &content) &&
-                files_replace(s, name, text_cstring(&content));
+    bool good = files_read(s, name, &content) &&
+                files_write(files_path(s, copy).text, text_cstring(&content), 0600);
+    if (good) {
+        ctl_say("the previous %s was saved as %s", name, files_path(s, copy).text);
+    }
     text_close(&content);
     return good;
 }

@@ -79,6 +79,14 @@ bool host_must_ctl(const struct setup *s, const char *const *words)
     return report(host_run_ctl(s, words, &output), "holdfastctl", words, &output);
 }
 
+bool host_has_leader(const struct setup *s)
+{
+    struct text output = TEXT_INIT;
+    int status = host_run_ctl(s, HOST_WORDS("cluster", "database", "--timeout", "2s"), &output);
+    text_close(&output);
+    return status == 0;
+}
+
 /* ---- directories, packages and users ---- */
 
 bool host_make_directory(const char *path, mode_t mode)
@@ -101,9 +109,10 @@ bool host_make_directory(const char *path, mode_t mode)
 bool host_has_package(const char *name)
 {
     struct text status = TEXT_INIT;
+    /* Warnings about other packages can precede the status. */
     bool has =
-        host_run(HOST_WORDS("dpkg-query", "-W", "-f=${db:Status-Status}", name), &status) == 0 &&
-        strcmp(text_cstring(&status), "installed") == 0;
+        host_run(HOST_WORDS("dpkg-query", "-W", "-f=<${db:Status-Status}>", name), &status) == 0 &&
+        strstr(text_cstring(&status), "<installed>") != NULL;
     text_close(&status);
     return has;
 }
@@ -135,6 +144,13 @@ const struct passwd *host_user(const struct setup *s, const char *name)
 }
 
 /* ---- connections ---- */
+
+struct setup_path host_address(const struct setup *s, size_t node_id, int port)
+{
+    struct setup_path address;
+    snprintf(address.text, sizeof address.text, "%s:%d", s->hosts[node_id - 1], port);
+    return address;
+}
 
 static bool ask_http(int fd, const char *path)
 {

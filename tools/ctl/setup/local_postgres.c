@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "tools/ctl/check/checkup.h"
@@ -12,6 +13,16 @@
 #include "tools/ctl/setup/setup.h"
 
 #define ROLE_COMMENT "Created by holdfastctl setup for the cluster "
+
+/* Debian's unit does not restart a server that has ended, for example because its disk was full. */
+static const char drop_in[] =
+    "# Written by holdfastctl setup. To switch it off, remove the settings but keep the file.\n"
+    "[Unit]\nStartLimitIntervalSec=0\n\n"
+    "[Service]\nRestart=on-failure\nRestartSec=5\n"
+    "# A server that pg_ctlcluster has already stopped must not count as failed.\n"
+    "ExecStop=\nExecStop=-/usr/bin/pg_ctlcluster --skip-systemctl-redirect -m fast %i stop\n"
+    "# The unit itself ignores the server's exit status.\n"
+    "ExecStopPost=/bin/sh -c 'test \"$${EXIT_STATUS:-0}\" = 0'\n";
 
 struct server {
     char version[16], port[8];
@@ -55,6 +66,45 @@ bool local_postgres_is_running(struct setup *s)
     return runs;
 }
 
+/* name: "" for the directory. */
+static struct setup_path drop_in_path(const struct server *server, const char *name)
+{
+    struct setup_path path;
+    snprintf(path.text, sizeof path.text, "/etc/systemd/system/postgresql@%s-main.service.d/%s",
+             server->version, name);
+    return path;
+}
+
+static bool has_drop_in(const struct server *server)
+{
+    return access(drop_in_path(server, "holdfast.conf").text, F_OK) == 0;
+}
+
+static bool write_drop_in(const struct server *server)
+{
+    return host_make_directory(drop_in_path(server, "").text, 0755) &&
+           files_write(drop_in_path(server, "holdfast.conf").text, drop_in, 0644) &&
+           host_must(HOST_WORDS("systemctl", "daemon-reload"));
+}
+
+void local_postgres_describe_start(struct setup *s, struct text *t)
+{
+    struct server server;
+    bool exists = find_server(s, &server);
+    if (!local_postgres_is_running(s)) {
+        text_appendf(t, "%s",
+                     host_has_package("postgresql")
+                         ? "start this host's PostgreSQL"
+                         : "install Debian's package postgresql, and start it");
+    } else if (!units_is("is-enabled", "postgresql")) {
+        text_appendf(t, "have this host's PostgreSQL start at boot");
+    }
+    if (!exists || !has_drop_in(&server)) {
+        text_appendf(t, "%shave systemd restart PostgreSQL after a failure",
+                     t->len > 0 ? "; " : "");
+    }
+}
+
 static bool create_server(void)
 {
     struct text version = TEXT_INIT;
@@ -71,7 +121,7 @@ bool local_postgres_start(struct setup *s)
 {
     struct server server;
     char unit[64];
-    if (!host_install_package("postgresql")) {
+    if (!local_postgres_is_running(s) && !host_install_package("postgresql")) {
         return false;
     }
     if (!find_server(s, &server) && !(create_server() && find_server(s, &server))) {
@@ -79,8 +129,12 @@ bool local_postgres_start(struct setup *s)
         return false;
     }
     snprintf(unit, sizeof unit, "postgresql@%s-main", server.version);
+    if (!has_drop_in(&server) && !write_drop_in(&server)) {
+        return false;
+    }
     if (!host_must(HOST_WORDS("systemctl", "enable", "postgresql")) ||
-        !host_must(HOST_WORDS("systemctl", "start", unit)) || !local_postgres_is_running(s)) {
+        !(server.is_online || host_must(HOST_WORDS("systemctl", "start", unit))) ||
+        !local_postgres_is_running(s)) {
         ctl_say("PostgreSQL failed to start");
         ctl_hint("read /var/log/postgresql/postgresql-%s-main.log", server.version);
         return false;
@@ -202,11 +256,18 @@ static bool explain(const struct state *state)
     return false;
 }
 
-bool local_postgres_has_database(struct setup *s)
+/* A server that does not answer cannot say what it has. A shop that has its data also had its database. */
+void local_postgres_describe_database(struct setup *s, struct text *t)
 {
+    struct server server;
     struct state state;
     (void)ask_server(s, false, &state);
-    return state.has_database;
+    bool is_unknown = state.error[0] != '\0' && find_server(s, &server);
+    bool is_live = s->progress >= PROGRESS_CONFIGURED && !steps_data_is_lost(s);
+    if (!state.has_database && !(is_unknown && is_live)) {
+        text_appendf(t, "create the role and the database holdfast in PostgreSQL%s",
+                     is_unknown ? ", unless they exist" : "");
+    }
 }
 
 bool local_postgres_check(struct setup *s)

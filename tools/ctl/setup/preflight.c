@@ -2,7 +2,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -213,33 +212,12 @@ static void warn_of_shared_disk(const struct setup *s)
 
 /* ---- addresses ---- */
 
-/* Returns 0 if one of the host's addresses belongs to this machine, ENOENT if it has none, or else EADDRNOTAVAIL. */
-static int locate_host(const char *name)
-{
-    char address[2 * ADDRESS_HOST_SIZE], host[ADDRESS_HOST_SIZE], numeric[NI_MAXHOST];
-    uint16_t port;
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found;
-    snprintf(address, sizeof address, "%s:0", name);
-    if (address_parse(address, host, &port) != 0 || getaddrinfo(host, NULL, &hints, &found) != 0) {
-        return ENOENT;
-    }
-    bool is_local = false;
-    for (const struct addrinfo *a = found; a != NULL && !is_local; a = a->ai_next) {
-        is_local = getnameinfo(a->ai_addr, a->ai_addrlen, numeric, sizeof numeric, NULL, 0,
-                               NI_NUMERICHOST) == 0 &&
-                   checkup_try_address(numeric, 0) == 0;
-    }
-    freeaddrinfo(found);
-    return is_local ? 0 : EADDRNOTAVAIL;
-}
-
 /* A bundle on the wrong host would give two machines the same node ID. */
 static bool check_hosts(const struct setup *s)
 {
     bool good = true;
     for (size_t i = 0; i < s->hosts_count; i++) {
-        int error = locate_host(s->hosts[i]);
+        int error = checkup_locate_host(s->hosts[i]);
         if (error == ENOENT) {
             ctl_say("the name %s does not resolve on this host", s->hosts[i]);
             ctl_hint("add it to /etc/hosts or to your DNS");
@@ -287,6 +265,17 @@ static bool check_https_port(const struct setup *s)
     return check_port(address, "HTTPS", OTHER_HTTPS_PORT);
 }
 
+/* Also true for an address that this host does not have, so that check_port reports it. */
+static bool has_other_admin_port(const struct setup *s)
+{
+    char host[ADDRESS_HOST_SIZE];
+    uint16_t port = 0, before = 0;
+    return answers_is_changed(s, "listen-admin") &&
+           (address_parse(s->before->listen_admin, host, &before) != 0 ||
+            address_parse(s->listen_admin, host, &port) != 0 || port != before ||
+            checkup_try_address(host, 0) != 0);
+}
+
 static bool check_ports(const struct setup *s)
 {
     static const char by_hand[] = "choose other ports as docs/operations/manual-setup.md describes";
@@ -294,21 +283,26 @@ static bool check_ports(const struct setup *s)
     snprintf(https, sizeof https, ":%u", s->port);
     snprintf(raft, sizeof raft, ":%d", SETUP_PORT_RAFT);
     snprintf(node, sizeof node, ":%d", SETUP_PORT_NODE);
+    /* On a host that is set up, its own services hold the ports that stay the same. */
+    bool is_new = s->progress < PROGRESS_CONFIGURED;
     const struct {
         const char *address, *purpose, *alternative;
+        bool is_changed;
     } ports[] = {
-        {https, "HTTPS", OTHER_HTTPS_PORT},
+        {https, "HTTPS", OTHER_HTTPS_PORT, !is_new && s->port != s->before->port},
         {config_redirects(s) ? ":80" : NULL, "redirects and certbot",
-         "avoid port 80: use --domain NAME:8443 and a certificate that is not from certbot"},
+         "avoid port 80: use --domain NAME:8443 and a certificate that is not from certbot",
+         !is_new && !config_redirects(s->before)},
         {s->listen_admin, "administration",
-         "choose another port with --listen-admin 127.0.0.1:8181"},
-        {raft, "the node", by_hand},
-        {node, "the node", by_hand},
-        {SETUP_NODE_MONITORING, "the node's metrics", by_hand},
-        {SETUP_GATEWAY_MONITORING, "the gateway's metrics", by_hand},
-        {SETUP_ADMIN_API, "the administration gateway", by_hand},
+         "choose another port with --listen-admin 127.0.0.1:8181",
+         !is_new && has_other_admin_port(s)},
+        {raft, "the node", by_hand, false},
+        {node, "the node", by_hand, false},
+        {SETUP_NODE_MONITORING, "the node's metrics", by_hand, false},
+        {SETUP_GATEWAY_MONITORING, "the gateway's metrics", by_hand, false},
+        {SETUP_ADMIN_API, "the administration gateway", by_hand, false},
         {config_runs(s, SERVICE_RELAY) ? SETUP_RELAY_MONITORING : NULL, "the relay's metrics",
-         by_hand},
+         by_hand, false},
     };
     bool good = true;
     for (size_t i = 0; i < ARRAY_COUNT(ports); i++) {
@@ -321,7 +315,8 @@ static bool check_ports(const struct setup *s)
                 good = false;
             }
         }
-        if (s->uses_systemd && ports[i].address != NULL) { /* serve may run elsewhere */
+        /* serve may run elsewhere. */
+        if (s->uses_systemd && ports[i].address != NULL && (is_new || ports[i].is_changed)) {
             good = check_port(ports[i].address, ports[i].purpose, ports[i].alternative) && good;
         }
     }
@@ -407,23 +402,6 @@ static bool check_certificate(struct setup *s)
     return pem != NULL && (!is_bundled || certificate_check(s, pem));
 }
 
-static bool check_replacement(const struct setup *s)
-{
-    struct text pem = TEXT_INIT;
-    char directory[SETUP_PATH_SIZE];
-    bool good = s->certificate != CERTIFICATE_FILE || certificate_provide(s, &pem);
-    text_close(&pem);
-    if (s->certificate == CERTIFICATE_CERTBOT &&
-        !files_read_option(s, "gateway.ini", "acme-dir", directory, sizeof directory)) {
-        ctl_say("the gateway does not answer certbot's challenges on port 80");
-        ctl_hint("add 'listen-redirect = :80' and 'acme-dir = " SETUP_ACME_DIR "' to %s, create "
-                 "that directory, and restart the gateway",
-                 files_path(s, "gateway.ini").text);
-        return false;
-    }
-    return good;
-}
-
 static bool check_database(struct setup *s)
 {
     if (s->database == DATABASE_LOCAL) {
@@ -432,24 +410,12 @@ static bool check_database(struct setup *s)
     }
     bool has_passfile = json_object_get(s->files, "pgpass") != NULL ||
                         (s->progress != PROGRESS_NONE && files_exist(s, "pgpass"));
-    const char *passfile = has_passfile ? files_content(s, "pgpass") : NULL;
+    bool is_corrected = s->progress == PROGRESS_ANSWERED && answers_is_changed(s, "postgres");
+    const char *passfile = has_passfile && !is_corrected ? files_content(s, "pgpass") : NULL;
     if (passfile != NULL) {
         database_read_passfile(s, passfile);
     }
     return s->database == DATABASE_NONE || database_check(s, true);
-}
-
-/* `check` examines the files as they are now. */
-static bool check_configured_host(struct setup *s)
-{
-    bool replaces = certificate_is_pending(s);
-    if (!replaces && s->certificate == CERTIFICATE_FILE && ctl_given(s->ctl, "certificate")) {
-        ctl_say("warning: setup does not replace the installed certificate");
-        ctl_hint("to renew it, write the new key and chain to %s",
-                 files_path(s, SETUP_CERTIFICATE).text);
-    }
-    return (!config_runs(s, SERVICE_BACKUP) || check_backup_content(s)) &&
-           (!replaces || check_replacement(s));
 }
 
 static void warn_of_open_administration(const struct setup *s)
@@ -462,6 +428,26 @@ static void warn_of_open_administration(const struct setup *s)
                 s->listen_admin);
         ctl_hint("use a loopback address and an SSH tunnel, or set tls-cert-file in admin.ini");
     }
+}
+
+/* Only what the flags change is checked as for a new host. `check` examines the rest. */
+static bool check_configured_host(struct setup *s)
+{
+    bool good = true;
+    if (config_runs(s, SERVICE_BACKUP)) {
+        good = answers_is_changed(s, "backup-dir") ? check_backup_dir(s) : check_backup_content(s);
+    }
+    if (answers_is_changed(s, NULL)) {
+        good = check_ports(s) && good;
+    }
+    if (answers_is_changed(s, "hosts") && s->uses_systemd) {
+        good = check_hosts(s) && good;
+    }
+    if (answers_is_changed(s, "listen-admin")) {
+        warn_of_open_administration(s);
+    }
+    repair_warn(s);
+    return certbot_check(s) && good;
 }
 
 bool preflight_unconfigured(const struct setup *s)
@@ -478,6 +464,12 @@ bool preflight_unconfigured(const struct setup *s)
 
 bool preflight_host(struct setup *s)
 {
+    if (answers_is_changed(s, NULL) && !check_size(&s->machine)) {
+        return false;
+    }
+    if (s->progress != PROGRESS_NONE && !(change_check(s) && certificate_check_installed(s))) {
+        return false;
+    }
     if (s->progress >= PROGRESS_CONFIGURED) {
         return check_configured_host(s);
     }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -38,12 +39,48 @@ static void begin_cluster(struct setup *s)
     s->node_id = 1;
 }
 
+static bool is_growing(const struct setup *s)
+{
+    const char *before = answers_get(s->before, "hosts"), *now = answers_get(s, "hosts");
+    return s->progress >= PROGRESS_CONFIGURED && strncmp(now, before, strlen(before)) == 0 &&
+           now[strlen(before)] == ',';
+}
+
+/* Writing bundles does not change this host, so the new hosts would get other answers than it has. */
+static enum ctl_exit begin_growing(struct setup *s)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach(s->answers, name, value)
+    {
+        if (strcmp(name, "hosts") != 0 && answers_is_changed(s, name)) {
+            return ctl_usage(s->ctl, "first change --%s, and then add the hosts", name);
+        }
+    }
+    s->hosts_known = s->before->hosts_count;
+    return CTL_OK;
+}
+
+/* Another user's record would lead setup to that user's secrets, and that user's services could not read new files. */
+static bool check_record_owner(const struct setup *s)
+{
+    const struct setup_path path = files_path(s, SETUP_RECORD);
+    struct stat status;
+    if (lstat(path.text, &status) == 0 && status.st_uid != geteuid() && status.st_uid != 0) {
+        ctl_say("%s belongs to the user with the ID %u", path.text, (unsigned)status.st_uid);
+        ctl_hint("%s", s->uses_systemd ? "if you trust its content, give it to root with chown"
+                                       : "run setup as that user, or choose another --dir");
+        return false;
+    }
+    return true;
+}
+
 /* Finds the answers. *writes_bundles: they name hosts that this host cannot set up itself. */
 static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
 {
     const char *bundle = ctl_text(s->ctl, "BUNDLE");
     machine_measure(s->data_dir, &s->machine);
-    if (!state_read(s) || (bundle != NULL && !bundle_read(s, bundle))) {
+    if (!check_record_owner(s) || !state_read(s) || (bundle != NULL && !bundle_read(s, bundle))) {
         return CTL_FAILURE;
     }
     if (s->progress == PROGRESS_NONE && bundle == NULL) {
@@ -57,10 +94,9 @@ static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
         ctl_hint("holdfastctl setup host-%zu.bundle", s->node_id);
         return CTL_FAILURE;
     }
-    size_t hosts_before = s->hosts_count;
     enum ctl_exit rv = answers_reconcile(s);
-    *writes_bundles = s->hosts_count > hosts_before;
-    return rv;
+    *writes_bundles = rv == CTL_OK && is_growing(s);
+    return *writes_bundles ? begin_growing(s) : rv;
 }
 
 /* Locks DIR, if it exists, until this process and the programs that it starts have ended. The next setup therefore waits for
@@ -262,9 +298,8 @@ static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
     enum setup_progress before = s->progress;
     json_t *plan = make_plan(s);
     size_t count = print_plan(s, plan);
-    bool is_dry = ctl_given(s->ctl, "dry-run");
     enum ctl_exit rv = CTL_OK;
-    if (count > 0 && !is_dry) {
+    if (count > 0 && !s->is_dry) {
         rv = ctl_confirm(s->ctl, "setup", "setup will carry out this plan");
         if (rv == CTL_OK && !((has_directory || create_directory(s)) && run_plan(s, plan, count))) {
             rv = CTL_FAILURE;
@@ -277,7 +312,7 @@ static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
     if (rv == CTL_OK && count == 0) {
         ctl_say("this host is already set up: nothing was changed");
     }
-    if (rv != CTL_OK || is_dry) {
+    if (rv != CTL_OK || s->is_dry) {
         return rv;
     }
     bool is_checked = run_check(s);
@@ -285,22 +320,30 @@ static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
     if (!is_checked) {
         ctl_say("holdfastctl check found a problem: see above");
     }
-    return is_checked ? CTL_OK : CTL_FAILURE;
+    /* A container runs setup before every start. `serve` itself refuses what cannot run. */
+    bool precedes_start = !s->uses_systemd && before >= PROGRESS_CONFIGURED;
+    return is_checked || precedes_start ? CTL_OK : CTL_FAILURE;
 }
 
 enum ctl_exit setup_run(struct ctl *ctl)
 {
     struct setup s = {.ctl = ctl, .answers = json_object(), .files = json_object()};
+    s.is_dry = ctl_given(ctl, "dry-run");
     bool writes_bundles = false;
     enum ctl_exit rv = answers_choose_directories(&s);
     if (rv == CTL_OK && s.uses_systemd && !preflight_system(&s)) {
         rv = CTL_FAILURE;
     }
     clear_environment();
-    bool has_directory = rv == CTL_OK && lock_directory(&s);
+    /* `check` makes a dry run, also while the setup that has started it holds the lock. */
+    bool has_directory = rv == CTL_OK && !s.is_dry && lock_directory(&s);
     rv = rv == CTL_OK ? find_answers(&s, &writes_bundles) : rv;
     if (rv == CTL_OK) {
         rv = writes_bundles ? bundles_write(&s) : set_up_host(&s, has_directory);
+    }
+    if (s.before != NULL) {
+        json_decref(s.before->answers);
+        free(s.before);
     }
     json_decref(s.answers);
     json_decref(s.files);

@@ -3,7 +3,7 @@
  * Happy path: collect the answers (answers.c) → check everything that can be wrong, without changing anything
  * (preflight.c, certificate.c, database.c) → print the steps that are not done yet → confirm → run them (steps.c) → check.
  * With several hosts, the answers and the shared secrets go into bundles instead (bundle.c), and each host continues from
- * its bundle.
+ * its bundle. On a host that has a record, a flag corrects its answer (change.c), and what is broken is repaired (repair.c).
  *
  * Failure modes: every step finds out from the host whether it is done, and can be interrupted anywhere. A function that
  * returns false has already printed the cause and the cure. */
@@ -13,8 +13,10 @@
 #include <pwd.h>
 
 #include "net/link/address.h"
+#include "tools/ctl/backup/config_host.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/services.h"
+#include "tools/ctl/serve/environment_file.h"
 #include "tools/ctl/setup/sizes.h"
 
 #define SETUP_HOSTS_MAX     7
@@ -26,6 +28,9 @@
 #define SETUP_ACME_DIR    "/var/lib/holdfast-acme"
 #define SETUP_CERTIFICATE "tls.pem"
 #define SETUP_SELF_SIGNED "self-signed.crt" /* the public part, for clients */
+
+/* The first line of a certificate that certbot may replace. */
+#define SETUP_CERTBOT_MARK "# Installed by certbot"
 
 #define SETUP_PORT_RAFT 7001
 #define SETUP_PORT_NODE 7101
@@ -46,6 +51,12 @@ enum setup_progress {
     PROGRESS_RUNNING,    /* the node has been a member of a running cluster */
 };
 
+/* What a corrected answer still needs after the files were changed. The lower bits are restarts, by service_kind. */
+enum setup_pending {
+    PENDING_RELOAD = 1U << SERVICES,     /* of the public gateways */
+    PENDING_MOVE = 1U << (SERVICES + 1), /* the cluster has the node's previous address */
+};
+
 struct setup_path {
     char text[2 * SETUP_PATH_SIZE];
 };
@@ -53,6 +64,7 @@ struct setup_path {
 struct setup {
     struct ctl *ctl;
     bool uses_systemd; /* false with --dir */
+    bool is_dry;
     char dir[SETUP_PATH_SIZE], data_dir[SETUP_PATH_SIZE];
 
     /* The answers as texts, by the names of their flags, and what they mean. */
@@ -76,10 +88,11 @@ struct setup {
     char cluster_id[CLUSTER_ID_TEXT_SIZE];
     struct machine machine;
     enum setup_progress progress;
+    unsigned pending; /* setup_pending; a bundle does not have it */
 
-    json_t *files; /* contents by name: from a bundle, or generated and not written yet */
+    struct setup *before; /* as the record had it before the flags were applied, or NULL */
+    json_t *files;        /* contents by name: from a bundle, or generated and not written yet */
     char password[SETUP_PASSWORD_SIZE];
-    bool has_new_certificate, has_new_shop_system; /* this run has changed that answer */
     bool
         has_history; /* the database or the backup has belonged to this cluster before: never found it again */
 };
@@ -90,13 +103,31 @@ struct setup {
 enum ctl_exit answers_choose_directories(struct setup *s);
 /* Takes the answers from flags, questions and defaults. */
 enum ctl_exit answers_collect(struct setup *s);
-/* The answers of a record or a bundle are loaded: refuses flags that contradict them, and accepts those that may change. */
+/* The answers of a record or a bundle are loaded: applies the flags, and keeps the earlier state in s->before. */
 enum ctl_exit answers_reconcile(struct setup *s);
+/* Whether a flag of this run repeats or corrects a recorded answer. */
+bool answers_is_given(const struct setup *s, const char *name);
+/* Whether it corrects that answer; with a NULL name, any answer. */
+bool answers_is_changed(const struct setup *s, const char *name);
 /* Validates and stores one answer. */
 bool answers_set(struct setup *s, const char *name, const char *text);
 const char *answers_get(const struct setup *s, const char *name);
 /* Validates and stores all answers of a record. */
 bool answers_load(struct setup *s, const json_t *answers);
+
+/* ---- change.c: corrected answers ---- */
+
+/* Refuses a correction that is unsafe or contradicts the administrator's edits. Adds what it will need to s->pending. */
+bool change_check(struct setup *s);
+void change_describe(struct setup *s, struct text *t);
+bool change_apply(struct setup *s);
+
+/* ---- repair.c: files that were lost, or have the wrong permissions ---- */
+
+/* Warns of what setup cannot repair. */
+void repair_warn(const struct setup *s);
+void repair_describe(struct setup *s, struct text *t);
+bool repair_files(struct setup *s);
 
 /* ---- state.c: the record ---- */
 
@@ -127,12 +158,30 @@ json_t *files_pack_shared(struct setup *s);
 bool files_write_missing(struct setup *s);
 /* Replaces one of setup's files. */
 bool files_replace(struct setup *s, const char *name, const char *content);
-/* Replaces a credential by the one that the answers ask for now. */
-bool files_renew_credential(struct setup *s, const char *name);
+/* Appends what the answers and the other files ask for now, whether the file exists or not. */
+bool files_generate(struct setup *s, const char *name, struct text *content);
+/* Appends the content of a file in DIR. */
+bool files_read(const struct setup *s, const char *name, struct text *content);
+/* Changes the content of a file in DIR, and keeps its owner and mode. */
+bool files_rewrite(const struct setup *s, const char *name, const char *content);
+/* Copies a file that is about to be replaced to NAME.1, NAME.2 and so on, which only the current user can read. */
+bool files_keep_copy(const struct setup *s, const char *name);
+
+struct setup_file {
+    const char *name;
+    const char *source; /* the file from which it can be generated again, or NULL */
+    const char *user;   /* who must be able to read it; NULL: only root */
+    struct config_attributes attributes;
+};
+/* Describes each of setup's files in turn. False: the index is past the last one. */
+bool files_describe(const struct setup *s, size_t index, struct setup_file *file);
 /* Writes any file atomically, for the current user. */
 bool files_write(const char *path, const char *content, mode_t mode);
 /* Removes what an interrupted write has left in a directory. */
 void files_remove_temporary(const char *directory);
+
+/* ---- settings.c: the options in the configuration files ---- */
+
 /* Reads an option from one of the .ini files in DIR. False: the file does not set it. */
 bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
                        size_t size);
@@ -142,8 +191,21 @@ bool files_read_backup_variable(const struct setup *s, const char *name, char *v
 /* Appends the options that an .ini file in DIR sets differently than setup would, as " name" each. */
 void files_append_edits(const struct setup *s, const char *file, struct text *names);
 
+/* Appends the options whose value contains the text, as " name" each. */
+void settings_append_mentions(const struct setup *s, const char *file, const char *text,
+                              struct text *names);
+/* Appends a configuration file as it must be after the change from s->before to s, and the options that the change concerns,
+ * as " name" each. False: one of them has a value of the administrator's that setup cannot adapt. */
+bool settings_merge(const struct setup *s, const char *file, struct text *content,
+                    struct text *names);
+
 /* ---- config.c: the configuration files ---- */
 
+#define CONFIG_FILES (SERVICES + 1)
+/* The file of a service_kind, and after those ctl.ini. */
+const char *config_file(size_t index);
+/* Appends the text of one of these files. */
+void config_generate(const struct setup *s, const char *file, struct text *t);
 /* Whether this host runs the service. */
 bool config_runs(const struct setup *s, enum service_kind kind);
 bool config_redirects(const struct setup *s);
@@ -151,12 +213,6 @@ bool config_redirects(const struct setup *s);
 void config_append_endpoints(const struct setup *s, struct text *t);
 /* The URL with a password file of DIR. */
 void config_append_url(const struct setup *s, const char *passfile, struct text *t);
-void config_node(const struct setup *s, struct text *t);
-void config_gateway(const struct setup *s, struct text *t);
-void config_admin(const struct setup *s, struct text *t);
-void config_relay(const struct setup *s, struct text *t);
-void config_backup(const struct setup *s, struct text *t);
-void config_ctl(const struct setup *s, struct text *t);
 
 /* ---- certificate.c ---- */
 
@@ -166,8 +222,34 @@ bool certificate_provide(const struct setup *s, struct text *pem);
 bool certificate_check(const struct setup *s, const char *pem);
 /* Whether the installed certificate is the self-signed one that setup made. */
 bool certificate_is_self_signed(const struct setup *s);
-bool certificate_is_pending(struct setup *s);
+
+enum certificate_origin { ORIGIN_MISSING, ORIGIN_SELF_SIGNED, ORIGIN_CERTBOT, ORIGIN_OWN };
+struct certificate_state {
+    enum certificate_origin origin;
+    bool is_complete; /* the key and the chain can be loaded */
+    bool is_valid;    /* and it has not expired */
+    bool has_domain;
+    int64_t expires_ms;
+};
+/* Examines tls.pem, and prints nothing. */
+struct certificate_state certificate_inspect(const struct setup *s);
+/* Whether tls.pem must be replaced by the files of the answer, or by a new self-signed certificate. */
+bool certificate_is_pending(const struct setup *s);
+/* Refuses answers that would leave a certificate for another domain, and warns of one that setup will not repair. */
+bool certificate_check_installed(const struct setup *s);
+void certificate_describe(struct setup *s, struct text *t);
 bool certificate_install(struct setup *s);
+
+/* ---- certbot.c ---- */
+
+/* Whether certbot must obtain a certificate. */
+bool certbot_is_pending(const struct setup *s);
+/* Refuses a gateway that cannot answer the challenge, and warns of renewals that would not be installed. */
+bool certbot_check(const struct setup *s);
+void certbot_describe(struct setup *s, struct text *t);
+bool certbot_run(struct setup *s);
+/* Ends the renewals, and keeps certbot's files. */
+bool certbot_stop_renewing(void);
 
 /* ---- database.c ---- */
 
@@ -178,6 +260,8 @@ bool database_parse_url(struct setup *s, const char *text, const char *host);
 void database_append_encoded(struct text *t, const char *value);
 /* Connects to s->url and checks that the cluster can use the database. Sets password and has_history. */
 bool database_check(struct setup *s, bool warns);
+/* Applies the migrations to s->url, with the password in DIR. */
+bool database_create_schema(struct setup *s);
 /* The line of a password file, and back. */
 void database_append_passfile(const char *password, struct text *t);
 void database_read_passfile(struct setup *s, const char *content);
@@ -185,10 +269,12 @@ void database_read_passfile(struct setup *s, const char *content);
 /* ---- local_postgres.c: Debian's PostgreSQL on this host ---- */
 
 bool local_postgres_is_running(struct setup *s);
+/* Appends what keeps the server from running now, after a boot or after a failure. */
+void local_postgres_describe_start(struct setup *s, struct text *t);
 bool local_postgres_start(struct setup *s);
 /* Refuses a role or database that setup has not created for this cluster. The server runs. */
 bool local_postgres_check(struct setup *s);
-bool local_postgres_has_database(struct setup *s);
+void local_postgres_describe_database(struct setup *s, struct text *t);
 bool local_postgres_create_database(struct setup *s);
 
 /* ---- preflight.c ---- */
@@ -217,6 +303,22 @@ extern const size_t setup_steps_count;
 /* The data directory was created, and is now empty or gone. */
 bool steps_data_is_lost(const struct setup *s);
 
+/* ---- units.c: the services under systemd ---- */
+
+/* state: "is-active", "is-enabled" or "is-failed" */
+bool units_is(const char *state, const char *unit);
+/* Adds the units that run a service. The public gateway can have instances that share its port. */
+void units_list(enum service_kind kind, struct words *units);
+void units_describe_start(struct setup *s, struct text *t);
+bool units_start(struct setup *s);
+/* The restarts and the reload of s->pending. */
+void units_describe_restart(struct setup *s, struct text *t);
+bool units_restart(struct setup *s);
+/* Waits until a service answers at the address, or with a NULL address until the cluster has a leader. */
+bool units_wait(const struct setup *s, const char *unit, const char *address, const char *path);
+/* Waits until each unit of a gateway answers the path with status 200. */
+bool units_wait_for_gateway(const struct setup *s, enum service_kind kind, const char *path);
+
 /* ---- host.c: programs, users and ports of this host ---- */
 
 #define HOST_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -229,6 +331,7 @@ bool host_must(const char *const *words);
 /* Runs holdfastctl against this host's cluster, whatever contexts and variables the user has. */
 int host_run_ctl(const struct setup *s, const char *const *words, struct text *output);
 bool host_must_ctl(const struct setup *s, const char *const *words);
+bool host_has_leader(const struct setup *s);
 /* Creates a directory with this mode, and its parents, as far as they are missing. */
 bool host_make_directory(const char *path, mode_t mode);
 bool host_has_package(const char *name);
@@ -236,6 +339,8 @@ bool host_install_package(const char *name);
 /* The account that a service runs as, under systemd or under `serve`. NULL: it runs as the current user, or the name is
  * NULL. Valid until the next call. */
 const struct passwd *host_user(const struct setup *s, const char *name);
+/* "HOST:PORT" of a node. */
+struct setup_path host_address(const struct setup *s, size_t node_id, int port);
 /* Whether something accepts connections at HOST:PORT. With an HTTP path, it must also answer that with status 200. */
 bool host_answers(const char *address, const char *path);
 

@@ -15,7 +15,7 @@
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/setup/setup.h"
 
-#define WAIT_MS     120000 /* for a service */
+#define WAIT_MS     60000 /* for the first backup */
 #define POLL_MS     200
 #define DROP_IN_DIR "/etc/systemd/system/holdfast-backup.service.d"
 #define DROP_IN     DROP_IN_DIR "/setup.conf"
@@ -51,18 +51,15 @@ static bool uses_local_postgres(const struct setup *s)
 
 static void describe_server(struct setup *s, struct text *t)
 {
-    if (uses_local_postgres(s) && !local_postgres_is_running(s)) {
-        text_appendf(t, "%s",
-                     host_has_package("postgresql")
-                         ? "start this host's PostgreSQL"
-                         : "install Debian's package postgresql, and start it");
+    if (uses_local_postgres(s)) {
+        local_postgres_describe_start(s, t);
     }
 }
 
 static void describe_database(struct setup *s, struct text *t)
 {
-    if (uses_local_postgres(s) && !local_postgres_has_database(s)) {
-        text_appendf(t, "create the role and the database holdfast in PostgreSQL");
+    if (uses_local_postgres(s)) {
+        local_postgres_describe_database(s, t);
     }
 }
 
@@ -112,6 +109,12 @@ static bool lacks_drop_in(const struct setup *s)
     return lacks;
 }
 
+/* It would keep the backup from starting once the earlier disk is gone. */
+static bool has_stale_drop_in(const struct setup *s)
+{
+    return s->uses_systemd && !needs_drop_in(s) && access(DROP_IN, F_OK) == 0;
+}
+
 static size_t list_directories(const struct setup *s, struct directory list[static 4])
 {
     size_t count = 0;
@@ -145,6 +148,8 @@ static void describe_directories(struct setup *s, struct text *t)
     }
     if (lacks_drop_in(s)) {
         text_appendf(t, "%s" DROP_IN, t->len == 0 ? "prepare " : ", ");
+    } else if (has_stale_drop_in(s)) {
+        text_appendf(t, "%sremove " DROP_IN, t->len == 0 ? "" : ", and ");
     }
 }
 
@@ -180,6 +185,10 @@ static bool prepare_directories(struct setup *s)
             return false;
         }
     }
+    if (has_stale_drop_in(s)) {
+        return host_must(HOST_WORDS("rm", DROP_IN)) &&
+               host_must(HOST_WORDS("systemctl", "daemon-reload"));
+    }
     return !lacks_drop_in(s) || write_drop_in(s);
 }
 
@@ -192,15 +201,6 @@ static void describe_schema(struct setup *s, struct text *t)
         text_appendf(t, "create the schema holdfast in %s",
                      s->database == DATABASE_URL ? s->url : "that database");
     }
-}
-
-static bool create_schema(struct setup *s)
-{
-    struct text url = TEXT_INIT;
-    config_append_url(s, "pgpass", &url);
-    bool good = host_must_ctl(s, HOST_WORDS("migrate", "up", "--postgres-url", text_cstring(&url)));
-    text_close(&url);
-    return good;
 }
 
 static void describe_node(struct setup *s, struct text *t)
@@ -230,95 +230,7 @@ static bool create_node(struct setup *s)
            is_claimed && state_write(s, PROGRESS_CONFIGURED);
 }
 
-/* ---- services ---- */
-
-static bool can_start(const struct setup *s)
-{
-    return s->uses_systemd && !steps_data_is_lost(s);
-}
-
-static bool has_service(const struct setup *s, enum service_kind kind)
-{
-    return is_new(s) ? config_runs(s, kind) : files_exist(s, services[kind].file);
-}
-
-static bool is_unit(const char *state, const char *unit)
-{
-    struct text output = TEXT_INIT;
-    int status = host_run(HOST_WORDS("systemctl", state, "--quiet", unit), &output);
-    text_close(&output);
-    return status == 0;
-}
-
-static bool needs_start(const struct setup *s, enum service_kind kind)
-{
-    const char *unit = services[kind].unit;
-    return has_service(s, kind) && !(is_unit("is-enabled", unit) && is_unit("is-active", unit));
-}
-
-static void describe_services(struct setup *s, struct text *t)
-{
-    for (enum service_kind kind = 0; can_start(s) && kind < SERVICES; kind++) {
-        if (needs_start(s, kind)) {
-            text_appendf(t, "%s%s", t->len == 0 ? "enable and start " : ", ", services[kind].unit);
-        }
-    }
-}
-
-static bool start_services(struct setup *s)
-{
-    bool good = host_must(HOST_WORDS("systemctl", "daemon-reload"));
-    for (enum service_kind kind = 0; good && kind < SERVICES; kind++) {
-        good = !needs_start(s, kind) ||
-               host_must(HOST_WORDS("systemctl", "enable", "--now", services[kind].unit));
-    }
-    return good;
-}
-
-static bool cluster_has_leader(const struct setup *s)
-{
-    struct text output = TEXT_INIT;
-    int status = host_run_ctl(s, HOST_WORDS("cluster", "database", "--timeout", "2s"), &output);
-    text_close(&output);
-    return status == 0;
-}
-
-/* Waits until a service answers at the address, or with a NULL address until the cluster has a leader. */
-static bool wait_for(const struct setup *s, enum service_kind kind, const char *address,
-                     const char *path)
-{
-    const char *unit = services[kind].unit;
-    uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
-    while (!(address != NULL ? host_answers(address, path) : cluster_has_leader(s))) {
-        if (clock_monotonic_ms() >= deadline_ms || is_unit("is-failed", unit)) {
-            ctl_say("%s did not become ready. Its log ends with:", unit);
-            (void)host_run(
-                HOST_WORDS("journalctl", "--no-pager", "-o", "cat", "-n", "10", "-u", unit), NULL);
-            ctl_hint("holdfastctl check");
-            return false;
-        }
-        clock_sleep_ms(POLL_MS);
-    }
-    return true;
-}
-
-/* A listener that the administrator has moved is left to `check`. */
-static bool wait_for_gateway(const struct setup *s, enum service_kind kind, const char *path)
-{
-    bool is_public = kind == SERVICE_GATEWAY;
-    const char *address = is_public ? SETUP_GATEWAY_MONITORING : SETUP_ADMIN_API;
-    char configured[ADDRESS_HOST_SIZE + 8];
-    return !files_read_option(s, services[kind].file, is_public ? "listen-admin" : "listen",
-                              configured, sizeof configured) ||
-           strcmp(configured, address) != 0 || wait_for(s, kind, address, path);
-}
-
-static struct setup_path host_address(const struct setup *s, size_t node_id, int port)
-{
-    struct setup_path address;
-    snprintf(address.text, sizeof address.text, "%s:%d", s->hosts[node_id - 1], port);
-    return address;
-}
+/* ---- the cluster ---- */
 
 /* Every host asks only after its own node listens, so the last one sees all. */
 static bool others_are_up(const struct setup *s)
@@ -347,8 +259,8 @@ static bool join_cluster(const struct setup *s)
 static void wait_until_healthy(const struct setup *s)
 {
     struct text output = TEXT_INIT;
-    for (uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS / 2;
-         clock_monotonic_ms() < deadline_ms; clock_sleep_ms(POLL_MS)) {
+    for (uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS; clock_monotonic_ms() < deadline_ms;
+         clock_sleep_ms(POLL_MS)) {
         text_clear(&output);
         if (host_run_ctl(s, HOST_WORDS("status", "-o", "json"), &output) == 0 &&
             strstr(text_cstring(&output), "\"backup_warning\": null") != NULL) {
@@ -360,7 +272,12 @@ static void wait_until_healthy(const struct setup *s)
 
 static void describe_cluster(struct setup *s, struct text *t)
 {
-    if (!can_start(s) || s->progress == PROGRESS_RUNNING) {
+    if (!s->uses_systemd || steps_data_is_lost(s) || s->progress == PROGRESS_RUNNING) {
+        return;
+    }
+    /* On the hosts that were set up before the last one, only the record is behind. */
+    if (s->is_dry && !is_new(s) && s->hosts_count > 1 && s->hosts_known == 0 &&
+        host_has_leader(s)) {
         return;
     }
     if (s->hosts_known > 0) {
@@ -375,16 +292,17 @@ static void describe_cluster(struct setup *s, struct text *t)
 static bool await_cluster(struct setup *s)
 {
     bool joins = s->hosts_known > 0;
-    if (!wait_for(s, SERVICE_NODE, host_address(s, s->node_id, SETUP_PORT_NODE).text, NULL) ||
-        !wait_for_gateway(s, SERVICE_GATEWAY, "/livez")) {
+    if (!units_wait(s, services[SERVICE_NODE].unit,
+                    host_address(s, s->node_id, SETUP_PORT_NODE).text, NULL) ||
+        !units_wait_for_gateway(s, SERVICE_GATEWAY, "/livez")) {
         return false;
     }
-    if (!joins && !others_are_up(s) && !cluster_has_leader(s)) {
+    if (!joins && !others_are_up(s) && !host_has_leader(s)) {
         return true;
     }
-    if ((joins && !join_cluster(s)) || !wait_for(s, SERVICE_NODE, NULL, NULL) ||
-        !wait_for_gateway(s, SERVICE_GATEWAY, "/readyz") ||
-        !wait_for_gateway(s, SERVICE_ADMIN, "/readyz")) {
+    if ((joins && !join_cluster(s)) || !units_wait(s, services[SERVICE_NODE].unit, NULL, NULL) ||
+        !units_wait_for_gateway(s, SERVICE_GATEWAY, "/readyz") ||
+        !units_wait_for_gateway(s, SERVICE_ADMIN, "/readyz")) {
         return false;
     }
     if (!joins && s->database == DATABASE_NONE &&
@@ -397,67 +315,48 @@ static bool await_cluster(struct setup *s)
     return state_write(s, PROGRESS_RUNNING);
 }
 
-static void describe_certificate(struct setup *s, struct text *t)
+static void describe_move(struct setup *s, struct text *t)
 {
-    if (steps_data_is_lost(s) || !certificate_is_pending(s)) {
-        return;
-    }
-    if (s->certificate == CERTIFICATE_SELF_SIGNED) {
-        text_appendf(t, "keep the self-signed certificate");
-    } else if (s->certificate == CERTIFICATE_FILE) {
-        text_appendf(t, "replace the self-signed certificate with %s", s->chain_file);
-    } else {
-        text_appendf(t, "%sget a certificate for %s, and accept Let's Encrypt's terms of service",
-                     host_has_package("certbot") ? "" : "install Debian's package certbot, ",
-                     s->domain);
+    if ((s->pending & PENDING_MOVE) != 0 && !steps_data_is_lost(s)) {
+        text_appendf(t, "tell the cluster that this node is now at %s", s->hosts[s->node_id - 1]);
     }
 }
 
-/* PostgreSQL comes first: if it cannot be installed, no answer is fixed yet. */
-/* Only on request, because an administrator may have put a gateway/ credential back. */
-static bool needs_shop_credential(struct setup *s)
+static bool move_node(struct setup *s)
 {
-    const char *name = "gateway.credential";
-    bool is_asked = s->has_shop_system && ctl_given(s->ctl, "shop-system");
-    const char *content = is_asked && files_exist(s, name) ? files_content(s, name) : NULL;
-    return content != NULL && credential_kind_of(content) == CREDENTIAL_GATEWAY;
-}
-
-static void describe_shop_system(struct setup *s, struct text *t)
-{
-    if (needs_shop_credential(s)) {
-        text_appendf(t, "replace the gateway's credential with shop/host-%zu%s", s->node_id,
-                     s->uses_systemd ? ", and reload the gateway" : "");
-    } else if (s->has_new_shop_system) {
-        text_appendf(t, "keep the gateway's credential, and record the answer");
+    const struct setup_path raft = host_address(s, s->node_id, SETUP_PORT_RAFT);
+    const struct setup_path node = host_address(s, s->node_id, SETUP_PORT_NODE);
+    char id[24];
+    snprintf(id, sizeof id, "%zu", s->node_id);
+    if (!s->uses_systemd && !host_answers(node.text, NULL)) {
+        ctl_say("the node is not running at %s yet", node.text);
+        ctl_hint("when it runs: holdfastctl setup --dir %s --yes", s->dir);
+        return true;
     }
-}
-
-/* The record comes last, so that a setup that was interrupted before the reload repeats it. */
-static bool enable_shop_system(struct setup *s)
-{
-    if (needs_shop_credential(s) && !files_renew_credential(s, "gateway.credential")) {
+    if (!units_wait(s, services[SERVICE_NODE].unit, NULL, NULL) ||
+        !host_must_ctl(s, HOST_WORDS("member", "move", id, raft.text, node.text, "--yes"))) {
         return false;
     }
-    if (!s->uses_systemd) {
-        ctl_say("if holdfastctl serve is running, send it SIGHUP");
-    } else if (!host_must(HOST_WORDS("systemctl", "try-reload-or-restart",
-                                     services[SERVICE_GATEWAY].unit))) {
-        return false;
-    }
+    s->pending &= ~(unsigned)PENDING_MOVE;
     return state_write(s, s->progress);
 }
 
+/* PostgreSQL comes first: if it cannot be installed, no answer is recorded yet. The certificate precedes the record of a
+ * corrected answer, so that the same command repeats both after an interruption. */
 const struct setup_step setup_steps[] = {
     {describe_server, local_postgres_start},
+    {certificate_describe, certificate_install},
+    {change_describe, change_apply},
     {describe_files, write_files},
+    {repair_describe, repair_files},
     {describe_directories, prepare_directories},
     {describe_database, local_postgres_create_database},
-    {describe_schema, create_schema},
+    {describe_schema, database_create_schema},
     {describe_node, create_node},
-    {describe_services, start_services},
+    {units_describe_restart, units_restart},
+    {units_describe_start, units_start},
+    {describe_move, move_node},
     {describe_cluster, await_cluster},
-    {describe_shop_system, enable_shop_system},
-    {describe_certificate, certificate_install},
+    {certbot_describe, certbot_run},
 };
 const size_t setup_steps_count = ARRAY_COUNT(setup_steps);

@@ -1,0 +1,227 @@
+/* The services under systemd: starting them, restarting them after a corrected answer, and waiting for them.
+ *
+ * The administrator may have replaced holdfast-gateway by instances of holdfast-gateway@ (docs/operations/workers.md).
+ * Starting the former would stop those, so every action here applies to the units that are in use. */
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "tools/ctl/setup/setup.h"
+
+#define WAIT_MS 120000
+#define POLL_MS 200
+
+#define INSTANCES     "holdfast-gateway@*.service"
+#define WANTS_DIR     "/etc/systemd/system/multi-user.target.wants/"
+#define RESTARTS_MASK ((1U << SERVICES) - 1)
+
+bool units_is(const char *state, const char *unit)
+{
+    struct text output = TEXT_INIT;
+    int status = host_run(HOST_WORDS("systemctl", state, "--quiet", unit), &output);
+    text_close(&output);
+    return status == 0;
+}
+
+static void add_once(struct words *units, const char *unit)
+{
+    for (size_t i = 0; i < units->count; i++) {
+        if (strcmp(units->items[i], unit) == 0) {
+            return;
+        }
+    }
+    words_add(units, unit);
+}
+
+/* Those that are enabled or running. */
+static void list_instances(struct words *units)
+{
+    glob_t enabled;
+    if (glob(WANTS_DIR INSTANCES, 0, NULL, &enabled) == 0) {
+        for (size_t i = 0; i < enabled.gl_pathc; i++) {
+            add_once(units, enabled.gl_pathv[i] + strlen(WANTS_DIR));
+        }
+        globfree(&enabled);
+    }
+    struct text running = TEXT_INIT;
+    int status = host_run(HOST_WORDS("systemctl", "list-units", "--plain", "--no-legend", "--full",
+                                     "--state=active,activating,reloading", INSTANCES),
+                          &running);
+    for (char *rest = status == 0 ? running.data : NULL, *line;
+         (line = strsep(&rest, "\n")) != NULL;) {
+        line[strcspn(line, " ")] = '\0';
+        if (strchr(line, '@') != NULL) {
+            add_once(units, line);
+        }
+    }
+    text_close(&running);
+}
+
+void units_list(enum service_kind kind, struct words *units)
+{
+    size_t count = units->count;
+    if (kind == SERVICE_GATEWAY && !units_is("is-active", services[kind].unit)) {
+        list_instances(units);
+    }
+    if (units->count == count) {
+        words_add(units, services[kind].unit);
+    }
+}
+
+/* ---- waiting ---- */
+
+bool units_wait(const struct setup *s, const char *unit, const char *address, const char *path)
+{
+    uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
+    while (!(address != NULL ? host_answers(address, path) : host_has_leader(s))) {
+        if (clock_monotonic_ms() >= deadline_ms ||
+            (s->uses_systemd && units_is("is-failed", unit))) {
+            ctl_say("%s did not become ready%s", unit,
+                    s->uses_systemd ? ". Its log ends with:" : "");
+            if (s->uses_systemd) {
+                (void)host_run(
+                    HOST_WORDS("journalctl", "--no-pager", "-o", "cat", "-n", "10", "-u", unit),
+                    NULL);
+            }
+            ctl_hint("holdfastctl check");
+            return false;
+        }
+        clock_sleep_ms(POLL_MS);
+    }
+    return true;
+}
+
+/* A listener that the administrator has moved is left to `check`. */
+static bool wait_for_gateway_unit(const struct setup *s, enum service_kind kind, const char *unit,
+                                  const char *path)
+{
+    char address[ADDRESS_HOST_SIZE + 8];
+    const char *instance = strchr(unit, '@');
+    if (instance != NULL) {
+        snprintf(address, sizeof address, "127.0.0.1:%.*s", (int)strcspn(instance + 1, "."),
+                 instance + 1);
+        return units_wait(s, unit, address, path);
+    }
+    bool is_public = kind == SERVICE_GATEWAY;
+    return !files_read_option(s, services[kind].file, is_public ? "listen-admin" : "listen",
+                              address, sizeof address) ||
+           strcmp(address, is_public ? SETUP_GATEWAY_MONITORING : SETUP_ADMIN_API) != 0 ||
+           units_wait(s, unit, address, path);
+}
+
+bool units_wait_for_gateway(const struct setup *s, enum service_kind kind, const char *path)
+{
+    struct words units = {0};
+    bool good = true;
+    units_list(kind, &units);
+    for (size_t i = 0; good && i < units.count; i++) {
+        good = wait_for_gateway_unit(s, kind, units.items[i], path);
+    }
+    words_close(&units);
+    return good;
+}
+
+/* ---- starting ---- */
+
+static void list_stopped(const struct setup *s, struct words *stopped)
+{
+    for (enum service_kind kind = 0; kind < SERVICES; kind++) {
+        struct words units = {0};
+        if (s->progress < PROGRESS_CONFIGURED ? config_runs(s, kind)
+                                              : files_exist(s, services[kind].file)) {
+            units_list(kind, &units);
+        }
+        for (size_t i = 0; i < units.count; i++) {
+            if (!units_is("is-enabled", units.items[i]) || !units_is("is-active", units.items[i])) {
+                words_add(stopped, units.items[i]);
+            }
+        }
+        words_close(&units);
+    }
+}
+
+void units_describe_start(struct setup *s, struct text *t)
+{
+    struct words stopped = {0};
+    if (s->uses_systemd && !steps_data_is_lost(s)) {
+        list_stopped(s, &stopped);
+    }
+    for (size_t i = 0; i < stopped.count; i++) {
+        text_appendf(t, "%s%s", i == 0 ? "enable and start " : ", ", stopped.items[i]);
+    }
+    words_close(&stopped);
+}
+
+bool units_start(struct setup *s)
+{
+    struct words stopped = {0};
+    bool good = host_must(HOST_WORDS("systemctl", "daemon-reload"));
+    list_stopped(s, &stopped);
+    for (size_t i = 0; good && i < stopped.count; i++) {
+        good = host_must(HOST_WORDS("systemctl", "enable", "--now", stopped.items[i]));
+    }
+    words_close(&stopped);
+    return good;
+}
+
+/* ---- restarting ---- */
+
+/* Returns "restart", "reload" or NULL. */
+static const char *find_action(const struct setup *s, enum service_kind kind)
+{
+    if ((s->pending & 1U << kind) != 0) {
+        return "restart";
+    }
+    return kind == SERVICE_GATEWAY && (s->pending & PENDING_RELOAD) != 0 ? "reload" : NULL;
+}
+
+void units_describe_restart(struct setup *s, struct text *t)
+{
+    for (enum service_kind kind = 0; kind < SERVICES; kind++) {
+        const char *action = find_action(s, kind);
+        if (action != NULL && s->uses_systemd) {
+            text_appendf(t, "%s%s %s", t->len > 0 ? ", " : "", action, services[kind].unit);
+        } else if (action != NULL && t->len == 0) {
+            text_appendf(t, "ask you to apply the change to holdfastctl serve");
+        }
+    }
+}
+
+/* Instances take turns, so that their shared port stays open. A unit that is not running is left to units_start. */
+static bool restart_service(const struct setup *s, enum service_kind kind, const char *action)
+{
+    struct words units = {0};
+    bool good = true;
+    units_list(kind, &units);
+    for (size_t i = 0; good && i < units.count; i++) {
+        const char *unit = units.items[i];
+        if (!units_is("is-active", unit)) {
+            continue;
+        }
+        good = host_must(HOST_WORDS("systemctl", action, unit));
+        if (good && kind == SERVICE_NODE) {
+            good = units_wait(s, unit, host_address(s, s->node_id, SETUP_PORT_NODE).text, NULL);
+        } else if (good && (kind == SERVICE_GATEWAY || kind == SERVICE_ADMIN)) {
+            good = wait_for_gateway_unit(s, kind, unit, "/livez");
+        }
+    }
+    words_close(&units);
+    return good;
+}
+
+bool units_restart(struct setup *s)
+{
+    if (!s->uses_systemd) {
+        ctl_say("if holdfastctl serve is running, %s",
+                (s->pending & RESTARTS_MASK) != 0 ? "restart it" : "send it SIGHUP");
+    }
+    for (enum service_kind kind = 0; s->uses_systemd && kind < SERVICES; kind++) {
+        const char *action = find_action(s, kind);
+        if (action != NULL && !restart_service(s, kind, action)) {
+            return false;
+        }
+    }
+    s->pending &= ~(RESTARTS_MASK | PENDING_RELOAD);
+    return state_write(s, s->progress);
+}
