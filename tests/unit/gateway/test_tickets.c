@@ -75,7 +75,7 @@ static void a_ticket_outlives_a_reload_but_not_its_private_key(void **state)
         SSL_SESSION *ticket, *renewed;
         assert_false(visit(versions[i], NULL, &ticket));
         tls_server_close(server);
-        server = tls_server_open(path, path);
+        server = tls_server_open(path, path, false);
         assert_true(visit(versions[i], ticket, NULL));
         tls_server_close(server);
         server = tls_client_open_server(directory); /* with a new key */
