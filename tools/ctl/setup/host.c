@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -79,6 +80,19 @@ bool host_must_ctl(const struct setup *s, const char *const *words)
     return report(host_run_ctl(s, words, &output), "holdfastctl", words, &output);
 }
 
+void host_clear_environment(void)
+{
+    extern char **environ;
+    for (size_t i = 0; environ[i] != NULL;) {
+        char name[128];
+        bool is_cleared = str_copy(name, sizeof name,
+                                   (struct str){environ[i], (uint32_t)strcspn(environ[i], "=")}) &&
+                          (strncmp(name, "HOLDFAST_", 9) == 0 || strncmp(name, "PG", 2) == 0) &&
+                          strcmp(name, "PGPASSWORD") != 0 && strcmp(name, "PGPASSFILE") != 0;
+        i = is_cleared && unsetenv(name) == 0 ? 0 : i + 1;
+    }
+}
+
 bool host_has_leader(const struct setup *s)
 {
     struct text output = TEXT_INIT;
@@ -88,6 +102,17 @@ bool host_has_leader(const struct setup *s)
 }
 
 /* ---- directories, packages and users ---- */
+
+bool host_lock_directory(const struct setup *s)
+{
+    int fd = open(s->dir, O_RDONLY | O_DIRECTORY); /* NOLINT(android-cloexec-open) */
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        ctl_say("waiting for another %s in %s, or for a program that it has started",
+                s->ctl->arguments.command->path, s->dir);
+        (void)flock(fd, LOCK_EX);
+    }
+    return fd >= 0;
+}
 
 bool host_make_directory(const char *path, mode_t mode)
 {

@@ -169,8 +169,10 @@ static void read_state(PGconn *c, const struct setup *s, struct state *state)
     }
     state->has_role = roles > 0;
     state->has_database = databases > 0;
+    /* A restore gives the cluster another ID than the comment has. */
     bool is_ours = strncmp(comment, ROLE_COMMENT, strlen(ROLE_COMMENT)) == 0 &&
-                   strcmp(comment + strlen(ROLE_COMMENT), s->cluster_id) == 0;
+                   (s->progress >= PROGRESS_CONFIGURED ||
+                    strcmp(comment + strlen(ROLE_COMMENT), s->cluster_id) == 0);
     state->is_foreign =
         (state->has_role && !is_ours) || (state->has_database && strcmp(owner, "holdfast") != 0);
 }
@@ -273,7 +275,6 @@ void local_postgres_describe_database(struct setup *s, struct text *t)
 bool local_postgres_check(struct setup *s)
 {
     struct state state;
-    /* A restore gives the cluster another ID than the comment has. */
     return ask_server(s, false, &state) ||
            (s->progress >= PROGRESS_CONFIGURED && state.error[0] == '\0') || explain(&state);
 }

@@ -1,43 +1,15 @@
 /* holdfastctl setup: the plan, the confirmation and the summary. See setup.h. */
 #include "tools/ctl/setup/setup.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
 
 /* ---- before the plan ---- */
-
-/* The services get none of these variables, so nothing that setup tests may depend on them. */
-static void clear_environment(void)
-{
-    extern char **environ;
-    for (size_t i = 0; environ[i] != NULL;) {
-        char name[128];
-        bool is_cleared = str_copy(name, sizeof name,
-                                   (struct str){environ[i], (uint32_t)strcspn(environ[i], "=")}) &&
-                          (strncmp(name, "HOLDFAST_", 9) == 0 || strncmp(name, "PG", 2) == 0) &&
-                          strcmp(name, "PGPASSWORD") != 0 && strcmp(name, "PGPASSFILE") != 0;
-        i = is_cleared && unsetenv(name) == 0 ? 0 : i + 1;
-    }
-}
-
-static void begin_cluster(struct setup *s)
-{
-    uint8_t id[CLUSTER_ID_SIZE];
-    randombytes_buf(id, sizeof id);
-    id[6] = (uint8_t)((id[6] & 0x0f) | 0x40); /* a UUID of version 4 */
-    id[8] = (uint8_t)((id[8] & 0x3f) | 0x80);
-    cluster_id_format(id, s->cluster_id);
-    s->node_id = 1;
-}
 
 static bool is_growing(const struct setup *s)
 {
@@ -84,7 +56,8 @@ static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
         return CTL_FAILURE;
     }
     if (s->progress == PROGRESS_NONE && bundle == NULL) {
-        begin_cluster(s);
+        state_make_cluster_id(s->cluster_id);
+        s->node_id = 1;
         enum ctl_exit rv = answers_collect(s);
         *writes_bundles = s->hosts_count > 1;
         return rv;
@@ -99,86 +72,14 @@ static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
     return *writes_bundles ? begin_growing(s) : rv;
 }
 
-/* Locks DIR, if it exists, until this process and the programs that it starts have ended. The next setup therefore waits for
- * an installation that an interrupted one has left running. */
-static bool lock_directory(const struct setup *s)
-{
-    int fd = open(s->dir, O_RDONLY | O_DIRECTORY); /* NOLINT(android-cloexec-open) */
-    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        ctl_say("waiting for another setup in %s, or for a program that it has started", s->dir);
-        (void)flock(fd, LOCK_EX);
-    }
-    return fd >= 0;
-}
-
 static bool create_directory(const struct setup *s)
 {
-    if (!host_make_directory(s->dir, 0755) || !lock_directory(s)) {
+    if (!host_make_directory(s->dir, 0755) || !host_lock_directory(s)) {
         return false;
     }
     if (files_exist(s, SETUP_RECORD)) {
         ctl_say("another setup has created %s in the meantime: nothing was changed", s->dir);
         return false;
-    }
-    return true;
-}
-
-/* ---- the plan ---- */
-
-/* Returns an item for each of setup_steps: its description, or null if it is done. */
-static json_t *make_plan(struct setup *s)
-{
-    json_t *plan = json_array();
-    for (size_t i = 0; i < setup_steps_count; i++) {
-        struct text description = TEXT_INIT, harmless = TEXT_INIT;
-        setup_steps[i].describe(s, &description);
-        output_append_harmless(&harmless, text_cstring(&description));
-        json_array_append_new(plan, harmless.len > 0 ? json_string(text_cstring(&harmless))
-                                                     : json_null());
-        text_close(&description);
-        text_close(&harmless);
-    }
-    return plan;
-}
-
-/* Prints the plan for a person, or with --dry-run as data. Returns the number of steps. */
-static size_t print_plan(const struct setup *s, const json_t *plan)
-{
-    bool is_data = ctl_given(s->ctl, "dry-run");
-    json_t *records = json_array();
-    for (size_t i = 0; i < json_array_size(plan); i++) {
-        const char *description = json_string_value(json_array_get(plan, i));
-        size_t number = json_array_size(records) + 1;
-        if (description == NULL) {
-            continue;
-        }
-        json_array_append_new(
-            records, json_pack("{s:I, s:s}", "step", (json_int_t)number, "action", description));
-        if (!is_data) {
-            fprintf(stderr, "%s  %zu. %s\n", number == 1 ? "\nPlan:\n" : "", number, description);
-        }
-    }
-    size_t count = json_array_size(records);
-    if (is_data) {
-        ctl_print(s->ctl, "step, action", json_incref(records));
-    }
-    json_decref(records);
-    return count;
-}
-
-static bool run_plan(struct setup *s, const json_t *plan, size_t count)
-{
-    files_remove_temporary(s->dir);
-    for (size_t i = 0, number = 0; i < setup_steps_count; i++) {
-        const char *description = json_string_value(json_array_get(plan, i));
-        if (description == NULL) {
-            continue;
-        }
-        fprintf(stderr, "[%zu/%zu] %s\n", ++number, count, description);
-        if (!setup_steps[i].run(s)) {
-            ctl_say("setup failed at step %zu. Run it again to continue from there", number);
-            return false;
-        }
     }
     return true;
 }
@@ -296,12 +197,13 @@ static enum ctl_exit set_up_host(struct setup *s, bool has_directory)
     }
     (void)unsetenv("PGPASSWORD"); /* from here on, the password files must work */
     enum setup_progress before = s->progress;
-    json_t *plan = make_plan(s);
-    size_t count = print_plan(s, plan);
+    json_t *plan = plan_make(s, setup_steps, setup_steps_count);
+    size_t count = plan_print(s, plan);
     enum ctl_exit rv = CTL_OK;
     if (count > 0 && !s->is_dry) {
         rv = ctl_confirm(s->ctl, "setup", "setup will carry out this plan");
-        if (rv == CTL_OK && !((has_directory || create_directory(s)) && run_plan(s, plan, count))) {
+        if (rv == CTL_OK &&
+            !((has_directory || create_directory(s)) && plan_run(s, setup_steps, plan, count))) {
             rv = CTL_FAILURE;
         }
     }
@@ -334,9 +236,9 @@ enum ctl_exit setup_run(struct ctl *ctl)
     if (rv == CTL_OK && s.uses_systemd && !preflight_system(&s)) {
         rv = CTL_FAILURE;
     }
-    clear_environment();
+    host_clear_environment();
     /* `check` makes a dry run, also while the setup that has started it holds the lock. */
-    bool has_directory = rv == CTL_OK && !s.is_dry && lock_directory(&s);
+    bool has_directory = rv == CTL_OK && !s.is_dry && host_lock_directory(&s);
     rv = rv == CTL_OK ? find_answers(&s, &writes_bundles) : rv;
     if (rv == CTL_OK) {
         rv = writes_bundles ? bundles_write(&s) : set_up_host(&s, has_directory);

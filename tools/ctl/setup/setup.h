@@ -131,6 +131,8 @@ bool repair_files(struct setup *s);
 
 /* ---- state.c: the record ---- */
 
+/* A random one. */
+void state_make_cluster_id(char text[static CLUSTER_ID_TEXT_SIZE]);
 /* The answers and the rest of the record, without secrets. */
 json_t *state_pack(const struct setup *s);
 bool state_unpack(struct setup *s, const json_t *record, const char *origin);
@@ -302,6 +304,20 @@ extern const size_t setup_steps_count;
 
 /* The data directory was created, and is now empty or gone. */
 bool steps_data_is_lost(const struct setup *s);
+/* For `recover`: the directories and the local PostgreSQL of a host that has got only its configuration back. */
+void steps_describe_empty_host(struct setup *s, struct text *t);
+bool steps_prepare_empty_host(struct setup *s);
+/* Whether the database belongs on this host, and is missing or stopped. */
+bool steps_lack_local_database(struct setup *s);
+
+/* ---- plan.c ---- */
+
+/* Returns an item for each step: its description, or null if it is done. */
+json_t *plan_make(struct setup *s, const struct setup_step *steps, size_t count);
+/* Prints the plan for a person, or with --dry-run as data. Returns the number of steps that are not done. */
+size_t plan_print(const struct setup *s, const json_t *plan);
+/* count: as plan_print has returned it. */
+bool plan_run(struct setup *s, const struct setup_step *steps, const json_t *plan, size_t count);
 
 /* ---- units.c: the services under systemd ---- */
 
@@ -332,6 +348,11 @@ bool host_must(const char *const *words);
 int host_run_ctl(const struct setup *s, const char *const *words, struct text *output);
 bool host_must_ctl(const struct setup *s, const char *const *words);
 bool host_has_leader(const struct setup *s);
+/* The services get no HOLDFAST_ or PG variables, so nothing that is tested for them may depend on these. */
+void host_clear_environment(void);
+/* Locks DIR, if it exists, until this process and the programs that it starts have ended. The next setup therefore waits for
+ * an installation that an interrupted one has left running. */
+bool host_lock_directory(const struct setup *s);
 /* Creates a directory with this mode, and its parents, as far as they are missing. */
 bool host_make_directory(const char *path, mode_t mode);
 bool host_has_package(const char *name);

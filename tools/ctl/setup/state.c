@@ -1,5 +1,6 @@
 /* The record, DIR/setup.json: the answers and how far setup has come. It holds no secret, and no service reads it. */
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,6 +20,15 @@ static const char *pending_name(unsigned bit)
         return services[bit].unit;
     }
     return 1U << bit == PENDING_RELOAD ? "reload" : "move";
+}
+
+void state_make_cluster_id(char text[static CLUSTER_ID_TEXT_SIZE])
+{
+    uint8_t id[CLUSTER_ID_SIZE];
+    randombytes_buf(id, sizeof id);
+    id[6] = (uint8_t)((id[6] & 0x0f) | 0x40); /* a UUID of version 4 */
+    id[8] = (uint8_t)((id[8] & 0x3f) | 0x80);
+    cluster_id_format(id, text);
 }
 
 json_t *state_pack(const struct setup *s)

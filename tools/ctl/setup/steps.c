@@ -192,6 +192,44 @@ static bool prepare_directories(struct setup *s)
     return !lacks_drop_in(s) || write_drop_in(s);
 }
 
+/* What a host lacks that has got only its configuration back. */
+static const struct setup_step empty_host_steps[] = {
+    {describe_server, local_postgres_start},
+    {describe_directories, prepare_directories},
+    {describe_database, local_postgres_create_database},
+};
+
+void steps_describe_empty_host(struct setup *s, struct text *t)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(empty_host_steps); i++) {
+        struct text part = TEXT_INIT;
+        empty_host_steps[i].describe(s, &part);
+        text_appendf(t, "%s%s", t->len > 0 && part.len > 0 ? "; " : "", text_cstring(&part));
+        text_close(&part);
+    }
+}
+
+bool steps_prepare_empty_host(struct setup *s)
+{
+    bool good = true;
+    for (size_t i = 0; good && i < ARRAY_COUNT(empty_host_steps); i++) {
+        struct text needed = TEXT_INIT;
+        empty_host_steps[i].describe(s, &needed);
+        good = needed.len == 0 || empty_host_steps[i].run(s);
+        text_close(&needed);
+    }
+    return good;
+}
+
+bool steps_lack_local_database(struct setup *s)
+{
+    struct text missing = TEXT_INIT;
+    describe_database(s, &missing);
+    bool lacks = missing.len > 0 || (uses_local_postgres(s) && !local_postgres_is_running(s));
+    text_close(&missing);
+    return lacks;
+}
+
 /* ---- the schema and the data directory ---- */
 
 /* Without the schema, a cluster would begin in the oldest data format. */
