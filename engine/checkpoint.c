@@ -165,7 +165,7 @@ int engine_load_finish(struct engine *e, uint64_t index, uint64_t digest)
 }
 
 void engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t tokens,
-                   engine_block_cb put, void *ctx)
+                   uint64_t generation, engine_block_cb put, void *ctx)
 {
     CHECK(!e->tables.checkpointing);
     struct root *root = table_edit(&e->tables.table[TABLE_ROOT], 0);
@@ -173,6 +173,8 @@ void engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t toke
     memcpy(root->cluster_id, cluster_id, sizeof root->cluster_id);
     root->lease_token += tokens;
     root->lease_token += hold_mark_distance(root);
+    uint64_t reached = (root->lease_token + (uint64_t)root->time_ms) / HOLD_MARK_PERIOD;
+    root->lease_token += generation > reached ? (generation - reached) * HOLD_MARK_PERIOD : 0;
     const struct engine_block block = {
         .table = TABLE_ROOT, .number = 0, .data = root, .size = sizeof *root};
     put(ctx, &block);

@@ -254,6 +254,30 @@ static int sync_path(const char *path)
     return 0;
 }
 
+bool data_dir_is_no_data(const char *name)
+{
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+           strcmp(name, DATA_DIR_LOST_FOUND) == 0 || strncmp(name, "damaged-", 8) == 0;
+}
+
+static bool stays(const char *name)
+{
+    return data_dir_is_no_data(name) || strcmp(name, "lock") == 0;
+}
+
+bool data_dir_is_blank(const char *directory)
+{
+    DIR *d = opendir(directory);
+    bool is_blank = d != NULL;
+    for (const struct dirent *entry; is_blank && (entry = readdir(d)) != NULL;) {
+        is_blank = stays(entry->d_name);
+    }
+    if (d != NULL) {
+        closedir(d);
+    }
+    return is_blank;
+}
+
 /* A mount point, or a directory whose parent is not ours: what is in it goes one deeper, but for what
  * belongs to the file system. */
 static int move_contents(const char *directory, const char *to)
@@ -279,8 +303,7 @@ static int move_contents(const char *directory, const char *to)
     }
     while (rv == 0 && (entry = readdir(d)) != NULL) {
         const char *name = entry->d_name;
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lock") == 0 ||
-            strcmp(name, DATA_DIR_LOST_FOUND) == 0 || strncmp(name, "damaged-", 8) == 0) {
+        if (stays(name)) {
             continue;
         }
         snprintf(from, sizeof from, "%s/%s", directory, name);
@@ -294,34 +317,22 @@ static int move_contents(const char *directory, const char *to)
     return rv == 0 ? sync_path(to) : rv;
 }
 
-enum data_dir_result data_dir_rebuild(const char *given, int64_t wall_ms, char *moved_to,
-                                      size_t moved_to_size, bool *has_identity)
+/* A link to another disk stays, and so does the data: there. */
+static void resolve(const char *given, char directory[static PATH_SIZE])
 {
-    char directory[PATH_SIZE], when[CLOCK_RFC3339_SIZE], parent[PATH_SIZE + 4];
-    struct identity identity;
-    struct stat st;
-    char ignored[256] = "";
-    struct capture c = {ignored, sizeof ignored};
-    int fd;
-    /* A link to another disk stays, and so does the data: there. */
     if (realpath(given, directory) == NULL) {
-        str_copy(directory, sizeof directory, str_from(given));
+        str_copy(directory, PATH_SIZE, str_from(given));
     }
     for (size_t n = strlen(directory); n > 1 && directory[n - 1] == '/'; n--) {
         directory[n - 1] = '\0';
     }
-    enum data_dir_result result = lock(directory, true, &fd);
-    if (result != DATA_DIR_OK) {
-        return result;
-    }
-    if (is_empty(directory)) {
-        close(fd);
-        return DATA_DIR_NONE;
-    }
-    log_set_sink(sink_cb, &c);
-    *has_identity = identity_read(directory, &identity) == 0;
-    log_set_sink(NULL, NULL);
+}
 
+/* The directory is locked. Returns 0, or -1 after logging. */
+static int move_aside(const char *directory, int64_t wall_ms, char *moved_to, size_t moved_to_size)
+{
+    char when[CLOCK_RFC3339_SIZE], parent[PATH_SIZE + 4];
+    struct stat st;
     clock_format_rfc3339(wall_ms, when);
     snprintf(parent, sizeof parent, "%s/..", directory);
     CHECK(stat(directory, &st) == 0);
@@ -345,20 +356,68 @@ enum data_dir_result data_dir_rebuild(const char *given, int64_t wall_ms, char *
         log_error("%s: %s", moved_to, strerror(errno));
         rv = -1;
     }
+    return rv < 0 || sync_path(directory) < 0 || sync_path(parent) < 0 ? -1 : 0;
+}
+
+enum data_dir_result data_dir_move_aside(const char *given, int64_t wall_ms, char *moved_to,
+                                         size_t moved_to_size)
+{
+    char directory[PATH_SIZE];
+    int fd;
+    resolve(given, directory);
+    if (data_dir_is_blank(directory)) {
+        return DATA_DIR_NONE;
+    }
+    enum data_dir_result result = lock(directory, true, &fd);
+    if (result == DATA_DIR_OK) {
+        result = move_aside(directory, wall_ms, moved_to, moved_to_size) == 0 ? DATA_DIR_OK
+                                                                              : DATA_DIR_BAD;
+        close(fd);
+    }
+    return result;
+}
+
+static int write_refilling(const char *directory, struct identity *identity)
+{
+    char path[PATH_SIZE + 16];
+    struct stat st;
+    identity->state = IDENTITY_REFILLING;
+    if (identity_write(directory, identity) < 0) {
+        return -1;
+    }
+    snprintf(path, sizeof path, "%s/identity", directory);
+    /* The node may run as another user. */
+    if (geteuid() == 0 && (stat(directory, &st) < 0 || chown(path, st.st_uid, st.st_gid) < 0)) {
+        log_error("%s: %s", path, strerror(errno));
+        return -1;
+    }
+    return 0;
+}
+
+enum data_dir_result data_dir_rebuild(const char *given, int64_t wall_ms, char *moved_to,
+                                      size_t moved_to_size, bool *has_identity)
+{
+    char directory[PATH_SIZE];
+    struct identity identity;
+    char ignored[256] = "";
+    struct capture c = {ignored, sizeof ignored};
+    int fd;
+    resolve(given, directory);
+    enum data_dir_result result = lock(directory, true, &fd);
+    if (result != DATA_DIR_OK) {
+        return result;
+    }
+    if (is_empty(directory)) {
+        close(fd);
+        return DATA_DIR_NONE;
+    }
+    log_set_sink(sink_cb, &c);
+    *has_identity = identity_read(directory, &identity) == 0;
+    log_set_sink(NULL, NULL);
+
+    int rv = move_aside(directory, wall_ms, moved_to, moved_to_size);
     if (rv == 0 && *has_identity) {
-        identity.state = IDENTITY_REFILLING;
-        rv = identity_write(directory, &identity);
-    }
-    if (rv == 0 && geteuid() == 0) { /* the node may run as another user */
-        char path[PATH_SIZE + 16];
-        snprintf(path, sizeof path, "%s/identity", directory);
-        if (*has_identity && chown(path, st.st_uid, st.st_gid) < 0) {
-            log_error("%s: %s", path, strerror(errno));
-            rv = -1;
-        }
-    }
-    if (rv == 0) {
-        rv = sync_path(directory) < 0 || sync_path(parent) < 0 ? -1 : 0;
+        rv = write_refilling(directory, &identity);
     }
     close(fd);
     return rv == 0 ? DATA_DIR_OK : DATA_DIR_BAD;

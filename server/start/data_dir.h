@@ -56,6 +56,15 @@ enum data_dir_result data_dir_verify(const char *directory, struct data_dir_repo
 enum data_dir_result data_dir_rebuild(const char *directory, int64_t wall_ms, char *moved_to,
                                       size_t moved_to_size, bool *has_identity);
 
+/* Moves everything aside in the same way, and leaves a blank directory. DATA_DIR_NONE: it was blank or missing. */
+enum data_dir_result data_dir_move_aside(const char *directory, int64_t wall_ms, char *moved_to,
+                                         size_t moved_to_size);
+
+/* Whether a name in a data directory belongs to the file system, or to data that was moved aside. */
+bool data_dir_is_no_data(const char *name);
+/* Whether this is a directory that has only such names and a lock. */
+bool data_dir_is_blank(const char *directory);
+
 /* Does a node (or another tool) hold the directory's lock? */
 bool data_dir_in_use(const char *directory);
 

@@ -155,10 +155,18 @@ static enum restore_result prepare(struct restore *r)
                     "one: cat /proc/sys/kernel/random/uuid",
                     r->config->cluster_id);
     }
-    uint64_t index = old.index + RESTORE_INDEX_GAP;
+    uint64_t lowest = restore_first_index(h), first = r->config->first_index;
+    if (first != 0 && first < lowest) {
+        engine_destroy(e);
+        return fail(r, RESTORE_REFUSED,
+                    "the first index must be at least %llu for this snapshot, or order ids could "
+                    "be used twice",
+                    (unsigned long long)lowest);
+    }
+    uint64_t index = (first != 0 ? first : lowest) - 1;
     uint64_t term = (old.term / RESTORE_TERMS + 1) * RESTORE_TERMS;
     CHECK(log_seed_position(r->members, r->config->members_count, index, term, &r->position) == 0);
-    engine_rebase(e, r->cluster_id, RESTORE_INDEX_GAP, keep_root, r);
+    engine_rebase(e, r->cluster_id, RESTORE_INDEX_GAP, index / RESTORE_INDEX_GAP, keep_root, r);
     r->meta = (struct checkpoint_meta){.index = h->index,
                                        .term = term,
                                        .digest = engine_digest(e),
@@ -172,27 +180,6 @@ static enum restore_result prepare(struct restore *r)
 }
 
 /* ---- the directory ---- */
-
-/* Names that an empty directory may have: it may be a file system of its own. */
-static bool is_no_data(const char *name)
-{
-    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-           strcmp(name, DATA_DIR_LOST_FOUND) == 0;
-}
-
-static bool is_empty(const char *path)
-{
-    DIR *d = opendir(path);
-    struct dirent *entry;
-    bool empty = d != NULL;
-    while (d != NULL && (entry = readdir(d)) != NULL) {
-        empty = empty && is_no_data(entry->d_name);
-    }
-    if (d != NULL) {
-        closedir(d);
-    }
-    return empty;
-}
 
 static enum restore_result refuse_directory(struct restore *r)
 {
@@ -211,7 +198,7 @@ static enum restore_result claim(struct restore *r)
     if (!r->made_directory && errno != EEXIST) {
         return fail(r, RESTORE_FAILED, "%s: %s", dir, strerror(errno));
     }
-    if (!r->made_directory && !is_empty(dir)) {
+    if (!r->made_directory && !data_dir_is_blank(dir)) {
         return refuse_directory(r);
     }
     if (stat(dir, &r->owner) < 0) {
@@ -250,7 +237,7 @@ static int give_contents(int parent, const char *name, const struct stat *owner)
     struct dirent *entry;
     while (rv == 0 && (entry = readdir(d)) != NULL) {
         struct stat st;
-        if (is_no_data(entry->d_name)) {
+        if (data_dir_is_no_data(entry->d_name)) {
             continue;
         }
         rv = fstatat(fd, entry->d_name, &st, AT_SYMLINK_NOFOLLOW);
@@ -417,7 +404,7 @@ enum restore_result restore_run(const struct restore_config *config, struct rest
         return result;
     }
     struct stat st;
-    if (lstat(resolved.data_dir, &st) == 0 && !is_empty(resolved.data_dir)) {
+    if (lstat(resolved.data_dir, &st) == 0 && !data_dir_is_blank(resolved.data_dir)) {
         return refuse_directory(&r); /* cheaper before gigabytes are read */
     }
     result = prepare(&r);

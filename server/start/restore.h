@@ -2,13 +2,13 @@
  * started on it afterwards. docs/internals/adr/0013-backups.md tells why each thing is as it is.
  *
  * Happy path: the snapshot is loaded and proved → its state becomes that of the new cluster
- * (engine_rebase) → a checkpoint of it, whose position lies RESTORE_INDEX_GAP behind the snapshot's
+ * (engine_rebase) → a checkpoint of it, whose position lies at least RESTORE_INDEX_GAP behind the snapshot's
  * with the new members as configuration → a log that goes on there → the identity, last: without
  * it no node starts from the directory.
  *
  * As root, the files get the owner of the directory: the user that the node runs as.
  *
- * The same file with the same members and cluster id gives equal states on every member, whatever
+ * The same file with the same members, cluster id and first index gives equal states on every member, whatever
  * its id.
  *
  * Failure modes: a result that says whose fault it is, and one line in `error`. What was made is
@@ -38,6 +38,8 @@ struct restore_config {
     uint64_t id;                /* of this node */
     const char *const *members; /* "ID=RAFT/NODE", all voters; one of them has id */
     size_t members_count;
+    uint64_t
+        first_index; /* of the new cluster; 0: restore_first_index, which is the lowest possible */
 };
 
 struct restore_report {
@@ -49,12 +51,12 @@ struct restore_report {
 enum restore_result {
     RESTORE_OK,
     RESTORE_INVALID, /* the arguments: nothing was looked at */
-    RESTORE_REFUSED, /* the directory is not empty, or the cluster id is the snapshot's */
+    RESTORE_REFUSED, /* the directory is not empty, or the cluster id or first index does not fit the snapshot */
     RESTORE_DAMAGED, /* the snapshot cannot be read or is not whole */
     RESTORE_FAILED,  /* the disk */
 };
 
-/* The first log entry of a cluster that is restored from this snapshot. 0: its position cannot be decoded. */
+/* The lowest first log index of a cluster that is restored from this snapshot. 0: its position cannot be decoded. */
 uint64_t restore_first_index(const struct snapshot_header *header);
 
 /* Blocks. All strings are borrowed. */

@@ -325,7 +325,7 @@ static void test_rebase(void **state)
     char text[256];
     assert_int_equal(snapshot_load(path, &h, NULL, &a, error), 0);
     assert_false(engine_is_on_hold(a));
-    engine_rebase(a, other, 1000, keep, &root);
+    engine_rebase(a, other, 1000, 1, keep, &root);
     assert_true(engine_is_on_hold(a));
     assert_memory_equal(engine_cluster_id(a), other, 16);
     assert_true(engine_digest(a) != h.digest);

@@ -1,5 +1,6 @@
 /* Rows of the command table for the cluster, its nodes and their data.
  * See table.h. In the order in which help and docs list them. */
+#include "proto/record/order_id.h"
 #include "tools/ctl/core/commands.h"
 
 /* A row of a table in a macro would be taken for a block of statements. */
@@ -290,7 +291,9 @@ static const struct ctl_command rows[] = {
      "\n"
      "The cluster id must be new. This prevents the restored cluster from connecting to the\n"
      "old cluster or accepting its rows in PostgreSQL. The log index is advanced by 2^32, so\n"
-     "that no order id is used twice.\n"
+     "that no order id is used twice. If a cluster has already been restored from this backup or\n"
+     "a later one, also pass a --first-index that is 2^32 above the last index of that cluster.\n"
+     "'recover' does all this for you.\n"
      "\n"
      "Existing data is never overwritten. If you run the command as root, the files are\n"
      "assigned to the owner of the directory.",
@@ -308,7 +311,9 @@ static const struct ctl_command rows[] = {
         "member of the new cluster, as for holdfastd --member; repeat for each member",
         .flags = CTL_REQUIRED | CTL_REPEATED},
        {"cluster-id", CTL_TEXT, "UUID", "id of the new cluster; the same for all members",
-        .flags = CTL_REQUIRED}),
+        .flags = CTL_REQUIRED},
+       {"first-index", CTL_U64, "INDEX", "first log index of the new cluster; the same for all members",
+        .min = 1, .max = ORDER_ID_INDEX_MAX}),
      .role = CTL_LOCAL, .run = snapshot_restore},
 };
 /* clang-format on */

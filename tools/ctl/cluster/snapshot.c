@@ -139,7 +139,8 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
                                     .cluster_id = ctl_text(ctl, "cluster-id"),
                                     .id = ctl_value(ctl, "id")->u64,
                                     .members = members->items,
-                                    .members_count = members->items_count};
+                                    .members_count = members->items_count,
+                                    .first_index = ctl_value(ctl, "first-index")->u64};
     struct restore_report report;
     char error[SNAPSHOT_ERROR_SIZE];
     enum restore_result result = restore_run(&config, &report, error);
@@ -175,6 +176,6 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
     ctl_say("credentials that were revoked after this backup was saved are valid again in the new "
             "cluster");
     ctl_hint("revoke them again with holdfastctl credential revoke as soon as the nodes are "
-             "running: docs/operations/backup-and-restore.md");
+             "running: docs/reference/manual-restore.md");
     return CTL_OK;
 }
