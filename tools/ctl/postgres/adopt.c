@@ -11,6 +11,8 @@
  * the new cluster's leader is asked where its log begins and which events it knows to be in PostgreSQL.
  *
  * What was set aside is then settled: tools/ctl/restore/. */
+#include "tools/ctl/postgres/adopt.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -265,8 +267,7 @@ static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
         ctl_say("%lld orders in the backup have since been pruned from the database; nothing was "
                 "changed",
                 (long long)missing);
-        ctl_hint(
-            "a newer backup, or another --postgres-url: docs/operations/backup-and-restore.md");
+        ctl_hint("a newer backup, or another --postgres-url: docs/reference/manual-restore.md");
         rv = CTL_REFUSED;
     }
     return rv;
@@ -328,12 +329,14 @@ static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
     losses_close(&l);
 }
 
-static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct snapshot_header *h,
-                           const struct snapshot_contents *contents, bool is_behind, bool dry)
+/* *records: how many rows each server has set aside. */
+static enum ctl_exit roll_back(struct ctl *ctl, struct ctl_servers *s,
+                               const struct snapshot_header *h,
+                               const struct snapshot_contents *contents, const char *to, bool dry,
+                               json_t **records)
 {
     char from[CTL_CLUSTER_SIZE], sequence[24], index[24];
     struct text acked = TEXT_INIT;
-    const char *to = ctl_text(ctl, "cluster-id");
     cluster_id_format(h->cluster_id, from);
     snprintf(sequence, sizeof sequence, "%" PRIu64, contents->last_event);
     snprintf(index, sizeof index, "%" PRIu64, h->index);
@@ -345,10 +348,39 @@ static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct 
         .sql = "SELECT * FROM holdfast.adopt($1::uuid, $2::uuid, $3, $4, $5::bigint[])",
         VALUES(from, to, sequence, index, text_cstring(&acked)),
         .hint = "holdfastctl snapshot inspect, and another --postgres-url: "
-                "docs/operations/backup-and-restore.md"};
-    json_t *records;
-    enum ctl_exit rv = servers_change(ctl, s, &statement, 0, dry, &records);
+                "docs/reference/manual-restore.md"};
+    enum ctl_exit rv = servers_change(ctl, s, &statement, 0, dry, records);
     text_close(&acked);
+    return rv;
+}
+
+enum ctl_exit adopt_before_start(struct ctl *ctl, struct ctl_servers *s, const char *snapshot,
+                                 const char *cluster_id, bool dry)
+{
+    static struct snapshot_contents contents;
+    struct snapshot_header header;
+    struct engine *engine;
+    char error[SNAPSHOT_ERROR_SIZE];
+    json_t *records = NULL;
+    if (snapshot_load(snapshot, &header, &contents, &engine, error) < 0) {
+        ctl_say("%s", error);
+        return CTL_FAILURE;
+    }
+    enum ctl_exit rv = check_pruned_orders(ctl, s, engine);
+    engine_destroy(engine);
+    rv = rv == CTL_OK ? roll_back(ctl, s, &header, &contents, cluster_id, dry, &records) : rv;
+    json_decref(records);
+    return rv;
+}
+
+static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct snapshot_header *h,
+                           const struct snapshot_contents *contents, bool is_behind, bool dry)
+{
+    char from[CTL_CLUSTER_SIZE];
+    const char *to = ctl_text(ctl, "cluster-id");
+    json_t *records;
+    cluster_id_format(h->cluster_id, from);
+    enum ctl_exit rv = roll_back(ctl, s, h, contents, to, dry, &records);
     if (rv != CTL_OK) {
         return rv;
     }
@@ -364,7 +396,8 @@ static enum ctl_exit adopt(struct ctl *ctl, struct ctl_servers *s, const struct 
         ctl_print(ctl, COLUMNS, record);
         return CTL_OK;
     }
-    (void)ctl_note(ctl, rv, AUDIT_PERSIST_ADOPT, to, "from index %s of cluster %s", index, from);
+    (void)ctl_note(ctl, rv, AUDIT_PERSIST_ADOPT, to, "from index %" PRIu64 " of cluster %s",
+                   h->index, from);
     settle_and_print(ctl, s, h, record, is_behind);
     return CTL_OK;
 }

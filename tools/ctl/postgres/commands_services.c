@@ -49,8 +49,9 @@ static const struct ctl_command rows[] = {
      "state. The restored cluster refuses to use the database until it is adopted.\n"
      "\n"
      "The command then settles and lists what the old cluster did after the snapshot, as\n"
-     "'cluster resume' describes. If nothing was lost, the cluster resumes selling. Otherwise\n"
-     "it stays on hold until you run 'cluster resume'.\n"
+     "'cluster resume' describes. If PostgreSQL knows of no loss, the cluster resumes selling,\n"
+     "although orders may have reached neither the backup nor PostgreSQL. With --keep-hold, or\n"
+     "after a loss, it stays on hold until you run 'cluster resume'.\n"
      "\n"
      "FILE must be the snapshot from which the cluster was restored. The command verifies this\n"
      "with the leader of the cluster at --endpoints.\n"
@@ -67,6 +68,7 @@ static const struct ctl_command rows[] = {
        ONE_SERVER,
        {"cluster-id", CTL_TEXT, "UUID",
         "id of the restored cluster, as passed to 'snapshot restore'", .flags = CTL_REQUIRED},
+       {"keep-hold", CTL_FLAG, NULL, "stay on hold even if PostgreSQL knows of no loss"},
        {"dry-run", CTL_FLAG, NULL, "show what would be set aside without changing anything"}),
      .role = CTL_LOCAL, .severe = true, .run = persist_adopt},
     {"persist accept-loss", "resume writing after PostgreSQL has lost events",

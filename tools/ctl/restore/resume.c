@@ -158,6 +158,8 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
         outcome = RESUME_BEHIND;
     } else if (on_hold && l->format < STOCK_EVENTS_FORMAT) {
         outcome = RESUME_OLD_FORMAT;
+    } else if (on_hold && ctl_given(ctl, "keep-hold")) {
+        outcome = RESUME_KEPT;
     } else if (!on_hold || end_hold(ctl) == CTL_OK) {
         outcome = RESUME_SELLING;
     }
@@ -174,6 +176,28 @@ static const char *unrecorded_changes(uint32_t format)
                : "changes to stock and sales, denials and revoked credentials";
 }
 
+static void say_unknown(const struct losses *l, bool asked)
+{
+    char time[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(l->backup.time_ms, time);
+    if (!asked) {
+        ctl_say("the backup ends at %s. Without PostgreSQL, holdfast cannot know which orders, "
+                "payments, refunds and staff changes came after that time, so the units of those "
+                "orders would be sold again",
+                time);
+    } else {
+        ctl_say("the backup ends at %s, and PostgreSQL has recorded %s. holdfast cannot know about "
+                "changes that reached neither the backup nor PostgreSQL, or later entries in "
+                "waiting lines%s%s",
+                time, l->any ? "the later changes in the list" : "no later change",
+                l->format < LOSSES_AUDIT_LOG_FORMAT ? ", or later " : "",
+                unrecorded_changes(l->format));
+    }
+    ctl_say("check the payment platform for payments since that time. If the order was restored, "
+            "record its payment with 'order pay'. If the order is unknown, take its units off sale "
+            "with 'sku write-off'");
+}
+
 void resume_explain(const struct losses *l, enum resume_outcome outcome)
 {
     switch (outcome) {
@@ -183,6 +207,13 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
                     "after the backup are lost",
                     l->format, unrecorded_changes(l->format));
         }
+        ctl_say("warning: the cluster is selling again, although orders may be missing. With "
+                "--keep-hold, it would have waited for you");
+        say_unknown(l, true);
+        return;
+    case RESUME_KEPT:
+        say_unknown(l, true);
+        ctl_hint("afterwards, holdfastctl cluster resume");
         return;
     case RESUME_UNSETTLED:
         ctl_say("the database is adopted, but the losses are not settled; the restored cluster "
@@ -268,28 +299,6 @@ static enum ctl_exit read_losses(struct losses *l, bool has_database, bool *aske
     return rv;
 }
 
-static void say_unknown(const struct losses *l, bool asked)
-{
-    char time[CLOCK_RFC3339_SIZE];
-    clock_format_rfc3339(l->backup.time_ms, time);
-    if (!asked) {
-        ctl_say("the backup ends at %s. Without PostgreSQL, holdfast cannot know which orders, "
-                "payments, refunds and staff changes came after that time, so the units of those "
-                "orders would be sold again",
-                time);
-    } else {
-        ctl_say("the backup ends at %s, and PostgreSQL has recorded %s. holdfast cannot know about "
-                "changes that reached neither the backup nor PostgreSQL, or later entries in "
-                "waiting lines%s%s",
-                time, l->any ? "the later changes in the list" : "no later change",
-                l->format < LOSSES_AUDIT_LOG_FORMAT ? ", or later " : "",
-                unrecorded_changes(l->format));
-    }
-    ctl_say("check the payment platform for payments since that time. If the order was restored, "
-            "record its payment with 'order pay'. If the order is unknown, take its units off sale "
-            "with 'sku write-off'");
-}
-
 static enum ctl_exit resume(struct losses *l, bool has_database, const char *cluster)
 {
     struct ctl *ctl = l->ctl;
@@ -320,6 +329,38 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     return rv;
 }
 
+static void init_losses(struct losses *l, struct ctl *ctl, const Holdfast__NodeStatusResult *leader)
+{
+    losses_init(
+        l, ctl,
+        (struct backup_point){.time_ms = leader->on_hold_since_ms, .new_index = leader->last_index},
+        ctl_given(ctl, "dry-run"));
+    l->format = leader->format;
+}
+
+enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows)
+{
+    Holdfast__Response *response;
+    struct losses l;
+    bool asked;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    init_losses(&l, ctl, response->node_status);
+    if (response->node_status->on_hold_since_ms != 0) {
+        rv = read_losses(&l, response->node_status->persister_configured, &asked);
+        rv = rv == CTL_OK ? settle(&l) : rv;
+    }
+    if (rv == CTL_OK && l.needs_parts) {
+        say_needs_parts();
+    }
+    *rows = take_rows(&l);
+    losses_close(&l);
+    ctl_free(response);
+    return rv;
+}
+
 enum ctl_exit cluster_resume(struct ctl *ctl)
 {
     Holdfast__Response *response;
@@ -331,11 +372,7 @@ enum ctl_exit cluster_resume(struct ctl *ctl)
         return rv;
     }
     const Holdfast__NodeStatusResult *leader = response->node_status;
-    losses_init(
-        &l, ctl,
-        (struct backup_point){.time_ms = leader->on_hold_since_ms, .new_index = leader->last_index},
-        ctl_given(ctl, "dry-run"));
-    l.format = leader->format;
+    init_losses(&l, ctl, leader);
     if (leader->on_hold_since_ms != 0) {
         rv = resume(&l, leader->persister_configured, cluster);
     } else {

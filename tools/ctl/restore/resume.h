@@ -9,6 +9,7 @@ enum resume_outcome {
     RESUME_SELLING,
     RESUME_UNSETTLED, /* the cluster could not be reached, or refused a command */
     RESUME_LOSSES,
+    RESUME_KEPT,       /* by --keep-hold */
     RESUME_REBUILT,    /* a database was rebuilt from a backup, so it would not know of losses */
     RESUME_BEHIND,     /* a database ends before the backup, with the same consequence */
     RESUME_OLD_FORMAT, /* stock changes leave no trace in PostgreSQL */
@@ -20,6 +21,10 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
                                           const char *old_cluster, bool was_behind);
 /* Says what is left to do. */
 void resume_explain(const struct losses *l, enum resume_outcome outcome);
+
+/* Settles the losses of a cluster that is on hold and has adopted its database, and leaves it on hold. *rows is the list,
+ * which the caller releases. ctl has the options of `cluster resume`. */
+enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows);
 
 /* Marks databases that are rebuilt from a backup, so that their adoption does not end the hold. */
 enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
