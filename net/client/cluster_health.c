@@ -145,13 +145,15 @@ static void judge_limits(struct judgement *j, const Holdfast__NodeStatusResult *
 }
 
 /* Why the leader refuses orders. */
-static void judge_refusals(struct judgement *j, const Holdfast__NodeStatusResult *leader)
+static void judge_refusals(struct judgement *j, const struct cluster_view *v)
 {
+    const Holdfast__NodeStatusResult *leader = v->leader;
+    bool is_adopted = v->persist != NULL && v->persist->connected;
     if (leader->on_hold_since_ms != 0) {
         add(j,
             "the cluster was restored from a backup and is on hold until its losses are settled: "
             "run %sholdfastctl cluster resume",
-            leader->persister_configured ? "holdfastctl persist adopt, then " : "");
+            leader->persister_configured && !is_adopted ? "holdfastctl persist adopt, then " : "");
     }
     judge_disk(j, leader);
     judge_limits(j, leader, true);
@@ -277,7 +279,7 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
     struct judgement j = {tell, ctx, 0};
     size_t missing = 0;
     if (v->leader != NULL) {
-        judge_refusals(&j, v->leader);
+        judge_refusals(&j, v);
     }
     for (size_t i = 0; i < v->count; i++) {
         const struct cluster_member *m = &v->members[i];

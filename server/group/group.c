@@ -78,7 +78,7 @@ static void start_leading(struct group *g)
     beginning_reset(g->beginning);
     if (engine_is_on_hold(g->engine)) {
         log_warn("this cluster was restored from a backup and accepts no orders until its losses "
-                 "are settled: run holdfastctl persist adopt, then holdfastctl cluster resume");
+                 "are settled: see holdfastctl cluster resume --dry-run");
     }
 }
 

@@ -39,6 +39,10 @@ test('ctl-memory', find_program('python3'), args: [files('ctl_memory.py'), meson
 test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
 
+# holdfastctl recover --dir, with the real services.
+test('ctl-recover', find_program('python3'), args: [files('recover.py'), meson.project_build_root()],
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
+
 # holdfastctl serve with the real programs. One test: tests/integration/ctl/serve.py build test_second_signal
 test('ctl-serve', find_program('python3'), args: [files('serve.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultclock, faultio], suite: 'cluster', timeout: 300)

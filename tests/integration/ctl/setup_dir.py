@@ -236,7 +236,7 @@ class OneHost(Case):
         self.refuses("--postgres is required", "--dir", "d", "--yes", "--hosts", "localhost")
 
         (self.folder / "disk/6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001").mkdir(parents=True)
-        self.refuses("all-hosts-lost.md", *ONE, "--backup-dir", "disk")
+        self.refuses("backup-and-restore.md", *ONE, "--backup-dir", "disk")
         (self.dir / "data").mkdir(parents=True)
         (self.dir / "data/identity").write_text("of an earlier node")
         self.refuses("may hold the orders of an earlier installation", *ONE)

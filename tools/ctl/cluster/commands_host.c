@@ -49,6 +49,32 @@ static const struct ctl_command rows[] = {
         "set up DIR for 'holdfastctl serve', as the current user and without systemd"},
        {"dry-run", CTL_FLAG, NULL, "check the answers and print the plan, but change nothing"}),
      .role = CTL_LOCAL, .severe = true, .run = setup_run},
+    {"recover", "bring a lost cluster back from its backup",
+     "Restores the node and the database from a backup directory, and starts the services as a\n"
+     "new cluster. The host needs its configuration; on a new host, run 'config import' first.\n"
+     "With several hosts, run the command first on the one that has the backup. It writes\n"
+     "recover.bundle into the current directory, which is the BACKUP of the other hosts.\n"
+     "\n"
+     "The command checks everything before it changes anything, and shows its plan. It refuses\n"
+     "while the old cluster runs. It moves old data aside and deletes nothing. You can repeat it\n"
+     "after any interruption.\n"
+     "\n"
+     "The new cluster is on hold until you run 'cluster resume'. Before that, compare the time\n"
+     "after the backup with your payment platform. See docs/operations/backup-and-restore.md.",
+     "holdfastctl recover /var/lib/holdfast-backup\n"
+     "holdfastctl recover /mnt/backup --time 2026-12-24T17:59:00Z\n"
+     "holdfastctl recover recover.bundle\n",
+     OPERANDS({"BACKUP", CTL_FILE, NULL,
+               "backup directory, one cluster's folder in it, or a bundle; - means standard input",
+               .flags = CTL_REQUIRED}),
+     OPTIONS(
+       {"time", CTL_TIME, "TIME", "restore the state at this cluster time; default: the newest",
+        .flags = CTL_PAST},
+       {"index", CTL_U64, "INDEX", "restore the state after this log entry", .min = 1,
+        .max = INT64_MAX},
+       {"dir", CTL_DIRECTORY, "DIR", "recover the installation in DIR, which 'holdfastctl serve' runs"},
+       {"dry-run", CTL_FLAG, NULL, "check the backup and print the plan, but change nothing"}),
+     .role = CTL_LOCAL, .severe = true, .run = recover_run},
 
     {"context add", "save a cluster's connection settings under a name",
      "Creates a context, which stores the node addresses, the path of the credential or key\n"

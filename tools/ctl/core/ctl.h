@@ -280,7 +280,7 @@ ctl_handler audit_run, audit_log_run;
 ctl_handler cluster_format, cluster_database, cluster_status, cluster_init, cluster_resume;
 ctl_handler demo_up, demo_down, demo_status;
 ctl_handler config_export, config_import;
-ctl_handler setup_run;
+ctl_handler setup_run, recover_run;
 ctl_handler completion_print;
 ctl_handler context_add, context_list, context_use, context_remove, check_run, top_run;
 ctl_handler version_print;

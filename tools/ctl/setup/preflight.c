@@ -161,7 +161,7 @@ static bool check_backup_content(struct setup *s)
         ctl_say(
             "%s holds the backup of the cluster %s, but setup would create a new, empty cluster",
             dir, l.other_backup);
-        ctl_hint("to recover that shop, see docs/operations/all-hosts-lost.md; to create a new "
+        ctl_hint("to recover that shop, see docs/operations/backup-and-restore.md; to create a new "
                  "one, choose another --backup-dir");
         return false;
     }
@@ -374,8 +374,9 @@ static bool check_machine(const struct setup *s)
 bool preflight_system(const struct setup *s)
 {
     if (geteuid() != 0) {
-        ctl_say("setup must run as root");
-        ctl_hint("sudo holdfastctl setup; to try holdfast as this user, pass --dir DIR");
+        const char *command = s->ctl->arguments.command->path;
+        ctl_say("%s must run as root", command);
+        ctl_hint("sudo holdfastctl %s; to try holdfast as this user, pass --dir DIR", command);
         return false;
     }
     if (access("/run/systemd/system", F_OK) != 0) {

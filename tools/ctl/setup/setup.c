@@ -184,8 +184,9 @@ static enum ctl_exit refuse_lost_data(const struct setup *s)
             "service, because an empty cluster would sell the same stock again",
             s->data_dir);
     ctl_hint("mount the disk if it still exists. If other nodes have the data, start this node, "
-             "which then copies it from them. Otherwise restore the backup: see "
-             "docs/operations/all-hosts-lost.md. Then run setup again");
+             "which then copies it from them. Otherwise run holdfastctl recover with the backup "
+             "directory: see "
+             "docs/operations/backup-and-restore.md");
     return CTL_FAILURE;
 }
 

@@ -1,0 +1,368 @@
+#!/usr/bin/env python3
+"""`holdfastctl recover --dir` with the real services and PostgreSQL: refusals, losses, interruptions, repeated restores and
+three hosts. tests/integration/setup has the same command on hosts with systemd.
+
+Usage: recover.py BUILD [TEST...]
+"""
+import contextlib
+import fcntl
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+import uuid
+
+import harness
+import own_network
+import programs
+from holdfastctl import FAILURE, REFUSED, USAGE, Holdfastctl, clean_environment
+from own_mounts import unshare_mounts
+from private_pg import PrivatePostgres, psql
+from processes import wait
+from served_host import Serve
+from skips import require_postgres, skip_all
+
+CTL = programs.path(harness.build(), "holdfastctl")
+PLAIN = Holdfastctl(CTL)  # without a context
+UNITS = 10
+GAP = 1 << 32
+SCREEN_LINES = 24
+
+
+class Host(Holdfastctl):
+    """A directory that `setup --dir` has made, without the services that a recovery only starts."""
+
+    def __init__(self, folder):
+        self.dir = folder
+        super().__init__(CTL, HOLDFAST_CONTEXT=str(folder / "ctl.ini"))
+
+    def set_up(self, *words):
+        Holdfastctl(self.holdfastctl).ctl("setup", "--dir", self.dir, "--yes", *words)
+        for name in "gateway.ini", "admin.ini", "relay.ini":
+            (self.dir / name).unlink(missing_ok=True)
+        with open(self.dir / "node.ini", "a", encoding="utf-8") as file:
+            file.write(f"listen-http = 127.0.0.1:720{self.option('id')}\n")
+
+    def option(self, name):
+        return re.search(rf"^{name} = (.*)", (self.dir / "node.ini").read_text(), re.MULTILINE)[1]
+
+    def serve(self):
+        return Serve([str(self.holdfastctl), "serve", str(self.dir)])
+
+    @contextlib.contextmanager
+    def running(self):
+        with self.serve() as server:
+            wait("a leader", lambda: self.ctl_succeeds("cluster", "database"))
+            yield
+            server.finish(signal.SIGTERM)
+
+    def words(self, backup, *more):
+        return [str(word) for word in ("recover", backup, "--dir", self.dir, "--yes", *more)]
+
+    def recover(self, backup, *more, **how):
+        return Holdfastctl(self.holdfastctl).ctl_json(*self.words(backup, *more), **how)
+
+    def open_sale(self):
+        self.ctl("sku", "put", "A")
+        self.ctl("sku", "adjust", "A", f"+{UNITS}")
+        self.ctl("sale", "put", "s", "--currency", "EUR", "--offer", "A=100", "--opens", "now", "--closes", "+24h")
+
+    def sell(self, count):
+        orders = [self.ctl_json("order", "place", "s", "--user", uuid.uuid4().hex, "--line", "A")["order_id"]
+                  for _ in range(count)]
+        for order in orders:
+            self.ctl("order", "pay", order)
+        return orders
+
+    def available(self):
+        return self.ctl_json("sku", "get", "A")["available"]
+
+    def lease_token(self):
+        return self.ctl_json("lease", "acquire", uuid.uuid4().hex, "--owner", "test", "--ttl", "1m")["token"]
+
+    def copy_backup(self, name, has_dump=True):
+        """With everything that the cluster has acknowledged."""
+        folder = self.dir / "backup" / self.option("cluster-id")
+        committed = max(node["commit_index"] for node in self.ctl_json("endpoint", "status"))
+        wait("a dump", lambda: not has_dump or list(folder.glob("*.dump")))
+        wait("the backup", lambda: self.ctl_succeeds("backup", "restore", folder, "probe", "--no-postgres", "--index", committed))
+        os.unlink("probe")
+        return pathlib.Path(shutil.copytree(self.dir / "backup", name, ignore=shutil.ignore_patterns("*.part"))).resolve()
+
+    def export(self, name):
+        return shutil.copytree(self.dir, name, ignore=shutil.ignore_patterns("data*", "backup"))
+
+    def replace(self, export):
+        """The host is lost, and a new one gets the exported configuration."""
+        shutil.rmtree(self.dir)
+        shutil.copytree(export, self.dir)
+
+    def resume(self):
+        self.ctl("order", "place", "s", "--user", "early", "--line", "A", status=REFUSED, says="has not resumed")
+        self.ctl("cluster", "resume", "--yes")
+        self.ctl("audit", "--wait", "60s", says="audit: all green")
+
+
+class Shop:
+    def __init__(self, server, name):
+        self.server, self.name = server, name
+        self.url = server.database(name)
+        self.host = Host(pathlib.Path("host").resolve())
+
+    def set_up(self):
+        self.host.set_up("--hosts", "localhost", "--postgres", self.url)
+        return self.host
+
+    def lose_database(self):
+        self.server.sql(f"DROP DATABASE {self.name} WITH (FORCE)")
+        self.server.database(self.name)
+
+    def state(self):
+        """All files, and whose the database is."""
+        files = {path: path.is_file() and path.read_bytes() for path in pathlib.Path().rglob("*") if "lock" not in path.name}
+        tables = psql(self.url, "SELECT count(*) FROM pg_tables WHERE schemaname = 'holdfast'")
+        return files, tables != "0" and psql(self.url, "SELECT cluster_id FROM holdfast.cluster")
+
+    def refuses(self, backup, says, *more, status=FAILURE):
+        before = self.state()
+        self.host.recover(backup, *more, status=status, says=says)
+        assert self.state() == before, f"a refusal changed something: {says}"
+
+
+def with_mount(mount, host, backup):
+    """Runs recover in a mount namespace, after a shell command."""
+    return subprocess.run(["unshare", *unshare_mounts(), "sh", "-c", f'{mount} && exec "$@"', "-", host.holdfastctl,
+                           *host.words(backup)], env=clean_environment(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+
+
+def damaged_copy(backup, pattern):
+    copy = pathlib.Path(shutil.copytree(backup, f"damaged-{uuid.uuid4().hex}"))
+    for path in copy.glob(f"*/{pattern}"):
+        content = bytearray(path.read_bytes())
+        content[len(content) // 2] ^= 1
+        path.write_bytes(content)
+    return copy
+
+
+def check_refusals(shop, backup):
+    host = shop.host
+    shop.refuses("nowhere", "No such file")
+    os.mkdir("empty")
+    shop.refuses("empty", "contains no backup")
+    shop.refuses(damaged_copy(backup, "*.snapshot"), "backup verify")
+    shop.refuses(next(backup.glob("*/*.snapshot")), "recover did not write it")
+    shop.refuses(backup, "cannot be used together", "--time", "now", "--index", "5", status=USAGE)
+    for name in "root.key", "admin.credential", "backup.credential", "node.ini":
+        os.rename(host.dir / name, "away")
+        shop.refuses(backup, (name, "config import"))
+        os.rename("away", host.dir / name)
+
+    node = (host.dir / "node.ini").read_text()
+    (host.dir / "node.ini").write_text(node.replace(host.option("cluster-id"), str(uuid.uuid4())))
+    shop.refuses(backup, "but this host is configured for cluster")
+    (host.dir / "node.ini").write_text(node)
+    shop.refuses(shutil.copytree(backup, host.dir / "data/copy"), "which recover moves aside")
+    shutil.rmtree(host.dir / "data/copy")
+
+    before = shop.state()
+    for mount in f"mount -t tmpfs -o size=1m none {host.dir}/data", "mount -t tmpfs -o size=4k none empty && cd empty":
+        done = with_mount(mount, host, backup)
+        assert done.returncode == FAILURE and "MiB free, and recover needs" in done.stdout, done.stdout
+    plan = host.recover(backup, "--dry-run", says="log entries more than the backup")
+    assert any("move the old data aside" in step["action"] for step in plan), plan
+    assert shop.state() == before
+
+
+def test_refusals_and_losses(shop):
+    host = shop.set_up()
+    with host.running():
+        host.open_sale()
+        kept = host.sell(3)
+        backup = host.copy_backup("copy")
+        lost = host.sell(5)
+        host.ctl("audit", "--wait", "60s")
+        host.recover(backup, status=FAILURE, says=("is still running", "nothing was changed"))
+    old_id = host.option("cluster-id")
+    check_refusals(shop, backup)
+
+    # A mount point cannot be renamed, so its content goes one level deeper.
+    done = with_mount(f"mount --bind {host.dir}/data {host.dir}/data", host, backup)
+    assert done.returncode == 0, done.stdout
+    summary = done.stdout[done.stdout.index("\nCLUSTER"):]
+    assert "off sale: 5\n" in summary and summary.count("\n") <= SCREEN_LINES, summary
+    assert old_id in next(host.dir.glob("data/damaged-*/identity")).read_text()
+    assert not list(pathlib.Path().glob(".holdfast-*"))
+    with host.running():
+        assert host.available() == UNITS - len(kept) - len(lost)
+        again = host.recover(backup)
+        assert (again["state"], again["cluster_id"]) == ("on_hold", host.option("cluster-id")), again
+        assert again["losses"]["held_back"]["order"] == len(lost), again
+        host.resume()
+        assert host.available() == UNITS - len(kept) - len(lost)
+        assert not set(host.sell(2)) & set(kept + lost)
+        host.recover(backup, status=FAILURE, says="is still running")
+
+    # The database has moved on, so the old backup does not fit it. The advice works.
+    advice = Holdfastctl(host.holdfastctl).ctl(*host.words(backup), status=FAILURE, says="the last recovery has created").stderr
+    psql(shop.url, re.search("ALTER SCHEMA .*", advice)[0])
+    shop.refuses(damaged_copy(backup, "*.dump"), "cannot fill it")
+    assert host.recover(backup)["first_index"] > again["first_index"] + GAP
+
+
+def kill_at(host, backup, steps):
+    """Kills recover when it has announced one of these steps. The pipe holds one message, so it cannot run far ahead."""
+    reader, writer = os.pipe2(os.O_DIRECT)
+    fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)
+    with subprocess.Popen([host.holdfastctl, *host.words(backup)], env=clean_environment(), stdin=subprocess.DEVNULL,
+                          stdout=subprocess.DEVNULL, stderr=writer) as process:
+        os.close(writer)
+        said = ""
+        while not re.search(rf"^\[\d+/\d+\] .*({'|'.join(steps)})", said, re.MULTILINE):
+            message = os.read(reader, 4096)
+            assert message, f"recover has ended before {steps[0]!r}:\n{said}"
+            said += message.decode()
+        process.kill()
+    os.close(reader)
+
+
+def test_killed_in_each_step(shop):
+    host = shop.set_up()
+    with host.running():
+        host.open_sale()
+        kept = host.sell(3)
+        backup = host.copy_backup("copy")
+    shop.lose_database()
+    steps = ["begin a new cluster", "the empty database|lacks of the backup", "restore node", "give the database",
+             "write the new cluster ID", "settle the losses"]
+    ids = set()
+    for first in range(len(steps)):
+        kill_at(host, backup, steps[first:])
+        with contextlib.suppress(FileNotFoundError):
+            ids.add(json.loads((host.dir / "recover.json").read_text())["cluster_id"])
+    assert ids == {host.recover(backup)["cluster_id"]}, ids
+    with host.running():
+        host.resume()
+        assert [host.ctl_json("order", "get", order)["status"] for order in kept] == ["paid"] * len(kept)
+        assert host.available() == UNITS - len(kept)
+
+
+def test_no_id_is_used_twice(shop):
+    """PostgreSQL is lost each time too, so nothing knows of the orders after the backup."""
+    host = shop.set_up()
+    first_export = host.export("first-export")
+    with host.running():
+        host.open_sale()
+        orders = host.sell(1)
+        backup = host.copy_backup("copy")
+        orders += host.sell(2)
+        tokens = [host.lease_token()]
+
+    def recover(export, copy):
+        host.replace(export)
+        shop.lose_database()
+        result = host.recover(copy, says="cannot know of orders after")
+        assert (result["state"], result["losses"]) == ("on_hold", {}), result
+        return result["first_index"]
+
+    def sell():
+        host.resume()
+        orders.extend(host.sell(2))
+        return host.lease_token()
+
+    # Twice from the same files: nothing is left of the first restored cluster.
+    recover(first_export, backup)
+    with host.running():
+        sell()
+        last_index = host.ctl_json("endpoint", "status")[0]["commit_index"]
+    assert recover(first_export, backup) > last_index
+    with host.running():
+        tokens.append(sell())
+    second_export = host.export("second-export")
+
+    # The newer export has the record of the last recovery.
+    recover(second_export, backup)
+    with host.running():
+        tokens.append(sell())
+        later_backup = host.copy_backup("later-copy")
+    recover(host.export("third-export"), later_backup)
+    with host.running():
+        assert host.available() == UNITS - 3
+        tokens.append(sell())
+    assert orders == sorted(set(orders)), orders
+    assert tokens == sorted(set(tokens)), tokens
+
+
+def test_three_hosts(shop):
+    Holdfastctl(shop.host.holdfastctl).ctl("setup", "--dir", "any", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", shop.url)
+    one, two, three = hosts = [Host(pathlib.Path(f"host-{n}").resolve()) for n in (1, 2, 3)]
+    for n, host in enumerate(hosts, 1):
+        host.set_up(f"host-{n}.bundle")
+    with two.serve(), three.serve(), one.running():
+        one.open_sale()
+        kept = one.sell(2)
+        backup = one.copy_backup("copy")
+        lost = one.sell(3)
+        one.ctl("audit", "--wait", "60s")
+    wait("the end of the old nodes", lambda: not psql(shop.url, "SELECT 1 FROM pg_stat_activity WHERE datname ="
+                                                      " current_database() AND application_name = 'holdfast persister'"))
+    for host in one, three:
+        shutil.rmtree(host.dir / "data")
+    assert one.recover(backup, says="ssh root@10.0.0.3 holdfastctl recover -")["state"] == "waiting"
+
+    shop.host = two
+    bundle = pathlib.Path("recover.bundle").read_bytes()
+    for name, content, says in (("cut", bundle[:-1], "incomplete or damaged"), ("blank", b"", "is damaged"),
+                                ("others", bundle.replace(b"10.0.0.3:7001", b"10.0.0.4:7001", 1), "the same line `member`")):
+        pathlib.Path(name).write_bytes(content)
+        shop.refuses(name, says)
+    two.recover("recover.bundle")
+    subprocess.run([three.holdfastctl, *three.words("-")], input=bundle, env=clean_environment(), capture_output=True, check=True)
+    assert len(list(two.dir.glob("data.damaged-*"))) == 1
+    with one.serve(), two.serve(), three.running():
+        assert three.recover("recover.bundle")["losses"]["held_back"]["order"] == len(lost)
+        two.resume()
+        assert one.available() == UNITS - len(kept) - len(lost)
+        assert two.recover("recover.bundle")["state"] == "selling"
+    shutil.rmtree(two.dir / "data")
+    two.recover("recover.bundle", status=FAILURE, says="has already been a member")
+
+
+def test_without_a_database(shop):
+    host = shop.host
+    host.set_up("--hosts", "localhost", "--postgres", "none")
+    with host.running():
+        wait("the newest format", lambda: host.ctl_succeeds("cluster", "database", "none", "--yes"))
+        host.open_sale()
+        host.sell(2)
+        moment = host.ctl_json("order", "get", host.sell(1)[0])["changed_at"]
+        host.sell(4)
+        backup = host.copy_backup("copy", has_dump=False)
+    assert host.recover(backup, "--time", moment)["state"] == "on_hold"
+    with host.running():
+        host.resume()
+        assert host.available() == UNITS - 3
+
+
+def main():
+    require_postgres()
+    for number in 1, 2, 3:
+        subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
+
+    @contextlib.contextmanager
+    def shop(name):
+        with tempfile.TemporaryDirectory(prefix="holdfast-recover-", dir="/var/tmp") as folder, contextlib.chdir(folder):
+            yield Shop(server, name)
+
+    with PrivatePostgres() as server:
+        harness.run_tests(globals(), fixture=shop)
+
+
+if __name__ == "__main__":
+    if not own_network.enter():  # the ports are fixed
+        skip_all("a network namespace needs root")
+    main()

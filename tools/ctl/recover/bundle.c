@@ -1,0 +1,184 @@
+/* The bundle for the other hosts: the record as one line of JSON, followed by the snapshot, which has its own checksums.
+ *
+ * All hosts get the same file, because each knows its node's ID from node.ini. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/file.h"
+#include "storage/checkpoint/snapshot.h"
+#include "tools/ctl/recover/recover.h"
+
+#define HEADER_SIZE_MAX (4 * sizeof(struct recover_record))
+
+/* Writes a new file: the header, then the rest of the input. */
+static bool copy(const char *header, FILE *input, const char *input_name, const char *path)
+{
+    static char buffer[1 << 16];
+    mode_t mask = umask(077);
+    FILE *output = fopen(path, "wxe");
+    (void)umask(mask);
+    bool good = output != NULL && fputs(header, output) >= 0;
+    for (size_t size; good && (size = fread(buffer, 1, sizeof buffer, input)) > 0;) {
+        good = fwrite(buffer, 1, size, output) == size;
+    }
+    if (good && ferror(input) != 0) {
+        ctl_say("cannot read %s: %s", input_name, strerror(errno));
+        (void)fclose(output);
+        return false;
+    }
+    good = good && fflush(output) == 0 && fsync(fileno(output)) == 0;
+    if (!good) {
+        ctl_say("cannot write %s: %s", path, strerror(errno));
+        ctl_hint("the same command in another working directory");
+    }
+    if (output != NULL) {
+        (void)fclose(output);
+    }
+    return good;
+}
+
+bool recover_bundle_write(const struct recovery *r)
+{
+    char path[sizeof r->work_dir + 16];
+    snprintf(path, sizeof path, "%s/bundle", r->work_dir);
+    FILE *snapshot = fopen(r->snapshot, "re");
+    if (snapshot == NULL) {
+        ctl_say("cannot read %s: %s", r->snapshot, strerror(errno));
+        return false;
+    }
+    json_t *record = recover_record_pack(&r->record);
+    char *json = json_dumps(record, JSON_COMPACT);
+    struct text header = TEXT_INIT;
+    CHECK(json != NULL);
+    text_appendf(&header, "%s\n", json);
+    bool good = copy(text_cstring(&header), snapshot, r->snapshot, path);
+    if (good && (rename(path, RECOVER_BUNDLE) != 0 || file_sync(".") != 0)) {
+        ctl_say("cannot write " RECOVER_BUNDLE ": %s", strerror(errno));
+        good = false;
+    }
+    text_close(&header);
+    free(json);
+    json_decref(record);
+    (void)fclose(snapshot);
+    return good;
+}
+
+/* ---- reading ---- */
+
+static bool read_header(struct recovery *r, FILE *input, const char *name)
+{
+    static char line[HEADER_SIZE_MAX];
+    json_t *record = fgets(line, sizeof line, input) != NULL ? json_loads(line, 0, NULL) : NULL;
+    bool good = recover_record_unpack(&r->record, record, name);
+    if (!good) {
+        ctl_hint("a backup directory, or the " RECOVER_BUNDLE
+                 " that recover has written on the host "
+                 "with the backup. For a single snapshot, see docs/reference/manual-restore.md");
+    }
+    json_decref(record);
+    return good;
+}
+
+static bool has_member(const char *members, const char *member, size_t size)
+{
+    for (const char *at = members; *at != '\0'; at += strspn(at, ",")) {
+        size_t length = strcspn(at, ",");
+        if (length == size && memcmp(at, member, size) == 0) {
+            return true;
+        }
+        at += length;
+    }
+    return false;
+}
+
+static bool has_all_members(const char *members, const char *wanted)
+{
+    for (const char *at = wanted; *at != '\0'; at += strspn(at, ",")) {
+        size_t length = strcspn(at, ",");
+        if (!has_member(members, at, length)) {
+            return false;
+        }
+        at += length;
+    }
+    return true;
+}
+
+static bool check_host(const struct recovery *r)
+{
+    const struct recover_record *record = &r->record;
+    const char *configured = r->setup.cluster_id;
+    if (strcmp(configured, record->cluster_id) != 0 && strcmp(configured, record->from_id) != 0 &&
+        strcmp(configured, record->replaced_id) != 0 &&
+        strcmp(r->earlier.from_id, record->from_id) != 0) {
+        ctl_say("the bundle restores cluster %s, but this host is configured for cluster %s",
+                record->from_id, configured);
+        ctl_hint("the bundle and the configuration of the same shop. If the configuration only "
+                 "dates from before or after a restore, set cluster-id = %s in %s",
+                 record->from_id, files_path(&r->setup, "node.ini").text);
+        return false;
+    }
+    if (!has_all_members(record->members, r->members) ||
+        !has_all_members(r->members, record->members)) {
+        ctl_say("the bundle has the members %s, but %s lists %s", record->members,
+                files_path(&r->setup, "node.ini").text, r->members);
+        ctl_hint("the same line `member` on every host");
+        return false;
+    }
+    if (r->earlier.first_index > record->first_index) {
+        ctl_say("this host has been part of a later recovery than that of the bundle");
+        ctl_hint("the newest " RECOVER_BUNDLE);
+        return false;
+    }
+    return true;
+}
+
+/* A node that has voted must not forget that, so it is restored at most once. */
+static bool continue_earlier(struct recovery *r)
+{
+    if (strcmp(r->earlier.cluster_id, r->record.cluster_id) == 0) {
+        r->record.stage = r->earlier.stage;
+    }
+    if (r->record.stage >= STAGE_STARTED && !installation_has_data_of(r, r->record.cluster_id)) {
+        ctl_say("this node has already been a member of cluster %s, and has lost its data since",
+                r->record.cluster_id);
+        ctl_hint("start the node, which then copies the data from the others. If they have lost "
+                 "it too, run recover with the backup directory again");
+        return false;
+    }
+    return true;
+}
+
+static bool verify_snapshot(const struct recovery *r, const char *name)
+{
+    struct snapshot_header header;
+    char error[SNAPSHOT_ERROR_SIZE];
+    if (snapshot_load(r->snapshot, &header, NULL, NULL, error) < 0) {
+        ctl_say("%s is incomplete or damaged: %s", name, error);
+        ctl_hint("copy it again from the host with the backup");
+        return false;
+    }
+    return true;
+}
+
+bool recover_bundle_read(struct recovery *r, const char *path)
+{
+    bool is_stdin = strcmp(path, "-") == 0;
+    const char *name = is_stdin ? "the input" : path;
+    FILE *input = is_stdin ? stdin : fopen(path, "re");
+    if (input == NULL) {
+        ctl_say("cannot read %s: %s", path, strerror(errno));
+        return false;
+    }
+    bool good = read_header(r, input, name) && check_host(r) && continue_earlier(r) &&
+                (r->record.stage >= STAGE_STARTED ||
+                 (copy("", input, name, r->snapshot) && verify_snapshot(r, name)));
+    if (!is_stdin) {
+        (void)fclose(input);
+    }
+    return good;
+}

@@ -1,0 +1,167 @@
+/* The database during a recovery: whose it is, and its way from the backup to the new cluster. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/ctl/postgres/adopt.h"
+#include "tools/ctl/recover/recover.h"
+
+/* The server ends the session of a lost host after about 15 s. */
+#define WRITERS_SQL                                                                                \
+    "SELECT coalesce(host(client_addr), 'this host') FROM pg_stat_activity"                        \
+    " WHERE datname = current_database() AND application_name = 'holdfast persister'"
+
+static bool find_servers(struct recovery *r, struct ctl_servers *servers)
+{
+    if (!ctl_given(&r->session, "postgres-url")) {
+        ctl_say("the cluster has a database, but %s does not name it",
+                files_path(&r->setup, "ctl.ini").text);
+        ctl_hint("add postgres-url there, with the role that owns the schema holdfast");
+        return false;
+    }
+    return servers_given(&r->session, true, servers) == CTL_OK;
+}
+
+static PGconn *connect_server(const struct recovery *r, const struct postgres_server *server)
+{
+    char error[CONNECT_ERROR_SIZE];
+    const struct connect_config config = {.url = server->url,
+                                          .application_name = "holdfastctl",
+                                          .purpose = CONNECT_WRITE,
+                                          .timeout_ms = r->session.timeout_ms};
+    PGconn *c = connect_database(&config, error);
+    if (c == NULL) {
+        ctl_say("cannot use the PostgreSQL server '%s': %s", server->name, error);
+        ctl_hint("start it, or if it is lost, create its roles and an empty database on a new "
+                 "server: see docs/operations/backup-and-restore.md");
+    }
+    return c;
+}
+
+static void refuse_owner(const struct recovery *r, const char *server, const char *owner)
+{
+    bool is_recovered = strcmp(owner, r->earlier.cluster_id) == 0;
+    ctl_say(
+        "the database on the server '%s' belongs to cluster %s%s, but the backup is of cluster %s",
+        server, owner, is_recovered ? ", which the last recovery has created" : "",
+        r->record.from_id);
+    ctl_hint("a backup of cluster %s. Or put that database aside, so that recover builds a new one "
+             "and cannot list its orders as losses: ALTER SCHEMA holdfast RENAME TO holdfast_%.8s",
+             owner, owner);
+}
+
+static bool inspect_server(struct recovery *r, PGconn *c, const char *server)
+{
+    char owner[CTL_CLUSTER_SIZE];
+    char value[64];
+    servers_read_cluster(c, owner);
+    if (strcmp(owner, r->record.cluster_id) == 0) {
+        r->has_adopted_server = true;
+        return true;
+    }
+    r->needs_adoption = true;
+    if (owner[0] == '\0') {
+        r->needs_dump = r->needs_dump || strcmp(server, SERVERS_FIRST_NAME) == 0;
+        return true;
+    }
+    if (postgres_value(c, WRITERS_SQL, NULL, value, sizeof value) > 0) {
+        ctl_say("cluster %s is still running: its node on %s is connected to the database", owner,
+                value);
+        ctl_hint(
+            "stop that node permanently. If its host has only just failed, try again in a minute");
+        return false;
+    }
+    if (strcmp(owner, r->record.from_id) != 0) {
+        refuse_owner(r, server, owner);
+        return false;
+    }
+    (void)postgres_value(c, "SELECT max(log_index) FROM holdfast.watermark", NULL, value,
+                         sizeof value);
+    uint64_t index = strtoull(value, NULL, 10);
+    r->known_index = index > r->known_index ? index : r->known_index;
+    return true;
+}
+
+bool recover_database_inspect(struct recovery *r)
+{
+    struct ctl_servers servers;
+    r->needs_dump = r->needs_adoption = r->has_adopted_server = false;
+    if (!r->has_backup || !r->record.has_database) {
+        return true;
+    }
+    if (r->is_made_by_setup && steps_lack_local_database(&r->setup)) {
+        /* A stopped server cannot say what it has. It is inspected again when it runs. */
+        r->needs_dump = !host_has_package("postgresql") || local_postgres_is_running(&r->setup);
+        r->needs_adoption = true;
+        return true;
+    }
+    if (!find_servers(r, &servers)) {
+        return false;
+    }
+    bool good = true;
+    for (size_t i = 0; good && i < servers.known.count; i++) {
+        PGconn *c = connect_server(r, &servers.known.items[i]);
+        good = c != NULL && inspect_server(r, c, servers.known.items[i].name);
+        PQfinish(c);
+    }
+    servers_release(&servers);
+    return good;
+}
+
+/* A commit on one of several servers may have been the last thing that an interrupted run did. */
+static bool leave_out_adopted(const struct recovery *r, struct ctl_servers *servers)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < servers->known.count; i++) {
+        char owner[CTL_CLUSTER_SIZE];
+        PGconn *c = connect_server(r, &servers->known.items[i]);
+        if (c == NULL) {
+            return false;
+        }
+        servers_read_cluster(c, owner);
+        PQfinish(c);
+        if (strcmp(owner, r->record.cluster_id) == 0) {
+            servers->single = true;
+        } else {
+            servers->known.items[kept++] = servers->known.items[i];
+        }
+    }
+    servers->known.count = kept;
+    return true;
+}
+
+static bool adopt(struct recovery *r, bool dry)
+{
+    struct ctl_servers servers;
+    if (!find_servers(r, &servers)) {
+        return false;
+    }
+    bool good =
+        leave_out_adopted(r, &servers) &&
+        (servers.known.count == 0 ||
+         (servers_connect(&r->session, CONNECT_WRITE, SERVERS_HOLD_ROWS, &servers) == CTL_OK &&
+          adopt_before_start(&r->session, &servers, r->snapshot, r->record.cluster_id, dry) ==
+              CTL_OK));
+    servers_release(&servers);
+    return good;
+}
+
+/* The trial of the adoption finds a pruned history while the old data is still in place. */
+bool recover_database_restore(struct recovery *r)
+{
+    char index[40];
+    if (r->has_adopted_server) {
+        return true;
+    }
+    snprintf(index, sizeof index, "--index=%" PRIu64, r->record.index);
+    json_t *result =
+        installation_run_ctl(HOST_WORDS("backup", "restore", index, "--", r->folder, r->snapshot));
+    json_decref(result);
+    return result != NULL && adopt(r, true);
+}
+
+bool recover_database_adopt(struct recovery *r)
+{
+    return adopt(r, false);
+}

@@ -1,0 +1,298 @@
+/* What recover knows of this host: its configuration, which setup or an administrator has written, and its nodes. */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/config/options.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "server/start/data_dir.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/core/child.h"
+#include "tools/ctl/core/context.h"
+#include "tools/ctl/core/host_config.h"
+#include "tools/ctl/recover/recover.h"
+
+#define NODE_FILE      "node.ini"
+#define CTL_FILE_NAME  "ctl.ini"
+#define ASK_TIMEOUT_MS 3000
+#define CTL_WORDS_MAX  16
+#define IMPORT_CURE                                                                                \
+    "holdfastctl config import FILE, with the export of this host's keys and configuration"
+
+/* ---- the lines of a configuration file ---- */
+
+/* Gets a line with its line break. name and value are NULL if it sets no option. False ends the walk. */
+typedef bool (*line_cb)(struct str line, const char *name, const char *value, void *context);
+
+static bool walk_lines(const struct setup *s, const char *file, line_cb visit, void *context)
+{
+    struct text content = TEXT_INIT;
+    bool good = files_read(s, file, &content);
+    for (const char *at = text_cstring(&content); good && *at != '\0';) {
+        size_t size = strcspn(at, "\n");
+        size += at[size] == '\n' ? 1 : 0;
+        char *copy = strndup(at, strcspn(at, "\r\n"));
+        char *name;
+        char *value;
+        CHECK(copy != NULL);
+        bool is_option = options_split_line(copy, &name, &value);
+        good = visit((struct str){at, (uint32_t)size}, is_option ? name : NULL,
+                     is_option ? value : NULL, context);
+        free(copy);
+        at += size;
+    }
+    text_close(&content);
+    return good;
+}
+
+static bool check_file_cb(struct str line, const char *name, const char *value, void *file)
+{
+    (void)line;
+    const char *suffix = name != NULL ? strrchr(name, '-') : NULL;
+    if (suffix == NULL || strcmp(suffix, "-file") != 0 || strcmp(name, "trace-file") == 0 ||
+        value[0] != '/' || access(value, R_OK) == 0) {
+        return true;
+    }
+    ctl_say("cannot read %s, the %s of %s: %s", value, name, (const char *)file, strerror(errno));
+    ctl_hint(IMPORT_CURE);
+    return false;
+}
+
+static bool add_members_cb(struct str line, const char *name, const char *value, void *members)
+{
+    (void)line;
+    struct checkup_member m;
+    while (name != NULL && strcmp(name, "member") == 0 && checkup_next_member(&value, &m)) {
+        text_appendf(members, "%s%s=%s/%s", ((struct text *)members)->len > 0 ? "," : "", m.id,
+                     m.raft, m.node);
+    }
+    return true;
+}
+
+struct new_id {
+    const char *cluster_id;
+    struct text content;
+};
+
+static bool replace_id_cb(struct str line, const char *name, const char *value, void *context)
+{
+    struct new_id *n = context;
+    const char *at = name != NULL && strcmp(name, "cluster-id") == 0
+                         ? memmem(line.ptr, line.len, value, strlen(value))
+                         : NULL;
+    if (at == NULL) {
+        text_append_str(&n->content, line);
+        return true;
+    }
+    const char *rest = at + strlen(value);
+    text_appendf(&n->content, "%.*s%s%.*s", (int)(at - line.ptr), line.ptr, n->cluster_id,
+                 (int)(line.ptr + line.len - rest), rest);
+    return true;
+}
+
+bool installation_set_cluster_id(struct recovery *r)
+{
+    struct new_id n = {r->record.cluster_id, TEXT_INIT};
+    bool good = walk_lines(&r->setup, NODE_FILE, replace_id_cb, &n) &&
+                files_rewrite(&r->setup, NODE_FILE, text_cstring(&n.content));
+    text_close(&n.content);
+    return good;
+}
+
+/* ---- reading the configuration ---- */
+
+static bool check_files(const struct setup *s)
+{
+    char credential[PATH_MAX];
+    bool good = true;
+    for (size_t i = 0; good && i < CONFIG_FILES; i++) {
+        const char *file = config_file(i);
+        if (files_exist(s, file)) {
+            good = i == SERVICE_BACKUP || walk_lines(s, file, check_file_cb, ctl_lend(file));
+        } else if (strcmp(file, NODE_FILE) == 0 || strcmp(file, CTL_FILE_NAME) == 0) {
+            ctl_say("%s is missing", files_path(s, file).text);
+            ctl_hint(IMPORT_CURE);
+            good = false;
+        }
+    }
+    return good && (!files_read_backup_variable(s, "HOLDFAST_CLUSTER_KEY_FILE", credential,
+                                                sizeof credential) ||
+                    check_file_cb(STR_LITERAL(""), "cluster-key-file", credential,
+                                  ctl_lend(services[SERVICE_BACKUP].file)));
+}
+
+static bool read_node(struct recovery *r)
+{
+    struct setup *s = &r->setup;
+    char program[PATH_MAX];
+    char id[24];
+    uint8_t cluster_id[CLUSTER_ID_SIZE];
+    if (!file_find(services[SERVICE_NODE].places, program, sizeof program)) {
+        ctl_say("holdfastd is not installed alongside holdfastctl");
+        return false;
+    }
+    if (!host_must(
+            HOST_WORDS(program, "--config", files_path(s, NODE_FILE).text, "--check-config"))) {
+        return false;
+    }
+    struct text members = TEXT_INIT;
+    bool good =
+        walk_lines(s, NODE_FILE, add_members_cb, &members) && members.len > 0 &&
+        str_copy(r->members, sizeof r->members, str_from(text_cstring(&members))) &&
+        files_read_option(s, NODE_FILE, "id", id, sizeof id) &&
+        files_read_option(s, NODE_FILE, "data-dir", s->data_dir, sizeof s->data_dir) &&
+        s->data_dir[0] == '/' &&
+        files_read_option(s, NODE_FILE, "cluster-id", s->cluster_id, sizeof s->cluster_id) &&
+        cluster_id_parse(s->cluster_id, cluster_id) == 0;
+    text_close(&members);
+    if (!good) {
+        ctl_say("%s must set id, cluster-id, member, and data-dir as an absolute path",
+                files_path(s, NODE_FILE).text);
+        return false;
+    }
+    cluster_id_format(cluster_id, s->cluster_id);
+    s->node_id = (size_t)strtoull(id, NULL, 10);
+    return true;
+}
+
+/* The session has the options that `cluster resume` would have with DIR/ctl.ini, under the name of this command. */
+static bool prepare_session(struct recovery *r)
+{
+    char *words[] = {ctl_lend("holdfastctl"), ctl_lend("cluster"), ctl_lend("resume"), NULL};
+    struct ctl *session = &r->session;
+    struct parse_outcome outcome;
+    CHECK(setenv("HOLDFAST_CONTEXT", files_path(&r->setup, CTL_FILE_NAME).text, 1) == 0);
+    CHECK(parse_command_line(ARRAY_COUNT(words) - 1, words, NULL, &session->arguments, &outcome) ==
+          PARSE_OK);
+    bool good = context_enter(session) == CTL_OK;
+    if (good && parse_fill_in(&session->arguments, host_config_value, &outcome) != PARSE_OK) {
+        fprintf(stderr, "holdfastctl: %s", text_cstring(&outcome.message));
+        good = false;
+    }
+    text_close(&outcome.topic);
+    text_close(&outcome.message);
+    session->arguments.command = r->setup.ctl->arguments.command;
+    session->output = (struct output){.format = OUTPUT_TABLE, .file = stderr};
+    session->timeout_ms = r->setup.ctl->timeout_ms;
+    if (!good || ctl_open(session) != CTL_OK) {
+        return false;
+    }
+    good = ctl_may(session, CREDENTIAL_ADMIN);
+    ctl_close(session);
+    if (!good) {
+        ctl_say("recover needs an admin credential as the cluster-key-file of %s",
+                files_path(&r->setup, CTL_FILE_NAME).text);
+        ctl_hint("holdfastctl credential create admin/NAME FILE");
+    }
+    return good;
+}
+
+bool installation_read(struct recovery *r)
+{
+    struct setup *s = &r->setup;
+    if (!check_files(s) || !state_read(s) || !read_node(r)) {
+        return false;
+    }
+    r->is_made_by_setup = s->progress >= PROGRESS_CONFIGURED;
+    if (!r->is_made_by_setup) {
+        s->progress = PROGRESS_RUNNING; /* so that the files decide which services run */
+        s->database = DATABASE_URL;
+        if (!files_read_backup_variable(s, "DIRECTORY", s->backup_dir, sizeof s->backup_dir)) {
+            snprintf(s->backup_dir, sizeof s->backup_dir, SERVICES_BACKUP_DIR);
+        }
+    }
+    return prepare_session(r);
+}
+
+/* ---- directories ---- */
+
+static void ignore_cb(void *context, enum log_level level, const char *line)
+{
+    (void)level, (void)line, (void)context;
+}
+
+bool installation_has_data_of(const struct recovery *r, const char *cluster_id)
+{
+    struct identity identity;
+    char id[CTL_CLUSTER_SIZE];
+    log_set_sink(ignore_cb, NULL); /* old data may be damaged */
+    int rv = identity_read(r->setup.data_dir, &identity);
+    log_set_sink(NULL, NULL);
+    if (rv != 0) {
+        return false;
+    }
+    cluster_id_format(identity.cluster_id, id);
+    return strcmp(id, cluster_id) == 0;
+}
+
+bool installation_prepare_directory(const struct recovery *r, const char *path,
+                                    enum service_kind kind)
+{
+    if (!host_make_directory(path, 0700)) {
+        return false;
+    }
+    const struct passwd *user = host_user(&r->setup, services[kind].user);
+    if (user != NULL && chown(path, user->pw_uid, user->pw_gid) != 0) {
+        ctl_say("cannot change the owner of %s to %s: %s", path, user->pw_name, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+/* ---- other commands, and the nodes ---- */
+
+json_t *installation_run_ctl(const char *const *words)
+{
+    const char *all[CTL_WORDS_MAX] = {"/proc/self/exe", "-o", "json"};
+    for (size_t count = 3; *words != NULL; count++) {
+        CHECK(count < CTL_WORDS_MAX - 1);
+        all[count] = *words++;
+    }
+    const struct child_options options = {.parent_death_signal = SIGKILL, .arguments = all};
+    struct text output = TEXT_INIT;
+    int status = child_run(&options, &output, NULL);
+    json_t *result = status == 0 ? json_loads(text_cstring(&output), 0, NULL) : NULL;
+    if (status < 0) {
+        ctl_say(
+            "'holdfastctl %s %s' was killed, or could not start. It needs as much memory as a node",
+            all[3], all[4]);
+    }
+    text_close(&output);
+    return result;
+}
+
+struct recover_nodes installation_probe_nodes(const struct recovery *r)
+{
+    struct recover_nodes nodes = {0};
+    struct checkup_member m;
+    for (const char *at = r->members; checkup_next_member(&at, &m); nodes.count++) {
+        if (host_answers(m.node, NULL)) {
+            nodes.listening++;
+            nodes.is_own_listening |= strtoull(m.id, NULL, 10) == r->setup.node_id;
+        }
+    }
+    return nodes;
+}
+
+bool installation_ask(struct recovery *r, uint64_t target, struct recover_status *status)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    bool answers =
+        ctl_read_status_quietly(&r->session, target, ASK_TIMEOUT_MS, &response, &wrong) == CTL_OK &&
+        response->node_status->cluster_id.len == LINK_CLUSTER_ID_SIZE;
+    if (answers) {
+        cluster_id_format(response->node_status->cluster_id.data, status->cluster_id);
+        status->last_index = response->node_status->last_index;
+        status->is_on_hold = response->node_status->on_hold_since_ms != 0;
+    }
+    ctl_free(response);
+    ctl_close(&r->session); /* a client stays with the first cluster that it meets */
+    return answers;
+}

@@ -1,0 +1,159 @@
+/* recover: from a backup directory to a running cluster that is on hold. docs/internals/adr/0013-backups.md
+ *
+ * Happy path: read the host's configuration (installation.c) → replay the backup into a temporary snapshot, or take that from
+ * a bundle (source.c, bundle.c) → refuse whatever is wrong, without changing anything (guards.c, database.c) → print the plan
+ * → confirm → run it (steps.c) → print the summary (summary.c).
+ *
+ * The host with the backup makes all decisions, and restores and adopts the database. The other hosts get the decisions and
+ * the snapshot in a bundle. Whichever host finds that the cluster has a leader settles the losses.
+ *
+ * Failure modes: the decisions are recorded before any data changes (record.c), and every step finds out from the host whether
+ * it is done, so the same command continues after any interruption. A function that returns false has already printed the
+ * cause and the cure. */
+#ifndef TOOLS_CTL_RECOVER_H
+#define TOOLS_CTL_RECOVER_H
+
+#include <limits.h>
+
+#include "storage/backup/folder.h"
+#include "tools/ctl/setup/setup.h"
+
+#define RECOVER_RECORD "recover.json"
+#define RECOVER_BUNDLE "recover.bundle"
+
+#define RECOVER_MEMBERS_SIZE 4096
+
+enum recover_stage {
+    STAGE_NONE,     /* there is no record */
+    STAGE_BEGUN,    /* the decisions are fixed */
+    STAGE_STARTED,  /* the node may have run, so it is never restored again */
+    STAGE_FINISHED, /* the command has reached its end */
+};
+
+/* What DIR/recover.json says. A bundle has it too. */
+struct recover_record {
+    enum recover_stage stage;
+    char request[PATH_MAX + 128]; /* the backup directory and the options, as one text */
+    char cluster_id[CTL_CLUSTER_SIZE];
+    char from_id[CTL_CLUSTER_SIZE];     /* of the cluster that was backed up */
+    char replaced_id[CTL_CLUSTER_SIZE]; /* that node.ini had on the host with the backup */
+    uint64_t index;                     /* of the restored state */
+    int64_t time_ms;                    /* the same in cluster time */
+    uint64_t first_index;               /* of the new cluster */
+    bool has_database;
+    char members[RECOVER_MEMBERS_SIZE]; /* "1=RAFT/NODE,2=RAFT/NODE" */
+};
+
+enum recover_ending {
+    ENDING_WAITING, /* for the other hosts */
+    ENDING_ON_HOLD,
+    ENDING_RESUMED, /* since an earlier run */
+};
+
+struct recovery {
+    struct setup setup; /* comes first, because a step gets its address */
+    bool is_made_by_setup;
+    char members[RECOVER_MEMBERS_SIZE]; /* as node.ini lists them */
+    struct ctl session;                 /* to the nodes and the database of DIR/ctl.ini */
+
+    struct recover_record record;
+    struct recover_record earlier; /* as it was found on this host */
+
+    bool has_backup; /* false: the operand is a bundle */
+    char folder[BACKUP_PATH_SIZE];
+    char work_dir[64], snapshot[128]; /* in the working directory, while the command runs */
+    uint64_t known_index; /* the highest log index that an earlier cluster is known to have used */
+    int64_t known_ms;     /* when the newest snapshot of any backup was saved */
+    uint64_t old_index;   /* the last log index of an old node that is still intact, or 0 */
+
+    bool needs_dump, needs_adoption, has_adopted_server;
+
+    enum recover_ending ending;
+    bool is_served; /* this host's services keep running after the command */
+    json_t *losses; /* the rows of `cluster resume` */
+};
+
+static inline struct recovery *recovery_of(struct setup *s)
+{
+    return (struct recovery *)s;
+}
+
+/* ---- record.c ---- */
+
+json_t *recover_record_pack(const struct recover_record *record);
+bool recover_record_unpack(struct recover_record *record, const json_t *object, const char *origin);
+/* Loads r->earlier, if the host has a record. */
+bool recover_record_read(struct recovery *r);
+bool recover_record_write(struct recovery *r, enum recover_stage stage);
+
+/* ---- installation.c: this host's configuration and services ---- */
+
+/* Reads and checks the configuration, and prepares r->session. */
+bool installation_read(struct recovery *r);
+/* Whether the data directory belongs to this cluster. */
+bool installation_has_data_of(const struct recovery *r, const char *cluster_id);
+bool installation_set_cluster_id(struct recovery *r);
+/* Creates the directory of a service, and gives it to the service's user. */
+bool installation_prepare_directory(const struct recovery *r, const char *path,
+                                    enum service_kind kind);
+/* Runs holdfastctl with -o json, and returns what it prints. Its messages pass through. NULL: it has failed. */
+json_t *installation_run_ctl(const char *const *words);
+
+struct recover_nodes {
+    size_t count, listening;
+    bool is_own_listening;
+};
+/* Tries to connect to each member of node.ini. */
+struct recover_nodes installation_probe_nodes(const struct recovery *r);
+
+struct recover_status {
+    char cluster_id[CTL_CLUSTER_SIZE];
+    uint64_t last_index;
+    bool is_on_hold;
+};
+/* Asks a node, or a CLIENT_TARGET, for a few seconds. False: it does not answer, and nothing was printed. */
+bool installation_ask(struct recovery *r, uint64_t target, struct recover_status *status);
+
+/* ---- source.c: the backup directory ---- */
+
+/* Fills r->record, either for a new recovery or from the one that this command continues, and writes r->snapshot if a step
+ * may need it. */
+bool source_read(struct recovery *r, const char *directory);
+/* Refuses the backup of another shop. */
+bool source_check(const struct recovery *r, const char *directory);
+/* Refuses a backup that cannot fill the database, if that is empty. */
+bool source_check_dumps(const struct recovery *r);
+uint64_t source_choose_first_index(const struct recovery *r);
+
+/* ---- bundle.c ---- */
+
+/* As source_read, from a bundle. */
+bool recover_bundle_read(struct recovery *r, const char *path);
+bool recover_bundle_write(const struct recovery *r);
+
+/* ---- guards.c ---- */
+
+/* Refuses while another cluster runs on these hosts, and notes how far its log has come. */
+bool guards_check_old_cluster(struct recovery *r);
+/* Refuses a path that would be moved aside with the old data. */
+bool guards_check_outside_data(const struct recovery *r, const char *path);
+/* Refuses a file system with less free space. cure: what to do then. */
+bool guards_check_space(const char *path, uint64_t bytes, const char *cure);
+
+/* ---- database.c ---- */
+
+/* Finds out whose the database is. Refuses one that belongs to an unrelated cluster, or that a node still writes to. */
+bool recover_database_inspect(struct recovery *r);
+bool recover_database_restore(struct recovery *r);
+bool recover_database_adopt(struct recovery *r);
+
+/* ---- steps.c, settle.c, summary.c ---- */
+
+extern const struct setup_step recover_steps[];
+extern const size_t recover_steps_count;
+
+/* Waits for the cluster, and settles its losses if it has a leader. Sets r->ending. */
+bool settle_run(struct recovery *r);
+void summary_print(const struct recovery *r);
+
+#endif

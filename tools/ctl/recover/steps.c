@@ -1,0 +1,236 @@
+/* The steps of a recovery, in their order. Each looks at the host to see whether it is done.
+ *
+ * The database is adopted before the node starts. That keeps the old cluster out of it from then on, and leaves the other
+ * hosts nothing to do but to restore their nodes. */
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "proto/record/order_id.h"
+#include "server/start/data_dir.h"
+#include "server/start/restore.h"
+#include "tools/ctl/recover/recover.h"
+
+static bool is_before_start(struct setup *s)
+{
+    return recovery_of(s)->record.stage < STAGE_STARTED;
+}
+
+static bool lacks_node(struct setup *s)
+{
+    const struct recovery *r = recovery_of(s);
+    return !installation_has_data_of(r, r->record.cluster_id);
+}
+
+/* ---- the host and the decisions ---- */
+
+static void describe_host(struct setup *s, struct text *t)
+{
+    if (is_before_start(s) && recovery_of(s)->is_made_by_setup) {
+        steps_describe_empty_host(s, t);
+    }
+}
+
+static bool prepare_host(struct setup *s)
+{
+    return steps_prepare_empty_host(s) && recover_database_inspect(recovery_of(s));
+}
+
+static void describe_beginning(struct setup *s, struct text *t)
+{
+    const struct recover_record *record = &recovery_of(s)->record;
+    char time[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(record->time_ms, time);
+    if (record->stage == STAGE_NONE) {
+        text_appendf(t, "begin a new cluster from the state of %s (log index %" PRIu64 ")", time,
+                     record->index);
+    }
+}
+
+static bool begin(struct setup *s)
+{
+    struct recovery *r = recovery_of(s);
+    if (r->has_backup) {
+        r->record.first_index = source_choose_first_index(r);
+    }
+    if (r->record.first_index > ORDER_ID_INDEX_MAX - RESTORE_INDEX_GAP / 2) {
+        ctl_say(
+            "this shop has been restored so often that no order IDs are left for another cluster");
+        return false;
+    }
+    return recover_record_write(r, STAGE_BEGUN);
+}
+
+/* ---- the old services ---- */
+
+static void list_units(struct setup *s, struct words *units)
+{
+    for (enum service_kind kind = 0; s->uses_systemd && kind < SERVICES; kind++) {
+        if (files_exist(s, services[kind].file)) {
+            units_list(kind, units);
+        }
+    }
+}
+
+/* Also those that are not active, because systemd may be about to restart them. */
+static void describe_stop(struct setup *s, struct text *t)
+{
+    if (s->uses_systemd && lacks_node(s)) {
+        text_appendf(t, "stop this host's services");
+    }
+}
+
+static bool stop_services(struct setup *s)
+{
+    struct words units = {0};
+    bool good = true;
+    list_units(s, &units);
+    for (size_t i = units.count; good && i-- > 0;) {
+        good = host_must(HOST_WORDS("systemctl", "stop", units.items[i]));
+    }
+    words_close(&units);
+    return good;
+}
+
+/* ---- the database ---- */
+
+static void describe_database(struct setup *s, struct text *t)
+{
+    const struct recovery *r = recovery_of(s);
+    if (r->needs_adoption && !r->has_adopted_server) {
+        text_appendf(t, r->needs_dump ? "fill the empty database from the backup"
+                                      : "add to the database whatever it lacks of the backup");
+    }
+}
+
+static bool restore_database(struct setup *s)
+{
+    return recover_database_restore(recovery_of(s));
+}
+
+static void describe_adoption(struct setup *s, struct text *t)
+{
+    if (recovery_of(s)->needs_adoption) {
+        text_appendf(t, "give the database to the new cluster, and set later rows aside. This "
+                        "cannot be undone");
+    }
+}
+
+static bool adopt_database(struct setup *s)
+{
+    return recover_database_adopt(recovery_of(s));
+}
+
+/* ---- the node ---- */
+
+static void describe_node(struct setup *s, struct text *t)
+{
+    if (!lacks_node(s)) {
+        return;
+    }
+    if (access(s->data_dir, F_OK) == 0 && !data_dir_is_blank(s->data_dir)) {
+        text_appendf(t, "move the old data aside, and ");
+    }
+    text_appendf(t, "restore node %zu in %s", s->node_id, s->data_dir);
+}
+
+static bool move_old_data(const struct setup *s)
+{
+    char moved_to[PATH_MAX + 64];
+    enum data_dir_result result =
+        data_dir_move_aside(s->data_dir, clock_wall_ms(), moved_to, sizeof moved_to);
+    if (result == DATA_DIR_OK) {
+        ctl_say("the old data is now in %s", moved_to);
+    } else if (result == DATA_DIR_IN_USE) {
+        ctl_say("a node is still running in %s", s->data_dir);
+    }
+    return result == DATA_DIR_OK || result == DATA_DIR_NONE;
+}
+
+static bool restore_node(struct setup *s)
+{
+    const struct recovery *r = recovery_of(s);
+    char list[RECOVER_MEMBERS_SIZE];
+    struct words members = {0};
+    if (!move_old_data(s) || !installation_prepare_directory(r, s->data_dir, SERVICE_NODE)) {
+        return false;
+    }
+    memcpy(list, r->record.members, sizeof list);
+    for (char *rest = list, *member; (member = strsep(&rest, ",")) != NULL;) {
+        words_add(&members, member);
+    }
+    const struct restore_config config = {.snapshot = r->snapshot,
+                                          .data_dir = s->data_dir,
+                                          .cluster_id = r->record.cluster_id,
+                                          .id = s->node_id,
+                                          .members = (const char *const *)members.items,
+                                          .members_count = members.count,
+                                          .first_index = r->record.first_index};
+    struct restore_report report;
+    char error[SNAPSHOT_ERROR_SIZE];
+    bool good = restore_run(&config, &report, error) == RESTORE_OK;
+    if (!good) {
+        ctl_say("%s", error);
+    }
+    words_close(&members);
+    return good;
+}
+
+static void describe_bundle(struct setup *s, struct text *t)
+{
+    const struct recovery *r = recovery_of(s);
+    if (is_before_start(s) && r->has_backup && strchr(r->record.members, ',') != NULL) {
+        text_appendf(t, "write " RECOVER_BUNDLE " for the other hosts");
+    }
+}
+
+static bool write_bundle(struct setup *s)
+{
+    return recover_bundle_write(recovery_of(s));
+}
+
+/* ---- the new cluster ---- */
+
+static void describe_start(struct setup *s, struct text *t)
+{
+    if (is_before_start(s)) {
+        text_appendf(t, "write the new cluster ID to node.ini%s",
+                     s->uses_systemd ? ", and start the services" : "");
+    } else {
+        units_describe_start(s, t);
+    }
+}
+
+static bool start(struct setup *s)
+{
+    struct recovery *r = recovery_of(s);
+    bool has_backup_service = files_exist(s, services[SERVICE_BACKUP].file);
+    return installation_set_cluster_id(r) &&
+           (!has_backup_service ||
+            installation_prepare_directory(r, s->backup_dir, SERVICE_BACKUP)) &&
+           recover_record_write(r, STAGE_STARTED) && (!s->uses_systemd || units_start(s));
+}
+
+static void describe_settling(struct setup *s, struct text *t)
+{
+    text_appendf(t, "%s the losses, and stay on hold",
+                 strchr(recovery_of(s)->record.members, ',') != NULL
+                     ? "if most hosts are recovered, settle"
+                     : "settle");
+}
+
+static bool settle(struct setup *s)
+{
+    return settle_run(recovery_of(s));
+}
+
+const struct setup_step recover_steps[] = {
+    {describe_host, prepare_host},   {describe_beginning, begin},
+    {describe_stop, stop_services},  {describe_database, restore_database},
+    {describe_node, restore_node},   {describe_adoption, adopt_database},
+    {describe_bundle, write_bundle}, {describe_start, start},
+    {describe_settling, settle},
+};
+const size_t recover_steps_count = ARRAY_COUNT(recover_steps);

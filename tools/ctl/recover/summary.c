@@ -1,0 +1,142 @@
+/* The last screen of a recovery: up to when holdfast knows what happened, the sums of the losses, and what to do next. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "tools/ctl/check/checkup.h"
+#include "tools/ctl/core/shell.h"
+#include "tools/ctl/recover/recover.h"
+#include "tools/ctl/restore/losses.h"
+
+/* Returns {action: {kind: the number of rows}}. */
+static json_t *sum_losses(const json_t *rows)
+{
+    json_t *sums = json_object();
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *action = losses_text(row, "action");
+        if (json_object_get(sums, action) == NULL) {
+            json_object_set_new(sums, action, json_object());
+        }
+        losses_count(json_object_get(sums, action), losses_text(row, "kind"), 1);
+    }
+    return sums;
+}
+
+static void print_result(const struct recovery *r, json_t *sums)
+{
+    static const char *const states[] = {
+        [ENDING_WAITING] = "waiting", [ENDING_ON_HOLD] = "on_hold", [ENDING_RESUMED] = "selling"};
+    const struct recover_record *record = &r->record;
+    ctl_print(r->setup.ctl, "cluster_id=CLUSTER, time=COMPLETE UNTIL, state",
+              json_pack("{s:s, s:s, s:I, s:o, s:I, s:s, s:O}", "cluster_id", record->cluster_id,
+                        "from_cluster_id", record->from_id, "index", (json_int_t)record->index,
+                        "time", ctl_json_time(record->time_ms), "first_index",
+                        (json_int_t)record->first_index, "state", states[r->ending], "losses",
+                        r->ending == ENDING_ON_HOLD ? sums : json_null()));
+    (void)fflush(stdout);
+}
+
+/* "  need your decision: 3 (refund, sale)" */
+static void explain_action(json_t *sums, const char *action, const char *meaning)
+{
+    struct text kinds = TEXT_INIT;
+    json_int_t total = 0;
+    const char *kind;
+    const json_t *count;
+    json_object_foreach(json_object_get(sums, action), kind, count)
+    {
+        text_appendf(&kinds, "%s%s", kinds.len > 0 ? ", " : " (", kind);
+        total += json_integer_value(count);
+    }
+    fprintf(stderr, "  %s: %lld%s%s\n", meaning, (long long)total, text_cstring(&kinds),
+            kinds.len > 0 ? ")" : "");
+    text_close(&kinds);
+}
+
+static void explain_hold(const struct recovery *r, json_t *sums)
+{
+    char time[CLOCK_RFC3339_SIZE];
+    unsigned step = 0;
+    bool has_losses = json_object_size(sums) > 0;
+    clock_format_rfc3339(r->record.time_ms, time);
+    fprintf(stderr, "\nThe cluster is on hold: it accepts no orders or payments yet.\n");
+    if (has_losses) {
+        fprintf(stderr, "The database has recorded changes after the backup:\n");
+        fprintf(stderr, "  lost orders whose units are off sale: %lld\n",
+                (long long)losses_number(json_object_get(sums, "held_back"), "order"));
+        explain_action(sums, "replayed", "changes that were repeated");
+        explain_action(sums, "manual", "changes that need your decision");
+    }
+    fprintf(stderr,
+            "holdfast cannot know of %s after %s.\n"
+            "Their units would be sold again.\n\nNext:\n",
+            has_losses ? "other orders" : "orders", time);
+    if (!r->is_served) {
+        fprintf(stderr, "  %u. Start the services: holdfastctl serve %s\n", ++step, r->setup.dir);
+    }
+    if (has_losses) {
+        fprintf(stderr,
+                "  %u. Save and read the list: holdfastctl cluster resume --dry-run -o json > "
+                "losses.json\n",
+                ++step);
+    }
+    fprintf(stderr,
+            "  %u. Look up your payment platform's payments since that time: holdfastctl order get "
+            "ORDER\n"
+            "     The order is unpaid: holdfastctl order pay ORDER --idempotency-key PAYMENT_ID\n"
+            "     It is unknown%s: holdfastctl sku write-off SKU UNITS\n",
+            ++step, has_losses ? ", and not in the list" : "");
+    fprintf(stderr, "  %u. Resume selling: holdfastctl cluster resume\n", ++step);
+    fprintf(stderr, "  %u. Run holdfastctl check, and export each host's configuration again.\n",
+            ++step);
+}
+
+static void explain_waiting(const struct recovery *r)
+{
+    const struct setup *s = &r->setup;
+    const char *dir = s->uses_systemd ? "" : " --dir DIR";
+    fprintf(stderr, "\nThis host is recovered. The cluster starts when most of its hosts are, and "
+                    "stays on hold.\n");
+    if (r->has_backup) {
+        struct checkup_member m;
+        fprintf(stderr, "Recover the other hosts:\n");
+        for (const char *at = r->record.members; checkup_next_member(&at, &m);) {
+            char host[ADDRESS_HOST_SIZE];
+            uint16_t port;
+            if (strtoull(m.id, NULL, 10) != s->node_id && address_parse(m.node, host, &port) == 0) {
+                fprintf(stderr,
+                        "  ssh root@%s holdfastctl recover -%s --yes < " RECOVER_BUNDLE "\n",
+                        shell_word(host), dir);
+            }
+        }
+        fprintf(stderr, "The bundle contains your orders. Delete it afterwards.\n");
+    }
+    if (!r->is_served) {
+        fprintf(stderr, "Start the services on each host: holdfastctl serve %s\n", s->dir);
+    }
+    fprintf(stderr, "%s\n",
+            s->uses_systemd
+                ? "The last host prints the summary. So does this command, if you repeat it then."
+                : "Then repeat this command, which prints the summary.");
+}
+
+void summary_print(const struct recovery *r)
+{
+    json_t *sums = sum_losses(r->losses);
+    fprintf(stderr, "\n");
+    print_result(r, sums);
+    switch (r->ending) {
+    case ENDING_WAITING:
+        explain_waiting(r);
+        break;
+    case ENDING_ON_HOLD:
+        explain_hold(r, sums);
+        break;
+    case ENDING_RESUMED:
+        fprintf(stderr, "\nThis recovery is complete, and the cluster has resumed selling.\n");
+        break;
+    }
+    json_decref(sums);
+}
