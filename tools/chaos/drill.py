@@ -2,7 +2,7 @@
 
     rush → backup → more rush → disaster → restore → settle the losses → resume → the crowd buys the rest → audit
 
-The drill acts as the administrator of docs/operations/backup-and-restore.md and decides nothing. It writes its
+The drill acts as the administrator of docs/reference/manual-restore.md and decides nothing. It writes its
 observations to final.json, and check/restore.py evaluates them. The gateways survive, so buyers get answers throughout.
 
 plan.survives says what is left. "log" is the folder of the continuous backup, from which a lost PostgreSQL is rebuilt.

@@ -405,7 +405,7 @@ def check_page_command(cluster, postgres_url):
                    stdout=subprocess.DEVNULL)
 
 
-PAGE = (harness.ROOT / "docs/operations/backup-and-restore.md").read_text(encoding="utf-8")
+PAGE = (harness.ROOT / "docs/reference/manual-restore.md").read_text(encoding="utf-8")
 ROWS = """
 SELECT concat_ws(' ', id, status, version, amount, created_at, changed_at, created_index, changed_index, user_id,
                  restocked, reason) FROM holdfast.orders

@@ -2,7 +2,7 @@
 """Three hosts, by at most eight commands of docs/operations/deploy.md: three_hosts.py BUILD|PACKAGE.deb
 
 The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then all hosts are destroyed, and the
-backup is restored as all-hosts-lost.md says. Exit status 77: this machine cannot run the test.
+backup is restored as backup-and-restore.md says. Exit status 77: this machine cannot run the test.
 """
 import sys
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Carries out docs/operations/all-hosts-lost.md for a cluster made by hand: all_hosts_lost_page.py BUILD|PACKAGE.deb
+"""Carries out docs/operations/backup-and-restore.md for a cluster made by hand: all_hosts_lost_page.py BUILD|PACKAGE.deb
 
 A cluster is deployed by manual-setup.md, gets a relay and sells. Then its hosts and its database are destroyed and restored
 (installation/disaster.py). Exit status 77: this machine cannot run the test.
@@ -31,7 +31,7 @@ def test(folder, package):
     add_relay(reader)
     shop = Shop(reader.output("cat shop.key").strip())
     shop.open(reader)
-    disaster.lose_all_hosts(reader, shop, skipped=(disaster.MADE_BY_SETUP, disaster.HAS_GROWN))
+    disaster.lose_all_hosts(reader, shop, skipped=(disaster.HAS_GROWN,))
 
 
 if __name__ == "__main__":

@@ -54,7 +54,7 @@ if not sanitized
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 900)
 
-  # The same hosts are destroyed, and restored as docs/operations/all-hosts-lost.md says.
+  # The same hosts are destroyed, and restored as docs/operations/backup-and-restore.md says.
   test('all-hosts-lost-page', find_program('/usr/bin/python3'),
     args: [files('all_hosts_lost_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],

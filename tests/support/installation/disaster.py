@@ -1,20 +1,21 @@
-"""Destroys an installation with its database, and carries out docs/operations/all-hosts-lost.md on new hosts.
+"""Destroys an installation with its database, and carries out docs/operations/backup-and-restore.md on new hosts.
 
 The new hosts have other addresses, and get only what the page lists under "What you need".
 """
 import json
+import re
 import shutil
 
 from built_package import ROOT
 from installation.shop import SALE, expect, query
 from page_reader import Reader
 
-PAGE = ROOT / "docs/operations/all-hosts-lost.md"
+PAGE = ROOT / "docs/operations/backup-and-restore.md"
 NEW_NODES, NEW_DATABASE = ("10.0.0.11", "10.0.0.12", "10.0.0.13"), "10.0.0.19"
 BACKUP = "/var/lib/holdfast-backup"
 # The conditions of the page's steps.
-HAS_ADDRESSES, MADE_BY_SETUP, HAS_GROWN = "If the configuration has IP addresses", "If `setup` made", "If you had [grown"
-HAS_DATABASE_HOST, HAS_SEVERAL_HOSTS = "If PostgreSQL had a host of its own", "If there are several hosts"
+HAS_ADDRESSES, HAS_GROWN = "If the configuration has IP addresses", "If you had [grown"
+HAS_DATABASE_HOST, HAS_SEVERAL_HOSTS = "If PostgreSQL had a host of its own", "**3.** If there are several hosts"
 
 
 def ctl(reader, words):
@@ -68,12 +69,22 @@ def export_configuration(reader):
 
 def check_new_backup(reader, backup):
     """The directory holds both clusters, and a second restore would choose the new one."""
-    cluster = reader.output("cat cluster-id").strip()
+    cluster = reader.output("sed -n 's/^cluster-id = //p' /etc/holdfast/node.ini").strip()
     reader.wait_for(f"ls {backup}/{cluster}/*.dump")
     reader.wait_for("holdfastctl status | grep -E '^BACKUP +ok'")
     restored = ctl(reader, f"backup restore {backup} /tmp/probe --no-postgres")
     expect(restored["cluster_id"] == cluster, f"the newest backup is not that of {cluster}: {restored}")
     reader.output(f"systemctl stop holdfast-backup; holdfastctl backup verify {backup}; systemctl start holdfast-backup")
+
+
+def steps_in_order(backup):
+    """The page's steps with what new hosts need before them, for a reader without a terminal."""
+    page = PAGE.read_text(encoding="utf-8").replace(BACKUP, backup)
+    steps = page[:page.index("\n## What recover does")]
+    for number in 2, 3:
+        before = re.search(rf"^### Before step {number}\n(.*?)^### ", page, re.MULTILINE | re.DOTALL)[1]
+        steps = steps.replace(f"**{number}.**", f"{before}**{number}.**")
+    return re.sub(r"^holdfastctl (recover .*|cluster resume)$", r"\g<0> --yes", steps, flags=re.MULTILINE)
 
 
 def lose_all_hosts(old, shop, skipped, backup=BACKUP):
@@ -93,7 +104,7 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     new = Reader(old.folder, old.package, NEW_NODES[:len(old.nodes)], NEW_DATABASE if old.database else "")
     bring_copies(new, backup, old.folder / "safe")
     page = old.folder / PAGE.name
-    page.write_text(PAGE.read_text(encoding="utf-8").replace(BACKUP, backup), encoding="utf-8")  # as the page says
+    page.write_text(steps_in_order(backup), encoding="utf-8")
     new.follow_page(page, skipped)
     expect("accepts orders again" in new.audit, f"the hold ended before the page's last step:\n{new.audit}")
     after = read_state(new)
