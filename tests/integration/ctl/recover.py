@@ -41,7 +41,7 @@ class Host(Holdfastctl):
         super().__init__(CTL, HOLDFAST_CONTEXT=str(folder / "ctl.ini"))
 
     def set_up(self, *words):
-        Holdfastctl(self.holdfastctl).ctl("setup", "--dir", self.dir, "--yes", *words)
+        PLAIN.ctl("setup", "--dir", self.dir, "--yes", *words)
         for name in "gateway.ini", "admin.ini", "relay.ini":
             (self.dir / name).unlink(missing_ok=True)
         with open(self.dir / "node.ini", "a", encoding="utf-8") as file:
@@ -64,7 +64,7 @@ class Host(Holdfastctl):
         return [str(word) for word in ("recover", backup, "--dir", self.dir, "--yes", *more)]
 
     def recover(self, backup, *more, **how):
-        return Holdfastctl(self.holdfastctl).ctl_json(*self.words(backup, *more), **how)
+        return PLAIN.ctl_json(*self.words(backup, *more), **how)
 
     def open_sale(self):
         self.ctl("sku", "put", "A")
@@ -208,7 +208,7 @@ def test_refusals_and_losses(shop):
         host.recover(backup, status=FAILURE, says="is still running")
 
     # The database has moved on, so the old backup does not fit it. The advice works.
-    advice = Holdfastctl(host.holdfastctl).ctl(*host.words(backup), status=FAILURE, says="the last recovery has created").stderr
+    advice = PLAIN.ctl(*host.words(backup), status=FAILURE, says="the last recovery has created").stderr
     psql(shop.url, re.search("ALTER SCHEMA .*", advice)[0])
     shop.refuses(damaged_copy(backup, "*.dump"), "cannot fill it")
     assert host.recover(backup)["first_index"] > again["first_index"] + GAP
@@ -298,7 +298,7 @@ def test_no_id_is_used_twice(shop):
 
 
 def test_three_hosts(shop):
-    Holdfastctl(shop.host.holdfastctl).ctl("setup", "--dir", "any", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", shop.url)
+    PLAIN.ctl("setup", "--dir", "host-1", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", shop.url)
     one, two, three = hosts = [Host(pathlib.Path(f"host-{n}").resolve()) for n in (1, 2, 3)]
     for n, host in enumerate(hosts, 1):
         host.set_up(f"host-{n}.bundle")
