@@ -377,7 +377,7 @@ enum data_dir_result data_dir_move_aside(const char *given, int64_t wall_ms, cha
     return result;
 }
 
-static int write_refilling(const char *directory, struct identity *identity)
+int data_dir_write_refilling(const char *directory, struct identity *identity)
 {
     char path[PATH_SIZE + 16];
     struct stat st;
@@ -387,7 +387,7 @@ static int write_refilling(const char *directory, struct identity *identity)
     }
     snprintf(path, sizeof path, "%s/identity", directory);
     /* The node may run as another user. */
-    if (geteuid() == 0 && (stat(directory, &st) < 0 || chown(path, st.st_uid, st.st_gid) < 0)) {
+    if (geteuid() == 0 && (stat(directory, &st) < 0 || lchown(path, st.st_uid, st.st_gid) < 0)) {
         log_error("%s: %s", path, strerror(errno));
         return -1;
     }
@@ -417,7 +417,7 @@ enum data_dir_result data_dir_rebuild(const char *given, int64_t wall_ms, char *
 
     int rv = move_aside(directory, wall_ms, moved_to, moved_to_size);
     if (rv == 0 && *has_identity) {
-        rv = write_refilling(directory, &identity);
+        rv = data_dir_write_refilling(directory, &identity);
     }
     close(fd);
     return rv == 0 ? DATA_DIR_OK : DATA_DIR_BAD;

@@ -168,6 +168,9 @@ def check_refusals(shop, backup):
     (host.dir / "node.ini").write_text(node)
     shop.refuses(shutil.copytree(backup, host.dir / "data/copy"), "which recover moves aside")
     shutil.rmtree(host.dir / "data/copy")
+    os.chmod(".", 0o777)
+    shop.refuses(backup, "other users can replace files")
+    os.chmod(".", 0o700)
 
     before = shop.state()
     for mount in f"mount -t tmpfs -o size=1m none {host.dir}/data", "mount -t tmpfs -o size=4k none empty && cd empty":
@@ -186,6 +189,7 @@ def test_refusals_and_losses(shop):
         backup = host.copy_backup("copy")
         lost = host.sell(5)
         host.ctl("audit", "--wait", "60s")
+        complete = host.copy_backup("complete")
         host.recover(backup, status=FAILURE, says=("is still running", "nothing was changed"))
     old_id = host.option("cluster-id")
     check_refusals(shop, backup)
@@ -203,6 +207,7 @@ def test_refusals_and_losses(shop):
         assert (again["state"], again["cluster_id"]) == ("on_hold", host.option("cluster-id")), again
         assert again["losses"]["held_back"]["order"] == len(lost), again
         host.resume()
+        wait("the new cluster's backup", lambda: list(host.dir.glob(f"backup/{again['cluster_id']}/*.snapshot")))
         assert host.available() == UNITS - len(kept) - len(lost)
         assert not set(host.sell(2)) & set(kept + lost)
         host.recover(backup, status=FAILURE, says="is still running")
@@ -211,7 +216,12 @@ def test_refusals_and_losses(shop):
     advice = PLAIN.ctl(*host.words(backup), status=FAILURE, says="the last recovery has created").stderr
     psql(shop.url, re.search("ALTER SCHEMA .*", advice)[0])
     shop.refuses(damaged_copy(backup, "*.dump"), "cannot fill it")
-    assert host.recover(backup)["first_index"] > again["first_index"] + GAP
+    host.recover(backup, "--dry-run", says=("warning: the backup is of cluster", "a newer backup"))
+
+    # Only the backup knows the orders after the chosen state.
+    earlier = host.recover(complete, "--index", again["index"])
+    assert earlier["losses"]["held_back"]["order"] == len(lost), earlier
+    assert earlier["first_index"] > again["first_index"] + GAP
 
 
 def kill_at(host, backup, steps):
@@ -234,16 +244,28 @@ def test_killed_in_each_step(shop):
     host = shop.set_up()
     with host.running():
         host.open_sale()
-        kept = host.sell(3)
+        kept = host.sell(1)
         backup = host.copy_backup("copy")
+        kept += host.sell(2)
+        newer = host.copy_backup("newer")
     shop.lose_database()
+
+    # A recovery that was given up does not decide which state a later one restores.
+    psql(shop.url, "CREATE SCHEMA holdfast")
+    host.recover(backup, status=FAILURE, says=("DROP SCHEMA holdfast", "failed at step"))
+    psql(shop.url, "DROP SCHEMA holdfast")
+    shutil.rmtree(backup)
+    newer.rename(backup)
+
     steps = ["begin a new cluster", "the empty database|lacks of the backup", "restore node", "give the database",
              "write the new cluster ID", "settle the losses"]
     ids = set()
     for first in range(len(steps)):
         kill_at(host, backup, steps[first:])
         with contextlib.suppress(FileNotFoundError):
-            ids.add(json.loads((host.dir / "recover.json").read_text())["cluster_id"])
+            cluster_id = json.loads((host.dir / "recover.json").read_text())["cluster_id"]
+            if cluster_id in (host.dir / "data/identity").read_text():
+                ids.add(cluster_id)
     assert ids == {host.recover(backup)["cluster_id"]}, ids
     with host.running():
         host.resume()
@@ -302,6 +324,7 @@ def test_three_hosts(shop):
     one, two, three = hosts = [Host(pathlib.Path(f"host-{n}").resolve()) for n in (1, 2, 3)]
     for n, host in enumerate(hosts, 1):
         host.set_up(f"host-{n}.bundle")
+    exports = {host: host.export(f"export-{n}") for n, host in enumerate(hosts, 1)}
     with two.serve(), three.serve(), one.running():
         one.open_sale()
         kept = one.sell(2)
@@ -320,16 +343,32 @@ def test_three_hosts(shop):
                                 ("others", bundle.replace(b"10.0.0.3:7001", b"10.0.0.4:7001", 1), "the same line `member`")):
         pathlib.Path(name).write_bytes(content)
         shop.refuses(name, says)
-    two.recover("recover.bundle")
-    subprocess.run([three.holdfastctl, *three.words("-")], input=bundle, env=clean_environment(), capture_output=True, check=True)
-    assert len(list(two.dir.glob("data.damaged-*"))) == 1
-    with one.serve(), two.serve(), three.running():
-        assert three.recover("recover.bundle")["losses"]["held_back"]["order"] == len(lost)
-        two.resume()
-        assert one.available() == UNITS - len(kept) - len(lost)
-        assert two.recover("recover.bundle")["state"] == "selling"
-    shutil.rmtree(two.dir / "data")
-    two.recover("recover.bundle", status=FAILURE, says="has already been a member")
+    shop.refuses("recover.bundle", "no node of the bundle's cluster")
+    with one.serve():
+        wait("the first node", lambda: PLAIN.ctl_succeeds(*two.words("recover.bundle", "--dry-run")))
+        os.unlink("recover.bundle")
+        assert one.recover(backup)["state"] == "waiting"  # writes it again
+        subprocess.run([two.holdfastctl, *two.words("-")], input=bundle, env=clean_environment(), capture_output=True, check=True)
+        assert len(list(two.dir.glob("data.damaged-*"))) == 1
+        with two.running():
+            three.recover("recover.bundle", says="restore node 3")
+            assert two.recover("recover.bundle")["losses"]["held_back"]["order"] == len(lost)
+            with three.running():
+                two.resume()
+            assert one.available() == UNITS - len(kept) - len(lost)
+
+            # Node 3 may have voted, and a new host cannot know that.
+            shutil.rmtree(three.dir / "data")
+            three.recover("recover.bundle", status=FAILURE, says="has already been a member")
+            three.replace(exports[three])
+            assert three.recover("recover.bundle", says="copy the data from the cluster")["state"] == "selling"
+            with three.running():
+                wait("three equal nodes", lambda: three.ctl_succeeds("audit"))
+
+        # The next disaster leaves only node 1.
+        two.replace(exports[two])
+        wait("the end of the leadership", lambda: not PLAIN.ctl_succeeds(*two.words("recover.bundle", "--dry-run")))
+        two.recover("recover.bundle", status=FAILURE, says="the bundle is outdated")
 
 
 def test_without_a_database(shop):

@@ -111,17 +111,6 @@ static bool has_all_members(const char *members, const char *wanted)
 static bool check_host(const struct recovery *r)
 {
     const struct recover_record *record = &r->record;
-    const char *configured = r->setup.cluster_id;
-    if (strcmp(configured, record->cluster_id) != 0 && strcmp(configured, record->from_id) != 0 &&
-        strcmp(configured, record->replaced_id) != 0 &&
-        strcmp(r->earlier.from_id, record->from_id) != 0) {
-        ctl_say("the bundle restores cluster %s, but this host is configured for cluster %s",
-                record->from_id, configured);
-        ctl_hint("the bundle and the configuration of the same shop. If the configuration only "
-                 "dates from before or after a restore, set cluster-id = %s in %s",
-                 record->from_id, files_path(&r->setup, "node.ini").text);
-        return false;
-    }
     if (!has_all_members(record->members, r->members) ||
         !has_all_members(r->members, record->members)) {
         ctl_say("the bundle has the members %s, but %s lists %s", record->members,
@@ -153,6 +142,34 @@ static bool continue_earlier(struct recovery *r)
     return true;
 }
 
+/* A new host remembers no earlier recovery, so only the running cluster can tell whether the bundle is still current. That it
+ * accepts this host's credential also proves that both belong to the same shop. */
+static bool check_cluster(struct recovery *r)
+{
+    if (installation_has_data_of(r, r->record.cluster_id)) {
+        return true;
+    }
+    const struct recover_survey survey = nodes_survey(r, &r->record);
+    if (survey.has_begun && !survey.has_leader) {
+        ctl_say("the bundle is outdated: its cluster %s has already run, and has no leader now",
+                r->record.cluster_id);
+        ctl_hint("start the other nodes. If most of them have lost their data, run recover with "
+                 "the backup directory again, which writes a new bundle");
+        return false;
+    }
+    if (survey.restored == 0) {
+        ctl_say("no node of the bundle's cluster %s answers at %s", r->record.cluster_id,
+                r->members);
+        ctl_hint(
+            "start the services on the host that wrote the bundle, and check that this host "
+            "reaches it with the keys of the same shop. If that host is lost, run recover with "
+            "the backup directory again");
+        return false;
+    }
+    r->joins_empty = survey.has_leader && !survey.is_on_hold;
+    return true;
+}
+
 static bool verify_snapshot(const struct recovery *r, const char *name)
 {
     struct snapshot_header header;
@@ -174,9 +191,10 @@ bool recover_bundle_read(struct recovery *r, const char *path)
         ctl_say("cannot read %s: %s", path, strerror(errno));
         return false;
     }
-    bool good = read_header(r, input, name) && check_host(r) && continue_earlier(r) &&
-                (r->record.stage >= STAGE_STARTED ||
-                 (copy("", input, name, r->snapshot) && verify_snapshot(r, name)));
+    bool good =
+        read_header(r, input, name) && check_host(r) && continue_earlier(r) &&
+        (r->record.stage >= STAGE_STARTED ||
+         (copy("", input, name, r->snapshot) && verify_snapshot(r, name) && check_cluster(r)));
     if (!is_stdin) {
         (void)fclose(input);
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "tools/ctl/postgres/adopt.h"
 #include "tools/ctl/recover/recover.h"
@@ -147,6 +148,22 @@ static bool adopt(struct recovery *r, bool dry)
     return good;
 }
 
+/* A database that lacks what the backup has after the chosen state could not list those orders, and their units would be sold
+ * again. The dump is loaded first, because a later one may no longer have the events that the adoption needs. */
+static void add_later_changes(const struct recovery *r)
+{
+    char snapshot[sizeof r->work_dir + 16];
+    snprintf(snapshot, sizeof snapshot, "%s/newest", r->work_dir);
+    json_t *result =
+        installation_run_ctl(HOST_WORDS("backup", "restore", "--", r->folder, snapshot));
+    if (result == NULL) {
+        ctl_say("warning: the recovery continues, but the list of losses may lack orders that the "
+                "backup has after the chosen state");
+    }
+    json_decref(result);
+    (void)unlink(snapshot);
+}
+
 /* The trial of the adoption finds a pruned history while the old data is still in place. */
 bool recover_database_restore(struct recovery *r)
 {
@@ -157,8 +174,14 @@ bool recover_database_restore(struct recovery *r)
     snprintf(index, sizeof index, "--index=%" PRIu64, r->record.index);
     json_t *result =
         installation_run_ctl(HOST_WORDS("backup", "restore", index, "--", r->folder, r->snapshot));
+    if (result == NULL) {
+        return false;
+    }
     json_decref(result);
-    return result != NULL && adopt(r, true);
+    if (source_find_target(r) != NULL) {
+        add_later_changes(r);
+    }
+    return adopt(r, true);
 }
 
 bool recover_database_adopt(struct recovery *r)

@@ -1,9 +1,11 @@
-/* What recover refuses on any host: an old cluster that still runs, a full disk, and files among the old data. */
+/* What recover refuses on any host: an old cluster that still runs, a full disk, and an unsafe place for its files. */
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "server/start/data_dir.h"
@@ -25,26 +27,17 @@ static void note_index(struct recovery *r, uint64_t index)
 /* Nodes without a leader sell nothing, and recover stops each of them on its own host. */
 static bool check_nodes(struct recovery *r)
 {
-    struct recover_status status;
-    if (installation_probe_nodes(r).listening == 0) {
-        return true;
-    }
-    if (installation_ask(r, CLIENT_TARGET_LEADER, &status)) {
-        if (strcmp(status.cluster_id, r->record.cluster_id) == 0) {
-            return true;
-        }
-        ctl_say("cluster %s is still running on these hosts, and has a leader", status.cluster_id);
-    } else if (installation_ask(r, CLIENT_TARGET_ANY, &status)) {
-        if (strcmp(status.cluster_id, r->record.cluster_id) != 0) {
-            note_index(r, status.last_index);
-            r->old_index = status.last_index;
-        }
-        return true;
+    const struct recover_survey survey = nodes_survey(r, &r->record);
+    char cluster_id[CTL_CLUSTER_SIZE];
+    if (nodes_find_other_leader(r, &survey, cluster_id)) {
+        ctl_say("cluster %s is still running on these hosts, and has a leader", cluster_id);
+    } else if (2 * survey.silent > survey.count) {
+        ctl_say("nodes listen at the addresses %s, but do not answer, so they may still be selling",
+                r->members);
     } else {
-        ctl_say(
-            "a node listens at one of the addresses %s, but does not answer, so it may still be "
-            "selling",
-            r->members);
+        note_index(r, survey.other_index);
+        r->old_index = survey.other_index;
+        return true;
     }
     hint_stop(r);
     return false;
@@ -58,7 +51,9 @@ static bool check_old_data(struct recovery *r)
     struct data_dir_report *report = check_calloc(1, sizeof *report);
     enum data_dir_result result = data_dir_verify(r->setup.data_dir, report);
     note_index(r, report->last_index);
-    r->old_index = result == DATA_DIR_OK ? report->last_index : r->old_index;
+    if (result == DATA_DIR_OK && report->last_index > r->old_index) {
+        r->old_index = report->last_index;
+    }
     free(report);
     if (result == DATA_DIR_IN_USE &&
         !(r->setup.uses_systemd && units_is("is-active", services[SERVICE_NODE].unit))) {
@@ -72,6 +67,25 @@ static bool check_old_data(struct recovery *r)
 bool guards_check_old_cluster(struct recovery *r)
 {
     return r->record.stage >= STAGE_STARTED || (check_nodes(r) && check_old_data(r));
+}
+
+bool guards_check_working_directory(void)
+{
+    struct stat status;
+    if (geteuid() != 0 || stat(".", &status) != 0) {
+        return true;
+    }
+    const char *sudo_uid = getenv("SUDO_UID");
+    bool is_own =
+        status.st_uid == 0 || (sudo_uid != NULL && status.st_uid == strtoul(sudo_uid, NULL, 10));
+    bool is_shared = (status.st_mode & (S_IWGRP | S_IWOTH)) != 0 && (status.st_mode & S_ISVTX) == 0;
+    if (is_own && !is_shared) {
+        return true;
+    }
+    ctl_say(
+        "other users can replace files in the working directory, where recover keeps the snapshot");
+    ctl_hint("the same command in another working directory, such as /root");
+    return false;
 }
 
 bool guards_check_outside_data(const struct recovery *r, const char *path)

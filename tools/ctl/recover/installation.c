@@ -1,4 +1,4 @@
-/* What recover knows of this host: its configuration, which setup or an administrator has written, and its nodes. */
+/* What recover knows of this host: its configuration, which setup or an administrator has written, and its directories. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,10 +18,9 @@
 #include "tools/ctl/core/host_config.h"
 #include "tools/ctl/recover/recover.h"
 
-#define NODE_FILE      "node.ini"
-#define CTL_FILE_NAME  "ctl.ini"
-#define ASK_TIMEOUT_MS 3000
-#define CTL_WORDS_MAX  16
+#define NODE_FILE     "node.ini"
+#define CTL_FILE_NAME "ctl.ini"
+#define CTL_WORDS_MAX 16
 #define IMPORT_CURE                                                                                \
     "holdfastctl config import FILE, with the export of this host's keys and configuration"
 
@@ -245,7 +244,7 @@ bool installation_prepare_directory(const struct recovery *r, const char *path,
     return true;
 }
 
-/* ---- other commands, and the nodes ---- */
+/* ---- other commands ---- */
 
 json_t *installation_run_ctl(const char *const *words)
 {
@@ -265,34 +264,4 @@ json_t *installation_run_ctl(const char *const *words)
     }
     text_close(&output);
     return result;
-}
-
-struct recover_nodes installation_probe_nodes(const struct recovery *r)
-{
-    struct recover_nodes nodes = {0};
-    struct checkup_member m;
-    for (const char *at = r->members; checkup_next_member(&at, &m); nodes.count++) {
-        if (host_answers(m.node, NULL)) {
-            nodes.listening++;
-            nodes.is_own_listening |= strtoull(m.id, NULL, 10) == r->setup.node_id;
-        }
-    }
-    return nodes;
-}
-
-bool installation_ask(struct recovery *r, uint64_t target, struct recover_status *status)
-{
-    Holdfast__Response *response;
-    const char *wrong;
-    bool answers =
-        ctl_read_status_quietly(&r->session, target, ASK_TIMEOUT_MS, &response, &wrong) == CTL_OK &&
-        response->node_status->cluster_id.len == LINK_CLUSTER_ID_SIZE;
-    if (answers) {
-        cluster_id_format(response->node_status->cluster_id.data, status->cluster_id);
-        status->last_index = response->node_status->last_index;
-        status->is_on_hold = response->node_status->on_hold_since_ms != 0;
-    }
-    ctl_free(response);
-    ctl_close(&r->session); /* a client stays with the first cluster that it meets */
-    return answers;
 }

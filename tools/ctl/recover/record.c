@@ -16,13 +16,12 @@ static const char *const stage_names[] = {
 
 json_t *recover_record_pack(const struct recover_record *record)
 {
-    return json_pack("{s:i, s:o, s:s, s:s, s:s, s:I, s:I, s:I, s:b, s:o}", "holdfast_recover",
+    return json_pack("{s:i, s:o, s:s, s:s, s:I, s:I, s:I, s:b, s:o}", "holdfast_recover",
                      RECORD_VERSION, "request", ctl_json_text(record->request), "cluster_id",
-                     record->cluster_id, "from_cluster_id", record->from_id, "replaced_cluster_id",
-                     record->replaced_id, "index", (json_int_t)record->index, "time_ms",
-                     (json_int_t)record->time_ms, "first_index", (json_int_t)record->first_index,
-                     "has_database", (int)record->has_database, "members",
-                     ctl_json_text(record->members));
+                     record->cluster_id, "from_cluster_id", record->from_id, "index",
+                     (json_int_t)record->index, "time_ms", (json_int_t)record->time_ms,
+                     "first_index", (json_int_t)record->first_index, "has_database",
+                     (int)record->has_database, "members", ctl_json_text(record->members));
 }
 
 static bool unpack_text(const json_t *object, const char *name, char *to, size_t size)
@@ -63,8 +62,7 @@ bool recover_record_unpack(struct recover_record *record, const json_t *object, 
         !unpack_text(object, "request", record->request, sizeof record->request) ||
         !unpack_text(object, "members", record->members, sizeof record->members) ||
         !unpack_id(object, "cluster_id", record->cluster_id) ||
-        !unpack_id(object, "from_cluster_id", record->from_id) ||
-        !unpack_id(object, "replaced_cluster_id", record->replaced_id)) {
+        !unpack_id(object, "from_cluster_id", record->from_id)) {
         ctl_say("%s is damaged, or recover did not write it", origin);
         return false;
     }

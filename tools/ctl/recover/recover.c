@@ -38,7 +38,7 @@ static bool create_work_dir(struct recovery *r)
     struct stat status;
     char name[sizeof r->work_dir];
     snprintf(name, sizeof name, ".holdfast-recover-%zu", r->setup.node_id);
-    if (!guards_check_outside_data(r, ".")) {
+    if (!guards_check_outside_data(r, ".") || !guards_check_working_directory()) {
         return false;
     }
     if (lstat(name, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid()) {
@@ -103,7 +103,8 @@ static bool check_all(struct recovery *r, const char *operand)
 /* Somebody who repeats a finished recovery may only want to see its summary again. */
 static void mention_earlier(const struct recovery *r)
 {
-    if (r->record.stage == STAGE_NONE && strcmp(r->record.request, r->earlier.request) == 0 &&
+    if (r->record.stage == STAGE_NONE && r->earlier.stage >= STAGE_STARTED &&
+        strcmp(r->record.request, r->earlier.request) == 0 &&
         installation_has_data_of(r, r->earlier.cluster_id)) {
         ctl_say("note: this host has already been recovered with this command, as cluster %s",
                 r->earlier.cluster_id);
@@ -112,9 +113,7 @@ static void mention_earlier(const struct recovery *r)
 
 static void warn_of_newer_node(const struct recovery *r)
 {
-    const struct ctl *ctl = r->setup.ctl;
-    if (r->has_backup && !ctl_given(ctl, "time") && !ctl_given(ctl, "index") &&
-        r->old_index > r->record.index) {
+    if (r->has_backup && source_find_target(r) == NULL && r->old_index > r->record.index) {
         ctl_say("warning: the data of an old node is intact, and has %" PRIu64
                 " log entries more than the backup",
                 r->old_index - r->record.index);
@@ -136,7 +135,10 @@ static enum ctl_exit carry_out(struct recovery *r)
     bool is_dry = ctl_given(s->ctl, "dry-run");
     enum ctl_exit rv = CTL_OK;
     if (!is_dry && r->record.stage < STAGE_STARTED) {
-        rv = ctl_confirm(s->ctl, "recover", "the shop will go back to its state of %s", time);
+        rv = r->has_backup
+                 ? ctl_confirm(s->ctl, "recover", "the shop will go back to its state of %s", time)
+                 : ctl_confirm(s->ctl, "recover",
+                               "this node will become a member of the restored cluster");
     }
     if (rv == CTL_OK && !is_dry) {
         rv = plan_run(s, recover_steps, plan, count) ? CTL_OK : CTL_FAILURE;

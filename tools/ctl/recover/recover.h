@@ -7,9 +7,9 @@
  * The host with the backup makes all decisions, and restores and adopts the database. The other hosts get the decisions and
  * the snapshot in a bundle. Whichever host finds that the cluster has a leader settles the losses.
  *
- * Failure modes: the decisions are recorded before any data changes (record.c), and every step finds out from the host whether
- * it is done, so the same command continues after any interruption. A function that returns false has already printed the
- * cause and the cure. */
+ * Failure modes: the decisions are recorded before any data changes (record.c), and are final once the node is restored. Every
+ * step finds out from the host whether it is done, so the same command continues after any interruption. A function that
+ * returns false has already printed the cause and the cure. */
 #ifndef TOOLS_CTL_RECOVER_H
 #define TOOLS_CTL_RECOVER_H
 
@@ -25,7 +25,7 @@
 
 enum recover_stage {
     STAGE_NONE,     /* there is no record */
-    STAGE_BEGUN,    /* the decisions are fixed */
+    STAGE_BEGUN,    /* the node has never run */
     STAGE_STARTED,  /* the node may have run, so it is never restored again */
     STAGE_FINISHED, /* the command has reached its end */
 };
@@ -35,11 +35,10 @@ struct recover_record {
     enum recover_stage stage;
     char request[PATH_MAX + 128]; /* the backup directory and the options, as one text */
     char cluster_id[CTL_CLUSTER_SIZE];
-    char from_id[CTL_CLUSTER_SIZE];     /* of the cluster that was backed up */
-    char replaced_id[CTL_CLUSTER_SIZE]; /* that node.ini had on the host with the backup */
-    uint64_t index;                     /* of the restored state */
-    int64_t time_ms;                    /* the same in cluster time */
-    uint64_t first_index;               /* of the new cluster */
+    char from_id[CTL_CLUSTER_SIZE]; /* of the cluster that was backed up */
+    uint64_t index;                 /* of the restored state */
+    int64_t time_ms;                /* the same in cluster time */
+    uint64_t first_index;           /* of the new cluster */
     bool has_database;
     char members[RECOVER_MEMBERS_SIZE]; /* "1=RAFT/NODE,2=RAFT/NODE" */
 };
@@ -64,9 +63,12 @@ struct recovery {
     char work_dir[64], snapshot[128]; /* in the working directory, while the command runs */
     uint64_t known_index; /* the highest log index that an earlier cluster is known to have used */
     int64_t known_ms;     /* when the newest snapshot of any backup was saved */
+    uint64_t saved_index; /* the highest log index in the name of any backup's file */
     uint64_t old_index;   /* the last log index of an old node that is still intact, or 0 */
 
     bool needs_dump, needs_adoption, has_adopted_server;
+    bool needs_bundle;
+    bool joins_empty; /* the cluster is selling already, so its leader fills this node */
 
     enum recover_ending ending;
     bool is_served; /* this host's services keep running after the command */
@@ -99,27 +101,37 @@ bool installation_prepare_directory(const struct recovery *r, const char *path,
 /* Runs holdfastctl with -o json, and returns what it prints. Its messages pass through. NULL: it has failed. */
 json_t *installation_run_ctl(const char *const *words);
 
-struct recover_nodes {
-    size_t count, listening;
-    bool is_own_listening;
-};
-/* Tries to connect to each member of node.ini. */
-struct recover_nodes installation_probe_nodes(const struct recovery *r);
+/* ---- nodes.c: the nodes at the members' addresses ---- */
 
-struct recover_status {
-    char cluster_id[CTL_CLUSTER_SIZE];
-    uint64_t last_index;
-    bool is_on_hold;
+struct recover_survey {
+    size_t count, listening;
+    size_t silent; /* they listen, but do not answer */
+
+    /* The cluster of the record. */
+    size_t restored; /* nodes that have its data */
+    bool has_begun;  /* it has had a leader, so its nodes may have voted and acknowledged entries */
+    bool has_leader, is_on_hold;
+    char address[CLIENT_ADDRESS_SIZE];
+
+    /* Other clusters, and the node with the longest log among them. */
+    size_t others;
+    uint64_t other_index;
+    char other_address[CLIENT_ADDRESS_SIZE];
 };
-/* Asks a node, or a CLIENT_TARGET, for a few seconds. False: it does not answer, and nothing was printed. */
-bool installation_ask(struct recovery *r, uint64_t target, struct recover_status *status);
+/* Asks each member of node.ini. It waits for those that are loading their data, and prints nothing. */
+struct recover_survey nodes_survey(struct recovery *r, const struct recover_record *record);
+bool nodes_find_other_leader(struct recovery *r, const struct recover_survey *survey,
+                             char cluster_id[static CTL_CLUSTER_SIZE]);
+bool nodes_is_own_listening(const struct recovery *r);
 
 /* ---- source.c: the backup directory ---- */
 
 /* Fills r->record, either for a new recovery or from the one that this command continues, and writes r->snapshot if a step
  * may need it. */
 bool source_read(struct recovery *r, const char *directory);
-/* Refuses the backup of another shop. */
+/* The option that chooses an earlier state: "time", "index" or NULL. */
+const char *source_find_target(const struct recovery *r);
+/* Refuses the backup of another shop, and warns of an outdated one. */
 bool source_check(const struct recovery *r, const char *directory);
 /* Refuses a backup that cannot fill the database, if that is empty. */
 bool source_check_dumps(const struct recovery *r);
@@ -135,6 +147,8 @@ bool recover_bundle_write(const struct recovery *r);
 
 /* Refuses while another cluster runs on these hosts, and notes how far its log has come. */
 bool guards_check_old_cluster(struct recovery *r);
+/* Refuses a working directory in which another user could replace root's temporary files. */
+bool guards_check_working_directory(void);
 /* Refuses a path that would be moved aside with the old data. */
 bool guards_check_outside_data(const struct recovery *r, const char *path);
 /* Refuses a file system with less free space. cure: what to do then. */

@@ -16,10 +16,9 @@
 #include "tools/ctl/recover/recover.h"
 #include "tools/ctl/restore/resume.h"
 
-#define LOAD_WAIT_MS   600000 /* for this host's node to load its data */
-#define LEADER_WAIT_MS 30000
-#define POLL_MS        100
-#define LOG_TAIL_SIZE  2000
+#define WAIT_MS       30000 /* for this host's node to listen, and then for a leader */
+#define POLL_MS       100
+#define LOG_TAIL_SIZE 2000
 
 struct server {
     pid_t pid; /* of `holdfastctl serve`; 0: this command has not started it */
@@ -81,8 +80,8 @@ static void explain_failure(const struct setup *s, struct server server)
 
 static bool wait_for_node(struct recovery *r, struct server server)
 {
-    uint64_t deadline_ms = clock_monotonic_ms() + LOAD_WAIT_MS;
-    while (!installation_probe_nodes(r).is_own_listening) {
+    uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
+    while (!nodes_is_own_listening(r)) {
         if (has_failed(&r->setup, server) || clock_monotonic_ms() >= deadline_ms) {
             return false;
         }
@@ -92,20 +91,16 @@ static bool wait_for_node(struct recovery *r, struct server server)
 }
 
 /* Every host asks only after its own node listens, so the last one sees all. */
-static bool wait_for_leader(struct recovery *r, struct recover_status *leader)
+static struct recover_survey wait_for_leader(struct recovery *r)
 {
-    for (uint64_t deadline_ms = clock_monotonic_ms() + LEADER_WAIT_MS;
-         clock_monotonic_ms() < deadline_ms; clock_sleep_ms(POLL_MS)) {
-        struct recover_nodes nodes = installation_probe_nodes(r);
-        if (2 * nodes.listening <= nodes.count) {
-            return false;
-        }
-        if (installation_ask(r, CLIENT_TARGET_LEADER, leader) &&
-            strcmp(leader->cluster_id, r->record.cluster_id) == 0) {
-            return true;
-        }
+    struct recover_survey survey = nodes_survey(r, &r->record);
+    uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
+    while (!survey.has_leader && 2 * (survey.listening - survey.others) > survey.count &&
+           clock_monotonic_ms() < deadline_ms) {
+        clock_sleep_ms(POLL_MS);
+        survey = nodes_survey(r, &r->record);
     }
-    return false;
+    return survey;
 }
 
 static bool settle_losses(struct recovery *r)
@@ -123,20 +118,20 @@ static bool settle_losses(struct recovery *r)
 bool settle_run(struct recovery *r)
 {
     const struct setup *s = &r->setup;
-    const struct recover_nodes nodes = installation_probe_nodes(r);
+    bool is_single = strchr(r->members, ',') == NULL;
     struct server server = {.pid = 0};
-    struct recover_status leader;
-    if (!s->uses_systemd && !nodes.is_own_listening && nodes.count == 1) {
+    r->is_served = s->uses_systemd || nodes_is_own_listening(r);
+    if (!r->is_served && is_single) {
         server = start_server(s);
     }
     bool good = (!s->uses_systemd && server.pid == 0) || wait_for_node(r, server);
-    bool has_leader = good && wait_for_leader(r, &leader);
-    if (!good || (!has_leader && nodes.count == 1)) {
+    const struct recover_survey survey = good ? wait_for_leader(r) : (struct recover_survey){0};
+    if (!good || (!survey.has_leader && is_single)) {
         explain_failure(s, server);
         good = false;
-    } else if (!has_leader) {
+    } else if (!survey.has_leader) {
         r->ending = ENDING_WAITING;
-    } else if (!leader.is_on_hold) {
+    } else if (!survey.is_on_hold) {
         r->ending = ENDING_RESUMED;
     } else {
         r->ending = ENDING_ON_HOLD;
@@ -144,6 +139,5 @@ bool settle_run(struct recovery *r)
     }
     ctl_close(&r->session);
     stop_server(server);
-    r->is_served = s->uses_systemd || nodes.is_own_listening;
     return good;
 }

@@ -74,7 +74,7 @@ static uint64_t note_folders(struct recovery *r, struct folders f)
             const struct backup_file *last = &files->items[files->count - 1];
             char ignored[BACKUP_ERROR_SIZE];
             struct snapshot_header header;
-            r->known_index = last->index > r->known_index ? last->index : r->known_index;
+            r->saved_index = last->index > r->saved_index ? last->index : r->saved_index;
             if (kind == BACKUP_SNAPSHOT &&
                 replay_read_header(&f.items[i], last, &header, ignored) == 0) {
                 r->known_ms = header.wall_ms > r->known_ms ? header.wall_ms : r->known_ms;
@@ -90,7 +90,7 @@ static uint64_t note_folders(struct recovery *r, struct folders f)
  * a cluster of which nothing is left. The time since the backup therefore counts too, faster than any log grows. */
 uint64_t source_choose_first_index(const struct recovery *r)
 {
-    uint64_t known = r->known_index;
+    uint64_t known = r->saved_index > r->known_index ? r->saved_index : r->known_index;
     known = r->record.index > known ? r->record.index : known;
     known = r->earlier.first_index > known ? r->earlier.first_index : known;
     int64_t age_ms = clock_wall_ms() - r->known_ms;
@@ -100,16 +100,16 @@ uint64_t source_choose_first_index(const struct recovery *r)
 
 /* ---- the state ---- */
 
-/* "time", "index" or NULL. */
-static const char *find_target(const struct ctl *ctl)
+const char *source_find_target(const struct recovery *r)
 {
+    const struct ctl *ctl = r->setup.ctl;
     return ctl_given(ctl, "time") ? "time" : ctl_given(ctl, "index") ? "index" : NULL;
 }
 
 static void write_request(struct recovery *r, const char *directory)
 {
     char path[PATH_MAX];
-    const char *target = find_target(r->setup.ctl);
+    const char *target = source_find_target(r);
     struct text request = TEXT_INIT;
     text_appendf(&request, "%s", realpath(directory, path) != NULL ? path : directory);
     if (target != NULL) {
@@ -122,21 +122,28 @@ static void write_request(struct recovery *r, const char *directory)
     text_close(&request);
 }
 
-/* The same words can mean the next disaster, once the recovered cluster has sold or has lost its data. */
+/* The same words can mean the next disaster: the earlier recovery was given up before it had restored the node, or its cluster
+ * has since sold, lost its data or lost its majority. */
 static bool continues_earlier(struct recovery *r)
 {
     const struct recover_record *earlier = &r->earlier;
-    struct recover_status own;
-    if (earlier->stage == STAGE_NONE || strcmp(earlier->request, r->record.request) != 0) {
+    if (earlier->stage == STAGE_NONE || strcmp(earlier->request, r->record.request) != 0 ||
+        !installation_has_data_of(r, earlier->cluster_id)) {
         return false;
     }
     if (earlier->stage == STAGE_BEGUN) {
         return true;
     }
-    return installation_has_data_of(r, earlier->cluster_id) &&
-           (earlier->stage == STAGE_STARTED ||
-            (installation_probe_nodes(r).is_own_listening &&
-             installation_ask(r, r->setup.node_id, &own) && own.is_on_hold));
+    const struct recover_survey survey = nodes_survey(r, earlier);
+    if (survey.has_begun && !survey.has_leader) {
+        return false;
+    }
+    bool is_waiting = survey.restored > 0 && !survey.has_begun;
+    if (earlier->stage == STAGE_FINISHED && !is_waiting && !survey.is_on_hold) {
+        return false;
+    }
+    r->needs_bundle = r->needs_bundle && survey.restored < survey.count;
+    return true;
 }
 
 static bool find_own_folder(struct recovery *r, const char *directory)
@@ -181,7 +188,7 @@ static bool replay_again(struct recovery *r, const char *directory)
 static bool replay_anew(struct recovery *r, const char *directory)
 {
     struct recover_record *record = &r->record;
-    const char *target = find_target(r->setup.ctl);
+    const char *target = source_find_target(r);
     json_t *result =
         replay(r, directory, target, target != NULL ? ctl_text(r->setup.ctl, target) : NULL);
     if (result == NULL) {
@@ -207,7 +214,6 @@ static bool replay_anew(struct recovery *r, const char *directory)
          files_read_option(&r->setup, "node.ini", "postgres-url-file", url, sizeof url));
     json_decref(result);
     state_make_cluster_id(record->cluster_id);
-    memcpy(record->replaced_id, r->setup.cluster_id, sizeof record->replaced_id);
     memcpy(record->members, r->members, sizeof record->members);
     return find_own_folder(r, directory);
 }
@@ -215,10 +221,11 @@ static bool replay_anew(struct recovery *r, const char *directory)
 bool source_read(struct recovery *r, const char *directory)
 {
     write_request(r, directory);
+    r->needs_bundle = strchr(r->members, ',') != NULL;
     if (continues_earlier(r)) {
         r->record = r->earlier;
     }
-    if (r->record.stage >= STAGE_STARTED) {
+    if (r->record.stage >= STAGE_STARTED && !r->needs_bundle) {
         return true;
     }
     if (!guards_check_old_cluster(r)) {
@@ -228,7 +235,7 @@ bool source_read(struct recovery *r, const char *directory)
     if (files_exist(&r->setup, services[SERVICE_BACKUP].file)) {
         (void)note_folders(r, list_folders(r->setup.backup_dir));
     }
-    uint64_t copies = strchr(r->members, ',') != NULL ? 2 : 1; /* the bundle has one too */
+    uint64_t copies = r->needs_bundle || source_find_target(r) != NULL ? 2 : 1;
     return guards_check_space(".", copies * size, WORK_DIR_CURE) &&
            (r->record.stage == STAGE_NONE ? replay_anew(r, directory) : replay_again(r, directory));
 }
@@ -240,12 +247,20 @@ bool source_check(const struct recovery *r, const char *directory)
 {
     const char *from = r->record.from_id;
     const char *configured = r->setup.cluster_id;
-    if (r->record.stage != STAGE_NONE || strcmp(from, configured) == 0 ||
-        strcmp(from, r->earlier.from_id) == 0) {
+    if (r->record.stage != STAGE_NONE) {
+        return true;
+    }
+    if (source_find_target(r) == NULL && r->saved_index > r->record.index + 1) {
+        ctl_say("warning: there is a newer backup beside this one or in %s. It reaches log index "
+                "%" PRIu64 ", and this one ends at %" PRIu64,
+                r->setup.backup_dir, r->saved_index, r->record.index);
+    }
+    if (strcmp(from, configured) == 0) {
         return true;
     }
     struct folders family = list_family(directory);
-    bool is_related = find_folder(family, configured) != NULL;
+    bool is_related =
+        strcmp(from, r->earlier.from_id) == 0 || find_folder(family, configured) != NULL;
     backup_folders_close(family.items, family.count);
     ctl_say("%sthe backup is of cluster %s, but this host is configured for cluster %s",
             is_related ? "warning: " : "", from, configured);

@@ -35,7 +35,15 @@ static void describe_host(struct setup *s, struct text *t)
 
 static bool prepare_host(struct setup *s)
 {
-    return steps_prepare_empty_host(s) && recover_database_inspect(recovery_of(s));
+    if (steps_prepare_empty_host(s)) {
+        return recover_database_inspect(recovery_of(s));
+    }
+    if (host_has_package("postgresql") && steps_lack_local_database(s) &&
+        !local_postgres_is_running(s)) {
+        ctl_hint("if PostgreSQL has lost its files: pg_dropcluster VERSION main, which deletes "
+                 "what is left of them. recover then creates a new server");
+    }
+    return false;
 }
 
 static void describe_beginning(struct setup *s, struct text *t)
@@ -44,8 +52,10 @@ static void describe_beginning(struct setup *s, struct text *t)
     char time[CLOCK_RFC3339_SIZE];
     clock_format_rfc3339(record->time_ms, time);
     if (record->stage == STAGE_NONE) {
-        text_appendf(t, "begin a new cluster from the state of %s (log index %" PRIu64 ")", time,
-                     record->index);
+        text_appendf(t, "%s from the state of %s (log index %" PRIu64 ")",
+                     recovery_of(s)->has_backup ? "begin a new cluster"
+                                                : "join the cluster that was restored",
+                     time, record->index);
     }
 }
 
@@ -77,15 +87,17 @@ static void list_units(struct setup *s, struct words *units)
 /* Also those that are not active, because systemd may be about to restart them. */
 static void describe_stop(struct setup *s, struct text *t)
 {
-    if (s->uses_systemd && lacks_node(s)) {
-        text_appendf(t, "stop this host's services");
+    if (s->uses_systemd && is_before_start(s)) {
+        text_appendf(t,
+                     "stop this host's services, and disable holdfastd until the node is restored");
     }
 }
 
+/* Otherwise a reboot would let the old cluster sell again. */
 static bool stop_services(struct setup *s)
 {
     struct words units = {0};
-    bool good = true;
+    bool good = host_must(HOST_WORDS("systemctl", "disable", services[SERVICE_NODE].unit));
     list_units(s, &units);
     for (size_t i = units.count; good && i-- > 0;) {
         good = host_must(HOST_WORDS("systemctl", "stop", units.items[i]));
@@ -133,7 +145,12 @@ static void describe_node(struct setup *s, struct text *t)
     if (access(s->data_dir, F_OK) == 0 && !data_dir_is_blank(s->data_dir)) {
         text_appendf(t, "move the old data aside, and ");
     }
-    text_appendf(t, "restore node %zu in %s", s->node_id, s->data_dir);
+    if (recovery_of(s)->joins_empty) {
+        text_appendf(t, "let node %zu copy the data from the cluster, which is already selling",
+                     s->node_id);
+    } else {
+        text_appendf(t, "restore node %zu in %s", s->node_id, s->data_dir);
+    }
 }
 
 static bool move_old_data(const struct setup *s)
@@ -149,6 +166,14 @@ static bool move_old_data(const struct setup *s)
     return result == DATA_DIR_OK || result == DATA_DIR_NONE;
 }
 
+/* The node may have been a member before, so it must catch up before it votes. */
+static bool create_empty_node(const struct recovery *r)
+{
+    struct identity identity = {.node_id = r->setup.node_id};
+    CHECK(cluster_id_parse(r->record.cluster_id, identity.cluster_id) == 0);
+    return data_dir_write_refilling(r->setup.data_dir, &identity) == 0;
+}
+
 static bool restore_node(struct setup *s)
 {
     const struct recovery *r = recovery_of(s);
@@ -156,6 +181,9 @@ static bool restore_node(struct setup *s)
     struct words members = {0};
     if (!move_old_data(s) || !installation_prepare_directory(r, s->data_dir, SERVICE_NODE)) {
         return false;
+    }
+    if (r->joins_empty) {
+        return create_empty_node(r);
     }
     memcpy(list, r->record.members, sizeof list);
     for (char *rest = list, *member; (member = strsep(&rest, ",")) != NULL;) {
@@ -180,8 +208,7 @@ static bool restore_node(struct setup *s)
 
 static void describe_bundle(struct setup *s, struct text *t)
 {
-    const struct recovery *r = recovery_of(s);
-    if (is_before_start(s) && r->has_backup && strchr(r->record.members, ',') != NULL) {
+    if (recovery_of(s)->needs_bundle) {
         text_appendf(t, "write " RECOVER_BUNDLE " for the other hosts");
     }
 }
@@ -215,6 +242,10 @@ static bool start(struct setup *s)
 
 static void describe_settling(struct setup *s, struct text *t)
 {
+    if (recovery_of(s)->joins_empty) {
+        text_appendf(t, "look for the cluster's leader");
+        return;
+    }
     text_appendf(t, "%s the losses, and stay on hold",
                  strchr(recovery_of(s)->record.members, ',') != NULL
                      ? "if most hosts are recovered, settle"

@@ -93,15 +93,23 @@ static void explain_hold(const struct recovery *r, json_t *sums)
             ++step);
 }
 
+static void explain_serving(const struct recovery *r)
+{
+    if (!r->is_served) {
+        fprintf(stderr, "Start this host's services: holdfastctl serve %s\n", r->setup.dir);
+    }
+}
+
 static void explain_waiting(const struct recovery *r)
 {
     const struct setup *s = &r->setup;
     const char *dir = s->uses_systemd ? "" : " --dir DIR";
     fprintf(stderr, "\nThis host is recovered. The cluster starts when most of its hosts are, and "
                     "stays on hold.\n");
-    if (r->has_backup) {
+    explain_serving(r);
+    if (r->needs_bundle) {
         struct checkup_member m;
-        fprintf(stderr, "Recover the other hosts:\n");
+        fprintf(stderr, "%s the other hosts:\n", r->is_served ? "Recover" : "Then recover");
         for (const char *at = r->record.members; checkup_next_member(&at, &m);) {
             char host[ADDRESS_HOST_SIZE];
             uint16_t port;
@@ -113,13 +121,10 @@ static void explain_waiting(const struct recovery *r)
         }
         fprintf(stderr, "The bundle contains your orders. Delete it afterwards.\n");
     }
-    if (!r->is_served) {
-        fprintf(stderr, "Start the services on each host: holdfastctl serve %s\n", s->dir);
-    }
     fprintf(stderr, "%s\n",
             s->uses_systemd
                 ? "The last host prints the summary. So does this command, if you repeat it then."
-                : "Then repeat this command, which prints the summary.");
+                : "When most hosts run, repeat this command, which prints the summary.");
 }
 
 void summary_print(const struct recovery *r)
@@ -136,6 +141,7 @@ void summary_print(const struct recovery *r)
         break;
     case ENDING_RESUMED:
         fprintf(stderr, "\nThis recovery is complete, and the cluster has resumed selling.\n");
+        explain_serving(r);
         break;
     }
     json_decref(sums);
