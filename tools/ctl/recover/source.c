@@ -28,7 +28,7 @@ struct folders {
 static struct folders list_folders(const char *directory)
 {
     char ignored[BACKUP_ERROR_SIZE];
-    struct folders f;
+    struct folders f = {NULL, 0};
     return backup_folders_list(directory, &f.items, &f.count, ignored) == 0
                ? f
                : (struct folders){NULL, 0};
@@ -49,13 +49,13 @@ static struct folders list_family(const char *directory)
     return list_folders(directory);
 }
 
-static const struct backup_folder *find_folder(struct folders f, const char *cluster_id)
+static const struct backup_folder *find_folder(const struct folders *f, const char *cluster_id)
 {
-    for (size_t i = 0; i < f.count; i++) {
+    for (size_t i = 0; i < f->count; i++) {
         char id[CTL_CLUSTER_SIZE];
-        cluster_id_format(f.items[i].cluster_id, id);
+        cluster_id_format(f->items[i].cluster_id, id);
         if (strcmp(id, cluster_id) == 0) {
-            return &f.items[i];
+            return &f->items[i];
         }
     }
     return NULL;
@@ -149,7 +149,7 @@ static bool continues_earlier(struct recovery *r)
 static bool find_own_folder(struct recovery *r, const char *directory)
 {
     struct folders f = list_folders(directory);
-    const struct backup_folder *folder = find_folder(f, r->record.from_id);
+    const struct backup_folder *folder = find_folder(&f, r->record.from_id);
     if (folder != NULL) {
         memcpy(r->folder, folder->path, sizeof r->folder);
     } else {
@@ -260,7 +260,7 @@ bool source_check(const struct recovery *r, const char *directory)
     }
     struct folders family = list_family(directory);
     bool is_related =
-        strcmp(from, r->earlier.from_id) == 0 || find_folder(family, configured) != NULL;
+        strcmp(from, r->earlier.from_id) == 0 || find_folder(&family, configured) != NULL;
     backup_folders_close(family.items, family.count);
     ctl_say("%sthe backup is of cluster %s, but this host is configured for cluster %s",
             is_related ? "warning: " : "", from, configured);
@@ -279,7 +279,7 @@ bool source_check_dumps(const struct recovery *r)
         return true;
     }
     struct folders f = list_folders(r->folder);
-    const struct backup_folder *folder = find_folder(f, r->record.from_id);
+    const struct backup_folder *folder = find_folder(&f, r->record.from_id);
     bool has_dump = false;
     for (size_t i = folder != NULL ? folder->files[BACKUP_DUMP].count : 0; !has_dump && i-- > 0;) {
         has_dump = backup_dump_verify(folder->files[BACKUP_DUMP].items[i].path, error) == 0;
