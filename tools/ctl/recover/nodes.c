@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "server/start/start.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/recover/recover.h"
 
 #define ASK_TIMEOUT_MS 3000
 #define LOAD_WAIT_MS   600000
 #define POLL_MS        100
+#define PHASE_LOADING  1 /* NodeStatusResult.startup_phase */
 
 struct status {
     char cluster_id[CTL_CLUSTER_SIZE];
@@ -39,7 +39,7 @@ static bool ask(struct ctl *session, const char *address, uint64_t target, struc
         cluster_id_format(response->node_status->cluster_id.data, status->cluster_id);
         status->last_index = response->node_status->last_index;
         status->is_on_hold = response->node_status->on_hold_since_ms != 0;
-        status->is_loading = response->node_status->startup_phase == STARTUP_LOADING;
+        status->is_loading = response->node_status->startup_phase == PHASE_LOADING;
     }
     ctl_free(response);
     set_endpoints(session, endpoints);
