@@ -362,6 +362,8 @@ class Corrections(Case):
         self.setup(*ONE)
         self.assertEqual(self.tree(), before)
         self.assertRegex(str(self.findings("setup")), "root.key is missing.*config import")
+        (self.dir / "setup.json").write_text("{")
+        self.assertRegex(str(self.findings("setup")), "cannot read .*/d/setup.json.*config import")
 
 
 class Bundles(Case):

@@ -11,6 +11,7 @@
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/child.h"
 #include "tools/ctl/core/host_config.h"
+#include "tools/ctl/core/services.h"
 #include "tools/ctl/core/shell.h"
 
 #define SUBJECT "setup"
@@ -24,7 +25,8 @@ bool checkup_find_setup(const struct checkup *c, struct checkup_setup *found)
     bool is_own = ctl_value(c->ctl, "config")->items_count == 0 && stat(path, &status) == 0 &&
                   status.st_uid == geteuid();
     json_t *record = is_own ? ctl_read_json(path, &wrong) : NULL;
-    found->uses_systemd = !json_is_false(json_object_get(record, "systemd"));
+    found->uses_systemd = strcmp(host_config_directory(), SERVICES_CONFIG_DIR) == 0 &&
+                          !json_is_false(json_object_get(record, "systemd"));
     snprintf(found->command, sizeof found->command, "holdfastctl setup%s%s",
              found->uses_systemd ? "" : " --dir ",
              found->uses_systemd ? "" : shell_word(host_config_directory()));

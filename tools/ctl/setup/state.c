@@ -89,6 +89,8 @@ bool state_read(struct setup *s)
     json_t *record = ctl_read_json(path.text, &wrong);
     if (record == NULL) {
         ctl_say("cannot read %s: %s", path.text, text_cstring(&wrong));
+        ctl_hint("restore it from your export with holdfastctl config import. The services do not "
+                 "need it");
     }
     bool good = record != NULL && state_unpack(s, record, path.text);
     const char *progress = json_string_value(json_object_get(record, "progress"));
