@@ -125,11 +125,12 @@ struct driver {
     size_t submits_count;
     uint64_t transfer_id, transfer_ms; /* to whom leadership was last offered, and when */
     struct read_index reads;
-    uint64_t tick_ms;  /* of the last tick */
-    uint64_t heard_ms; /* when the leader was last heard */
-    bool unwilling;    /* to lead */
-    bool removed;      /* effects.removed was called */
-    bool removal_told; /* ... is due: a member said so */
+    uint64_t tick_ms;                      /* of the last tick */
+    uint64_t heard_ms;                     /* when the leader was last heard */
+    bool unwilling;                        /* to lead */
+    bool removed;                          /* effects.removed was called */
+    bool removal_told;                     /* ... is due: a member said so */
+    struct raft_request_vote vote_request; /* of a candidate: that of its current round */
 
     /* Quick fail-over: the short election timeout ends at this time; 0: not in force. */
     uint64_t quick_until_ms;
@@ -206,6 +207,8 @@ const struct replica_ticket *driver_ticket_begun(const struct driver *d, uint64_
 
 /* driver_send.c */
 void driver_send_core(struct driver *d, const struct raft_message *message);
+/* If this node is a candidate, asks a voter that has just connected for its vote again. */
+void driver_repeat_vote_request(struct driver *d, uint64_t to_id);
 void driver_send_read(struct driver *d, uint64_t to_id, enum message_kind kind, uint64_t term,
                       uint64_t seq);
 void driver_send_refill(struct driver *d, uint64_t to_id, enum message_kind kind, uint64_t term,

@@ -377,11 +377,32 @@ void driver_send_core(struct driver *d, const struct raft_message *message)
         emit(d, message->server_id, &(struct message_out){.raft = &copy});
         return;
     case RAFT_REQUEST_VOTE:
+        d->vote_request = message->request_vote;
+        emit(d, message->server_id, &(struct message_out){.raft = message});
+        return;
     case RAFT_TIMEOUT_NOW:
         emit(d, message->server_id, &(struct message_out){.raft = message});
         return;
     default:
         CHECK_UNREACHABLE();
+    }
+}
+
+/* The core asks once for each round. A request or a vote that is lost with a connection would
+ * therefore cost a whole election timeout. Asking again is safe: a voter grants its vote to only
+ * one candidate in a term, and the core counts each voter once. */
+void driver_repeat_vote_request(struct driver *d, uint64_t to_id)
+{
+    if (d->core.state != RAFT_CANDIDATE) {
+        return;
+    }
+    struct membership members;
+    driver_get_membership(d, &members);
+    const struct replica_member *member = membership_find(&members, to_id);
+    if (member != NULL && member->role == REPLICA_VOTER) {
+        struct raft_message request = {
+            .type = RAFT_REQUEST_VOTE, .server_id = to_id, .request_vote = d->vote_request};
+        emit(d, to_id, &(struct message_out){.raft = &request});
     }
 }
 

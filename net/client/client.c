@@ -200,10 +200,15 @@ static void learn_status(struct client *c, struct client_node *node,
     }
 }
 
+/* When the node last completed a handshake or answered a poll; 0: never. */
+static uint64_t last_answered_ms(const struct client_node *n)
+{
+    return n->heard_ms > n->opened_ms ? n->heard_ms : n->opened_ms;
+}
+
 bool client_node_suspect(const struct client_node *n, uint64_t now_ms)
 {
-    uint64_t heard_ms = n->heard_ms > n->opened_ms ? n->heard_ms : n->opened_ms;
-    return now_ms - heard_ms >= CLIENT_POLL_MS + CLIENT_SUSPECT_MS;
+    return now_ms - last_answered_ms(n) >= CLIENT_POLL_MS + CLIENT_SUSPECT_MS;
 }
 
 bool client_still_leads(const struct client *c, const struct client_node *n, uint64_t now_ms)
@@ -379,13 +384,22 @@ static void finish_close(struct client *c)
     }
 }
 
+/* The backoff stays short while the node has answered recently. A network that keeps resetting
+ * connections makes many handshakes fail although the node is there. */
+static uint64_t backoff_max_ms(const struct client_node *n, uint64_t now_ms)
+{
+    uint64_t ms = (now_ms - last_answered_ms(n)) / CLIENT_BACKOFF_DIVISOR;
+    ms = ms > CLIENT_TICK_MS ? ms : CLIENT_TICK_MS;
+    return ms < CLIENT_RECONNECT_MAX_MS ? ms : CLIENT_RECONNECT_MAX_MS;
+}
+
 /* An attempt failed: waits longer each time, and says so once for each reason. */
 static void note_trouble(struct client_node *n, const char *reason)
 {
     uint64_t now_ms = uv_now(n->client->loop);
     n->backoff_ms = n->backoff_ms == 0 ? CLIENT_TICK_MS : 2 * n->backoff_ms;
-    n->backoff_ms =
-        n->backoff_ms < CLIENT_RECONNECT_MAX_MS ? n->backoff_ms : CLIENT_RECONNECT_MAX_MS;
+    uint64_t max_ms = backoff_max_ms(n, now_ms);
+    n->backoff_ms = n->backoff_ms < max_ms ? n->backoff_ms : max_ms;
     n->failing_ms = n->failing_ms == 0 ? now_ms : n->failing_ms;
     n->attempts++;
     if (strcmp(n->trouble, reason) != 0) {

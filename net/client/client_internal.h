@@ -17,6 +17,7 @@
 #define CLIENT_IDLE_TIMEOUT_MS   10000
 #define CLIENT_FORGET_MS         10000 /* a member that nobody names is no longer called */
 #define CLIENT_RECONNECT_MAX_MS  500   /* between attempts at a node that does not answer */
+#define CLIENT_BACKOFF_DIVISOR   8     /* and at most this part of the time since it last did */
 #define CLIENT_BEHIND_MS         1000  /* a node that is further behind than this is read last */
 #define CLIENT_LATE_MS           50 /* a read that waits longer: has the node what it waits for? */
 #define CLIENT_RELIEVE_MS        10000 /* a leader is read for so long, before a follower is looked for */

@@ -118,6 +118,24 @@ static void test_backoff(void **state)
     close(listener);
 }
 
+/* Failed attempts do not lengthen the backoff while the node has answered recently. */
+static void test_backoff_after_an_answer(void **state)
+{
+    (void)state;
+    struct client *c = start(0, 0);
+    const struct client_node *n = &c->nodes[1];
+    while (n->heard_ms == 0) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    node_stop(&nodes[1]);
+    while (n->attempts < 6) {
+        uv_run(&loop, UV_RUN_ONCE);
+        uint64_t silent_ms = uv_now(&loop) - n->heard_ms;
+        assert_true(n->backoff_ms <= CLIENT_TICK_MS || n->backoff_ms <= silent_ms / 8);
+    }
+    stop(c);
+}
+
 static int accept_for(int listener, uint64_t ms)
 {
     int calls = 0, fd;
@@ -229,6 +247,7 @@ int main(void)
         cmocka_unit_test(test_leader_with_two_addresses),
         cmocka_unit_test(test_bad_endpoint),
         cmocka_unit_test(test_backoff),
+        cmocka_unit_test(test_backoff_after_an_answer),
         cmocka_unit_test(test_removed_members_are_forgotten),
         cmocka_unit_test(test_cluster_is_replaced),
         cmocka_unit_test(test_sync_without_cluster),

@@ -372,6 +372,65 @@ static void test_quick_failover_when_connections_close_in_turn(void **state)
     world_destroy(w);
 }
 
+/* Returns the request for a vote that a new connection to node 2 brings about. */
+static struct raft_request_vote request_after_a_reset(struct world *w)
+{
+    size_t before = count_sent(w, RAFT_REQUEST_VOTE);
+    driver_peer_disconnected(w->driver, w->now_ms, 2);
+    driver_peer_connected(w->driver, w->now_ms, 2);
+    assert_int_equal(count_sent(w, RAFT_REQUEST_VOTE), before + 1);
+    assert_int_equal(last_sent(w, RAFT_REQUEST_VOTE)->to, 2);
+    return last_sent(w, RAFT_REQUEST_VOTE)->raft.request_vote;
+}
+
+/* A reset loses each round of an election. No time passes, and the candidate is elected all the same. */
+static void test_election_continues_after_a_reset(void **state)
+{
+    (void)state;
+    struct world *w = follower(1, 0);
+    driver_peer_connected(w->driver, w->now_ms, 2);
+    assert_int_equal(count_sent(w, RAFT_REQUEST_VOTE), 0);
+    w->now_ms += 1100;
+    driver_tick(w->driver, w->now_ms);
+    assert_true(request_after_a_reset(w).pre_vote);
+    receive_vote_result(w, 2, 2, true);
+
+    size_t sent = count_sent(w, RAFT_REQUEST_VOTE);
+    driver_peer_connected(w->driver, w->now_ms, 3);
+    assert_int_equal(count_sent(w, RAFT_REQUEST_VOTE), sent); /* its own vote is not durable yet */
+    make_durable(w);
+    struct raft_request_vote request = request_after_a_reset(w);
+    assert_false(request.pre_vote);
+    assert_int_equal(request.term, 2);
+
+    sent = count_sent(w, RAFT_REQUEST_VOTE);
+    driver_peer_connected(w->driver, w->now_ms, 4); /* no voter */
+    receive_vote_result(w, 2, 2, true);             /* the answer to the repeated pre-vote */
+    assert_int_equal(driver_get_state(w->driver).role, REPLICA_CANDIDATE);
+    receive_vote_result(w, 2, 2, false);
+    assert_int_equal(driver_get_state(w->driver).role, REPLICA_LEADER);
+    driver_peer_disconnected(w->driver, w->now_ms, 3);
+    driver_peer_connected(w->driver, w->now_ms, 3);
+    assert_int_equal(count_sent(w, RAFT_REQUEST_VOTE), sent);
+    world_destroy(w);
+}
+
+/* A connection that is reset before the leader's next tick still carries a heartbeat. */
+static void test_heartbeat_after_a_reset(void **state)
+{
+    (void)state;
+    struct world *w = ready_leader(0);
+    w->now_ms += DRIVER_TICK_MS / 5;
+    w->sent_count = 0;
+    driver_peer_connected(w->driver, w->now_ms, 2);
+    assert_true(driver_deadline_ms(w->driver) <= w->now_ms);
+    driver_tick(w->driver, w->now_ms);
+    w->now_ms += DRIVER_IDLE_APPEND_MS;
+    driver_tick(w->driver, w->now_ms);
+    assert_int_equal(last_sent(w, RAFT_APPEND_ENTRIES)->to, 2);
+    world_destroy(w);
+}
+
 static const struct sent *refused_pre_vote(struct world *w)
 {
     receive_vote_request(w, 3, 5, 1);
@@ -437,6 +496,8 @@ int main(void)
         cmocka_unit_test(test_quick_failover),
         cmocka_unit_test(test_no_quick_failover_after_a_reset),
         cmocka_unit_test(test_quick_failover_when_connections_close_in_turn),
+        cmocka_unit_test(test_election_continues_after_a_reset),
+        cmocka_unit_test(test_heartbeat_after_a_reset),
         cmocka_unit_test(test_refused_pre_vote_tells_the_term),
         cmocka_unit_test(test_refuses_impossible_messages),
     };
