@@ -289,7 +289,7 @@ struct model {
     uint64_t acked[MODEL_SHARDS_MAX];
     uint64_t token;
     uint32_t format;
-    uint64_t raised; /* index of that change */
+    uint64_t raised; /* index of the change that ended format 1 */
     struct model_note notes[MODEL_NOTES];
     struct model_audit audit[MODEL_EVENTS_MAX];
     int audit_count;

@@ -86,7 +86,7 @@ static enum result raise_format(struct model *m, uint32_t format)
     if (to_3 && model_room(m) < model_parts(m)) {
         return RESULT_BACKLOG_FULL;
     }
-    m->raised = m->format < format ? m->index : m->raised;
+    m->raised = m->format < 2 && format >= 2 ? m->index : m->raised;
     m->format = m->format < format ? format : m->format;
     if (to_3) {
         model_parts_tell(m);
