@@ -14,10 +14,11 @@ sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../
 # 1,600 seeds in slices that may run in parallel, about 2 minutes of processor time in all; every 25th is
 # run twice and compared. A kind of fault that never strikes in a slice fails it:
 # acknowledged events that the database loses while they are in memory are rare, so these slices were chosen.
+first_seeds = {'chain': ['1', '201', '401', '801', '1001'], 'engine': ['201', '401', '521', '641', '801']}
 foreach machine, count : {'chain': '200', 'engine': '120'}
-  foreach first : ['1', '201', '401', '801', '1001']
+  foreach first : first_seeds[machine]
     test('sim ' + machine + ' seeds from ' + first, sim, timeout: 1800,
-      suite: first in ['1', '201'] ? 'sim' : 'sim-long', priority: 1,
+      suite: first in [first_seeds[machine][0], first_seeds[machine][1]] ? 'sim' : 'sim-long', priority: 1,
       args: ['--machine', machine, '--seed', first, '--count', count, '--duration', '12',
         '--twice-every', '25', '--quiet'])
   endforeach
