@@ -25,5 +25,8 @@ endforeach
 # A whole shop in a memory control group of 2 GB. It needs root.
 test('bench-small-host', find_program('python3'), args: [files('small_host.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'bench', timeout: 600)
+# Two recoveries each of a few hundred and of 2,500 orders. It needs root.
+test('bench-recovery', find_program('python3'), args: [files('recovery.py'), meson.project_build_root(), '--orders', '2500'],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, holdfast_bench], suite: 'bench', timeout: 300)
 # The chart and the tables of the whole path show the committed results.
 test('bench-figures', find_program('python3'), args: [files('path_report.py'), '--check'], suite: 'tidy')
