@@ -107,22 +107,24 @@ class Installation:
         assert self.reader.run(self.reader.commands("Start"), FOLDER).returncode != 0
         assert not self.holdfast().is_running()
 
+    def restore(self) -> None:
+        self.shop.check_hold(self.reader.follow("Restore", FOLDER))
+        self.reader.follow("Resume selling", FOLDER)
+        self.shop.sell()
+        self.shop.check()
+
     def check_lost_data(self) -> None:
         self.lose("data")
         assert "restore" in self.compose.containers["setup"].log()
         self.compose.start("holdfast")
         wait_for("the node says that it waits", lambda: "cluster init" in self.holdfast().log())
         assert not self.compose.is_healthy("holdfast") and self.shop.order("nobody")[0] == 503
-        self.shop.resume(self.reader.follow("Restore", FOLDER))
-        self.shop.sell()
-        self.shop.check()
+        self.restore()
 
     def check_lost_data_and_database(self) -> None:
         self.shop.wait_for_backup()
         self.lose("data", "postgres")
-        self.shop.resume(self.reader.follow("Restore", FOLDER))
-        self.shop.sell()
-        self.shop.check()
+        self.restore()
 
     def check_lost_data_and_configuration(self) -> None:
         """The database still belongs to the old cluster."""

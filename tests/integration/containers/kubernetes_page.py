@@ -191,7 +191,8 @@ class Installation:
         self.wait("no gateway is ready", lambda: all(service != "holdfast-gateway" for service, _, _ in self.kubelet.endpoints()))
         printed = self.reader.follow("Restore", self.folder)
         self.wait_until_ready()
-        self.shop.resume(printed)
+        self.shop.check_hold(printed)
+        self.reader.follow("Resume selling", self.folder)
         self.shop.sell()
         self.shop.check()
 

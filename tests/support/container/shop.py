@@ -72,10 +72,9 @@ class Shop:
         for earlier in self.paid:
             assert json.loads(self.ctl("order", "get", earlier, "-o", "json"))["status"] == "paid"
 
-    def resume(self, printed: str) -> None:
-        """After `persist adopt`. The hold stays if the database was behind the backup."""
-        if re.findall(r"^SELLING +(yes|no)$", printed, re.MULTILINE)[0] == "no":
-            self.ctl("cluster", "resume", "--yes")
+    def check_hold(self, printed: str) -> None:
+        """`persist adopt` has printed this, and must not have resumed selling."""
+        assert re.findall(r"^SELLING +(yes|no)$", printed, re.MULTILINE)[0] == "no", printed
 
     def status(self) -> dict:
         return json.loads(self.node().run("holdfastctl", "status", "-o", "json").stdout or "{}")
