@@ -1,10 +1,12 @@
-// Everything outside the host in tests/integration/setup/first_drop.py: Stripe in both modes, the mail provider, and people.
+// Everything outside the host in first_drop.py and lost_in_a_rush.py of tests/integration/setup: Stripe in both modes, the
+// mail provider, and people.
 // The arguments are the events to which the endpoints subscribe. It reads one command per line, and answers in one line.
 import assert from "node:assert/strict"
 import { createInterface } from "node:readline"
 import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import { MailServer } from "../support/mail.js"
+import type { Checkout } from "../support/stripe/sessions.js"
 import { StripeStandIn } from "../support/stripe/stand-in.js"
 
 const SHOP = "https://shop.example"
@@ -15,6 +17,11 @@ const accounts = await Promise.all(["test", "live"].map(async (mode, index) => {
     Object.assign(stripe.webhooks, { url: endpoint, types })
     return stripe
 }))
+const paymentPages = new Map<string, string>()
+
+function checkoutOf(email: string): Checkout {
+    return accounts.flatMap(stripe => stripe.sessions.ofBuyer(email))[0] ?? assert.fail(`${email} has no session`)
+}
 
 async function request(url: string | URL, status: number, form?: Record<string, string>, cookie = ""): Promise<Response> {
     const response = await fetch(url, {
@@ -37,16 +44,30 @@ async function signIn(page: string, email: string): Promise<Response> {
     return request(link, 303, { token: link.searchParams.get("token") ?? "" })
 }
 
-/** The buyer closes the tab after paying, so only Stripe's event reports the payment. Returns the order's ID. */
-async function buy(sale_id: string, email: string): Promise<string> {
+/** Orders, and opens Stripe's payment page. Returns the order's ID. */
+async function order(sale_id: string, email: string): Promise<string> {
     const page = await (await request(`${SHOP}/s/${sale_id}`, 200)).text()
     const signedIn = await signIn(find(/https:[^"]+\/sign-in\?sale=/, page) + sale_id, email)
     const holdfast = new Holdfast({ url: SHOP, token: find(/(?<=#token=).+/, signedIn.headers.get("location") ?? "") })
     const { order_id } = await holdfast.placeOrder({ sale_id, lines: [{ sku: "runner-M", quantity: 1 }] })
     const { checkout_url = "" } = await holdfast.call("getBuyer", { path: { sale: sale_id } })
-    await request((await request(checkout_url, 303)).headers.get("location") ?? "", 303, {
+    paymentPages.set(email, (await request(checkout_url, 303)).headers.get("location") ?? "")
+    return order_id
+}
+
+/** The buyer closes the tab after paying, so only Stripe's event reports the payment. Returns the payment's ID. */
+async function pay(email: string, method = "card"): Promise<string> {
+    await request(paymentPages.get(email) ?? "", 303, {
         name: "Ada Jansen", line1: "Kade 1", postal_code: "1011 AB", city: "Amsterdam", country: "NL", delivery: "Standard",
+        method,
     })
+    return checkoutOf(email).paymentMade().id
+}
+
+/** Returns the order's ID, once the buyer has the receipt. */
+async function buy(sale_id: string, email: string): Promise<string> {
+    const order_id = await order(sale_id, email)
+    await pay(email)
     assert.match((await mail.waitFor(email, "receipt")).text, new RegExp(order_id))
     return order_id
 }
@@ -67,9 +88,23 @@ async function balances(): Promise<number[]> {
     return accounts.map(stripe => [...stripe.payments.balance().values()].reduce((sum, amount) => sum + amount, 0))
 }
 
-const commands: Record<string, (...operands: string[]) => Promise<unknown>> = { buy, refund, download, balances }
+/** Resends the endpoint's events since a time in seconds. */
+function resend(since: string): void {
+    for (const { webhooks } of accounts) {
+        webhooks.send(webhooks.history.filter(({ type, body }) => types.includes(type)
+            && (JSON.parse(body) as { created: number }).created >= Number(since)))
+    }
+}
+
+const commands: Record<string, (...operands: string[]) => unknown> = {
+    order, pay, buy, refund, download, balances, resend,
+    dispute: email => checkoutOf(email).paymentMade().dispute().id,
+    collect: email => checkoutOf(email).succeed(),
+    refunds: () => accounts.flatMap(stripe => [...stripe.payments.all.values()]).flatMap(payment => payment.refunds),
+    mails: email => mail.to(email).map(({ kind, text }) => ({ kind, text })),
+}
 for await (const line of createInterface(process.stdin)) {
     const [name = "", ...operands] = line.split(" ")
-    console.log(JSON.stringify(await commands[name]?.(...operands)))
+    console.log(JSON.stringify(await (commands[name] ?? assert.fail(line))(...operands) ?? null))
 }
 process.exit(0)
