@@ -63,7 +63,7 @@ def test_one_command():
         three.start()
         for node in c.nodes:
             waits(c, node, "'holdfastctl cluster init'")
-        c.ctl("status", status=FAILURE, says="is waiting for 'holdfastctl cluster init'")
+        c.ctl("status", status=FAILURE, says=("is waiting for 'holdfastctl cluster init'", "holdfastctl recover"))
         init(c, USAGE, "This needs confirmation: nothing was done", arguments=[])
         nobody_leads(c)
         begun = init(c, arguments=["--confirm", "init"])

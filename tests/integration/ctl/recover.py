@@ -253,6 +253,7 @@ def test_killed_in_each_step(shop):
     # A recovery that was given up does not decide which state a later one restores.
     psql(shop.url, "CREATE SCHEMA holdfast")
     host.recover(backup, status=FAILURE, says=("DROP SCHEMA holdfast", "failed at step"))
+    PLAIN.ctl("setup", "--dir", host.dir, "--yes", status=FAILURE, says="repeat holdfastctl recover")
     psql(shop.url, "DROP SCHEMA holdfast")
     shutil.rmtree(backup)
     newer.rename(backup)

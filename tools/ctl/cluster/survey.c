@@ -99,11 +99,17 @@ enum ctl_exit survey_take(struct ctl *ctl, struct survey *s)
 /* A cluster that has not begun is not ill: its nodes say what is missing. */
 void survey_say_waiting(const struct survey *s)
 {
+    size_t waiting = 0;
     for (size_t i = 0; i < s->view.count; i++) {
         const Holdfast__NodeStatusResult *n = s->view.members[i].status;
         if (n != NULL && n->waiting_for[0] != '\0') {
             ctl_say("node %" PRIu64 " has no data and is waiting for %s", n->id, n->waiting_for);
+            waiting++;
         }
+    }
+    if (2 * waiting > s->view.count) {
+        ctl_say("if this cluster has sold before, do not start it empty: run holdfastctl recover "
+                "with its backup");
     }
 }
 

@@ -11,8 +11,9 @@
 
 #define RECORD_VERSION 1
 
-static const char *const stage_names[] = {
-    [STAGE_BEGUN] = "begun", [STAGE_STARTED] = "started", [STAGE_FINISHED] = "finished"};
+static const char *const stage_names[] = {[STAGE_BEGUN] = SETUP_RECOVERY_BEGUN,
+                                          [STAGE_STARTED] = "started",
+                                          [STAGE_FINISHED] = "finished"};
 
 json_t *recover_record_pack(const struct recover_record *record)
 {

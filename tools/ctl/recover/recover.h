@@ -18,7 +18,7 @@
 #include "storage/backup/folder.h"
 #include "tools/ctl/setup/setup.h"
 
-#define RECOVER_RECORD "recover.json"
+#define RECOVER_RECORD SETUP_RECOVERY_RECORD
 #define RECOVER_BUNDLE "recover.bundle"
 
 #define RECOVER_MEMBERS_SIZE 4096

@@ -83,8 +83,8 @@ static void explain_hold(const struct recovery *r, json_t *sums)
                 ++step);
     }
     fprintf(stderr,
-            "  %u. Look up your payment platform's payments since that time: holdfastctl order get "
-            "ORDER\n"
+            "  %u. Look up your payment platform's payments, from ten minutes before that time:\n"
+            "     holdfastctl order get ORDER\n"
             "     The order is unpaid: holdfastctl order pay ORDER --idempotency-key PAYMENT_ID\n"
             "     It is unknown%s: holdfastctl sku write-off SKU UNITS\n",
             ++step, has_losses ? ", and not in the list" : "");

@@ -193,7 +193,8 @@ static void say_unknown(const struct losses *l, bool asked)
                 l->format < LOSSES_AUDIT_LOG_FORMAT ? ", or later " : "",
                 unrecorded_changes(l->format));
     }
-    ctl_say("check the payment platform for payments since that time. If the order was restored, "
+    ctl_say("check the payment platform for payments since that time, and in the ten minutes "
+            "before it. If the order was restored, "
             "record its payment with 'order pay'. If the order is unknown, take its units off sale "
             "with 'sku write-off'");
 }

@@ -47,12 +47,30 @@ static bool check_record_owner(const struct setup *s)
     return true;
 }
 
+/* Until `recover` has started the new node, starting the services could let the old cluster sell again. */
+static bool check_no_recovery(const struct setup *s)
+{
+    struct text ignored = TEXT_INIT;
+    json_t *record = ctl_read_json(files_path(s, SETUP_RECOVERY_RECORD).text, &ignored);
+    const char *stage = json_string_value(json_object_get(record, "stage"));
+    bool is_interrupted = stage != NULL && strcmp(stage, SETUP_RECOVERY_BEGUN) == 0;
+    if (is_interrupted) {
+        ctl_say("a recovery of this host was interrupted");
+        ctl_hint("repeat holdfastctl recover. To give it up, move %s away",
+                 files_path(s, SETUP_RECOVERY_RECORD).text);
+    }
+    json_decref(record);
+    text_close(&ignored);
+    return !is_interrupted;
+}
+
 /* Finds the answers. *writes_bundles: they name hosts that this host cannot set up itself. */
 static enum ctl_exit find_answers(struct setup *s, bool *writes_bundles)
 {
     const char *bundle = ctl_text(s->ctl, "BUNDLE");
     machine_measure(s->data_dir, &s->machine);
-    if (!check_record_owner(s) || !state_read(s) || (bundle != NULL && !bundle_read(s, bundle))) {
+    if (!check_record_owner(s) || !check_no_recovery(s) || !state_read(s) ||
+        (bundle != NULL && !bundle_read(s, bundle))) {
         return CTL_FAILURE;
     }
     if (s->progress == PROGRESS_NONE && bundle == NULL) {

@@ -29,6 +29,10 @@
 #define SETUP_CERTIFICATE "tls.pem"
 #define SETUP_SELF_SIGNED "self-signed.crt" /* the public part, for clients */
 
+/* The record of `recover`, and its stage until the node is started. */
+#define SETUP_RECOVERY_RECORD "recover.json"
+#define SETUP_RECOVERY_BEGUN  "begun"
+
 /* The first line of a certificate that certbot may replace. */
 #define SETUP_CERTBOT_MARK "# Installed by certbot"
 
