@@ -35,6 +35,10 @@ void model_consume(struct model *m, const struct command *c, const struct model_
         int64_t all = units->of[units->skus[i]];
         gone[i] = all > s->missing ? all - s->missing : 0;
         s->received -= gone[i];
+        int64_t written_off = all - gone[i];
+        if (written_off > 0) { /* they count as returned, whatever an exchange takes of this SKU */
+            s->available = model_available(m, units->skus[i]) - written_off;
+        }
     }
     model_watch_stock(m);
     for (int i = 0; i < units->count && m->format >= 2; i++) {
