@@ -110,7 +110,7 @@ static void judge_postgres(struct judgement *j, const struct cluster_view *v)
     if (!p->connected) {
         /* It may be there and refused: another cluster's, or restored to an earlier state. */
         add(j, "%s: events wait in memory%s%s",
-            p->error[0] != '\0' ? "nothing is written to PostgreSQL" : "PostgreSQL is unavailable",
+            p->error[0] != '\0' ? "nothing is written to PostgreSQL" : "PostgreSQL is away",
             p->error[0] != '\0' ? ": " : "", p->error);
     }
     for (size_t i = 0; i < p->n_attention; i++) {

@@ -1,7 +1,7 @@
 /* The first line: whether orders are taken, then what needs somebody. It names each trouble once; tables have its figures. */
 import { $, list, make, number, put, sentence, show } from "./parts.js"
 
-const SILENT = /^node \d+ does not answer/, UNWRITTEN = /^(?:nothing is written to PostgreSQL|PostgreSQL is unavailable): events wait in memory(?:: (.*))?$/s
+const SILENT = /^node \d+ does not answer/, UNWRITTEN = /^(?:nothing is written to PostgreSQL|PostgreSQL is away): events wait in memory(?:: (.*))?$/s
 const NO_DATABASE = "No data is lost: the nodes keep new events in memory. Until PostgreSQL is available, old orders cannot be found."
 
 const votes = n => !["spare", "standby"].includes(n.role)

@@ -253,7 +253,7 @@ def test_what_matters_first(driver):
         assert text_of(driver, "summary") == "14 closed sales" and "Advent" not in shown(driver)
         assert len(driver.find_elements(By.CLASS_NAME, "sale")) == 3
     health = (harness.ROOT / "net/client/cluster_health.c").read_text()
-    for words in ("does not answer: start it", "nothing is written to PostgreSQL", "PostgreSQL is unavailable",
+    for words in ("does not answer: start it", "nothing is written to PostgreSQL", "PostgreSQL is away",
                   ": events wait in memory", " s behind", " is not ready"):
         assert words in health, f"the page looks for “{words}” in vain"
 

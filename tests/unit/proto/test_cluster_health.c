@@ -159,7 +159,7 @@ static void postgres_is_away(void **state)
     persist.connected = false;
     persist.lag_ms = 45000;
     check("degraded: orders are taken, and something needs attention",
-          "PostgreSQL is unavailable: events wait in memory;PostgreSQL is 45 s behind;");
+          "PostgreSQL is away: events wait in memory;PostgreSQL is 45 s behind;");
     assert_string_equal(cluster_postgres_state(&view), "not connected");
     persist.lag_ms = 0;
     persist.error = (char[]){"the database belongs to another cluster"};
