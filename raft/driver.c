@@ -581,8 +581,8 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t id)
         driver_send_note(d, id, MESSAGE_WILLING, 0, 0);
     }
     if (d->leading) {
-        d->tick_ms =
-            0; /* A heartbeat is due now: the connection may not last until the next tick. */
+        /* A heartbeat is due now: the connection may not last until the next tick. */
+        d->tick_ms = 0;
     }
     driver_repeat_vote_request(d, id);
     tell_removal(d, id);

@@ -57,6 +57,7 @@ static struct world *leader_with_links(void)
     struct world *w = ready_leader(0);
     driver_peer_connected(w->driver, w->now_ms, 2);
     driver_peer_connected(w->driver, w->now_ms, 3);
+    driver_tick(w->driver, w->now_ms); /* a new connection makes it due */
     return w;
 }
 
