@@ -50,15 +50,18 @@ class Host(Holdfastctl):
     def option(self, name):
         return re.search(rf"^{name} = (.*)", (self.dir / "node.ini").read_text(), re.MULTILINE)[1]
 
+    @contextlib.contextmanager
     def serve(self):
-        return Serve([str(self.holdfastctl), "serve", str(self.dir)])
+        with Serve([str(self.holdfastctl), "serve", str(self.dir)]) as server:
+            server.pid("holdfastd")  # from then on, the signal stops the services in order
+            yield
+            server.finish(signal.SIGTERM)
 
     @contextlib.contextmanager
     def running(self):
-        with self.serve() as server:
+        with self.serve():
             wait("a leader", lambda: self.ctl_succeeds("cluster", "database"))
             yield
-            server.finish(signal.SIGTERM)
 
     def words(self, backup, *more):
         return [str(word) for word in ("recover", backup, "--dir", self.dir, "--yes", *more)]
@@ -87,8 +90,8 @@ class Host(Holdfastctl):
     def copy_backup(self, name, has_dump=True):
         """With everything that the cluster has acknowledged."""
         folder = self.dir / "backup" / self.option("cluster-id")
-        committed = max(node["commit_index"] for node in self.ctl_json("endpoint", "status"))
         wait("a dump", lambda: not has_dump or list(folder.glob("*.dump")))
+        committed = max(node["commit_index"] for node in self.ctl_json("endpoint", "status"))
         wait("the backup", lambda: self.ctl_succeeds("backup", "restore", folder, "probe", "--no-postgres", "--index", committed))
         os.unlink("probe")
         return pathlib.Path(shutil.copytree(self.dir / "backup", name, ignore=shutil.ignore_patterns("*.part"))).resolve()
@@ -377,6 +380,7 @@ def test_without_a_database(shop):
     host.set_up("--hosts", "localhost", "--postgres", "none")
     with host.running():
         wait("the newest format", lambda: host.ctl_succeeds("cluster", "database", "none", "--yes"))
+        wait("the first snapshot", lambda: list(host.dir.glob("backup/*/*.snapshot")))
         host.open_sale()
         host.sell(2)
         moment = host.ctl_json("order", "get", host.sell(1)[0])["changed_at"]
