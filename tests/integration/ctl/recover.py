@@ -178,7 +178,7 @@ def check_refusals(shop, backup):
     before = shop.state()
     for mount in f"mount -t tmpfs -o size=1m none {host.dir}/data", "mount -t tmpfs -o size=4k none empty && cd empty":
         done = with_mount(mount, host, backup)
-        assert done.returncode == FAILURE and "MiB free, and recover needs" in done.stdout, done.stdout
+        assert done.returncode == FAILURE and "is too full" in done.stdout, done.stdout
     plan = host.recover(backup, "--dry-run", says="log entries more than the backup")
     assert any("move the old data aside" in step["action"] for step in plan), plan
     assert shop.state() == before

@@ -81,6 +81,14 @@ void postgres_begin(PGconn *c, const char *mode, uint64_t timeout_ms)
     text_close(&sql);
 }
 
+bool postgres_execute(PGconn *c, const char *sql)
+{
+    PGresult *result = PQexec(c, sql);
+    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
+    PQclear(result);
+    return done;
+}
+
 int postgres_value(PGconn *c, const char *sql, const char *value, char *to, size_t size)
 {
     PGresult *r = PQexecParams(c, sql, value != NULL ? 1 : 0, NULL, &value, NULL, NULL, 0);

@@ -46,6 +46,9 @@ struct postgres_statement {
     .values = (const char *const[]){__VA_ARGS__},                                                  \
     .count = ARRAY_COUNT(((const char *const[]){__VA_ARGS__}))
 
+/* Runs a statement that gives no rows. Prints nothing. */
+bool postgres_execute(PGconn *c, const char *sql);
+
 /* The rows that a question gives, -1: it failed. value: of $1, NULL: there is none. to: the first column of the first row,
  * "" without one; may be NULL. */
 int postgres_value(PGconn *c, const char *sql, const char *value, char *to, size_t size);

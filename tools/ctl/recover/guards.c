@@ -1,17 +1,12 @@
-/* What recover refuses on any host: an old cluster that still runs, a full disk, and an unsafe place for its files. */
-#include <inttypes.h>
-#include <libgen.h>
+/* What recover refuses on any host: an old cluster that still runs, and an unsafe place for its files. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "server/start/data_dir.h"
 #include "tools/ctl/recover/recover.h"
-
-#define MIB (1ULL << 20)
 
 static void hint_stop(const struct recovery *r)
 {
@@ -92,32 +87,11 @@ bool guards_check_outside_data(const struct recovery *r, const char *path)
 {
     char inner[PATH_MAX];
     char data[PATH_MAX];
-    if (realpath(path, inner) == NULL || realpath(r->setup.data_dir, data) == NULL) {
-        return true;
-    }
-    size_t length = strlen(data);
-    if (strncmp(inner, data, length) != 0 || (inner[length] != '/' && inner[length] != '\0')) {
+    if (realpath(path, inner) == NULL || realpath(r->setup.data_dir, data) == NULL ||
+        !preflight_is_below(inner, data)) {
         return true;
     }
     ctl_say("%s is in the data directory, which recover moves aside", inner);
     ctl_hint("a working directory and a backup outside %s", data);
-    return false;
-}
-
-bool guards_check_space(const char *path, uint64_t bytes, const char *cure)
-{
-    char copy[PATH_MAX];
-    struct statvfs disk;
-    char *existing = str_copy(copy, sizeof copy, str_from(path)) ? copy : NULL;
-    while (existing != NULL && statvfs(existing, &disk) != 0) {
-        existing = strlen(existing) > 1 ? dirname(existing) : NULL;
-    }
-    if (existing == NULL || (uint64_t)disk.f_bavail * disk.f_frsize >= bytes) {
-        return true;
-    }
-    ctl_say("the disk of %s has %" PRIu64 " MiB free, and recover needs %" PRIu64 " MiB",
-            strcmp(path, ".") == 0 ? "the working directory" : path,
-            (uint64_t)(disk.f_bavail * disk.f_frsize / MIB), (uint64_t)((bytes + MIB - 1) / MIB));
-    ctl_hint("%s", cure);
     return false;
 }

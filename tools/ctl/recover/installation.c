@@ -4,11 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/config/options.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "server/start/data_dir.h"
@@ -24,36 +22,11 @@
 #define IMPORT_CURE                                                                                \
     "holdfastctl config import FILE, with the export of this host's keys and configuration"
 
-/* ---- the lines of a configuration file ---- */
+/* ---- reading the configuration ---- */
 
-/* Gets a line with its line break. name and value are NULL if it sets no option. False ends the walk. */
-typedef bool (*line_cb)(struct str line, const char *name, const char *value, void *context);
-
-static bool walk_lines(const struct setup *s, const char *file, line_cb visit, void *context)
+static bool check_file_cb(const char *name, const char *value, void *file)
 {
-    struct text content = TEXT_INIT;
-    bool good = files_read(s, file, &content);
-    for (const char *at = text_cstring(&content); good && *at != '\0';) {
-        size_t size = strcspn(at, "\n");
-        size += at[size] == '\n' ? 1 : 0;
-        char *copy = strndup(at, strcspn(at, "\r\n"));
-        char *name;
-        char *value;
-        CHECK(copy != NULL);
-        bool is_option = options_split_line(copy, &name, &value);
-        good = visit((struct str){at, (uint32_t)size}, is_option ? name : NULL,
-                     is_option ? value : NULL, context);
-        free(copy);
-        at += size;
-    }
-    text_close(&content);
-    return good;
-}
-
-static bool check_file_cb(struct str line, const char *name, const char *value, void *file)
-{
-    (void)line;
-    const char *suffix = name != NULL ? strrchr(name, '-') : NULL;
+    const char *suffix = strrchr(name, '-');
     if (suffix == NULL || strcmp(suffix, "-file") != 0 || strcmp(name, "trace-file") == 0 ||
         value[0] != '/' || access(value, R_OK) == 0) {
         return true;
@@ -63,48 +36,15 @@ static bool check_file_cb(struct str line, const char *name, const char *value, 
     return false;
 }
 
-static bool add_members_cb(struct str line, const char *name, const char *value, void *members)
+static bool add_members_cb(const char *name, const char *value, void *members)
 {
-    (void)line;
     struct checkup_member m;
-    while (name != NULL && strcmp(name, "member") == 0 && checkup_next_member(&value, &m)) {
+    while (strcmp(name, "member") == 0 && checkup_next_member(&value, &m)) {
         text_appendf(members, "%s%s=%s/%s", ((struct text *)members)->len > 0 ? "," : "", m.id,
                      m.raft, m.node);
     }
     return true;
 }
-
-struct new_id {
-    const char *cluster_id;
-    struct text content;
-};
-
-static bool replace_id_cb(struct str line, const char *name, const char *value, void *context)
-{
-    struct new_id *n = context;
-    const char *at = name != NULL && strcmp(name, "cluster-id") == 0
-                         ? memmem(line.ptr, line.len, value, strlen(value))
-                         : NULL;
-    if (at == NULL) {
-        text_append_str(&n->content, line);
-        return true;
-    }
-    const char *rest = at + strlen(value);
-    text_appendf(&n->content, "%.*s%s%.*s", (int)(at - line.ptr), line.ptr, n->cluster_id,
-                 (int)(line.ptr + line.len - rest), rest);
-    return true;
-}
-
-bool installation_set_cluster_id(struct recovery *r)
-{
-    struct new_id n = {r->record.cluster_id, TEXT_INIT};
-    bool good = walk_lines(&r->setup, NODE_FILE, replace_id_cb, &n) &&
-                files_rewrite(&r->setup, NODE_FILE, text_cstring(&n.content));
-    text_close(&n.content);
-    return good;
-}
-
-/* ---- reading the configuration ---- */
 
 static bool check_files(const struct setup *s)
 {
@@ -113,17 +53,17 @@ static bool check_files(const struct setup *s)
     for (size_t i = 0; good && i < CONFIG_FILES; i++) {
         const char *file = config_file(i);
         if (files_exist(s, file)) {
-            good = i == SERVICE_BACKUP || walk_lines(s, file, check_file_cb, ctl_lend(file));
+            good = i == SERVICE_BACKUP || settings_visit(s, file, check_file_cb, ctl_lend(file));
         } else if (strcmp(file, NODE_FILE) == 0 || strcmp(file, CTL_FILE_NAME) == 0) {
             ctl_say("%s is missing", files_path(s, file).text);
             ctl_hint(IMPORT_CURE);
             good = false;
         }
     }
-    return good && (!files_read_backup_variable(s, "HOLDFAST_CLUSTER_KEY_FILE", credential,
-                                                sizeof credential) ||
-                    check_file_cb(STR_LITERAL(""), "cluster-key-file", credential,
-                                  ctl_lend(services[SERVICE_BACKUP].file)));
+    return good &&
+           (!files_read_backup_variable(s, "HOLDFAST_CLUSTER_KEY_FILE", credential,
+                                        sizeof credential) ||
+            check_file_cb("cluster-key-file", credential, ctl_lend(services[SERVICE_BACKUP].file)));
 }
 
 static bool read_node(struct recovery *r)
@@ -142,7 +82,7 @@ static bool read_node(struct recovery *r)
     }
     struct text members = TEXT_INIT;
     bool good =
-        walk_lines(s, NODE_FILE, add_members_cb, &members) && members.len > 0 &&
+        settings_visit(s, NODE_FILE, add_members_cb, &members) && members.len > 0 &&
         str_copy(r->members, sizeof r->members, str_from(text_cstring(&members))) &&
         files_read_option(s, NODE_FILE, "id", id, sizeof id) &&
         files_read_option(s, NODE_FILE, "data-dir", s->data_dir, sizeof s->data_dir) &&
@@ -209,7 +149,7 @@ bool installation_read(struct recovery *r)
     return prepare_session(r);
 }
 
-/* ---- directories ---- */
+/* ---- the data directory ---- */
 
 static void ignore_cb(void *context, enum log_level level, const char *line)
 {
@@ -228,20 +168,6 @@ bool installation_has_data_of(const struct recovery *r, const char *cluster_id)
     }
     cluster_id_format(identity.cluster_id, id);
     return strcmp(id, cluster_id) == 0;
-}
-
-bool installation_prepare_directory(const struct recovery *r, const char *path,
-                                    enum service_kind kind)
-{
-    if (!host_make_directory(path, 0700)) {
-        return false;
-    }
-    const struct passwd *user = host_user(&r->setup, services[kind].user);
-    if (user != NULL && chown(path, user->pw_uid, user->pw_gid) != 0) {
-        ctl_say("cannot change the owner of %s to %s: %s", path, user->pw_name, strerror(errno));
-        return false;
-    }
-    return true;
 }
 
 /* ---- other commands ---- */

@@ -83,9 +83,8 @@ static bool check_space(const struct recovery *r)
     if (stat(r->snapshot, &snapshot) != 0 || installation_has_data_of(r, r->record.cluster_id)) {
         return true;
     }
-    return guards_check_space(r->setup.data_dir,
-                              DATA_SIZE_FACTOR * (uint64_t)snapshot.st_size + LOG_SIZE_MIN,
-                              "free some space there, or move the old data to another disk");
+    return preflight_writable(r->setup.data_dir,
+                              DATA_SIZE_FACTOR * (uint64_t)snapshot.st_size + LOG_SIZE_MIN);
 }
 
 static bool check_all(struct recovery *r, const char *operand)

@@ -94,10 +94,6 @@ bool recover_record_write(struct recovery *r, enum recover_stage stage);
 bool installation_read(struct recovery *r);
 /* Whether the data directory belongs to this cluster. */
 bool installation_has_data_of(const struct recovery *r, const char *cluster_id);
-bool installation_set_cluster_id(struct recovery *r);
-/* Creates the directory of a service, and gives it to the service's user. */
-bool installation_prepare_directory(const struct recovery *r, const char *path,
-                                    enum service_kind kind);
 /* Runs holdfastctl with -o json, and returns what it prints. Its messages pass through. NULL: it has failed. */
 json_t *installation_run_ctl(const char *const *words);
 
@@ -151,8 +147,6 @@ bool guards_check_old_cluster(struct recovery *r);
 bool guards_check_working_directory(void);
 /* Refuses a path that would be moved aside with the old data. */
 bool guards_check_outside_data(const struct recovery *r, const char *path);
-/* Refuses a file system with less free space. cure: what to do then. */
-bool guards_check_space(const char *path, uint64_t bytes, const char *cure);
 
 /* ---- database.c ---- */
 

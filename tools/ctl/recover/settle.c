@@ -64,9 +64,7 @@ static void explain_failure(const struct setup *s, struct server server)
 {
     ctl_say("the node did not become ready. The log ends with:");
     if (s->uses_systemd) {
-        (void)host_run(HOST_WORDS("journalctl", "--no-pager", "-o", "cat", "-n", "10", "-u",
-                                  services[SERVICE_NODE].unit),
-                       NULL);
+        units_print_log(services[SERVICE_NODE].unit);
     } else if (server.pid != 0) {
         char tail[LOG_TAIL_SIZE];
         off_t end = lseek(server.log_fd, 0, SEEK_END);

@@ -15,8 +15,6 @@
 #define ENTRIES_PER_MS_MAX 10
 #define CLOCK_GAP_MAX      (16 * RESTORE_INDEX_GAP) /* 80 days */
 
-#define WORK_DIR_CURE "the same command in another working directory"
-
 /* ---- the folders ---- */
 
 struct folders {
@@ -236,8 +234,11 @@ bool source_read(struct recovery *r, const char *directory)
         (void)note_folders(r, list_folders(r->setup.backup_dir));
     }
     uint64_t copies = r->needs_bundle || source_find_target(r) != NULL ? 2 : 1;
-    return guards_check_space(".", copies * size, WORK_DIR_CURE) &&
-           (r->record.stage == STAGE_NONE ? replay_anew(r, directory) : replay_again(r, directory));
+    if (!preflight_writable(".", copies * size)) {
+        ctl_hint("the same command in another working directory");
+        return false;
+    }
+    return r->record.stage == STAGE_NONE ? replay_anew(r, directory) : replay_again(r, directory);
 }
 
 /* ---- checks ---- */

@@ -179,7 +179,8 @@ static bool restore_node(struct setup *s)
     const struct recovery *r = recovery_of(s);
     char list[RECOVER_MEMBERS_SIZE];
     struct words members = {0};
-    if (!move_old_data(s) || !installation_prepare_directory(r, s->data_dir, SERVICE_NODE)) {
+    if (!move_old_data(s) ||
+        !host_prepare_directory(s, s->data_dir, services[SERVICE_NODE].user, 0700)) {
         return false;
     }
     if (r->joins_empty) {
@@ -234,9 +235,9 @@ static bool start(struct setup *s)
 {
     struct recovery *r = recovery_of(s);
     bool has_backup_service = files_exist(s, services[SERVICE_BACKUP].file);
-    return installation_set_cluster_id(r) &&
+    return settings_replace(s, services[SERVICE_NODE].file, "cluster-id", r->record.cluster_id) &&
            (!has_backup_service ||
-            installation_prepare_directory(r, s->backup_dir, SERVICE_BACKUP)) &&
+            host_prepare_directory(s, s->backup_dir, services[SERVICE_BACKUP].user, 0700)) &&
            recover_record_write(r, STAGE_STARTED) && (!s->uses_systemd || units_start(s));
 }
 

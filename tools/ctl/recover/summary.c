@@ -16,10 +16,7 @@ static json_t *sum_losses(const json_t *rows)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *action = losses_text(row, "action");
-        if (json_object_get(sums, action) == NULL) {
-            json_object_set_new(sums, action, json_object());
-        }
-        losses_count(json_object_get(sums, action), losses_text(row, "kind"), 1);
+        losses_count(losses_object(sums, action), losses_text(row, "kind"), 1);
     }
     return sums;
 }

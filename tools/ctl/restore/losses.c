@@ -62,6 +62,14 @@ void losses_count(json_t *counts, const char *name, int64_t number)
     json_object_set_new(counts, name, json_integer(losses_number(counts, name) + number));
 }
 
+json_t *losses_object(json_t *object, const char *name)
+{
+    if (json_object_get(object, name) == NULL) {
+        json_object_set_new(object, name, json_object());
+    }
+    return json_object_get(object, name);
+}
+
 bool losses_is_action(const json_t *entry, const char *action)
 {
     return strcmp(losses_text(entry, "action"), action) == 0;

@@ -183,6 +183,8 @@ const char *losses_first_order(const json_t *event);
 /* Members of a payload; "" and 0 if they are absent. */
 const char *losses_text(const json_t *object, const char *name);
 int64_t losses_number(const json_t *object, const char *name);
+/* A member that is an object. It is added if it is absent. */
+json_t *losses_object(json_t *object, const char *name);
 /* Adds to a member of an object of numbers. */
 void losses_count(json_t *counts, const char *name, int64_t number);
 

@@ -125,10 +125,7 @@ static void lower_allowance(const struct losses *l, struct sale_loss *s, const c
     if (allowance == 0) {
         return;
     }
-    if (json_object_get(s->offers, sku) == NULL) {
-        json_object_set_new(s->offers, sku, json_object());
-    }
-    json_object_set_new(json_object_get(s->offers, sku), "oversell_allowance",
+    json_object_set_new(losses_object(s->offers, sku), "oversell_allowance",
                         json_integer(allowance > units ? allowance - units : 0));
     s->is_lowered = true;
 }

@@ -43,9 +43,7 @@ const char losses_after_dump_sql[] = LOSSES_ENTRY_SQL MISSING_SQL " ORDER BY a.i
 
 static enum ctl_exit run(PGconn *c, const char *sql)
 {
-    PGresult *result = PQexec(c, sql);
-    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
-    PQclear(result);
+    bool done = postgres_execute(c, sql);
     if (!done) {
         ctl_say("cannot record what the database lacks: %s", postgres_error(c));
         ctl_hint("the same command with the URL of the schema's owner");

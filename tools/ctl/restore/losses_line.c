@@ -21,14 +21,6 @@ static int64_t units_held(const json_t *event)
     return is_live && json_object_get(event, "replaced_by") == NULL ? units : 0;
 }
 
-static json_t *get_or_add(json_t *object, const char *name)
-{
-    if (json_object_get(object, name) == NULL) {
-        json_object_set_new(object, name, json_object());
-    }
-    return json_object_get(object, name);
-}
-
 /* Returns sale: user: the numbers of lost "turns", "orders" and "units". */
 static json_t *sum_up_buyers(const struct losses *l)
 {
@@ -44,8 +36,8 @@ static json_t *sum_up_buyers(const struct losses *l)
         if (!is_placed && json_object_get(l->absent, paid_with) == NULL) {
             continue;
         }
-        json_t *buyer =
-            get_or_add(get_or_add(sales, losses_text(first, "sale")), losses_text(first, "user"));
+        json_t *buyer = losses_object(losses_object(sales, losses_text(first, "sale")),
+                                      losses_text(first, "user"));
         bool is_turn = is_placed && json_object_get(first, "from_line") != NULL &&
                        json_object_get(first, "replaces") == NULL;
         losses_count(buyer, "turns", is_turn ? 1 : 0);

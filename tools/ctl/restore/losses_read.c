@@ -110,10 +110,7 @@ static void take_payment(struct losses *l, json_t *row)
 static void take_allowance(struct losses *l, json_t *row)
 {
     const char *sale = losses_text(row, "sale");
-    if (json_object_get(l->allowances, sale) == NULL) {
-        json_object_set_new(l->allowances, sale, json_object());
-    }
-    json_object_set(json_object_get(l->allowances, sale), losses_text(row, "sku"),
+    json_object_set(losses_object(l->allowances, sale), losses_text(row, "sku"),
                     json_object_get(row, "allowance"));
 }
 
@@ -122,14 +119,6 @@ static enum ctl_exit fail(PGconn *c, const char *why)
     ctl_say("cannot read the losses from PostgreSQL: %s", why != NULL ? why : postgres_error(c));
     ctl_hint("holdfastctl cluster resume --dry-run, with the URL of the schema's owner");
     return CTL_FAILURE;
-}
-
-static bool run(PGconn *c, const char *sql)
-{
-    PGresult *result = PQexec(c, sql);
-    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
-    PQclear(result);
-    return done;
 }
 
 /* Decodes every text in a row. An explicit list of the values that are left stands in for recursion. */
@@ -166,7 +155,7 @@ static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
     struct text sql = TEXT_INIT;
     text_appendf(&sql, "DECLARE losses NO SCROLL CURSOR FOR %s", query);
     postgres_begin(c, "READ ONLY", 0);
-    enum ctl_exit rv = run(c, text_cstring(&sql)) ? CTL_OK : fail(c, NULL);
+    enum ctl_exit rv = postgres_execute(c, text_cstring(&sql)) ? CTL_OK : fail(c, NULL);
     text_close(&sql);
     for (int count = 1; rv == CTL_OK && count > 0;) {
         PGresult *rows = PQexec(c, "FETCH 10000 FROM losses");
@@ -186,7 +175,7 @@ static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
         }
         PQclear(rows);
     }
-    (void)run(c, "ROLLBACK");
+    (void)postgres_execute(c, "ROLLBACK");
     return rv;
 }
 

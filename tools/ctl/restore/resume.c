@@ -94,13 +94,11 @@ enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
         PGconn *c = s->connections[i];
-        PGresult *result = PQexec(c, sql);
-        if (PQresultStatus(result) != PGRES_COMMAND_OK) {
+        if (!postgres_execute(c, sql)) {
             ctl_say("cannot mark the database as rebuilt: %s", postgres_error(c));
             ctl_hint("the same command with the URL of the schema's owner");
             rv = CTL_FAILURE;
         }
-        PQclear(result);
     }
     return rv;
 }

@@ -131,6 +131,19 @@ bool host_make_directory(const char *path, mode_t mode)
     return good;
 }
 
+bool host_prepare_directory(const struct setup *s, const char *path, const char *owner, mode_t mode)
+{
+    if (!host_make_directory(path, mode)) {
+        return false;
+    }
+    const struct passwd *user = host_user(s, owner);
+    if (user != NULL && (chmod(path, mode) != 0 || chown(path, user->pw_uid, user->pw_gid) != 0)) {
+        ctl_say("cannot change the owner of %s to %s: %s", path, owner, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
 bool host_has_package(const char *name)
 {
     struct text status = TEXT_INIT;

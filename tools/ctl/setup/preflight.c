@@ -62,13 +62,13 @@ static struct listing list_directory(const struct setup *s, const char *path)
     return l;
 }
 
-static bool is_below(const char *path, const char *directory)
+bool preflight_is_below(const char *path, const char *directory)
 {
     size_t size = strlen(directory);
     return strncmp(path, directory, size) == 0 && (path[size] == '/' || path[size] == '\0');
 }
 
-static bool check_writable(const char *path, uint64_t free_min)
+bool preflight_writable(const char *path, uint64_t free_min)
 {
     const struct setup_path existing = find_existing(path);
     struct stat status;
@@ -95,7 +95,7 @@ static bool check_writable(const char *path, uint64_t free_min)
 
 static bool check_data_dir(const struct setup *s)
 {
-    if (!check_writable(s->data_dir, 0)) {
+    if (!preflight_writable(s->data_dir, 0)) {
         return false;
     }
     if (s->progress == PROGRESS_NONE && list_directory(s, s->data_dir).entries > 0) {
@@ -123,7 +123,7 @@ static bool is_reachable(const struct setup *s)
     char *real = realpath(find_existing(s->backup_dir).text, NULL);
     bool is_hidden = real == NULL;
     for (size_t i = 0; i < ARRAY_COUNT(hidden) && !is_hidden; i++) {
-        is_hidden = is_below(real, hidden[i]);
+        is_hidden = preflight_is_below(real, hidden[i]);
     }
     free(real);
     int error = 0;
@@ -180,13 +180,13 @@ static bool check_backup_content(struct setup *s)
 static bool check_backup_dir(struct setup *s)
 {
     const char *dir = s->backup_dir;
-    if (is_below(dir, s->data_dir) || is_below(s->data_dir, dir) || is_below(s->dir, dir) ||
-        (s->uses_systemd && is_below(dir, s->dir))) {
+    if (preflight_is_below(dir, s->data_dir) || preflight_is_below(s->data_dir, dir) ||
+        preflight_is_below(s->dir, dir) || (s->uses_systemd && preflight_is_below(dir, s->dir))) {
         ctl_say("the backup directory must not overlap with %s or %s", s->data_dir, s->dir);
         ctl_hint("--backup-dir with another directory");
         return false;
     }
-    if (!check_writable(dir, BACKUP_FREE_MIN) || !check_backup_content(s)) {
+    if (!preflight_writable(dir, BACKUP_FREE_MIN) || !check_backup_content(s)) {
         return false;
     }
     if (s->uses_systemd && !is_reachable(s)) {
@@ -406,7 +406,7 @@ static bool check_certificate(struct setup *s)
 static bool check_database(struct setup *s)
 {
     if (s->database == DATABASE_LOCAL) {
-        return check_writable("/var/lib/postgresql", POSTGRES_FREE_MIN) &&
+        return preflight_writable("/var/lib/postgresql", POSTGRES_FREE_MIN) &&
                (!local_postgres_is_running(s) || local_postgres_check(s));
     }
     bool has_passfile = json_object_get(s->files, "pgpass") != NULL ||
@@ -477,7 +477,7 @@ bool preflight_host(struct setup *s)
     if (!preflight_unconfigured(s)) {
         return false;
     }
-    bool good = check_writable(s->dir, CONFIG_FREE_MIN);
+    bool good = preflight_writable(s->dir, CONFIG_FREE_MIN);
     good = check_data_dir(s) && check_machine(s) && good;
     good = (!config_runs(s, SERVICE_BACKUP) || check_backup_dir(s)) && good;
     good = (!s->uses_systemd || check_hosts(s)) && good;
@@ -515,7 +515,7 @@ bool preflight_answer(struct setup *s, const char *name)
 bool preflight_bundles(struct setup *s)
 {
     bool good = check_size(&s->machine);
-    good = check_writable(".", CONFIG_FREE_MIN) && good;
+    good = preflight_writable(".", CONFIG_FREE_MIN) && good;
     good = check_certificate(s) && good;
     return check_database(s) && good;
 }

@@ -16,16 +16,37 @@
 
 /* ---- reading ---- */
 
+/* Changes the text. */
+static bool visit_options(struct text *content, settings_cb visit, void *context)
+{
+    char *rest = content->data;
+    for (char *line, *name, *value; (line = strsep(&rest, "\r\n")) != NULL;) {
+        if (options_split_line(line, &name, &value) && !visit(name, value, context)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool settings_visit(const struct setup *s, const char *file, settings_cb visit, void *context)
+{
+    struct text content = TEXT_INIT;
+    bool good = files_read(s, file, &content) && visit_options(&content, visit, context);
+    text_close(&content);
+    return good;
+}
+
+static bool set_option_cb(const char *name, const char *value, void *options)
+{
+    json_object_set_new(options, name, ctl_json_text(value));
+    return true;
+}
+
 /* Returns the options of an .ini text by name, and closes the text. */
 static json_t *parse_options(struct text *content)
 {
     json_t *options = json_object();
-    char *rest = content->data;
-    for (char *line, *name, *value; (line = strsep(&rest, "\r\n")) != NULL;) {
-        if (options_split_line(line, &name, &value)) {
-            json_object_set_new(options, name, ctl_json_text(value));
-        }
-    }
+    (void)visit_options(content, set_option_cb, options);
     text_close(content);
     return options;
 }
@@ -173,6 +194,22 @@ static bool merge_option(struct difference d, struct text *content)
     text_close(content);
     *content = merged;
     return fits || d.before == NULL || d.after == NULL;
+}
+
+bool settings_replace(const struct setup *s, const char *file, const char *option,
+                      const char *value)
+{
+    char before[SETUP_PATH_SIZE];
+    struct text content = TEXT_INIT;
+    bool good = files_read_option(s, file, option, before, sizeof before) &&
+                files_read(s, file, &content) &&
+                merge_option((struct difference){option, before, value}, &content);
+    if (!good) {
+        ctl_say("cannot set %s to %s in %s", option, value, files_path(s, file).text);
+    }
+    good = good && files_rewrite(s, file, text_cstring(&content));
+    text_close(&content);
+    return good;
 }
 
 static json_t *generate_options(const struct setup *s, const char *file)

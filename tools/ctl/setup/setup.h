@@ -197,6 +197,12 @@ bool files_read_backup_variable(const struct setup *s, const char *name, char *v
 /* Appends the options that an .ini file in DIR sets differently than setup would, as " name" each. */
 void files_append_edits(const struct setup *s, const char *file, struct text *names);
 
+/* Passes each option of an .ini file in DIR to `visit`, also repeated ones, until that returns false. */
+typedef bool (*settings_cb)(const char *name, const char *value, void *context);
+bool settings_visit(const struct setup *s, const char *file, settings_cb visit, void *context);
+/* Changes the value of an option that the file sets, and keeps the rest of the file. */
+bool settings_replace(const struct setup *s, const char *file, const char *option,
+                      const char *value);
 /* Appends the options whose value contains the text, as " name" each. */
 void settings_append_mentions(const struct setup *s, const char *file, const char *text,
                               struct text *names);
@@ -285,6 +291,10 @@ bool local_postgres_create_database(struct setup *s);
 
 /* ---- preflight.c ---- */
 
+/* Checks that files can be written at a path, which need not exist yet, and that its disk has this much free. */
+bool preflight_writable(const char *path, uint64_t free_min);
+/* Whether the path is the directory or lies within it. */
+bool preflight_is_below(const char *path, const char *directory);
 /* Checks that this is root, on a host with systemd and the package. */
 bool preflight_system(const struct setup *s);
 /* Refuses a host that was configured by hand. */
@@ -334,6 +344,8 @@ bool units_start(struct setup *s);
 /* The restarts and the reload of s->pending. */
 void units_describe_restart(struct setup *s, struct text *t);
 bool units_restart(struct setup *s);
+/* Prints the last lines. */
+void units_print_log(const char *unit);
 /* Waits until a service answers at the address, or with a NULL address until the cluster has a leader. */
 bool units_wait(const struct setup *s, const char *unit, const char *address, const char *path);
 /* Waits until each unit of a gateway answers the path with status 200. */
@@ -359,6 +371,9 @@ void host_clear_environment(void);
 bool host_lock_directory(const struct setup *s);
 /* Creates a directory with this mode, and its parents, as far as they are missing. */
 bool host_make_directory(const char *path, mode_t mode);
+/* The same, and gives it to a service's user. */
+bool host_prepare_directory(const struct setup *s, const char *path, const char *owner,
+                            mode_t mode);
 bool host_has_package(const char *name);
 bool host_install_package(const char *name);
 /* The account that a service runs as, under systemd or under `serve`. NULL: it runs as the current user, or the name is

@@ -153,20 +153,6 @@ static void describe_directories(struct setup *s, struct text *t)
     }
 }
 
-static bool prepare_directory(const struct setup *s, const struct directory *d)
-{
-    if (!host_make_directory(d->path, d->mode)) {
-        return false;
-    }
-    const struct passwd *user = host_user(s, d->user);
-    if (user != NULL &&
-        (chmod(d->path, d->mode) != 0 || chown(d->path, user->pw_uid, user->pw_gid) != 0)) {
-        ctl_say("cannot change the owner of %s to %s: %s", d->path, d->user, strerror(errno));
-        return false;
-    }
-    return true;
-}
-
 static bool write_drop_in(const struct setup *s)
 {
     struct text t = TEXT_INIT;
@@ -181,7 +167,8 @@ static bool prepare_directories(struct setup *s)
 {
     struct directory list[4];
     for (size_t i = 0, count = list_directories(s, list); i < count; i++) {
-        if (!is_prepared(s, &list[i]) && !prepare_directory(s, &list[i])) {
+        if (!is_prepared(s, &list[i]) &&
+            !host_prepare_directory(s, list[i].path, list[i].user, list[i].mode)) {
             return false;
         }
     }

@@ -71,6 +71,12 @@ void units_list(enum service_kind kind, struct words *units)
 
 /* ---- waiting ---- */
 
+void units_print_log(const char *unit)
+{
+    (void)host_run(HOST_WORDS("journalctl", "--no-pager", "-o", "cat", "-n", "10", "-u", unit),
+                   NULL);
+}
+
 bool units_wait(const struct setup *s, const char *unit, const char *address, const char *path)
 {
     uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
@@ -80,9 +86,7 @@ bool units_wait(const struct setup *s, const char *unit, const char *address, co
             ctl_say("%s did not become ready%s", unit,
                     s->uses_systemd ? ". Its log ends with:" : "");
             if (s->uses_systemd) {
-                (void)host_run(
-                    HOST_WORDS("journalctl", "--no-pager", "-o", "cat", "-n", "10", "-u", unit),
-                    NULL);
+                units_print_log(unit);
             }
             ctl_hint("holdfastctl check");
             return false;
