@@ -38,8 +38,9 @@ struct settings {
 };
 
 static struct settings held;
-static struct version jwks_version; /* that was read last */
-static char summary[256];           /* of the secrets in force, for the log */
+static const struct tls_server *served_tls; /* the gateway's, which has taken it from `held` */
+static struct version jwks_version;         /* that was read last */
+static char summary[256];                   /* of the secrets in force, for the log */
 
 /* ---- the parts ---- */
 
@@ -133,10 +134,14 @@ static bool check_https_options(void)
     return true;
 }
 
-/* An expired certificate can be renewed only while the gateway runs and answers the authority's challenges. */
+/* An expired certificate can be renewed only while the gateway runs and answers the authority's challenges. It never
+ * replaces a valid one. */
 static struct tls_server *open_certificate(void)
 {
-    return tls_server_open(given.tls_cert_file, given.tls_key_file, given.acme_dir != NULL);
+    const struct tls_server *current = held.tls != NULL ? held.tls : served_tls;
+    bool has_valid = current != NULL && tls_server_expires_ms(current) > clock_wall_ms();
+    return tls_server_open(given.tls_cert_file, given.tls_key_file,
+                           given.acme_dir != NULL && !has_valid);
 }
 
 /* Sets *tls, to NULL if the options ask for plain HTTP. Returns 0, or -1 after logging. */
@@ -323,6 +328,7 @@ void settings_use_certificate(struct gateway *g)
 {
     tls_server_close(g->http.tls);
     g->http.tls = held.tls;
+    served_tls = held.tls;
     held.tls = NULL;
 }
 

@@ -176,7 +176,7 @@ def test_check_reports_the_certificate(stage):
 
 
 def test_an_expired_certificate_can_be_renewed(stage):
-    """The gateway starts with it if it answers challenges, and does not take one up while it watches the files."""
+    """The gateway starts with it if it answers challenges, but never replaces a valid one with it."""
     def expiry():
         metrics = plain(stage, "/metrics", listener="admin").body  # a TLS client would refuse the certificate
         return float(re.search(rb"(?m)^holdfast_tls_certificate_expiry\S* (.*)", metrics)[1])
@@ -193,10 +193,12 @@ def test_an_expired_certificate_can_be_renewed(stage):
     stage.start_gateway("--listen-redirect", "127.0.0.1:0", "--acme-dir", acme)
     stage.ports["redirect"] = int(stage.gateway.wait_for(r"listening kind=redirect .*port=(\d+)")[1])
     assert plain(stage, CHALLENGES + "token").body == b"proof"
+    stage.gateway.reload(" reloaded ")
     issue(stage, "tls", 90, 89)
     assert wait_until(lambda: expiry() > time.time(), every_s=0.1)
     issue(stage, "tls", 90, -1)
     stage.gateway.wait_for("expired at.*the previous certificate stays in use")
+    stage.gateway.reload("not reloaded: the certificate")
     stage.expect(200, "GET", "/livez")
     issue(stage, "tls", 90, 89)
 
