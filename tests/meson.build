@@ -2,6 +2,7 @@ cmocka = dependency('cmocka')
 
 subdir('support')
 subdir('generator')
+subdir('fairness')
 foreach folder : ['base', 'proto', 'engine', 'raft', 'storage', 'server', 'gateway', 'relay', 'tools', 'chaos']
   subdir('unit' / folder)
 endforeach

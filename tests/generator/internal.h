@@ -140,4 +140,22 @@ void make_note(struct generator *g, struct command *c);
 void make_revocation(struct generator *g, struct command *c);
 void make_erasure(struct generator *g, struct command *c);
 
+/* ---- the greedy profile; these return how many commands they made, or 0 if the state does not allow the move ---- */
+
+struct greedy_move {
+    uint8_t weight;
+    uint32_t needs; /* a set of enum greedy_feature */
+    uint32_t (*make)(struct generator *g, uint32_t features, struct command *out);
+};
+uint32_t make_greedy_move(struct generator *g, uint32_t features, const struct greedy_move *moves,
+                          size_t count, struct command *out);
+
+/* greedy_staff.c */
+uint32_t make_staff_move(struct generator *g, uint32_t features, struct command *out);
+
+/* greedy_buyer.c */
+bool holds_units(const struct order_view *o);
+/* Order lines to exchange the order for. Returns how many there are. */
+uint8_t bargain_lines(struct generator *g, const struct order_view *o, struct command_line *lines);
+
 #endif

@@ -6,9 +6,9 @@ sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../
   'sim_reign.c', 'sim_founding.c', 'sim_campaign.c', 'sim_check.c', 'sim_disk.c', 'sim_log.c', 'machine_chain.c', 'machine_engine.c',
   'sim_database.c', 'sim_database_faults.c', 'sim_statements.c', 'sql/copy.c', 'sim_rows.c', 'sim_prune.c', 'sim_persister.c', 'sim_replies.c',
   'workload/commands.c', 'workload/kits.c', 'workload/sim_recall.c',
-  'books/books.c', 'books/money.c', 'books/prices.c', 'books/units.c', 'books/reached.c',
+  'books/books.c', 'books/fairness.c', 'books/money.c', 'books/prices.c', 'books/units.c', 'books/reached.c',
   'sim_trace.c', 'sim_shrink.c', sim_commit,
-  dependencies: [raft_dep, engine_dep, engine_model_dep, generator_dep, migrate_dep, base, threads], include_directories: root_inc)
+  dependencies: [raft_dep, engine_dep, engine_model_dep, fairness_dep, generator_dep, migrate_dep, base, threads], include_directories: root_inc)
 
 # The suite sim is in the default stage, sim-long in the stage faults.
 # 1,600 seeds in slices that may run in parallel, about 2 minutes of processor time in all; every 25th is
@@ -52,7 +52,7 @@ test('sim finds disk-watch', sim, suite: 'sim', timeout: 300,
     '--quiet'])
 # What the persister, the database or the engine would have to get wrong, each found by its own check.
 foreach guard : [['watermark', 'check_moved', 20], ['commit', '', 20],
-                 ['row', 'check_moved', 20], ['replies', 'compare', 40]]
+                 ['row', 'check_moved', 20], ['replies', 'compare', 40], ['fairness', 'check_fairness', 20]]
   test('sim finds ' + guard[0], sim, suite: 'sim', timeout: 400,
     args: ['--machine', 'engine', '--disable-guard', guard[0], '--count', guard[2].to_string(),
       '--expect-violation', '--expect-check', guard[1], '--quiet'])

@@ -74,6 +74,7 @@ struct sim_options {
     bool edge_open;        /* messages of older connections, and copies, are delivered */
     bool log_shortens;     /* what a log refuses it cuts off instead */
     bool disk_unwatched;   /* nobody leaves a disk that is silent, nor ends */
+    bool fair_in_format_5; /* tests/fairness checks a format that lacks its rules */
     bool founding;         /* sim_founding.c */
     bool founding_unasked; /* nodes begin a cluster without asking who has data */
     uint64_t faults;       /* of these a seed may choose */
@@ -149,6 +150,7 @@ struct sim;
 struct sim_request;
 struct sim_database;
 struct sim_replies;
+struct sim_fairness;
 struct sim_persister;
 
 struct sim_node {
@@ -266,6 +268,7 @@ struct sim {
     struct sim_stats stats;
     uint64_t client_sequence;
     struct sim_database *database; /* NULL: none */
+    struct sim_fairness *fairness; /* NULL: not checked in this run */
     struct sim_replies *replies;   /* NULL: not compared in this run */
     uint32_t fault_number, database_fault_number;
     struct sim_request *pending; /* of clients, without an answer */

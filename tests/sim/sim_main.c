@@ -163,9 +163,10 @@ static bool disable_own_guard(const char *name)
         const char *name;
         bool *off;
     } own[] = {
-        {"clocks", &options.clocks_deaf},      {"edge", &options.edge_open},
-        {"recovery", &options.log_shortens},   {"disk-watch", &options.disk_unwatched},
-        {"replies", &options.replies_altered}, {"founding", &options.founding_unasked},
+        {"clocks", &options.clocks_deaf},        {"edge", &options.edge_open},
+        {"recovery", &options.log_shortens},     {"disk-watch", &options.disk_unwatched},
+        {"replies", &options.replies_altered},   {"founding", &options.founding_unasked},
+        {"fairness", &options.fair_in_format_5},
     };
     for (size_t i = 0; i < sizeof own / sizeof own[0]; i++) {
         if (strcmp(own[i].name, name) == 0) {

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "raft/driver_internal.h"
 #include "server/health/disk_guard.h"
+#include "tests/sim/books/fairness.h"
 #include "tests/sim/sim_database.h"
 #include "tests/sim/sim_replies.h"
 
@@ -67,6 +68,7 @@ static void effect_apply(void *ctx, const struct record_header *record)
     sim_check_digest(n, record->index, machine->digest(n->machine));
     sim_database_applied(n);
     sim_replies_applied(n, record, machine->answers(n->machine));
+    sim_fairness_applied(n, record);
     if (n->checkpointing) {
         machine->slice(n->machine);
     }

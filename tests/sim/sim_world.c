@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "tests/sim/books/fairness.h"
 #include "tests/sim/sim_database.h"
 #include "tests/sim/sim_replies.h"
 #include "tests/sim/sim_shrink.h"
@@ -201,6 +202,7 @@ void sim_run(const struct sim_options *options, struct sim_stats *stats, uint64_
     sim_clock_init(s);
     sim_database_create(s);
     sim_replies_create(s);
+    sim_fairness_create(s);
     sim_network_start(s);
     for (unsigned i = 0; i < s->swarm.nodes; i++) {
         s->nodes[i].waits = options->founding;
@@ -229,6 +231,7 @@ void sim_run(const struct sim_options *options, struct sim_stats *stats, uint64_
     sim_clients_close(s);
     sim_database_close(s);
     sim_replies_close(s);
+    sim_fairness_close(s);
     drop_events(s);
     free(s->history.entries);
     free(s->history.leaders);

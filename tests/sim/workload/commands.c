@@ -5,6 +5,7 @@
 
 #include "engine/state/status.h"
 #include "proto/format.h"
+#include "tests/generator/greedy.h"
 #include "tests/sim/sim_machine.h"
 #include "tests/sim/workload/workload.h"
 
@@ -16,6 +17,7 @@
 #define KEYS_PER_BATCH     8
 
 bool sim_machine_engine_persisted;
+uint32_t sim_workload_greedy_from = UINT32_MAX;
 
 static const uint8_t weights[GENERATOR_WEIGHTS] = {
     [COMMAND_SKU_PUT] = 30,
@@ -128,7 +130,9 @@ static void add(struct batch_builder *b, const struct command *c)
 static void add_step(struct generator *g, struct batch_builder *b)
 {
     static struct command step[GENERATOR_STEP_MAX];
-    uint32_t count = generator_step(g, weights, step);
+    bool greedy = g->format >= sim_workload_greedy_from && generator_one_in(g, 3);
+    uint32_t count =
+        greedy ? generator_greedy_step(g, GREEDY_ALL, step) : generator_step(g, weights, step);
     for (struct command *c = step; c < step + count; c++) {
         if (c->kind == COMMAND_PERSIST_ACK && sim_machine_engine_persisted) {
             generator_command(g, COMMAND_ORDER_PLACE, c);

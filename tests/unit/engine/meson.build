@@ -14,8 +14,10 @@ engine_model_dep = declare_dependency(link_with: engine_model_lib, dependencies:
 property = executable('property', 'property.c',
   'compare/books.c', 'compare/checkpoints.c', 'compare/events.c', 'compare/orders.c', 'compare/run.c', 'compare/sales.c',
   'random/commands.c', 'random/orders.c',
-  dependencies: [engine_dep, engine_test_dep, engine_model_dep, generator_dep])
+  dependencies: [engine_dep, engine_test_dep, engine_model_dep, fairness_dep, generator_dep])
 test('engine-property', property, suite: 'unit', timeout: 120)
+test('engine-property-greedy', property, suite: 'unit', timeout: 120,
+  args: ['--fair-from', '5', '--expect-unfair', '1', '--count', '60', '--steps', '300'])
 test('engine-structures',
   executable('structures', 'structures.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 120)

@@ -1,12 +1,15 @@
 /* Property test: the engine against model.c, on random sequences of commands.
  *
- *     property [--seed N] [--count N] [--steps N]
+ *     property [--seed N] [--count N] [--steps N] [--fair-from FORMAT] [--expect-unfair 1]
  *
  * Each seed picks tiny limits and mixes all commands, replays, reused keys and unknown ids. After
  * every batch: every reply, every view, all events, the next deadline and the figures equal the
  * model's; engine_check finds nothing; a second engine, loaded from a checkpoint some time ago, has
  * the same digest. Checkpoints are taken in slices while commands go on, some of them fail. A
- * failing seed is printed with what to run to see it again. */
+ * failing seed is printed with what to run to see it again.
+ *
+ * From FAIRNESS_FORMAT on, or the format of --fair-from, some runs have greedy buyers, and tests/fairness
+ * checks all. With --expect-unfair its violations are counted, and each of its properties must have one. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,11 +19,16 @@
 #include "engine/checkpoint.h"
 #include "engine/state/stats.h"
 #include "proto/command/batch.h"
+#include "proto/format.h"
+#include "tests/fairness/fairness.h"
 #include "tests/unit/engine/apply.h"
 #include "tests/unit/engine/compare/run.h"
 #include "tests/unit/rounds.h"
 
 static uint64_t seed_now; /* read by the handler */
+static uint32_t fair_from = FAIRNESS_FORMAT;
+static bool expect_unfair;
+static uint64_t unfair[FAIRNESS_RULES];
 
 /* A CHECK of the engine has said what is wrong, not where. */
 static void handle_abort(int signal_number)
@@ -90,12 +98,41 @@ static void compare_state(struct run *r)
     }
 }
 
+static void check_fairness(void *context, enum fairness_rule rule, const char *text)
+{
+    unfair[rule]++;
+    if (!expect_unfair) {
+        fail(context, "%s from format %u: %s", fairness_rule_name(rule), fair_from, text);
+    }
+}
+
+static bool was_broken(const char *property)
+{
+    uint64_t count = 0;
+    for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
+        if (strncmp(fairness_rule_name(rule), property, strlen(property)) == 0) {
+            printf("%-24s %" PRIu64 "\n", fairness_rule_name(rule), unfair[rule]);
+            count += unfair[rule];
+        }
+    }
+    return count > 0;
+}
+
 /* ---- a run ---- */
 
 static void take_reply(void *ctx, uint32_t position, const struct reply *reply)
 {
     struct reply *replies = ctx;
     replies[position] = *reply;
+}
+
+static void apply(struct run *r, const void *batch, size_t size)
+{
+    if (r->fairness != NULL) {
+        fairness_apply(r->fairness, r->engine, r->index, batch, size, take_reply, r->got);
+    } else {
+        engine_apply(r->engine, r->index, batch, size, take_reply, r->got);
+    }
 }
 
 static void one_batch(struct run *r)
@@ -123,7 +160,7 @@ static void one_batch(struct run *r)
     }
     model_end_batch(r->model, count);
     size_t size = batch_end(&b, batch_time);
-    engine_apply(r->engine, r->index, buffer, size, take_reply, r->got);
+    apply(r, buffer, size);
     if (r->second != NULL) {
         engine_apply(r->second, r->index, buffer, size, take_reply, r->got_second);
         engine_settle(r->engine, below(r, 6));
@@ -186,6 +223,11 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
     CHECK(r->model != MAP_FAILED);
     random_commands_init(&r->random, seed, r->model);
     init(r);
+    if (fair_from <= FORMAT_NEWEST) {
+        r->fairness = fairness_create((struct fairness_options){
+            .from_format = fair_from, .report = check_fairness, .context = r});
+        r->random.greedy_from = seed % 3 == 0 ? fair_from : 0;
+    }
     for (r->step = 1; r->step <= steps; r->step++) {
         one_batch(r);
         compare_state(r);
@@ -204,6 +246,7 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
         end_checkpoint(r);
     }
     uint64_t digest = engine_digest(r->engine);
+    fairness_destroy(r->fairness);
     engine_destroy(r->engine);
     engine_destroy(r->second);
     munmap(r->model, sizeof *r->model);
@@ -223,13 +266,18 @@ int main(int argc, char **argv)
             count = value;
         } else if (strcmp(argv[i], "--steps") == 0) {
             steps = value;
+        } else if (strcmp(argv[i], "--fair-from") == 0) {
+            fair_from = (uint32_t)value;
+        } else if (strcmp(argv[i], "--expect-unfair") == 0) {
+            expect_unfair = value != 0;
         }
     }
     uint64_t digests = 0;
     for (uint64_t i = 0; i < count; i++) {
         digests += run_seed(seed + i, steps);
     }
-    print_coverage(count >= 1000);
+    print_coverage(count >= 1000 && !expect_unfair);
+    CHECK(!expect_unfair || (was_broken("progress") && was_broken("value") && was_broken("order")));
     CHECK(run_seed(seed, steps) == run_seed(seed, steps)); /* nothing but the seed decides */
     printf("%" PRIu64 " sequences of %" PRIu64 " batches from seed %" PRIu64 ", digests %016" PRIx64
            "\n",

@@ -31,6 +31,7 @@ struct run {
     struct random_commands random;
     struct engine *engine, *second; /* second: loaded from a checkpoint, follows */
     struct model *model;
+    struct fairness *fairness; /* NULL: no format of this program is checked */
     uint64_t index;
     struct reply got[BATCH_MAX], got_second[BATCH_MAX];
     struct reply wanted[BATCH_MAX];

@@ -2,6 +2,7 @@
 #include "tests/unit/engine/random/commands.h"
 
 #include "proto/format.h"
+#include "tests/generator/greedy.h"
 
 static const char *const skus[] = {"A", "B", "C", "sku:with:a:longer:name:than:the:others"};
 static const char *const kits[] = {"K1", "K2", "K3"};
@@ -140,6 +141,11 @@ static void begin_step(struct random_commands *r)
     if (r->history_count > 0 && generator_one_in(g, 8)) {
         *first = r->history[generator_below(g, r->history_count)];
         generator_rephrase(g, first);
+        return;
+    }
+    if (r->greedy_from != 0 && g->format >= r->greedy_from && g->format >= GREEDY_FORMAT &&
+        !generator_one_in(g, 6)) {
+        r->step_count = generator_greedy_step(g, GREEDY_ALL, r->step);
         return;
     }
     bool themed = r->theme != THEME_ALL && !generator_one_in(g, 4);

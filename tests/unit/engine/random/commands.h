@@ -22,10 +22,11 @@ struct random_commands {
     const struct model *model;
     int64_t time_ms; /* replicated; the user's to move */
     enum theme theme;
-    uint32_t format;   /* that the run raises to first */
-    uint32_t kits;     /* SKUs with parts that are created before the first sale */
-    bool lone;         /* the cluster has no database */
-    uint32_t prepared; /* steps of the preparation so far */
+    uint32_t format;      /* that the run raises to first */
+    uint32_t kits;        /* SKUs with parts that are created before the first sale */
+    bool lone;            /* the cluster has no database */
+    uint32_t greedy_from; /* the format from which most steps are greedy; 0: none */
+    uint32_t prepared;    /* steps of the preparation so far */
     struct command step[GENERATOR_STEP_MAX];
     uint32_t step_count, step_next;
     struct command history[RANDOM_HISTORY_MAX];

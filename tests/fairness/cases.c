@@ -1,0 +1,397 @@
+/* Small stories in format 5, with the rules that the checker must report for each. A story that breaks a rule has a twin that
+ * differs in one respect and breaks none. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "base/check.h"
+#include "engine/views.h"
+#include "tests/fairness/search/script.h"
+
+#define HOLD_MS    100
+#define TIMEOUT_MS 10000
+#define CLOSES_MS  100000
+
+#define RULE(rule) (1u << (rule))
+#define STAFF      "k:test"
+
+static struct script script;
+static struct trial trial;
+static int64_t now_ms;
+
+static const struct command_line nothing = {.quantity = 0};
+
+static struct command_line units(uint32_t quantity, const char *sku)
+{
+    return (struct command_line){.sku = str_from(sku), .quantity = quantity};
+}
+
+/* ---- commands; each has a batch of its own ---- */
+
+static struct reply submit(const char *scope, struct command c)
+{
+    char key[16];
+    snprintf(key, sizeof key, "key-%u", script.count);
+    c.scope = str_from(scope);
+    c.key = str_from(key);
+    assert_true(script_add(&script, script.count + 1, now_ms, &c));
+    trial_continue(&trial, &script);
+    return trial.reply;
+}
+
+static uint64_t succeed(const char *scope, struct command c)
+{
+    struct reply reply = submit(scope, c);
+    assert_string_equal(result_code((enum result)reply.result), result_code(RESULT_OK));
+    return reply.order;
+}
+
+static void wait_ms(int64_t duration_ms)
+{
+    now_ms += duration_ms;
+    assert_true(script_add(&script, script.count + 1, now_ms, NULL));
+    trial_continue(&trial, &script);
+}
+
+static void deliver(const char *sku, int64_t units)
+{
+    succeed(STAFF, (struct command){.kind = COMMAND_STOCK_ADJUST,
+                                    .stock_adjust = {.sku = str_from(sku), .delta = units}});
+}
+
+/* A, B and C have no stock yet, and P is another offer of the pool A. */
+static void begin(uint32_t orders_max)
+{
+    const struct command_limits limits = {.skus_max = 4,
+                                          .sales_max = 2,
+                                          .users_max = 8,
+                                          .eligibilities_max = 8,
+                                          .orders_max = orders_max,
+                                          .idempotency_max = 64,
+                                          .leases_max = 1,
+                                          .events_max = 128,
+                                          .expiries_per_batch_max = 8,
+                                          .idempotency_retention_ms = CLOSES_MS};
+    const char *const skus[] = {"A", "B", "C"};
+    script.count = 0;
+    now_ms = 1000;
+    trial_begin(&trial);
+    succeed("sys", (struct command){.kind = COMMAND_INIT, .init = {.shards = 1, .limits = limits}});
+    succeed("sys", (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {5}});
+    for (size_t i = 0; i < ARRAY_COUNT(skus); i++) {
+        succeed(STAFF, (struct command){.kind = COMMAND_SKU_PUT, .sku_put.sku = str_from(skus[i])});
+    }
+    const struct sku_parts parts = {.count = 1,
+                                    .items = {{.sku = STR_LITERAL("A"), .quantity = 1}}};
+    succeed(STAFF, (struct command){.kind = COMMAND_SKU_PUT,
+                                    .sku_put = {.sku = STR_LITERAL("P"), .parts = parts}});
+}
+
+/* Ends the story. decided: a rule that must have had something to decide. */
+static void expect(enum fairness_rule decided, uint32_t broken)
+{
+    assert_true(fairness_decisions(trial.checker, decided) > 0);
+    assert_int_equal(trial.broken, broken);
+    trial_end(&trial);
+}
+
+enum { A, B, C, P, OFFERS };
+
+/* It is open, and offers everything at 1000. */
+static struct command_sale usual_sale(const char *id)
+{
+    const char *const skus[OFFERS] = {"A", "B", "C", "P"};
+    struct command_sale d = {.id = str_from(id),
+                             .expected_version = COMMAND_VERSION_ANY,
+                             .currency = "EUR",
+                             .closes_ms = CLOSES_MS,
+                             .buyer_exchange_until = 2 * (int64_t)CLOSES_MS,
+                             .payment_timeout_ms = TIMEOUT_MS,
+                             .orders_per_user_max = 9,
+                             .offers_count = OFFERS};
+    for (int i = 0; i < OFFERS; i++) {
+        d.offers[i] = (struct command_offer){
+            .sku = str_from(skus[i]), .unit_price = 1000, .units_per_order_max = 99};
+    }
+    return d;
+}
+
+static void put(const struct command_sale *d)
+{
+    succeed(STAFF, (struct command){.kind = COMMAND_SALE_PUT, .sale_put = *d});
+}
+
+static void control(enum command_kind kind)
+{
+    succeed(STAFF, (struct command){.kind = kind,
+                                    .sale_control = {.sale = STR_LITERAL("s"),
+                                                     .expected_version = COMMAND_VERSION_ANY}});
+}
+
+/* A buyer is given as the scope "u:NAME". */
+static struct str user_of(const char *buyer)
+{
+    return str_from(buyer + 2);
+}
+
+static struct command order(const char *buyer, struct command_line first,
+                            struct command_line second)
+{
+    return (struct command){.kind = COMMAND_ORDER_PLACE,
+                            .order_place = {.sale = STR_LITERAL("s"),
+                                            .user = user_of(buyer),
+                                            .lines_count = second.quantity > 0 ? 2 : 1,
+                                            .lines = {first, second}}};
+}
+
+static uint64_t reserve(const char *buyer, struct command_line line)
+{
+    return succeed(buyer, order(buyer, line, nothing));
+}
+
+static uint64_t buy(const char *buyer, struct command_line first, struct command_line second)
+{
+    uint64_t id = succeed(buyer, order(buyer, first, second));
+    const struct command c = {
+        .kind = COMMAND_PAYMENT_REPORT,
+        .payment = {.order = id, .amount = trial.reply.amount, .currency = "EUR"}};
+    return succeed("pay", c);
+}
+
+static void enter(const char *buyer, const char *sale, struct command_line wish)
+{
+    succeed(buyer, (struct command){
+                       .kind = COMMAND_LINE_ENTER,
+                       .line = {.sale = str_from(sale), .user = user_of(buyer), .wish = wish}});
+}
+
+static void leave(const char *buyer)
+{
+    succeed(buyer, (struct command){.kind = COMMAND_LINE_LEAVE,
+                                    .line = {.sale = STR_LITERAL("s"), .user = user_of(buyer)}});
+}
+
+/* Staff waive the difference. */
+static uint64_t exchange(const char *scope, uint64_t id, struct command_line first,
+                         struct command_line second)
+{
+    return succeed(
+        scope, (struct command){.kind = COMMAND_ORDER_EXCHANGE,
+                                .order_exchange = {.order = id,
+                                                   .restock = true,
+                                                   .waive_difference = strcmp(scope, STAFF) == 0,
+                                                   .lines_count = second.quantity > 0 ? 2 : 1,
+                                                   .lines = {first, second}}});
+}
+
+static int64_t refund(uint64_t id, struct command_line line)
+{
+    succeed(STAFF,
+            (struct command){.kind = COMMAND_ORDER_REFUND,
+                             .order_refund = {.order = id, .lines_count = 1, .lines = {line}}});
+    return trial.reply.amount;
+}
+
+/* ---- progress ---- */
+
+/* Two units are free, and one is unpaid. */
+static struct command_sale begin_with_hold(uint32_t orders_max)
+{
+    struct command_sale d = usual_sale("s");
+    begin(orders_max);
+    d.line_hold_ms = HOLD_MS;
+    put(&d);
+    deliver("A", 3);
+    reserve("u:cy", units(1, "A"));
+    return d;
+}
+
+static void test_hold_needs_a_request_that_can_be_filled(void **state)
+{
+    (void)state;
+    for (uint32_t wanted = 3; wanted <= 4; wanted++) {
+        begin_with_hold(16);
+        enter("u:ann", "s", units(wanted, "A"));
+        assert_int_equal(submit("u:bob", order("u:bob", units(1, "A"), nothing)).result,
+                         RESULT_SOLD_OUT);
+        expect(PROGRESS_UNFILLABLE, wanted == 4 ? RULE(PROGRESS_UNFILLABLE) : 0);
+    }
+}
+
+static void test_hold_is_not_renewed(void **state)
+{
+    (void)state;
+    for (int renews = 0; renews <= 1; renews++) {
+        begin_with_hold(16);
+        enter("u:ann", "s", units(3, "A"));
+        (void)submit("u:bob", order("u:bob", units(1, "A"), nothing));
+        wait_ms(HOLD_MS - 1);
+        if (renews) {
+            leave("u:ann");
+            enter("u:ann", "s", units(3, "A"));
+        }
+        wait_ms(HOLD_MS / 2);
+        assert_int_equal(submit("u:bob", order("u:bob", units(1, "A"), nothing)).result,
+                         renews ? RESULT_SOLD_OUT : RESULT_OK);
+        expect(PROGRESS_OVERDUE, renews ? RULE(PROGRESS_OVERDUE) : 0);
+    }
+}
+
+static void test_hold_ends_with_its_offer(void **state)
+{
+    (void)state;
+    for (int withdrawn = 0; withdrawn <= 1; withdrawn++) {
+        struct command_sale d = begin_with_hold(16);
+        enter("u:ann", "s", units(3, "P"));
+        d.offers_count = withdrawn ? P : OFFERS;
+        put(&d);
+        enter("u:bob", "s", units(1, "A"));
+        expect(PROGRESS_NO_HOLD, withdrawn ? RULE(PROGRESS_NO_HOLD) : 0);
+    }
+}
+
+static void assert_waiting(const char *buyer)
+{
+    struct entry_view entry;
+    assert_true(engine_get_entry(trial.engine, STR_LITERAL("s"), user_of(buyer), &entry));
+    assert_int_equal(entry.state, ENTRY_WAITING);
+}
+
+static void test_pause_and_lack_of_room_are_exempt(void **state)
+{
+    (void)state;
+    for (int paused = 0; paused <= 1; paused++) {
+        begin_with_hold(2);
+        enter("u:ann", "s", units(3, "A"));
+        enter("u:bob", "s", units(1, "A"));
+        if (paused) {
+            control(COMMAND_SALE_PAUSE);
+        } else {
+            deliver("B", 1);
+            reserve("u:di", units(1, "B"));
+        }
+        wait_ms(3 * (int64_t)HOLD_MS);
+        wait_ms(3 * (int64_t)HOLD_MS);
+        assert_waiting("u:bob");
+        expect(PROGRESS_OVERDUE, 0);
+    }
+}
+
+/* ---- value ---- */
+
+static struct command_sale begin_with_stock(void)
+{
+    struct command_sale d = usual_sale("s");
+    begin(16);
+    deliver("A", 9);
+    deliver("B", 9);
+    deliver("C", 9);
+    put(&d);
+    return d;
+}
+
+static void test_price_rise_buys_no_more_units(void **state)
+{
+    (void)state;
+    for (int paid_less = 0; paid_less <= 1; paid_less++) {
+        struct command_sale d = begin_with_stock();
+        d.offers[A].unit_price = paid_less ? 1000 : 3000;
+        put(&d);
+        uint64_t id = buy("u:ann", units(1, "A"), nothing);
+        d.offers[A].unit_price = 3000;
+        put(&d);
+        exchange("u:ann", id, units(3, "B"), nothing);
+        expect(VALUE_MORE_UNITS, paid_less ? RULE(VALUE_MORE_UNITS) : 0);
+    }
+}
+
+static void test_order_line_that_stays_keeps_its_price(void **state)
+{
+    (void)state;
+    for (int rises = 0; rises <= 1; rises++) {
+        struct command_sale d = begin_with_stock();
+        uint64_t id = buy("u:ann", units(1, "A"), units(1, "B"));
+        d.offers[B].unit_price = d.offers[C].unit_price = rises ? 3000 : 1000;
+        put(&d);
+        id = exchange("u:ann", id, units(1, "A"), units(1, "C"));
+        assert_int_equal(refund(id, units(1, "C")), rises ? 1500 : 1000);
+        expect(VALUE_REPRICED, rises ? RULE(VALUE_REPRICED) | RULE(VALUE_REFUND) : 0);
+    }
+}
+
+static void test_waived_units_refund_nothing(void **state)
+{
+    (void)state;
+    for (int stays = 0; stays <= 1; stays++) {
+        begin_with_stock();
+        uint64_t id = buy("u:ann", units(1, "A"), nothing);
+        id = exchange(STAFF, id, stays ? units(1, "A") : units(1, "B"), units(1, "C"));
+        assert_int_equal(refund(id, units(1, "C")), 500);
+        expect(VALUE_REFUND, stays ? RULE(VALUE_REFUND) : 0);
+    }
+}
+
+/* ---- order ---- */
+
+static void test_nobody_passes_an_entry_that_fits(void **state)
+{
+    (void)state;
+    for (uint32_t wanted = 2; wanted <= 3; wanted++) {
+        for (int by_turn = 0; by_turn <= 1; by_turn++) {
+            struct command_sale d = usual_sale("s");
+            enum fairness_rule rule = by_turn ? ORDER_TURN : ORDER_DIRECT;
+            begin(16);
+            d.offers[P].oversell_allowance = 1;
+            put(&d);
+            deliver("A", 1);
+            enter("u:ann", "s", units(wanted, "P"));
+            if (by_turn) {
+                enter("u:bob", "s", units(1, "A"));
+            } else {
+                reserve("u:bob", units(1, "A"));
+            }
+            expect(rule, wanted == 2 ? RULE(rule) | RULE(PROGRESS_NO_HOLD) : 0);
+        }
+    }
+}
+
+static void test_exchange_leaves_the_units_of_the_next_sale(void **state)
+{
+    (void)state;
+    for (int64_t delivered = 1; delivered <= 2; delivered++) {
+        struct command_sale d = usual_sale("s");
+        begin(16);
+        put(&d);
+        deliver("A", 1);
+        uint64_t id = buy("u:ann", units(1, "A"), nothing);
+        control(COMMAND_SALE_CLOSE);
+        d = usual_sale("next");
+        d.allocation = ALLOCATION_LINE;
+        d.opens_ms = CLOSES_MS / 2;
+        put(&d);
+        enter("u:bob", "next", units(1, "B"));
+        deliver("B", delivered);
+        exchange("u:ann", id, units(1, "B"), nothing);
+        expect(ORDER_EXCHANGE_EARLY, delivered == 1 ? RULE(ORDER_EXCHANGE_EARLY) : 0);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_hold_needs_a_request_that_can_be_filled),
+        cmocka_unit_test(test_hold_is_not_renewed),
+        cmocka_unit_test(test_hold_ends_with_its_offer),
+        cmocka_unit_test(test_pause_and_lack_of_room_are_exempt),
+        cmocka_unit_test(test_price_rise_buys_no_more_units),
+        cmocka_unit_test(test_order_line_that_stays_keeps_its_price),
+        cmocka_unit_test(test_waived_units_refund_nothing),
+        cmocka_unit_test(test_nobody_passes_an_entry_that_fits),
+        cmocka_unit_test(test_exchange_leaves_the_units_of_the_next_sale),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,83 @@
+/* The entries of all waiting lines. The checker ranks them itself: by the order of the replies that made them, or by the
+ * published formula of a draw. */
+#include <sodium.h>
+#include <stdio.h>
+
+#include "tests/fairness/internal.h"
+
+void entries_add(struct fairness *f, const struct reply *reply)
+{
+    const struct command *c = &f->command;
+    bool entered = c->kind == COMMAND_LINE_ENTER ||
+                   (c->kind == COMMAND_ORDER_PLACE && (reply->flags & REPLY_ENTERED) != 0);
+    if (!entered || (reply->flags & REPLY_EXISTED) != 0) {
+        return;
+    }
+    f->entries = array_grow(f->entries, f->entries_count, sizeof *f->entries);
+    f->entries[f->entries_count++] = (struct entry){.id = reply->token,
+                                                    .sale = name_copy(command_about(c)),
+                                                    .user = name_copy(command_user(c))};
+}
+
+/* docs/guides/waiting-line.md, "Verify a draw". */
+static uint64_t rank_in_draw(const struct sale_view *sale, uint64_t entry)
+{
+    char text[DRAW_TEXT_SIZE_MAX + ID_SIZE_MAX + 32];
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    int size = snprintf(text, sizeof text, "%.*s\n%.*s\n%016" PRIx64, STR_ARGS(sale->draw_value),
+                        STR_ARGS(sale->id), entry);
+    crypto_hash_sha256(hash, (const uint8_t *)text, (unsigned)size);
+    uint64_t rank = 0;
+    for (size_t i = 0; i < sizeof rank; i++) {
+        rank = rank << 8 | hash[i];
+    }
+    return rank;
+}
+
+static void entry_read(const struct engine *e, struct entry *x, uint64_t arrival)
+{
+    struct entry_view v;
+    struct sale_view sale;
+    if (!engine_get_entry(e, name_str(&x->sale), name_str(&x->user), &v) || v.id != x->id) {
+        x->state = ENTRY_NONE;
+        return;
+    }
+    x->state = v.state;
+    x->order = v.order;
+    if (v.state != ENTRY_WAITING && v.state != ENTRY_ORDERED) {
+        return;
+    }
+    const struct command_line wish = {.sku = v.sku, .quantity = v.quantity};
+    CHECK(engine_get_sale(e, v.sale, &sale));
+    CHECK(request_read(e, &sale, v.user, wish, &x->request));
+    x->rank = x->request.drawn ? rank_in_draw(&sale, x->id) : arrival;
+}
+
+void entries_read(struct fairness *f)
+{
+    for (size_t i = 0; i < f->entries_count; i++) {
+        entry_read(f->engine, &f->entries[i], i);
+    }
+}
+
+/* An entry that is over waits again if its sale is extended, or its offer returns. */
+void entries_trim(struct fairness *f)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < f->entries_count; i++) {
+        if (f->entries[i].state == ENTRY_WAITING || f->entries[i].state == ENTRY_OVER) {
+            f->entries[kept++] = f->entries[i];
+        }
+    }
+    f->entries_count = kept;
+}
+
+bool entry_is_active(const struct entry *x)
+{
+    return x->state == ENTRY_WAITING && x->request.selling;
+}
+
+bool entry_precedes(const struct entry *a, const struct entry *b)
+{
+    return str_equal(a->request.sale, b->request.sale) && a->rank < b->rank;
+}

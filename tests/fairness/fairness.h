@@ -1,0 +1,45 @@
+/* fairness: checks the properties progress, value and order while an engine applies batches. README.md states them. The checker
+ * reads commands, replies and views, and shares no logic with the engine or its reference model. */
+#ifndef TESTS_FAIRNESS_FAIRNESS_H
+#define TESTS_FAIRNESS_FAIRNESS_H
+
+#include "engine/engine.h"
+
+/* The first data format that must keep the properties. Earlier formats are final, and break them. */
+#define FAIRNESS_FORMAT 6u
+
+enum fairness_rule {
+    PROGRESS_NO_HOLD,
+    PROGRESS_UNFILLABLE,
+    PROGRESS_OVERDUE,
+    VALUE_UNPAID_ORDER,
+    VALUE_REPRICED,
+    VALUE_MORE_UNITS,
+    VALUE_CREATED,
+    VALUE_REFUND,
+    ORDER_DIRECT,
+    ORDER_TURN,
+    ORDER_EXCHANGE,
+    ORDER_EXCHANGE_EARLY,
+    FAIRNESS_RULES,
+};
+const char *fairness_rule_name(enum fairness_rule rule); /* "progress/overdue" */
+
+struct fairness_options {
+    uint32_t from_format; /* violations under earlier formats are not reported */
+    /* Is called for each violation, and may return. The text is lent until then. */
+    void (*report)(void *context, enum fairness_rule rule, const char *text);
+    void *context;
+};
+
+struct fairness *fairness_create(struct fairness_options options);
+void fairness_destroy(struct fairness *f);
+
+/* Calls engine_apply, and checks what it does. A checker must see every batch of one engine that follows COMMAND_INIT. */
+void fairness_apply(struct fairness *f, struct engine *e, uint64_t index, const void *batch,
+                    size_t size, engine_reply_cb reply, void *reply_context);
+
+/* How often the rule had something to decide, with either verdict. */
+uint64_t fairness_decisions(const struct fairness *f, enum fairness_rule rule);
+
+#endif

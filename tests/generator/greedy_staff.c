@@ -1,0 +1,299 @@
+/* greedy_staff: what staff and the payment platform do while the greedy buyers act. A sale changes in one respect at a time, and
+ * prices divide each other, so that many exchanges are even. */
+#include <string.h>
+
+#include "tests/generator/greedy.h"
+#include "tests/generator/internal.h"
+
+#define OFFERS_MAX      6
+#define UNITS_PER_ORDER 100
+
+static void begin_as_staff(struct generator *g, enum command_kind kind, struct command *c)
+{
+    *c = (struct command){.kind = kind, .scope = STR_LITERAL("k:test"), .key = new_key(g)};
+}
+
+/* ---- sales ---- */
+
+static int64_t some_unit_price(struct generator *g)
+{
+    static const int64_t prices[] = {1000, 1000, 1000, 1000, 500, 2000, 3000, 3000, 333, 0};
+    return prices[below(g, ARRAY_COUNT(prices))];
+}
+
+static uint32_t some_allowance(struct generator *g, uint32_t features)
+{
+    return (features & GREEDY_ALLOWANCES) != 0 && one_in(g, 2) ? 1 + below(g, 3) : 0;
+}
+
+static uint64_t some_hold(struct generator *g, uint32_t features)
+{
+    bool holds = (features & GREEDY_HOLDS) != 0 && !one_in(g, 6);
+    return holds ? 1 + below(g, g->population.timeout_ms / 2) : 0;
+}
+
+/* Adds nothing if it chooses a SKU that does not exist or is on offer. */
+static void add_offer(struct generator *g, uint32_t features, struct command_sale *d)
+{
+    const struct generator_population *p = &g->population;
+    struct sku_view v;
+    bool kit = (features & GREEDY_KITS) != 0 && one_in(g, 2);
+    struct command_offer offer = {.sku = some_of(g, kit ? p->kits : p->skus),
+                                  .units_per_order_max = UNITS_PER_ORDER};
+    for (uint32_t i = 0; i < d->offers_count; i++) {
+        if (str_equal(d->offers[i].sku, offer.sku)) {
+            return;
+        }
+    }
+    if (d->offers_count < OFFERS_MAX && engine_get_sku(g->engine, offer.sku, &v)) {
+        offer.unit_price = some_unit_price(g);
+        offer.oversell_allowance = some_allowance(g, features);
+        d->offers[d->offers_count++] = offer;
+    }
+}
+
+static void set_allocation(struct generator *g, struct command_sale *d)
+{
+    d->allocation = (uint8_t)below(g, ALLOCATION_MAX + 1);
+    if (d->allocation == ALLOCATION_DRAW) {
+        d->draws_ms = g->now_ms + 1 + below(g, g->population.timeout_ms);
+        d->draw_source = STR_LITERAL("dice");
+    }
+}
+
+/* Some sales open later, and buyers can exchange until long after the end. */
+static uint32_t create_sale(struct generator *g, uint32_t features, struct command *out)
+{
+    const struct generator_population *p = &g->population;
+    struct command_sale *d = &out->sale_put;
+    begin_as_staff(g, COMMAND_SALE_PUT, out);
+    d->id = some_of(g, p->sales);
+    if (engine_has_sale(g->engine, d->id)) {
+        return 0;
+    }
+    memcpy(d->currency, "EUR", sizeof d->currency);
+    d->opens_ms = g->now_ms + (one_in(g, 2) ? below(g, p->sale_ms / 2) : 0);
+    d->closes_ms = d->opens_ms + p->timeout_ms + 1 + below(g, p->sale_ms);
+    d->buyer_exchange_until = d->closes_ms + p->sale_ms;
+    d->payment_timeout_ms = p->timeout_ms / 2 + below(g, p->timeout_ms);
+    d->late_payment = (uint8_t)below(g, 2);
+    d->eligibility_required = one_in(g, 8);
+    d->orders_per_user_max = one_in(g, 4) ? 1 + below(g, 2) : 20;
+    d->line_hold_ms = some_hold(g, features);
+    if ((features & GREEDY_LINES) != 0) {
+        set_allocation(g, d);
+    }
+    for (uint32_t tries = 2 + below(g, 2 * OFFERS_MAX); tries > 0; tries--) {
+        add_offer(g, features, d);
+    }
+    return d->offers_count > 0 ? 1 : 0;
+}
+
+/* Makes the command that puts a sale as it is. Returns NULL if there is none. */
+static struct command_sale *put_again(struct generator *g, struct command *c)
+{
+    struct sale_view v;
+    struct command_sale *d = &c->sale_put;
+    if (!find_sale(g, NULL, &v) || v.phase == SALE_CLOSED) {
+        return NULL;
+    }
+    begin_as_staff(g, COMMAND_SALE_PUT, c);
+    d->id = v.id;
+    d->expected_version = COMMAND_VERSION_ANY;
+    d->draw_source = keep(g, v.draw_source);
+    memcpy(d->currency, v.currency, sizeof d->currency);
+#define COPY(kind, member, ...) d->member = v.member;
+    SALE_OPTIONS(COPY)
+#undef COPY
+    for (const struct offer_view *o = v.offers; o < v.offers + v.offers_count; o++) {
+        d->offers[d->offers_count++] =
+            (struct command_offer){.sku = keep(g, o->sku),
+                                   .unit_price = o->unit_price,
+                                   .units_per_order_max = o->units_per_order_max,
+                                   .oversell_allowance = o->oversell_allowance};
+    }
+    return d;
+}
+
+/* One or two offers get a new price. */
+static uint32_t change_prices(struct generator *g, uint32_t features, struct command *out)
+{
+    struct command_sale *d = put_again(g, out);
+    (void)features;
+    if (d == NULL) {
+        return 0;
+    }
+    int64_t price = some_unit_price(g);
+    for (int i = 0; i < 2; i++) {
+        d->offers[below(g, d->offers_count)].unit_price = price;
+    }
+    return 1;
+}
+
+static uint32_t change_offers(struct generator *g, uint32_t features, struct command *out)
+{
+    struct command_sale *d = put_again(g, out);
+    if (d == NULL) {
+        return 0;
+    }
+    if (d->offers_count > 1 && one_in(g, 2)) {
+        uint32_t gone = below(g, d->offers_count);
+        d->offers[gone] = d->offers[--d->offers_count];
+        return 1;
+    }
+    /* An offer that returns at another price is a change of its price. */
+    if ((features & GREEDY_PRICE_CHANGES) != 0) {
+        add_offer(g, features, d);
+    }
+    return 1;
+}
+
+static uint32_t change_terms(struct generator *g, uint32_t features, struct command *out)
+{
+    struct command_sale *d = put_again(g, out);
+    if (d == NULL) {
+        return 0;
+    }
+    struct command_offer *offer = &d->offers[below(g, d->offers_count)];
+    switch (below(g, 4)) {
+    case 0:
+        offer->oversell_allowance = some_allowance(g, features);
+        break;
+    case 1:
+        offer->units_per_order_max = one_in(g, 2) ? 1 + below(g, 3) : UNITS_PER_ORDER;
+        break;
+    case 2:
+        d->line_hold_ms = some_hold(g, features);
+        break;
+    default:
+        d->closes_ms += below(g, g->population.sale_ms / 2);
+        break;
+    }
+    return 1;
+}
+
+/* Mostly what lets the sale go on. */
+static uint32_t control_sale(struct generator *g, uint32_t features, struct command *out)
+{
+    struct sale_view v;
+    enum command_kind kind = COMMAND_SALE_RESUME;
+    (void)features;
+    if (!find_sale(g, NULL, &v) || v.phase == SALE_CLOSED) {
+        return 0;
+    }
+    if (awaits_draw(&v)) {
+        begin_as_staff(g, COMMAND_SALE_DRAW, out);
+        out->sale_draw.sale = v.id;
+        out->sale_draw.value = new_key(g);
+        return 1;
+    }
+    if (v.phase != SALE_PAUSED) {
+        if (!one_in(g, 8)) {
+            return 0;
+        }
+        kind = one_in(g, 4) ? COMMAND_SALE_CLOSE : COMMAND_SALE_PAUSE;
+    }
+    begin_as_staff(g, kind, out);
+    out->sale_control.sale = v.id;
+    out->sale_control.expected_version = COMMAND_VERSION_ANY;
+    return 1;
+}
+
+/* ---- stock and orders ---- */
+
+static uint32_t change_stock(struct generator *g, uint32_t features, struct command *out)
+{
+    struct str sku = some_of(g, g->population.skus);
+    (void)features;
+    if (one_in(g, 8)) {
+        begin_as_staff(g, COMMAND_STOCK_WRITE_OFF, out);
+        out->stock_write_off.sku = sku;
+        out->stock_write_off.units = 1 + below(g, 2);
+        return 1;
+    }
+    begin_as_staff(g, COMMAND_STOCK_ADJUST, out);
+    out->stock_adjust.sku = sku;
+    out->stock_adjust.delta = one_in(g, 8) ? -1 : 1 + (int64_t)below(g, g->population.delivery_max);
+    return 1;
+}
+
+static uint32_t pay(struct generator *g, uint32_t features, struct command *out)
+{
+    struct order_view o;
+    (void)features;
+    if (!find_order(g, one_in(g, 8) ? EXPIRED : UNPAID, false, NULL, &o)) {
+        return 0;
+    }
+    *out = (struct command){.kind = COMMAND_PAYMENT_REPORT, .scope = STR_LITERAL("pay")};
+    pay_order(g, &o, out);
+    return 1;
+}
+
+static uint32_t set_extras(struct generator *g, uint32_t features, struct command *out)
+{
+    struct order_view o;
+    struct extras *x = &out->order_describe.extras;
+    (void)features;
+    if (!find_order(g, UNPAID, false, NULL, &o)) {
+        return 0;
+    }
+    begin_as_staff(g, COMMAND_ORDER_DESCRIBE, out);
+    out->order_describe.order = o.id;
+    out->order_describe.sets_extras = true;
+    if (one_in(g, 2)) {
+        x->items[x->count++] = (struct extra){.label = STR_LITERAL("delivery"), .amount = 490};
+    }
+    if (x->count == 0 || one_in(g, 2)) {
+        x->items[x->count++] = (struct extra){.label = STR_LITERAL("voucher"), .amount = -900};
+    }
+    return 1;
+}
+
+/* A buyer returns one unit. After an exchange, either order may be named. */
+static uint32_t refund_unit(struct generator *g, uint32_t features, struct command *out)
+{
+    struct order_view o;
+    (void)features;
+    if (!find_order(g, PAID, false, holds_units, &o)) {
+        return 0;
+    }
+    begin_as_staff(g, COMMAND_ORDER_REFUND, out);
+    out->order_refund.order = o.paid_with != 0 && one_in(g, 2) ? o.paid_with : o.id;
+    out->order_refund.restock = !one_in(g, 4);
+    out->order_refund.lines_count = 1;
+    out->order_refund.lines[0].sku = o.lines[below(g, o.lines_count)].sku;
+    out->order_refund.lines[0].quantity = 1;
+    return 1;
+}
+
+static uint32_t exchange_for_buyer(struct generator *g, uint32_t features, struct command *out)
+{
+    struct order_view o;
+    if (!find_order(g, one_in(g, 5) ? UNPAID : PAID, false, holds_units, &o)) {
+        return 0;
+    }
+    begin_as_staff(g, COMMAND_ORDER_EXCHANGE, out);
+    out->order_exchange.order = o.id;
+    out->order_exchange.restock = !one_in(g, 4);
+    out->order_exchange.waive_difference = (features & GREEDY_WAIVERS) != 0 && one_in(g, 2);
+    out->order_exchange.user = one_in(g, 4) ? some_user(g) : NO_TEXT;
+    out->order_exchange.lines_count = bargain_lines(g, &o, out->order_exchange.lines);
+    return out->order_exchange.lines_count > 0 ? 1 : 0;
+}
+
+uint32_t make_staff_move(struct generator *g, uint32_t features, struct command *out)
+{
+    static const struct greedy_move moves[] = {
+        {.weight = 8, .make = create_sale},
+        {.weight = 5, .make = change_prices, .needs = GREEDY_PRICE_CHANGES},
+        {.weight = 2, .make = change_offers, .needs = GREEDY_OFFER_CHANGES},
+        {.weight = 1, .make = change_terms},
+        {.weight = 8, .make = control_sale},
+        {.weight = 4, .make = change_stock},
+        {.weight = 12, .make = pay},
+        {.weight = 4, .make = set_extras, .needs = GREEDY_EXTRAS},
+        {.weight = 6, .make = refund_unit},
+        {.weight = 6, .make = exchange_for_buyer, .needs = GREEDY_STAFF_EXCHANGES},
+    };
+    return make_greedy_move(g, features, moves, ARRAY_COUNT(moves), out);
+}
