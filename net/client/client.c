@@ -169,6 +169,7 @@ static void learn_status(struct client *c, struct client_node *node,
     node->ready = s->ready;
     node->passes_on = s->passes_on;
     node->serves_backup = s->serves_backup;
+    node->paces_audit_log = s->paces_audit_log;
     node->startup_phase = s->startup_phase;
     node->startup_done = s->startup_done;
     node->startup_total = s->startup_total;

@@ -102,9 +102,15 @@ static void frame_release(struct client *c, struct client_frame *f)
 }
 
 /* Takes as many queued commands as one frame holds, from the head. Returns how many, and their
- * size. */
+ * size. A frame has one author. A leader that does not pace the audit log gets such commands one by one, or its ring of
+ * entries would overflow before they are copied. */
 static uint32_t measure_frame(const struct client *c, size_t *commands_size, uint64_t *deadline_ms)
 {
+    const struct command_author *author = TAILQ_FIRST(&c->queue)->author;
+    const uint32_t count_max =
+        author == NULL || c->leader->paces_audit_log ? CLIENT_FRAME_COMMANDS_MAX : 1;
+    const size_t size_max = CLIENT_FRAME_BYTES_MAX - SUBMIT_REQUEST_HEAD_MAX -
+                            (author != NULL ? REQUEST_AUTHOR_SIZE_MAX : 0);
     uint32_t count = 0;
     *commands_size = 0;
     *deadline_ms = 0;
@@ -112,9 +118,7 @@ static uint32_t measure_frame(const struct client *c, size_t *commands_size, uin
     TAILQ_FOREACH(r, &c->queue, beside)
     {
         size_t size = submit_request_command_size(r->size);
-        bool alone = r->author != NULL || (count > 0 && TAILQ_FIRST(&c->queue)->author != NULL);
-        if (count == CLIENT_FRAME_COMMANDS_MAX || (count > 0 && alone) ||
-            *commands_size + size > CLIENT_FRAME_BYTES_MAX - SUBMIT_REQUEST_HEAD_MAX) {
+        if (count == count_max || r->author != author || *commands_size + size > size_max) {
             break;
         }
         *commands_size += size;

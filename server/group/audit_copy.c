@@ -15,6 +15,8 @@ struct audit_copy {
     uint64_t next_ms;
     uint64_t copied;      /* the newest id that PostgreSQL is known to have */
     uint64_t progress_ms; /* when entries were last copied, or none could be expected to; 0: idle */
+    uint64_t advanced_ms; /* the same, but an outage of the server does not count */
+    bool is_advancing;    /* within AUDIT_COPY_PATIENCE_MS */
 };
 
 struct audit_copy *audit_copy_create(const struct group *g)
@@ -57,10 +59,20 @@ static bool is_server_away(const struct group *g)
            !status.connected;
 }
 
-static bool has_backlog(const struct audit_copy *c)
+/* The entries that the engine has and PostgreSQL lacks. */
+static uint64_t count_waiting(const struct audit_copy *c)
 {
-    struct audit_view next;
-    return engine_read_audit_log_after(c->group->engine, c->copied, &next, 1) > 0;
+    struct audit_view next, newest;
+    if (engine_read_audit_log_after(c->group->engine, c->copied, &next, 1) == 0) {
+        return 0;
+    }
+    CHECK(engine_read_audit_log(c->group->engine, 0, &newest, 1) == 1);
+    return newest.number - next.number + 1;
+}
+
+bool audit_copy_is_behind(const struct audit_copy *c, uint64_t queued)
+{
+    return c->is_advancing && count_waiting(c) + queued >= AUDIT_COPY_WAITING_MAX;
 }
 
 bool audit_copy_write_stuck(const struct audit_copy *c, uint64_t now_ms, struct text *lines)
@@ -83,15 +95,20 @@ void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
     if (c->writer == NULL || !is_needed(c->group)) {
         audit_copy_end(c);
         c->progress_ms = 0;
+        c->is_advancing = false;
         return;
     }
     bool ready = audit_writer_tick(c->writer, now_ms, &copied),
          advanced = ready && copied != c->copied;
     c->copied = ready ? copied : c->copied;
-    if (c->progress_ms == 0 || advanced || !has_backlog(c) || is_server_away(c->group)) {
+    uint64_t waiting = count_waiting(c);
+    if (c->progress_ms == 0 || advanced || waiting == 0) {
+        c->progress_ms = c->advanced_ms = now_ms;
+    } else if (is_server_away(c->group)) {
         c->progress_ms = now_ms;
     }
-    if (ready && now_ms >= c->next_ms) {
+    c->is_advancing = now_ms < c->advanced_ms + AUDIT_COPY_PATIENCE_MS;
+    if (ready && (now_ms >= c->next_ms || waiting >= ARRAY_COUNT(entries))) {
         size_t count = engine_read_audit_log_after(e, copied, entries, ARRAY_COUNT(entries));
         audit_writer_put(c->writer, entries, count, now_ms);
         c->next_ms = count < ARRAY_COUNT(entries) ? now_ms + AUDIT_COPY_MS : now_ms;

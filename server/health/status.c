@@ -111,6 +111,7 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->term = info.term;
     m->leader_id = g->leader_id;
     m->takes_operator_notes = true;
+    m->paces_audit_log = true;
     m->passes_on = n->pass_on != NULL && pass_on_offers(n->pass_on);
     m->last_index = info.last_index;
     m->commit_index = info.commit_index;

@@ -26,6 +26,7 @@
 #include "proto/format.h"
 #include "proto/node/submit_frame.h"
 #include "proto/node/submit_times.h"
+#include "server/group/audit_copy.h"
 #include "server/group/hold.h"
 #include "server/group/recalls.h"
 #include "server/health/disk_guard.h"
@@ -216,6 +217,9 @@ static void session_submit(struct session *s, struct submit_request *r)
                                "a Submit has 1 to 4096 commands, for group 0");
         return;
     }
+    const struct submit_queue_stats *queue = submit_queue_stats(n->group->queue);
+    bool must_wait = r->has_author && r->count > 1 && !passes_on &&
+                     audit_copy_is_behind(n->group->audit_copy, queue->queued + queue->in_flight);
     struct frame_work *f = check_malloc(sizeof *f + r->count * sizeof f->outcomes[0]);
     f->session = s;
     f->id = r->id;
@@ -241,6 +245,7 @@ static void session_submit(struct session *s, struct submit_request *r)
     for (uint32_t i = 0; submit_request_next(r, &command, &size); i++) {
         Holdfast__Status status =
             !rights_allow_encoded(s->rights, command, size) ? HOLDFAST__STATUS__STATUS_FORBIDDEN
+            : must_wait                                     ? HOLDFAST__STATUS__STATUS_BUSY
             : passes_on
                 ? pass_on_command(n->pass_on, &f->work, i, command, size, r->timeout_ms, author)
                 : take_command(s, &f->work, i, command, size, author, by_program);

@@ -14,7 +14,7 @@
 
 #include "engine/views.h"
 
-#define AUDIT_WRITER_ENTRIES_MAX 256 /* in one statement */
+#define AUDIT_WRITER_ENTRIES_MAX 2048 /* in one statement */
 
 struct audit_writer;
 /* Does not connect yet. url: lent until it is destroyed. */

@@ -265,6 +265,14 @@ class AuditLog(unittest.TestCase):
         self.cluster.ctl(*erase, "--yes", status=REFUSED)
         self.assertEqual(len(self.cluster.ctl("audit-log", "--limit", 2, "-o", "plain").stdout.splitlines()), 2)
 
+    def test_a_file_overwrites_no_entry(self):
+        """The nodes keep 16,384 entries, and can write them faster than PostgreSQL."""
+        self.start_with_database(1)
+        self.cluster.shop("sale", "A", 10)
+        users = "".join(f"{i}\n" for i in range(50000))
+        self.assertEqual(self.cluster.ctl_json("eligibility", "grant", "sale", "--file", "-", stdin=users)["granted"], 50000)
+        self.wait_stored(self.cluster.ctl_json("audit-log", "--limit", 1)[0]["number"])
+
 
 if __name__ == "__main__":
     require_postgres()

@@ -25,6 +25,7 @@
 #include "server/group/reads/order_reads.h"
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/schema/migrate.h"
+#include "storage/postgres/writer/audit_writer.h"
 #include "tests/unit/engine/apply.h"
 
 #define DEADLINE_MS 120000 /* of one wait: only so that a hang ends */
@@ -196,7 +197,7 @@ static void test_all_come_once(void **unused)
     (void)unused;
     struct audit_copy *c = audit_copy_create(&group), *former = audit_copy_create(&group);
     own_database(HOME);
-    act_often(1000); /* several statements */
+    act_often(2 * AUDIT_WRITER_ENTRIES_MAX + 1); /* several statements */
     copy_all(c);
     act_often(10);
     copy_all(c);
@@ -405,6 +406,22 @@ static void test_a_stuck_copy_is_reported(void **unused)
     audit_copy_destroy(c);
 }
 
+static void test_bulk_changes_wait_for_a_copy_that_advances(void **unused)
+{
+    (void)unused;
+    struct audit_copy *c = audit_copy_create(&group);
+    uint64_t now_ms = clock_monotonic_ms();
+    own_database(HOME);
+    act_often(AUDIT_COPY_WAITING_MAX - 1);
+    audit_copy_tick(c, now_ms); /* it only begins to connect */
+    assert_false(audit_copy_is_behind(c, 0));
+    assert_true(audit_copy_is_behind(c, 1));
+    audit_copy_end(c);
+    audit_copy_tick(c, now_ms + AUDIT_COPY_PATIENCE_MS);
+    assert_false(audit_copy_is_behind(c, 1));
+    audit_copy_destroy(c);
+}
+
 /* ---- reading ---- */
 
 static struct text page; /* what came */
@@ -607,6 +624,7 @@ int main(int argc, char **argv)
         TEST(test_latin1),
         TEST(test_a_cut_character),
         TEST(test_a_stuck_copy_is_reported),
+        TEST(test_bulk_changes_wait_for_a_copy_that_advances),
         TEST(test_memory_and_postgres_say_the_same),
         TEST(test_c_and_sql_erase_the_same_staff),
     };

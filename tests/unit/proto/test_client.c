@@ -26,6 +26,37 @@ static void test_joined(void **state)
     stop(c);
 }
 
+/* Returns how many frames carry five commands of one author, five of another, and five of nobody. */
+static uint32_t count_frames_of_authors(bool leader_paces)
+{
+    static const struct command_author authors[] = {{{"", 0}, {"ann", 3}, {"", 0}},
+                                                    {{"", 0}, {"bob", 3}, {"", 0}}};
+    static struct request many[15];
+    struct client *c = start(0, 0);
+    nodes[0].paces_audit_log = leader_paces;
+    assert_int_equal(submit_wait(c, &many[0], 1, true, PATIENCE), CLIENT_OK);
+    uint32_t before = nodes[0].frames;
+    for (uint32_t i = 0; i < ARRAY_COUNT(many); i++) {
+        encode(&many[i], 10 + i, true);
+        assert_int_equal(submit(c, &many[i], PATIENCE), CLIENT_OK);
+        client_submit_author(&many[i].submit, i < 10 ? &authors[i / 5] : NULL);
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(many); i++) {
+        run_until(&many[i].done);
+        assert_int_equal(many[i].index, 10 + i);
+    }
+    uint32_t frames = nodes[0].frames - before;
+    stop(c);
+    return frames;
+}
+
+static void test_joined_by_author(void **state)
+{
+    (void)state;
+    assert_int_equal(count_frames_of_authors(true), 3);
+    assert_int_equal(count_frames_of_authors(false), 11);
+}
+
 static void test_follows_hint_and_poll(void **state)
 {
     (void)state;
@@ -296,6 +327,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_joined),
+        cmocka_unit_test(test_joined_by_author),
         cmocka_unit_test(test_follows_hint_and_poll),
         cmocka_unit_test(test_leader_dies),
         cmocka_unit_test(test_frozen_leader),
