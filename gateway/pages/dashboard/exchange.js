@@ -54,7 +54,8 @@ export async function exchange(order, name, sum) {
     if (!givesBack && !handsOver) return await tell("Nothing was changed", "Choose another article or another buyer.") && ""
     const priceOf = all => all.reduce((total, line) => total + prices.get(line.sku) * line.quantity, 0)
     const difference = priceOf(lines) - priceOf(held), waives = paid && difference > 0
-    const restock = await confirm(`Exchange ${name}?`, `${handsOver ? user : "The buyer"} gets a new order for ${list(lines.map(line => articleOf(line, sale)))}. ${aboutMoney(order, difference, sum)}`,
+    const loss = handsOver ? `${order.user_id} loses ${list(held.map(line => articleOf(line, sale)))}. ` : ""
+    const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${list(lines.map(line => articleOf(line, sale)))}. ${aboutMoney(order, difference, sum)}`,
         waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over",
         paid && givesBack ? { label: "What becomes of the units that come back?", options: [["yes", "On sale again"], ["no", "Not for sale again"]] } : undefined)
     const done = restock && await change(`/v1/orders/${order.order_id}/exchange`,

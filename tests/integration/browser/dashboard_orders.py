@@ -3,6 +3,7 @@
 Usage: dashboard_orders.py BUILD
 """
 import json
+import re
 
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
@@ -62,6 +63,7 @@ def check_exchanges(driver, c):
     question, second = exchange(driver, c, first, ["adult", "child"], "", "Exchange")
     assert "€18.00 less" in question and "Now refund €16.20" in text_of(driver, ".find p"), question  # less a tenth
     question, third = exchange(driver, c, second, ["adult", "adult"], "bob", "Waive €18.00 and exchange")
+    assert re.match(r"ann loses adult.* child\. bob gets", question, re.I), question
     shown = facts(driver)
     assert (shown["Buyer"], shown["Exchanged from"], shown["Paid with"]) == ("bob", second, first), shown
 
