@@ -17,6 +17,7 @@
 #include "tools/ctl/core/context.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/host_config.h"
+#include "tools/ctl/core/money.h"
 #include "tools/ctl/help/pages.h"
 
 static size_t terminal_width(void)
@@ -32,6 +33,7 @@ static struct output make_output(const struct ctl *ctl)
     return (struct output){
         .format = strcmp(format, "json") == 0    ? OUTPUT_JSON
                   : strcmp(format, "plain") == 0 ? OUTPUT_PLAIN
+                  : strcmp(format, "csv") == 0   ? OUTPUT_CSV
                                                  : OUTPUT_TABLE,
         .color = !ctl_given(ctl, "no-color") && (no_color == NULL || no_color[0] == '\0') &&
                  (term == NULL || strcmp(term, "dumb") != 0) && isatty(STDOUT_FILENO),
@@ -122,7 +124,8 @@ int main(int argc, char **argv)
         start_log(&ctl);
         ctl.output = make_output(&ctl);
         ctl.timeout_ms = ctl_value(&ctl, "timeout")->u64;
-        status = ctl.arguments.command->run(&ctl);
+        status = money_convert_options(&ctl);
+        status = status == CTL_OK ? ctl.arguments.command->run(&ctl) : status;
         ctl_close(&ctl);
         break;
     }

@@ -11,6 +11,7 @@ import shlex
 import harness
 from cluster import Cluster
 from holdfastctl import REFUSED, USAGE
+from terminal import Terminal
 
 GUIDE = harness.ROOT / "docs/guides/kits.md"
 OPEN = "--currency EUR --opens now --closes +2h"
@@ -65,7 +66,7 @@ def extras(s):
     assert (shown["AMOUNT"], shown["GOODS"], shown["EXTRAS"]) == ("19.90", "20.00", "Delivery=4.90 'Code A=B'=-5.00"), shown
     assert s.json("support", f"order set {order} --reference R-1 --extra Tax=380")["amount"] == 2380
     assert s.json("support", f"order set {order} --extra Voucher=-2001", REFUSED)["code"] == "TOTAL_BELOW_ZERO"
-    for bad in ("Delivery", "Delivery=4.90", "=1", "Tax=--1", "Tax=100000000001", "x" * 48 + "=1", "'' --extra Tax=1",
+    for bad in ("Delivery", "Delivery=4.900", "=1", "Tax=--1", "Tax=100000000001", "x" * 48 + "=1", "'' --extra Tax=1",
                 "a=1" + " --extra a=1" * 8):
         s.run("support", f"order set {order} --extra {bad}", USAGE)
 
@@ -171,6 +172,61 @@ def audit_log(s):
     assert not {"cat", "dan"} & set(re.findall(r"\w+", others)), cheaper
 
 
+def amounts(s):
+    sale = "sale put prices --opens now --closes +2h"
+    for currency, price, minor_units, shown in (("EUR", "149", 149, "1.49"), ("eur", "149.00", 14900, "149.00"),
+                                                ("EUR", "149,5,max=2", 14950, "149.50"), ("JPY", "149", 149, "149"),
+                                                ("KWD", "1.500", 1500, "1.500"), ("KWD", "1,5", 1500, "1.500")):
+        table = s.run("manager", f"{sale} --currency {currency} --offer programme={price}").stdout
+        assert table.split()[-4:] == ["CURRENCY", currency.upper(), "OFFERS", f"programme={shown}"], table
+        assert s.json("manager", "sale get prices")["offers"][0]["unit_price"] == minor_units
+    for currency, price in (("EUR", "1.000"), ("EUR", "1,000.00"), ("EUR", "1."), ("EUR", "1000000000.01"), ("JPY", "1.0"),
+                            ("KWD", "1,500"), ("XAU", "1.0"), ("EUR", "9" * 19 + ".0")):
+        s.run("manager", f"{sale} --currency {currency} --offer programme={price}", USAGE)
+
+    # The currency is that of the sale or of the order, here with three decimal places.
+    changed = s.json("manager", "sale put prices --offer programme=2.00")
+    assert list(changed) == ["id", "phase", "version", "log_index", "replayed"], changed
+    order = s.json("gateway", "order place prices --user gus --line programme --extra Delivery=0.49")
+    assert order["amount"] == 2490, order
+    assert s.json("support", f"order set {order['id']} --extra Voucher=-0,5")["amount"] == 1500
+    s.run("finance", f"order pay {order['id']} --amount 1.50 --currency KWD --idempotency-key ch_gus")
+    s.run("finance", f"order refund {order['id']} --amount 0.00", USAGE)  # an amount of 0 would mean everything
+    assert s.json("finance", f"order refund {order['id']} --amount 0.25")["refunded_now"] == 250
+    reported = s.cluster.ctl_json("payment", "refunded", "ch_gus", "--order", order["id"], "--total", "0.75", "--currency", "KWD")
+    assert reported["refunded_amount"] == 750, reported
+
+
+def repeated_options(s):
+    for command, option, limit in (("order place shirts --user hal", "--line m", 16), ("sku put new", "--part m", 8),
+                                   ("order place shirts --user hal --line m", "--extra a=1", 8),
+                                   ("sale put shirts", "--token-claim a", 4), ("outbox retry sink", "1", 64)):
+        for count in (limit + 1, 65):
+            assert f"(at most {limit})" in s.run("manager", command + f" {option}" * count, USAGE).stderr, option
+
+
+def hand_overs(s):
+    def at_terminal(order, options):
+        return Terminal([s.cluster.holdfastctl, "order", "exchange", order, *options.split()], s.cluster.ctl_environment())
+
+    order = s.paid("ida", "--line m=3 --line kids")
+    for answer, status in (("no", 1), ("ida", 0)):
+        terminal = at_terminal(order, "--user jon --line m=2 --line kids")
+        asked = terminal.wait_for("to continue: ")
+        assert "from ida: m=3 kids=1" in asked and "jon does not get these units, which go on sale again: m=1\r" in asked, asked
+        assert s.json("support", f"order get {order}")["replaced_by"] is None
+        terminal.type(answer + "\n")
+        assert terminal.finish()[0] == status
+
+    # Nobody is asked if all units are handed over, and a script is never asked.
+    for options, warns in (("--user kim", False), ("--user lea --line m=2 -o json", True)):
+        order = s.json("support", f"order get {order}")["replaced_by"]
+        status, said = at_terminal(order, options).finish()
+        assert status == 0 and "m=2 kids=1" in said and ("warning" in said) == warns, said
+    order = s.json("support", f"order get {order}")["replaced_by"]
+    assert "leave the stock: m=1" in s.run("support", f"order exchange {order} --user max --line m --no-restock").stderr
+
+
 def main(build):
     with Cluster(build, nodes=1) as c:
         c.stage.wait_ready()
@@ -180,7 +236,7 @@ def main(build):
         for sku in ("m", "silk", "kids", "programme"):
             c.stage.put_sku(sku, 100)
         s.run("manager", f"sale put shirts {OPEN} --offer m=2000 --offer silk=3000 --offer kids=1500")
-        for check in (extras, exchanges, parts, audit_log):
+        for check in (extras, exchanges, parts, audit_log, amounts, repeated_options, hand_overs):
             check(s)
     print("ok")
 

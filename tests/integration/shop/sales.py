@@ -123,6 +123,13 @@ def history():
     assert [(c["version"], c["sku"]) for c in first] == [(1, "thing"), (1, None)], first
     assert first[0]["fields"]["unit_price"] == {"old": None, "new": 100}, first
     assert first[1]["fields"]["currency"] == {"old": None, "new": "EUR"}, first
+    assert "unit_price 1.00 EUR -> 0.90 EUR" in DEMO.ctl("sale", "changes", "next", "-o", "table").stdout
+    assert "unit_price 100 -> 90" in DEMO.ctl("sale", "changes", "next", "-o", "plain").stdout
+    open_sale("dinar", "--offer", "thing=100")
+    ctl("sale", "put", "dinar", "--currency", "KWD")
+    ctl("sale", "put", "dinar", "--offer", "thing=200")
+    table = DEMO.ctl("sale", "changes", "dinar", "-o", "table").stdout
+    assert "0.100 KWD -> 0.200 KWD" in table and "unit_price - -> 100" in table, table  # that price was in another currency
     assert http("GET", "/v1/sales/next/changes")[0] == 401
     assert http("GET", "/v1/sales/none/changes", who="backend")[0] == 404
 

@@ -16,6 +16,7 @@ from holdfastctl import REFUSED, USAGE
 from openapi_schema import Description
 
 GUIDE = harness.ROOT / "docs/guides/shop-system.md"
+MEMBERS_ONLY = ("--eligibility-required", "--eligibility-granted-by", "shop")
 
 
 class Shop:
@@ -226,6 +227,68 @@ def test_grant_from_a_file(shop):
     expect(grant("".join(f"u{i}\n" for i in range(1, 1101)).encode(), status=REFUSED), users=1100, granted=1099, refused=1)
     assert "line 700: u700 was refused: DENYLISTED" in shop.said, shop.said
     assert len(shop.eligible("file")) == 1102
+
+
+def grant_file(shop, sale, text, *options, status=0):
+    path = pathlib.Path(shop.stage.path("members.csv"))
+    path.write_text(text)
+    return shop.ctl("eligibility", "grant", sale, "--file", path, *options, status=status)
+
+
+def test_grant_from_a_column(shop):
+    shop.sale("column", 9, *MEMBERS_ONLY)
+    export = ('Members, spring\n\nCustomer ID;Email Address;Note\n\'9013808660771;ann@example.com;"a;\nb"\n'
+              "'9013808660772;;\n'9013808660773;bob@example.com\n")
+    for options, said in (((), "--column"), (("--column", "Mail"), "no column is named 'Mail'")):
+        grant_file(shop, "column", export.partition("\n")[2], *options, status=USAGE)
+        assert said in shop.said and "A (Customer ID), B (Email Address), C (Note)" in shop.said, shop.said
+    grant_file(shop, "column", "id,ID\n1,2\n", "--column", "id", status=USAGE)
+    shop.ctl("eligibility", "grant", "column", "ann", "--column", "id", status=USAGE)
+    expect(grant_file(shop, "column", export, "--column", "email address"), users=2, granted=2)
+    assert "skipped: line 6\n" in shop.said, shop.said
+    expect(grant_file(shop, "column", export, "--column", "Customer ID"), users=3, granted=3)
+    assert shop.said == ""
+    assert shop.eligible("column") == {"ann@example.com", "bob@example.com", *(f"901380866077{i}" for i in (1, 2, 3))}
+
+    # A list that was printed as CSV is read back unchanged.
+    for user in ("=1+1", "007", 'a "b", c'):
+        shop.ctl("eligibility", "grant", "column", user)
+    listed = shop.cluster.ctl("eligibility", "list", "--sale", "column", "-o", "csv").stdout
+    expect(grant_file(shop, "column", listed, "--column", "user"), users=8, existed=8)
+
+
+def test_improbable_ids_are_granted_with_a_warning(shop):
+    shop.sale("doubts", 9, *MEMBERS_ONLY)
+    for text, said in (("a@example.com\nBob@Example.com\n", "capital letters: line 2 (Bob@Example.com)"),
+                       ("id\n1001.0\n1002.0\n", "changed these ids: line 2 (1001.0), line 3 (1002.0)"),
+                       ("id\n'7001\nmÃ¼ller\n3-Apr\n", "line 2 ('7001), line 3 (mÃ¼ller), line 4 (3-Apr)"),
+                       ("id\nann\nNULL\n", "missing values, but are read as user ids: line 3 (NULL)"),
+                       ("Kunde\nann\nbob\n", "heading, name it with --column: line 1 (Kunde)"),
+                       ("Address1\na@example.com\nb@example.com\n", "heading, name it with --column: line 1 (Address1)"),
+                       ("email\nAnn <a@example.com>\n", "of this list: line 2"),
+                       ("id\n1\n2\nTotal\n", "of this list: line 4 (Total)"),
+                       ("id\n" + "".join(f"{i}.0\n" for i in range(13)), "line 11 (9.0) and 3 more")):
+        grant_file(shop, "doubts", text)
+        assert said in shop.said and shop.said.count("warning") == 1, (text, shop.said)
+    assert {"Bob@Example.com", "1001.0", "NULL", "Kunde"} <= shop.eligible("doubts")
+    for text in ("1001\n1002\n", "K-1\nK-2\n", "user\nann\nbob7\n", "user\nann\nbob7\ncat8\n",
+                 f"a@example.com\n{'b' * 70}@example.com\n"):
+        grant_file(shop, "doubts", text)
+        assert shop.said == "", (text, shop.said)
+
+
+def test_a_grant_warns_if_others_can_order(shop):
+    shop.sale("anybody", 9, "--opens", "-2h")
+    for options, said in (((), "does not require"), (("--eligibility-required",), "request an eligibility themselves"),
+                          (("--open-to-all", "-1h"), "already open to all")):
+        shop.ctl("sale", "put", "anybody", *options)
+        grant_file(shop, "anybody", "1\n2\n")
+        assert said in shop.said, shop.said
+        shop.ctl("eligibility", "grant", "anybody", "3")
+        assert said in shop.said, shop.said
+    shop.ctl(*shop.said.partition("try: holdfastctl ")[2].split())
+    shop.ctl("eligibility", "grant", "anybody", "4")
+    assert shop.said == ""
 
 
 def pair_and_singles(shop, sale, *options):

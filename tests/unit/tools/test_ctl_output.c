@@ -199,6 +199,29 @@ static void money_is_written_for_its_reader(void **state)
     }
 }
 
+static void csv_is_safe_in_a_spreadsheet(void **state)
+{
+    (void)state;
+    char *text = NULL;
+    size_t size = 0;
+    FILE *f = open_memstream(&text, &size);
+    json_t *rows = json_pack("[{s:s, s:i, s:i, s:s}, {s:s, s:I, s:i, s:s}, {s:s}, {s:s}, {s:s}]",
+                             "id", "=1+1", "n", -5, "amount", -490, "currency", "EUR", "id",
+                             "9013808660771", "n", (json_int_t)12345678901234567, "amount", 1500,
+                             "currency", "KWD", "id", "a \"b\",@c\r\n", "id", "007", "id", "-");
+    output_print(&(struct output){OUTPUT_CSV, true, f, 10}, "id=ID, TEXT, n, amount:money", rows);
+    output_print(&(struct output){OUTPUT_CSV, false, f, 0}, "id", json_array());
+    output_print(&(struct output){OUTPUT_CSV, false, f, 0}, "id", json_pack("{s:s}", "id", "one"));
+    fclose(f);
+    assert_string_equal(text, STR_MARK "\"ID, TEXT\",N,AMOUNT\r\n"
+                                       "'=1+1,-5,-4.90\r\n"
+                                       "'9013808660771,'12345678901234567,1.500\r\n"
+                                       "\"a \"\"b\"\",'@c\\x0d\\n\",,\r\n"
+                                       "'007,,\r\n"
+                                       "'-,,\r\n" STR_MARK "ID\r\n" STR_MARK "ID\r\none\r\n");
+    free(text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +234,7 @@ int main(void)
         cmocka_unit_test(one_record_is_a_list_of_titles),
         cmocka_unit_test(a_heading_may_have_a_comma),
         cmocka_unit_test(money_is_written_for_its_reader),
+        cmocka_unit_test(csv_is_safe_in_a_spreadsheet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,7 +46,7 @@ class Completion(unittest.TestCase):
         self.assertIn("--postgres-url", self.complete("audit", "--"))
 
     def test_choices(self):
-        self.assertEqual(self.complete("sku", "list", "--output", ""), {"table", "json", "plain"})
+        self.assertEqual(self.complete("sku", "list", "--output", ""), {"table", "json", "plain", "csv"})
         self.assertEqual(self.complete("sku", "list", "-o", "j"), {"json"})
         self.assertEqual(self.complete("order", "list", "--status", "p"), {"pending_payment", "paid"})
         self.assertEqual(self.complete("webhook", "add", "x", "http://x", "--type", "order.pl"), {"order.placed"})

@@ -225,7 +225,8 @@ static void repeated_options_have_a_limit(void **state)
     close_outcome(&o);
     argv[argc++] = "--offer=a=1";
     assert_int_equal(parse_command_line(argc, argv, environment, &a, &o), PARSE_INVALID);
-    assert_non_null(strstr(text_cstring(&o.message), "too many times"));
+    assert_non_null(
+        strstr(text_cstring(&o.message), "--offer is given too many times (at most 64)"));
     close_outcome(&o);
 }
 

@@ -309,7 +309,7 @@ static const struct ctl_command rows[] = {
         .flags = CTL_REQUIRED},
        {"member", CTL_TEXT, "ID=RAFT/NODE",
         "member of the new cluster, as for holdfastd --member; repeat for each member",
-        .flags = CTL_REQUIRED | CTL_REPEATED},
+        .flags = CTL_REQUIRED | CTL_REPEATED, .repeats_max = 9},
        {"cluster-id", CTL_TEXT, "UUID", "id of the new cluster; the same for all members",
         .flags = CTL_REQUIRED},
        {"first-index", CTL_U64, "INDEX", "first log index of the new cluster; the same for all members",

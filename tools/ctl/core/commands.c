@@ -12,7 +12,7 @@
 
 static const struct ctl_parameter global_options[] = {
     {"output", CTL_CHOICE, "FORMAT", "output format; use json or plain in scripts", .letter = 'o',
-     .choices = "table|json|plain", .initial = "table", .environment = "HOLDFAST_OUTPUT"},
+     .choices = "table|json|plain|csv", .initial = "table", .environment = "HOLDFAST_OUTPUT"},
     {"no-color", CTL_FLAG, NULL,
      "disable colour (also disabled by NO_COLOR and outside a terminal)"},
     {"endpoints", CTL_TEXT, "HOST:PORT,...", "node addresses; one reachable node is enough",

@@ -103,6 +103,14 @@ void ctl_say_more(size_t printed)
     ctl_hint("the same command with --all or a larger --limit");
 }
 
+/* A script has nobody to answer. It is recognised by an output format for programs, by captured output, or by running the
+ * command in the background. */
+bool ctl_can_ask(const struct ctl *ctl)
+{
+    return ctl->output.format == OUTPUT_TABLE && isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) &&
+           tcgetpgrp(STDIN_FILENO) == getpgrp();
+}
+
 /* Also a user's long name where `name` is its short form. */
 static bool names(const char *typed, const char *name)
 {
@@ -151,7 +159,8 @@ enum ctl_exit ctl_confirm(struct ctl *ctl, const char *name, const char *format,
     va_start(arguments, format);
     CHECK(vasprintf(&what, format, arguments) >= 0);
     va_end(arguments);
-    enum ctl_exit rv = ctl_given(ctl, "yes") ? CTL_OK : confirm(ctl, name, what);
+    const struct ctl_value *yes = parse_find(&ctl->arguments, "yes");
+    enum ctl_exit rv = yes != NULL && yes->given ? CTL_OK : confirm(ctl, name, what);
     free(what);
     return rv;
 }

@@ -70,6 +70,9 @@ enum ctl_exit ctl_usage(const struct ctl *ctl, const char *format, ...)
 /* A list ended at --limit. */
 void ctl_say_more(size_t printed);
 
+/* Whether a person is there to answer a question that a script must not get. */
+bool ctl_can_ask(const struct ctl *ctl);
+
 /* Asks before something severe. name: what must be typed, or given by --confirm; format: the sentence
  * of what will happen. Returns CTL_OK to go on. */
 enum ctl_exit ctl_confirm(struct ctl *ctl, const char *name, const char *format, ...)

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/config/options.h"
 #include "proto/record/currency.h"
+#include "tools/sheet/sheet.h"
 
 #define GREEN "\033[32m"
 #define RED   "\033[31m"
@@ -233,18 +234,30 @@ static void append_value(struct text *t, const json_t *value)
     free(dump);
 }
 
-static void append_changes(struct text *t, json_t *changes)
+/* currency: of a price; NULL if it is another value, or if the currency is not known. */
+static void append_changed_value(struct text *t, const json_t *value, const char *currency)
+{
+    char money[MONEY_TEXT_SIZE];
+    if (currency != NULL && json_is_integer(value)) {
+        output_append_harmless(t, money_format(json_integer_value(value), currency, money));
+    } else {
+        append_value(t, value);
+    }
+}
+
+static void append_changes(struct text *t, json_t *changes, const char *currency)
 {
     const char *name, *comma = "";
     json_t *change;
     json_object_foreach(changes, name, change)
     {
+        const char *of_price = strcmp(name, "unit_price") == 0 ? currency : NULL;
         text_appendf(t, "%s", comma);
         output_append_harmless(t, name);
         text_appendf(t, " ");
-        append_value(t, json_object_get(change, "old"));
+        append_changed_value(t, json_object_get(change, "old"), of_price);
         text_appendf(t, " -> ");
-        append_value(t, json_object_get(change, "new"));
+        append_changed_value(t, json_object_get(change, "new"), of_price);
         comma = ", ";
     }
 }
@@ -277,7 +290,7 @@ static void append_cell(struct text *t, const struct column *column, const json_
     } else if (json_is_array(value)) {
         append_array(t, value, currency_of(record, format));
     } else if (json_is_object(value)) {
-        append_changes(t, value);
+        append_changes(t, value, currency_of(record, format));
     } else if (json_is_string(value)) {
         output_append_harmless(t, json_string_value(value));
     } else if (column->cell == CELL_TIME) {
@@ -372,6 +385,43 @@ static void write_plain(const struct output *o, const struct column *columns, si
     }
     fprintf(o->file, "%s\n", text_cstring(&t));
     text_close(&t);
+}
+
+/* The cell of the table, but empty where that has a dash for no value. Amounts and negative numbers stay numbers. */
+static void append_csv_cell(struct text *line, const struct column *column, const json_t *record)
+{
+    const json_t *value = json_object_get(record, column->key);
+    struct text cell = TEXT_INIT;
+    append_cell(&cell, column, record, OUTPUT_TABLE);
+    struct str text = str_from(text_cstring(&cell));
+    if (json_is_integer(value) && (column->cell == CELL_MONEY || json_integer_value(value) < 0)) {
+        text_append_str(line, text);
+    } else if (json_is_string(value) || !str_equal(text, STR_LITERAL("-"))) {
+        sheet_write_cell(line, text);
+    }
+    text_close(&cell);
+}
+
+/* Without the byte order mark, Excel does not read UTF-8. */
+static void write_csv(const struct output *o, const struct column *columns, size_t count,
+                      const json_t *records)
+{
+    bool is_list = json_is_array(records);
+    struct text line = TEXT_INIT;
+    for (size_t i = 0; i < count; i++) {
+        text_appendf(&line, "%s", i > 0 ? "," : STR_MARK);
+        sheet_write_cell(&line, str_from(columns[i].title));
+    }
+    fprintf(o->file, "%s\r\n", text_cstring(&line));
+    for (size_t row = 0; row < (is_list ? json_array_size(records) : 1); row++) {
+        text_clear(&line);
+        for (size_t i = 0; i < count; i++) {
+            text_appendf(&line, "%s", i > 0 ? "," : "");
+            append_csv_cell(&line, &columns[i], is_list ? json_array_get(records, row) : records);
+        }
+        fprintf(o->file, "%s\r\n", text_cstring(&line));
+    }
+    text_close(&line);
 }
 
 /* A table before it is printed: each cell as text, and how wide each column is. */
@@ -496,6 +546,8 @@ void output_print(const struct output *o, const char *columns, json_t *records)
     json_t *record;
     if (o->format == OUTPUT_JSON) {
         write_json(o, records);
+    } else if (o->format == OUTPUT_CSV) {
+        write_csv(o, parsed, count, records);
     } else if (o->format == OUTPUT_TABLE && json_is_array(records)) {
         write_table(o, parsed, count, records);
     } else if (o->format == OUTPUT_TABLE) {

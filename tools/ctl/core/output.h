@@ -2,7 +2,8 @@
  *
  * Commands build JSON records (jansson keeps the order of keys) and say which columns a person
  * wants to see; this writes them. -o json prints the records as they are; -o plain prints one line
- * a record, columns between tabs, no heading; -o table aligns, and has money as people write it.
+ * a record, columns between tabs, no heading; -o table aligns, and has money as people write it;
+ * -o csv has the headings and cells of the table, in a form that a spreadsheet leaves unchanged.
  * Control characters from outside never reach a terminal. */
 #ifndef TOOLS_CTL_OUTPUT_H
 #define TOOLS_CTL_OUTPUT_H
@@ -13,7 +14,7 @@
 
 #include "base/text.h"
 
-enum output_format { OUTPUT_TABLE, OUTPUT_JSON, OUTPUT_PLAIN };
+enum output_format { OUTPUT_TABLE, OUTPUT_JSON, OUTPUT_PLAIN, OUTPUT_CSV };
 
 struct output {
     enum output_format format;

@@ -29,6 +29,14 @@ static int parse_i64(const char *text, int64_t *value)
     return 0;
 }
 
+bool parse_is_decimal(const char *text)
+{
+    size_t whole = strspn(text, "0123456789");
+    uint64_t fraction;
+    return whole >= 1 && whole <= 14 && (text[whole] == '.' || text[whole] == ',') &&
+           str_to_u64(str_from(text + whole + 1), &fraction);
+}
+
 static bool is_choice(const char *choices, const char *text)
 {
     size_t len = strlen(text);
@@ -41,10 +49,13 @@ static bool is_choice(const char *choices, const char *text)
     return false;
 }
 
+static const char too_many[] = "is given too many times";
+
 static const char *add_item(struct ctl_value *v, const char *text)
 {
-    if (v->items_count == CTL_ITEMS_MAX) {
-        return "is given too many times";
+    if (v->items_count == CTL_ITEMS_MAX ||
+        (v->items_count > 0 && v->items_count == v->parameter->repeats_max)) {
+        return too_many;
     }
     v->items[v->items_count++] = text;
     return NULL;
@@ -122,8 +133,12 @@ static const char *set_value(struct ctl_arguments *a, struct ctl_value *v, const
         }
         break;
     case CTL_U64:
-        if (!str_to_u64(str_from(text), &v->u64)) {
-            return "must be a whole number";
+        if ((p->flags & CTL_MONEY) != 0 && parse_is_decimal(text)) {
+            bounded = false; /* its value depends on the currency */
+        } else if (!str_to_u64(str_from(text), &v->u64)) {
+            return (p->flags & CTL_MONEY) != 0
+                       ? "must be an amount such as 19.90, or 1990 in minor units"
+                       : "must be a whole number";
         }
         break;
     case CTL_I64:
@@ -210,6 +225,11 @@ static enum parse_result say_wrong_value(struct parse *p, const struct ctl_value
     const struct ctl_parameter *parameter = v->parameter;
     struct text *m = &p->outcome->message;
     bool operand = parameter->argument == NULL && parameter->type != CTL_FLAG;
+    if (wrong == too_many) {
+        text_appendf(m, "%s%s %s (at most %zu)", operand ? "" : "--", parameter->name, wrong,
+                     v->items_count);
+        return try_help(p, p->arguments->command->path);
+    }
     text_appendf(m, "'%s' %s %s%s %s", text, origin, operand ? "" : "--", parameter->name, wrong);
     if (parameter->type == CTL_CHOICE) {
         text_appendf(m, " %s", parameter->choices);

@@ -8,7 +8,7 @@
 #include "tools/ctl/core/table.h"
 
 #define CTL_VALUES_MAX 48 /* operands and options of one command */
-#define CTL_ITEMS_MAX  64 /* repetitions of one of them: SALE_OFFERS_MAX */
+#define CTL_ITEMS_MAX  64 /* repetitions of one of them, at most: SALE_OFFERS_MAX */
 #define CTL_LISTS_SIZE 4096
 
 struct ctl_value {
@@ -56,6 +56,9 @@ enum parse_result parse_fill_in(struct ctl_arguments *a, parse_environment envir
 
 /* The value of an operand or option by its name; NULL: the command has no such parameter. */
 const struct ctl_value *parse_find(const struct ctl_arguments *a, const char *name);
+
+/* Whether a text is an amount such as "149.00" or "149,5", small enough for int64_t in the minor units of any currency. */
+bool parse_is_decimal(const char *text);
 
 #define PARSE_YEAR_MS 31536000000 /* 365 days */
 /* "250ms", "10s", "15m", "2h", "30d", "2w", "1y" into milliseconds. Returns 0 or -1. */

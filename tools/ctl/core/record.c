@@ -294,6 +294,34 @@ static enum ctl_exit check_sale(struct ctl *ctl, char *sale)
     return rv;
 }
 
+/* The history of a sale has prices without a currency. This adds the sale's present one to the changes, which come newest
+ * first, back to the version that set it. Older prices stay in minor units. */
+static void add_currency_to_changes(struct ctl *ctl, json_t *changes)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    json_int_t since = 0;
+    size_t i;
+    json_t *change;
+    json_array_foreach(changes, i, change)
+    {
+        const json_t *currency = json_object_get(json_object_get(change, "fields"), "currency");
+        if (since == 0 && json_is_string(json_object_get(currency, "old"))) {
+            since = json_integer_value(json_object_get(change, "version"));
+        }
+    }
+    if (ctl_ask_quietly(ctl, ASK(GET_SALE, NULL, CTL_TARGET_CHOSEN), &response, &wrong) == CTL_OK) {
+        json_array_foreach(changes, i, change)
+        {
+            if (json_integer_value(json_object_get(change, "version")) > since) {
+                json_object_set_new(change, "currency",
+                                    ctl_json_text(response->sales->items[0]->currency));
+            }
+        }
+    }
+    ctl_free(response);
+}
+
 enum ctl_exit ctl_print_list(struct ctl *ctl, void *body,
                              bool (*keep)(const void *body, const json_t *record))
 {
@@ -326,6 +354,10 @@ enum ctl_exit ctl_print_list(struct ctl *ctl, void *body,
     if (pages.rv != CTL_OK) {
         ctl_say("the list is incomplete: only the %zu results read before the error are shown",
                 printed);
+    }
+    if (command->asks == HOLDFAST__REQUEST__BODY_LIST_SALE_CHANGES &&
+        ctl->output.format != OUTPUT_JSON) {
+        add_currency_to_changes(ctl, records);
     }
     ctl_print(ctl, command->columns, records);
     if (more) {

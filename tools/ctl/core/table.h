@@ -43,6 +43,7 @@ enum {
     CTL_REQUIRED = 1u << 0,
     CTL_REPEATED = 1u << 1, /* an option that may be given again; the last operand only */
     CTL_PAST = 1u << 2,     /* CTL_TIME: only finds what was, so 24h, a date or yesterday will do */
+    CTL_MONEY = 1u << 3,    /* CTL_U64: minor units, or a decimal amount for money.h to convert */
 };
 
 /* An operand or an option. Options have lower-case names ("payment-timeout"), operands upper-case.
@@ -57,7 +58,8 @@ struct ctl_parameter {
     const char *environment; /* variable that gives it, NULL for none */
     uint64_t min, max;       /* CTL_U64, CTL_DURATION (ms), bytes of CTL_TEXT; both 0: no bounds */
     unsigned flags;
-    char letter; /* 0 for none */
+    char letter;         /* 0 for none */
+    uint8_t repeats_max; /* CTL_REPEATED; 0: CTL_ITEMS_MAX */
 };
 
 /* Who may do it, and which options come with it. */

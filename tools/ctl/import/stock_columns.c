@@ -113,7 +113,7 @@ const char *stock_column_name(enum stock_column c)
     return names[c];
 }
 
-static bool is_called(struct str heading, const char *name)
+bool stock_columns_is_called(struct str heading, const char *name)
 {
     return heading.len == strlen(name) && strncasecmp(heading.ptr, name, heading.len) == 0;
 }
@@ -140,7 +140,7 @@ static enum stock_column split_given(const char *given, struct str *heading)
     const char *equals = strchr(given, '=');
     struct str name = {given, equals != NULL ? (uint32_t)(equals - given) : 0};
     enum stock_column c = 0;
-    while (c < COLUMNS && !is_called(name, names[c])) {
+    while (c < COLUMNS && !stock_columns_is_called(name, names[c])) {
         c++;
     }
     *heading = sheet_trim(str_from(equals != NULL ? equals + 1 : ""));
@@ -460,7 +460,7 @@ static void find_columns_of_count(struct stock_columns *c, const struct sheet_ro
     for (uint32_t i = row->count; i > 0 && find_given(c, COLUMN_PRODUCT_TYPE, &given) == NULL;
          i--) {
         /* Only in this spelling: a "Product type" of other systems is free text. */
-        if (is_called(heading_of(row, i), names[COLUMN_PRODUCT_TYPE])) {
+        if (stock_columns_is_called(heading_of(row, i), names[COLUMN_PRODUCT_TYPE])) {
             c->at[COLUMN_PRODUCT_TYPE] = i;
         }
     }

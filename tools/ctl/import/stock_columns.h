@@ -47,13 +47,15 @@ struct stock_columns {
 };
 
 const char *stock_column_name(enum stock_column c);
+/* Whether a heading is this name, in any case. */
+bool stock_columns_is_called(struct str heading, const char *name);
 /* Whether "NAME=HEADING" names a column that can be given. */
 bool stock_columns_check(const char *given);
 /* Whether this heading may be that of the SKUs: for sheet_open. */
 bool stock_columns_has_sku(const void *columns, struct str heading);
 /* Returns whether this row has the headings. Faults go to the file, and what was not read, or how a count was read. */
 bool stock_columns_find(struct stock_columns *c, const struct sheet_row *row, struct stock_file *f);
-/* "A (sku), B (price)": the columns of a row, or only those that have no meaning yet. */
+/* "A (sku), B (price)": the columns of a row, or only those that have no meaning yet in c, which else can be NULL. */
 void stock_columns_list(const struct stock_columns *c, const struct sheet_row *row,
                         bool only_unknown, struct text *out);
 

@@ -5,13 +5,41 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/check.h"
 #include "proto/record/new_id.h"
 #include "proto/record/user_id.h"
+#include "tools/ctl/import/stock_columns.h"
 #include "tools/sheet/sheet.h"
+#include "tools/sheet/sheet_date.h"
+#include "tools/sheet/sheet_garbled.h"
 
 #define FAULTS_SHOWN_MAX 20
+#define DOUBTS_SHOWN_MAX 10 /* rows in one warning */
+#define DIGITS           "0123456789"
+
+/* ann@example.com, 1001, K-1001, and all else. */
+enum shape { SHAPE_ADDRESS, SHAPE_NUMBER, SHAPE_CODE, SHAPE_TEXT, SHAPES };
+
+enum doubt {
+    DOUBT_HEADING,
+    DOUBT_EMPTY,
+    DOUBT_NO_VALUE,
+    DOUBT_CHANGED,
+    DOUBT_CAPITALS,
+    DOUBT_SHAPE,
+    DOUBTS
+};
+
+static const char *const doubt_texts[DOUBTS] = {
+    [DOUBT_HEADING] = "this is read as a user. If it is a heading, name it with --column",
+    [DOUBT_EMPTY] = "rows with nothing in this column are skipped",
+    [DOUBT_NO_VALUE] = "these look like missing values, but are read as user ids",
+    [DOUBT_CHANGED] = "an export or a spreadsheet seems to have changed these ids",
+    [DOUBT_CAPITALS] = "user ids are case-sensitive, and these addresses have capital letters",
+    [DOUBT_SHAPE] = "these do not look like user ids of this list",
+};
 
 struct reader {
     struct user_file *file;
@@ -19,6 +47,13 @@ struct reader {
     size_t capacity; /* of file->users */
     uint32_t column; /* of the first value, from 1; 0: there was none yet */
     bool has_heading;
+    const char *name;   /* the heading of the column that is read; NULL: there is only one */
+    struct text widest; /* see note_headings */
+    uint32_t widest_values, widest_line;
+    struct {
+        size_t count;
+        struct text rows;
+    } doubts[DOUBTS];
 };
 
 static void add_fault(struct user_file *f, uint32_t line, const char *what)
@@ -32,7 +67,8 @@ static void add_fault(struct user_file *f, uint32_t line, const char *what)
     text_appendf(&f->faults, "%s\n", what);
 }
 
-/* Case, spaces, hyphens and underscores do not matter. */
+/* context: the heading that the user has named, or NULL for a usual one. In those, case, spaces, hyphens and underscores do
+ * not matter. */
 static bool is_heading(const void *context, struct str cell)
 {
     static const char *const headings[] = {
@@ -41,7 +77,9 @@ static bool is_heading(const void *context, struct str cell)
         "customer", "customers", "customerid", "name",    "emailaddress"};
     char word[24];
     size_t size = 0;
-    (void)context;
+    if (context != NULL) {
+        return stock_columns_is_called(cell, context);
+    }
     for (uint32_t i = 0; i < cell.len && size < sizeof word - 1; i++) {
         if (strchr(" -_", cell.ptr[i]) == NULL) {
             word[size++] = (char)tolower((unsigned char)cell.ptr[i]);
@@ -66,9 +104,10 @@ static bool is_rounded_number(const char *id)
 }
 
 /* Returns what is wrong with a value, or NULL after writing its id. */
-static const char *parse_user(struct str text, char id[static ID_SIZE_MAX + 1])
+static const char *parse_user(const struct reader *r, struct str text,
+                              char id[static ID_SIZE_MAX + 1])
 {
-    if (is_heading(NULL, text)) {
+    if (is_heading(r->name, text)) {
         return "this looks like a heading, which must be the first line. Delete the lines above "
                "it, or this line. If it is a user, name that user on the command line";
     }
@@ -102,6 +141,138 @@ static void add_user(struct reader *r, const struct user_line *user)
     f->users[f->count++] = *user;
 }
 
+/* ---- warnings ---- */
+
+static void add_doubt(struct reader *r, enum doubt doubt, uint32_t line, const char *id)
+{
+    if (r->doubts[doubt].count++ < DOUBTS_SHOWN_MAX) {
+        struct text *rows = &r->doubts[doubt].rows;
+        text_appendf(rows, "%sline %u", rows->len > 0 ? ", " : "", line);
+        if (id != NULL) {
+            text_appendf(rows, " (%s)", id);
+        }
+    }
+}
+
+static enum shape shape_of(const char *id)
+{
+    if (strchr(id, '@') != NULL) {
+        return strpbrk(id, " <:,;") == NULL ? SHAPE_ADDRESS : SHAPE_TEXT;
+    }
+    if (id[strspn(id, DIGITS)] == '\0') {
+        return SHAPE_NUMBER;
+    }
+    return strpbrk(id, DIGITS) != NULL && strchr(id, ' ') == NULL ? SHAPE_CODE : SHAPE_TEXT;
+}
+
+/* usual: the shape of most users in the file. Returns DOUBTS if there is none. */
+static enum doubt find_doubt(const char *id, enum shape usual)
+{
+    static const char *const no_values[] = {"null", "nil",       "none", "nan",
+                                            "n/a",  "undefined", "\\N",  "-"};
+    for (size_t i = 0; i < ARRAY_COUNT(no_values); i++) {
+        if (strcasecmp(id, no_values[i]) == 0) {
+            return DOUBT_NO_VALUE;
+        }
+    }
+    enum shape shape = shape_of(id);
+    struct text repaired = TEXT_INIT;
+    bool is_garbled = sheet_garbled(str_from(id), &repaired);
+    text_close(&repaired);
+    if (is_garbled || id[0] == '\'' || sheet_date_is_written(str_from(id)) ||
+        (shape != SHAPE_NUMBER && id[strspn(id, DIGITS ".,' ")] == '\0')) {
+        return DOUBT_CHANGED;
+    }
+    if (shape == SHAPE_ADDRESS && strpbrk(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL) {
+        return DOUBT_CAPITALS;
+    }
+    bool is_odd = shape != usual && (usual == SHAPE_ADDRESS || usual == SHAPE_NUMBER);
+    return is_odd || (shape == SHAPE_TEXT && strchr(id, '@') != NULL) ? DOUBT_SHAPE : DOUBTS;
+}
+
+static void write_warnings(struct reader *r)
+{
+    struct user_file *f = r->file;
+    size_t counts[SHAPES] = {0};
+    enum shape usual = SHAPE_TEXT;
+    for (size_t i = 0; i < f->count; i++) {
+        enum shape shape = shape_of(f->users[i].id);
+        usual = ++counts[shape] > counts[usual] ? shape : usual;
+    }
+    for (size_t i = 0; i < f->count; i++) {
+        const struct user_line *user = &f->users[i];
+        enum shape shape = shape_of(user->id);
+        enum doubt doubt = find_doubt(user->id, usual);
+        if (i == 0 && !r->has_heading &&
+            (shape == SHAPE_TEXT || (shape == SHAPE_CODE && doubt == DOUBT_SHAPE))) {
+            doubt = DOUBT_HEADING;
+        }
+        if (doubt != DOUBTS && strncmp(user->id, "sha256:", strlen("sha256:")) != 0) {
+            add_doubt(r, doubt, user->line, user->id);
+        }
+    }
+    for (enum doubt d = 0; d < DOUBTS; d++) {
+        size_t count = r->doubts[d].count;
+        if (count > 0) {
+            text_appendf(&f->warnings, "%s: %s", doubt_texts[d], text_cstring(&r->doubts[d].rows));
+            if (count > DOUBTS_SHOWN_MAX) {
+                text_appendf(&f->warnings, " and %zu more", count - DOUBTS_SHOWN_MAX);
+            }
+            text_appendf(&f->warnings, "\n");
+        }
+        text_close(&r->doubts[d].rows);
+    }
+}
+
+/* ---- rows ---- */
+
+/* A row above the column's heading, or one with too many values. Messages list the widest, which probably has the headings. */
+static void note_headings(struct reader *r, const struct sheet_row *row, uint32_t values)
+{
+    if (values > r->widest_values) {
+        r->widest_values = values;
+        r->widest_line = row->line;
+        text_clear(&r->widest);
+        stock_columns_list(NULL, row, false, &r->widest);
+    }
+}
+
+static void find_named_column(struct reader *r, const struct sheet_row *row)
+{
+    for (uint32_t i = 1; i <= row->count; i++) {
+        if (is_heading(r->name, sheet_trim(row->cells[i - 1].text))) {
+            if (r->has_heading) {
+                add_fault(r->file, row->line, "two columns have this heading: rename one of them");
+            }
+            r->column = i;
+            r->has_heading = true;
+        }
+    }
+}
+
+static void read_cell(struct reader *r, const struct sheet_row *row, uint32_t column)
+{
+    struct text room = TEXT_INIT;
+    struct str cell =
+        column <= row->count ? sheet_trim(row->cells[column - 1].text) : STR_LITERAL("");
+    struct str text = sheet_trim(sheet_text(cell, &room));
+    struct user_line user = {.line = row->line};
+    if (r->column == 0 && is_heading(NULL, text)) {
+        r->has_heading = true;
+    } else if (r->name != NULL && text.len == 0) {
+        add_doubt(r, DOUBT_EMPTY, row->line, NULL);
+    } else {
+        const char *wrong = parse_user(r, text, user.id);
+        if (wrong != NULL) {
+            add_fault(r->file, row->line, wrong);
+        } else {
+            add_user(r, &user);
+        }
+    }
+    r->column = column;
+    text_close(&room);
+}
+
 static void read_row(struct reader *r, const struct sheet_row *row)
 {
     uint32_t column = 0, values = 0;
@@ -114,27 +285,35 @@ static void read_row(struct reader *r, const struct sheet_row *row)
     if (values == 0) {
         return;
     }
-    if (values > 1 || (r->column != 0 && column != r->column)) {
-        add_fault(r->file, row->line,
-                  "the file must have only one column. Delete the others, and put double quotes "
-                  "around a user id that contains a comma or a semicolon");
+    if (r->name != NULL && r->has_heading) {
+        read_cell(r, row, r->column);
+    } else if (r->name != NULL) {
+        note_headings(r, row, values);
+        find_named_column(r, row);
+    } else if (values > 1 || (r->column != 0 && column != r->column)) {
+        note_headings(r, row, values);
+    } else {
+        read_cell(r, row, column);
+    }
+}
+
+static void check_columns(const struct reader *r)
+{
+    struct text what = TEXT_INIT;
+    if (r->widest_values == 0 || (r->name != NULL && r->has_heading)) {
         return;
     }
-    struct text room = TEXT_INIT;
-    struct str text = sheet_trim(sheet_text(sheet_trim(row->cells[column - 1].text), &room));
-    struct user_line user = {.line = row->line};
-    if (r->column == 0 && is_heading(NULL, text)) {
-        r->has_heading = true;
+    if (r->name != NULL) {
+        text_appendf(&what, "no column is named '%s'. The columns are ", r->name);
     } else {
-        const char *wrong = parse_user(text, user.id);
-        if (wrong != NULL) {
-            add_fault(r->file, row->line, wrong);
-        } else {
-            add_user(r, &user);
-        }
+        text_appendf(
+            &what,
+            "the file must have only one column, unless you name one with --column "
+            "HEADING. An id with a comma or a semicolon needs double quotes. The columns are ");
     }
-    r->column = column;
-    text_close(&room);
+    text_append(&what, r->widest.data, r->widest.len);
+    add_fault(r->file, r->widest_line, text_cstring(&what));
+    text_close(&what);
 }
 
 static bool has_digit_or_at(const struct user_line *user)
@@ -156,19 +335,21 @@ static void check_first_line(struct user_file *f)
     }
 }
 
-bool user_file_read(struct user_file *f, const void *data, size_t size, const char *encoding)
+bool user_file_read(struct user_file *f, const void *data, size_t size, const char *encoding,
+                    const char *column)
 {
     *f = (struct user_file){.faults = TEXT_INIT};
-    struct reader r = {.file = f, .seen = json_object()};
+    struct reader r = {.file = f, .seen = json_object(), .name = column};
     struct sheet sheet;
     struct sheet_row row;
     struct text wrong = TEXT_INIT;
-    const struct sheet_headings headings = {is_heading, NULL};
+    const struct sheet_headings headings = {is_heading, column};
     int status = sheet_open(&sheet, data, size, encoding, &headings, &wrong);
     while (status >= 0 && f->count <= USER_FILE_USERS_MAX &&
            (status = sheet_next(&sheet, &row, &wrong)) > 0) {
         read_row(&r, &row);
     }
+    check_columns(&r);
     if (status < 0) {
         add_fault(f, 0, text_cstring(&wrong));
     } else if (f->count > USER_FILE_USERS_MAX) {
@@ -178,9 +359,11 @@ bool user_file_read(struct user_file *f, const void *data, size_t size, const ch
     } else if (!r.has_heading && f->faults_count == 0) {
         check_first_line(f);
     }
+    write_warnings(&r);
     f->guessed_line = sheet.guessed_line;
     sheet_close(&sheet);
     text_close(&wrong);
+    text_close(&r.widest);
     json_decref(r.seen);
     return f->faults_count == 0;
 }
@@ -189,4 +372,5 @@ void user_file_close(struct user_file *f)
 {
     free(f->users);
     text_close(&f->faults);
+    text_close(&f->warnings);
 }

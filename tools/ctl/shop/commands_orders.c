@@ -17,7 +17,11 @@
 #define LEASE_TOKEN \
     {"token", CTL_U64, "N", "fencing token from 'lease acquire'", .min = 1, .max = INT64_MAX, \
      .flags = CTL_REQUIRED}
-#define EXTRA_OPTION(about) {"extra", CTL_TEXT, "LABEL=AMOUNT", about, .flags = CTL_REPEATED}
+#define LINE_OPTION(more_flags, about) \
+    {"line", CTL_TEXT, "SKU[=UNITS]", about, .flags = (more_flags) | CTL_REPEATED, \
+     .repeats_max = ORDER_LINES_MAX}
+#define EXTRA_OPTION(about) \
+    {"extra", CTL_TEXT, "LABEL=AMOUNT", about, .flags = CTL_REPEATED, .repeats_max = EXTRAS_MAX}
 /* clang-format on */
 
 /* The lines of the texts stay as they are printed. */
@@ -71,13 +75,11 @@ static const struct ctl_command rows[] = {
      "holdfastctl order place launch --user alice --line phone-x --extra Delivery=490\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
        {"user", CTL_USER, "USER", "the buyer", .flags = CTL_REQUIRED},
-       {"line", CTL_TEXT, "SKU[=UNITS]",
-        "order line: a SKU and its quantity (default: 1); repeatable",
-        .flags = CTL_REQUIRED | CTL_REPEATED},
+       LINE_OPTION(CTL_REQUIRED, "order line: a SKU and its quantity (default: 1); repeatable"),
        {"reference", CTL_ID, "TEXT",
         "the shop's own identifier for the order, such as a cart number"},
        {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer"},
-       EXTRA_OPTION("delivery, tax or a fee in minor units; negative for a discount; repeatable")),
+       EXTRA_OPTION("delivery, tax or a fee (4.90, or 490 in minor units); negative for a discount; repeatable")),
      .role = CTL_WRITER, .run = order_place_run},
     {"order pay", "record a payment for an order",
      "Records a payment as if the payment platform had reported it. Pass the payment id as\n"
@@ -97,19 +99,18 @@ static const struct ctl_command rows[] = {
      "holdfastctl order pay 00000G0008041 --amount 79900 --currency EUR\n"
      "holdfastctl order pay 00000G0008041 --idempotency-key evt-2 --extra Delivery=490\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
-       {"amount", CTL_U64, "N", "amount paid, in minor units; default: the order total",
-        .max = INT64_MAX},
+       {"amount", CTL_U64, "AMOUNT", "amount paid (4.90, or 490 in minor units); default: the order total",
+        .max = INT64_MAX, .flags = CTL_MONEY},
        {"currency", CTL_TEXT, "CODE",
         "ISO 4217 currency code, such as EUR; required with --amount"},
-       EXTRA_OPTION("an extra that was paid, in minor units; repeatable; '' for none")),
+       EXTRA_OPTION("an extra that was paid (4.90, or 490 in minor units); repeatable; '' for none")),
      .role = CTL_WRITER, .run = order_pay_run},
     {"order cancel", "cancel an unpaid order",
      "Cancels an unpaid order and makes its units available again. With --line, only the\n"
      "specified units are cancelled.",
      "holdfastctl order cancel 00000G0008041\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
-       {"line", CTL_TEXT, "SKU[=UNITS]",
-        "cancel only this SKU and quantity (default: 1); repeatable", .flags = CTL_REPEATED},
+       LINE_OPTION(0, "cancel only this SKU and quantity (default: 1); repeatable"),
        {"user", CTL_USER, "USER", "refuse unless the order belongs to this user"}),
      .role = CTL_WRITER, .run = order_cancel_run},
     {"order replace", "replace an unpaid order with a new one",
@@ -118,9 +119,7 @@ static const struct ctl_command rows[] = {
      "is refused, the old order is unchanged.",
      "holdfastctl order replace 00000G0008041 --line phone-x --line case=2\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
-       {"line", CTL_TEXT, "SKU[=UNITS]",
-        "order line: a SKU and its quantity (default: 1); repeatable",
-        .flags = CTL_REQUIRED | CTL_REPEATED},
+       LINE_OPTION(CTL_REQUIRED, "order line: a SKU and its quantity (default: 1); repeatable"),
        {"user", CTL_USER, "USER", "refuse unless the order belongs to this user"},
        {"reference", CTL_ID, "TEXT", "reference of the new order; default: same as the old order"},
        {"note", CTL_TEXT, "TEXT", "note of the new order; default: same as the old order"}),
@@ -135,13 +134,16 @@ static const struct ctl_command rows[] = {
      "\n"
      "If a paid order is exchanged for cheaper units, the difference is recorded as a refund.\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
-     "your payment platform. More expensive units require --waive-difference.",
+     "your payment platform. More expensive units require --waive-difference.\n"
+     "\n"
+     "After a hand-over, the previous owner has none of the order's units. If --line omits\n"
+     "some, the command names them first. At a terminal, it then asks for confirmation, unless\n"
+     "you pass -o plain or -o json.",
      "holdfastctl order exchange 00000G0008041 --line shirt-l\n"
      "holdfastctl order exchange 00000G0008041 --user bob\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
-       {"line", CTL_TEXT, "SKU[=UNITS]",
-        "a SKU of the new order and its quantity (default: 1); repeatable; also list the units "
-        "to keep", .flags = CTL_REPEATED},
+       LINE_OPTION(0, "a SKU of the new order and its quantity (default: 1); repeatable; "
+                      "list every unit that it is to have"),
        {"user", CTL_USER, "USER", "hand the order to this user; default: its current owner"},
        {"waive-difference", CTL_FLAG, NULL, "accept more expensive units at no extra charge"},
        {"no-restock", CTL_FLAG, NULL,
@@ -172,7 +174,7 @@ static const struct ctl_command rows[] = {
      OPERANDS(ORDER_OPERAND), OPTIONS(
        {"reference", CTL_TEXT, "TEXT", "the shop's own identifier for the order; '' removes it"},
        {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer; '' removes it"},
-       EXTRA_OPTION("an extra in minor units; repeatable; replaces the current list; '' removes all")),
+       EXTRA_OPTION("an extra (4.90, or 490 in minor units); repeatable; replaces the current list; '' removes all")),
      .role = CTL_WRITER, .run = order_set_run},
     {"order refund", "refund an order in full or in part",
      "Records a refund of everything that has not been refunded yet. For a partial refund,\n"
@@ -185,10 +187,9 @@ static const struct ctl_command rows[] = {
      "holdfastctl order refund 00000G0008041 --restock --reason returned\n"
      "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
-       {"line", CTL_TEXT, "SKU[=UNITS]",
-        "refund only this SKU and quantity (default: 1); repeatable", .flags = CTL_REPEATED},
-       {"amount", CTL_U64, "N", "refund only this amount, in minor units", .min = 1,
-        .max = INT64_MAX},
+       LINE_OPTION(0, "refund only this SKU and quantity (default: 1); repeatable"),
+       {"amount", CTL_U64, "AMOUNT", "refund only this amount (4.90, or 490 in minor units)", .min = 1,
+        .max = INT64_MAX, .flags = CTL_MONEY},
        {"restock", CTL_FLAG, NULL, "make the refunded units available again"},
        REASON_OPTION),
      .role = CTL_WRITER, .run = order_refund_run},
@@ -237,8 +238,8 @@ static const struct ctl_command rows[] = {
      "With --as-of, a later report can lower the total, for example after a won dispute.",
      "holdfastctl payment refunded ch_81 --order 00000G0008041 --total 500 --currency EUR --as-of now\n",
      OPERANDS({"PAYMENT", CTL_KEY, NULL, "payment id", .flags = CTL_REQUIRED}), OPTIONS(
-       {"total", CTL_U64, "N", "sum of all its refunds and chargebacks, in minor units",
-        .max = INT64_MAX, .flags = CTL_REQUIRED},
+       {"total", CTL_U64, "AMOUNT", "sum of all its refunds and chargebacks (4.90, or 490 in minor units)",
+        .max = INT64_MAX, .flags = CTL_REQUIRED | CTL_MONEY},
        {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR", .flags = CTL_REQUIRED},
        {"order", CTL_ORDER, "ORDER", "order that the payment was for"},
        {"as-of", CTL_TIME, "TIME", "when the total was valid; required for a total of 0"},

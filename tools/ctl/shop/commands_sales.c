@@ -64,15 +64,15 @@ static const struct ctl_command rows[] = {
      "treated as a complete definition: offers that are not listed are removed, and fields\n"
      "that the file omits are reset to their defaults.",
      "holdfastctl sale put launch --currency EUR --offer phone-x=79900,max=2 --opens now --closes +1h\n"
-     "holdfastctl sale put launch --offer phone-x=69900\n"
+     "holdfastctl sale put launch --offer phone-x=699.00\n"
      "holdfastctl sale put launch --file launch.json --expected-version 3\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
        {"file", CTL_FILE, "FILE", "read the definition from a JSON file, or - for standard input"},
        {"title", CTL_TEXT, "TEXT", "display title", .max = TITLE_SIZE_MAX},
        {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR"},
        {"offer", CTL_TEXT, "SKU=PRICE[,max=N][,oversell=N]",
-        "SKU and price in minor units; max: units per order; oversell: units beyond stock; "
-        "repeatable", .flags = CTL_REPEATED},
+        "SKU and price (149.00, or 14900 in minor units); max: units per order; oversell: units "
+        "beyond stock; repeatable", .flags = CTL_REPEATED},
        {"draft", CTL_FLAG, NULL,
         "accept no orders and show the sale only to API keys; --reset draft publishes it"},
        {"rehearsal", CTL_FLAG, NULL,
@@ -130,7 +130,7 @@ static const struct ctl_command rows[] = {
         .max = DRAW_TEXT_SIZE_MAX},
        {"token-claim", CTL_TEXT, "NAME[=AGE]",
         "claim required in user tokens, with an optional maximum age, such as captcha_at=10m; "
-        "repeatable; replaces the current list", .flags = CTL_REPEATED},
+        "repeatable; replaces the current list", .flags = CTL_REPEATED, .repeats_max = SALE_CLAIMS_MAX},
        SALE_LATER_OPTIONS(LATER_OPTION)
        EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sale_put_run},
@@ -308,14 +308,17 @@ static const struct ctl_command rows[] = {
      "another user.\n"
      "\n"
      "With --file, the command grants an eligibility to every user in FILE: a text file with\n"
-     "one user id per line, or a spreadsheet's single column saved as CSV, with or without the\n"
-     "heading user_id. If a line is invalid, nothing is granted. Users whom the sale refuses\n"
-     "are listed, and the others become eligible. You can safely repeat the command.",
+     "one user id per line, with or without the heading user_id, or the column of a CSV file\n"
+     "that you name with --column. If a line is invalid, nothing is granted. A value that is\n"
+     "probably not a user id is granted with a warning. Users whom the sale refuses are listed,\n"
+     "and the others become eligible. You can safely repeat the command.",
      "holdfastctl eligibility grant launch alice\n"
      "holdfastctl eligibility grant launch --file members.csv\n"
+     "holdfastctl eligibility grant launch --file newsletter.csv --column 'Email Address'\n"
      "holdfastctl eligibility grant launch bob --use-by +24h\n",
      OPERANDS(SALE_OPERAND, {"USER", CTL_USER, NULL, "user id; required without --file"}), OPTIONS(
        {"file", CTL_FILE, "FILE", "file with one user id per line; - means standard input"},
+       {"column", CTL_TEXT, "HEADING", "the column with the user ids, if the file has several"},
        {"encoding", CTL_TEXT, "NAME", "encoding of the file if it is not UTF-8 or UTF-16, such as windows-1252"},
        {"use-by", CTL_TIME, "TIME",
         "time by which the user must order: RFC 3339 or +24h; default: no deadline"}),

@@ -1,6 +1,7 @@
 /* eligibility grant|revoke. */
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/shell.h"
 
 static enum ctl_exit change(struct ctl *ctl, struct command *command)
 {
@@ -20,6 +21,34 @@ static enum ctl_exit change(struct ctl *ctl, struct command *command)
     return rv;
 }
 
+/* Whoever grants eligibilities expects that other users cannot order. */
+static void warn_if_open_to_others(struct ctl *ctl)
+{
+    Holdfast__Response *response;
+    const char *wrong, *id = ctl_text(ctl, "SALE");
+    if (ctl_ask_quietly(ctl, ASK(GET_SALE, NULL, CLIENT_TARGET_LEADER), &response, &wrong) !=
+        CTL_OK) {
+        ctl_free(response);
+        return;
+    }
+    const Holdfast__Sale *sale = response->sales->items[0];
+    const char *why = NULL, *reset = "";
+    if (!sale->eligibility_required) {
+        why = "does not require an eligibility";
+    } else if (sale->open_to_all_ms != 0 && sale->open_to_all_ms <= response->time_ms) {
+        why = "is already open to all";
+        reset = " --reset open-to-all";
+    } else if (sale->granted_by_now != GRANTED_BY_SHOP) {
+        why = "lets users request an eligibility themselves";
+    }
+    if (why != NULL) {
+        ctl_say("warning: sale %s %s, so other users can order too", id, why);
+        ctl_hint("holdfastctl sale put %s --eligibility-required --eligibility-granted-by shop%s",
+                 shell_word(id), reset);
+    }
+    ctl_free(response);
+}
+
 enum ctl_exit eligibility_grant_run(struct ctl *ctl)
 {
     struct command command = {.kind = COMMAND_ELIGIBILITY_GRANT};
@@ -28,14 +57,21 @@ enum ctl_exit eligibility_grant_run(struct ctl *ctl)
         return ctl_usage(ctl, has_file ? "give either USER or --file, not both"
                                        : "give either USER or --file");
     }
-    if (ctl_given(ctl, has_file ? "idempotency-key" : "encoding")) {
-        return ctl_usage(
-            ctl, has_file ? "--file takes no --idempotency-key: it is safe to repeat without one"
-                          : "--encoding needs --file");
+    if (has_file && ctl_given(ctl, "idempotency-key")) {
+        return ctl_usage(ctl,
+                         "--file takes no --idempotency-key: it is safe to repeat without one");
+    }
+    if (!has_file && (ctl_given(ctl, "encoding") || ctl_given(ctl, "column"))) {
+        return ctl_usage(ctl, "--encoding and --column need --file");
     }
     enum ctl_exit rv =
         ctl_resolve_time(ctl, ctl_value(ctl, "use-by"), &command.eligibility.use_by_ms);
-    return rv == CTL_OK ? (has_file ? eligibility_grant_file : change)(ctl, &command) : rv;
+    rv = rv == CTL_OK ? (has_file ? eligibility_grant_file : change)(ctl, &command) : rv;
+    bool may_have_granted = rv == CTL_OK || (has_file && rv == CTL_REFUSED);
+    if (may_have_granted && ctl_may(ctl, CREDENTIAL_READS_SALES)) {
+        warn_if_open_to_others(ctl);
+    }
+    return rv;
 }
 
 enum ctl_exit eligibility_revoke_run(struct ctl *ctl)

@@ -9,7 +9,8 @@
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/import/user_file.h"
 
-#define WINDOW 512 /* commands that are sent together */
+/* Commands that are sent together. They are one frame, so a busy leader cannot change the order in which users reach a limit. */
+#define WINDOW CLIENT_FRAME_COMMANDS_MAX
 
 struct grant {
     struct client_submit submit;
@@ -134,13 +135,18 @@ enum ctl_exit eligibility_grant_file(struct ctl *ctl, struct command *c)
     c->eligibility.sale = ctl_str(ctl, "SALE");
     if (!ctl_read_file(path, USER_FILE_SIZE_MAX, &data, &wrong)) {
         ctl_say("cannot read %s: %s", path, text_cstring(&wrong));
-    } else if (!user_file_read(&file, text_cstring(&data), data.len, ctl_text(ctl, "encoding"))) {
+    } else if (!user_file_read(&file, text_cstring(&data), data.len, ctl_text(ctl, "encoding"),
+                               ctl_text(ctl, "column"))) {
         (void)text_cstring(&file.faults);
         report_faults(path, &file);
     } else if (file.guessed_line != 0) { /* ids are compared byte by byte, so a guess will not do */
         ctl_say("%s: line %u is not UTF-8: nothing was granted", path, file.guessed_line);
         ctl_hint("save the file as CSV UTF-8, or name its encoding: --encoding windows-1252");
     } else {
+        (void)text_cstring(&file.warnings);
+        for (char *rest = file.warnings.data; rest != NULL && *rest != '\0';) {
+            ctl_say("warning: %s: %s", path, strsep(&rest, "\n"));
+        }
         if (file.repeated > 0) {
             ctl_say("%s: lines that repeat an earlier user were skipped: %zu", path, file.repeated);
         }

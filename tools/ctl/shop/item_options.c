@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+#include "base/check.h"
+#include "tools/ctl/core/money.h"
+
 /* "SKU" or "SKU=QUANTITY". */
 static bool parse_units(const char *text, uint32_t quantity_max, struct str *sku, uint32_t *units)
 {
@@ -19,11 +22,7 @@ static bool parse_units(const char *text, uint32_t quantity_max, struct str *sku
 enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
 {
     const struct ctl_value *lines = ctl_value(ctl, "line");
-    if (lines->items_count > ORDER_LINES_MAX) {
-        ctl_say("an order has at most %d order lines", ORDER_LINES_MAX);
-        ctl_hint("split it into several orders");
-        return CTL_USAGE;
-    }
+    CHECK(lines->items_count <= ORDER_LINES_MAX);
     for (size_t i = 0; i < lines->items_count; i++) {
         if (!parse_units(lines->items[i], QUANTITY_MAX, &out[i].sku, &out[i].quantity)) {
             return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, 1 to %d units",
@@ -37,9 +36,7 @@ enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8
 enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)
 {
     const struct ctl_value *parts = ctl_value(ctl, "part");
-    if (parts->items_count > SKU_PARTS_MAX) {
-        return ctl_usage(ctl, "a SKU has at most %d parts", SKU_PARTS_MAX);
-    }
+    CHECK(parts->items_count <= SKU_PARTS_MAX);
     for (size_t i = 0; i < parts->items_count; i++) {
         struct sku_part *part = &out->items[i];
         if (!parse_units(parts->items[i], PART_QUANTITY_MAX, &part->sku, &part->quantity)) {
@@ -51,21 +48,32 @@ enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)
     return CTL_OK;
 }
 
-static bool parse_extra(const char *text, struct extra *out)
+static enum ctl_exit read_extra(struct ctl *ctl, const char *text, struct extra *out)
 {
     const char *equals = strrchr(text, '=');
-    uint64_t magnitude;
-    if (equals == NULL) {
-        return false;
+    const char *amount = equals != NULL ? equals + 1 : "";
+    bool negative = amount[0] == '-';
+    uint64_t magnitude = 0;
+    amount += negative || amount[0] == '+' ? 1 : 0;
+    bool is_decimal = parse_is_decimal(amount);
+    enum ctl_exit rv = is_decimal ? money_convert(ctl, amount, NULL, &magnitude) : CTL_OK;
+    if (rv != CTL_OK) {
+        return rv;
     }
-    bool negative = equals[1] == '-';
-    if (!str_to_u64(str_from(equals + (negative || equals[1] == '+' ? 2 : 1)), &magnitude) ||
+    if ((!is_decimal && !str_to_u64(str_from(amount), &magnitude)) ||
         magnitude > EXTRA_AMOUNT_MAX) {
-        return false;
+        return ctl_usage(ctl,
+                         "'%s' for --extra must be LABEL=AMOUNT, with at most %lld minor units: "
+                         "Delivery=4.90 or Voucher=-500",
+                         text, (long long)EXTRA_AMOUNT_MAX);
     }
     out->label = (struct str){text, (uint32_t)(equals - text)};
     out->amount = negative ? -(int64_t)magnitude : (int64_t)magnitude;
-    return true;
+    if (out->label.len == 0 || out->label.len > EXTRA_LABEL_SIZE_MAX) {
+        return ctl_usage(ctl, "the label of '%s' for --extra must have 1 to %d bytes", text,
+                         EXTRA_LABEL_SIZE_MAX);
+    }
+    return CTL_OK;
 }
 
 enum ctl_exit option_read_extras(struct ctl *ctl, struct extras *out)
@@ -73,23 +81,11 @@ enum ctl_exit option_read_extras(struct ctl *ctl, struct extras *out)
     const struct ctl_value *extras = ctl_value(ctl, "extra");
     bool none = extras->items_count == 1 && extras->items[0][0] == '\0';
     size_t count = none ? 0 : extras->items_count;
-    if (count > EXTRAS_MAX) {
-        return ctl_usage(ctl, "an order has at most %d extras", EXTRAS_MAX);
-    }
-    for (size_t i = 0; i < count; i++) {
-        struct extra *extra = &out->items[i];
-        if (!parse_extra(extras->items[i], extra)) {
-            return ctl_usage(
-                ctl,
-                "'%s' for --extra must be LABEL=AMOUNT, with at most %lld minor units: "
-                "Delivery=490 or Voucher=-500",
-                extras->items[i], (long long)EXTRA_AMOUNT_MAX);
-        }
-        if (extra->label.len == 0 || extra->label.len > EXTRA_LABEL_SIZE_MAX) {
-            return ctl_usage(ctl, "the label of '%s' for --extra must have 1 to %d bytes",
-                             extras->items[i], EXTRA_LABEL_SIZE_MAX);
-        }
+    CHECK(count <= EXTRAS_MAX);
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && i < count; i++) {
+        rv = read_extra(ctl, extras->items[i], &out->items[i]);
     }
     out->count = (uint32_t)count;
-    return CTL_OK;
+    return rv;
 }

@@ -1,7 +1,7 @@
 /* item_options: the repeatable options whose values have two parts: --line SKU=UNITS, --part SKU=UNITS and
  * --extra LABEL=AMOUNT. The last equals sign separates them. Texts borrow from the command line.
  *
- * Each function returns CTL_USAGE after explaining what is wrong. */
+ * The command table limits their number. Each function explains a failure before it returns it. */
 #ifndef TOOLS_CTL_ITEM_OPTIONS_H
 #define TOOLS_CTL_ITEM_OPTIONS_H
 

@@ -362,6 +362,52 @@ static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
     }
 }
 
+/* Appends " SKU=UNITS" for the units that an order holds beyond those in `wanted`. */
+static void append_units_beyond(struct text *t, const Holdfast__Order *o,
+                                const struct command_line *wanted, size_t wanted_count)
+{
+    for (size_t i = 0; i < o->n_lines; i++) {
+        int64_t units = (int64_t)o->lines[i]->quantity - o->lines[i]->refunded;
+        for (size_t k = 0; k < wanted_count; k++) {
+            units -= str_equal(wanted[k].sku, str_from(o->lines[i]->sku)) ? wanted[k].quantity : 0;
+        }
+        if (units > 0) {
+            text_appendf(t, " ");
+            output_append_harmless(t, o->lines[i]->sku);
+            text_appendf(t, "=%" PRId64, units);
+        }
+    }
+}
+
+/* A hand-over takes all units from their owner, also those that --line omits. The cluster explains what cannot be exchanged. */
+static enum ctl_exit announce_hand_over(struct ctl *ctl, const Holdfast__Order *o,
+                                        const struct command *c)
+{
+    const char *taker = ctl_text(ctl, "user");
+    struct text lost = TEXT_INIT, omitted = TEXT_INIT;
+    enum ctl_exit rv = CTL_OK;
+    if (strcmp(o->user, taker) != 0 &&
+        (o->status == ORDER_PAID || o->status == ORDER_PENDING_PAYMENT)) {
+        append_units_beyond(&lost, o, NULL, 0);
+        append_units_beyond(&omitted, o, c->order_exchange.lines, c->order_exchange.lines_count);
+    }
+    if (lost.len > 0) {
+        ctl_say("a hand-over takes all units of the order from %s:%s", o->user,
+                text_cstring(&lost));
+    }
+    if (omitted.len > 0 && c->order_exchange.lines_count > 0) {
+        bool restocks = c->order_exchange.restock || o->status != ORDER_PAID;
+        ctl_say("warning: %s does not get these units, which %s:%s", taker,
+                restocks ? "go on sale again" : "leave the stock", text_cstring(&omitted));
+        if (ctl_can_ask(ctl)) {
+            rv = ctl_confirm(ctl, o->user, "%s will keep nothing of this order", o->user);
+        }
+    }
+    text_close(&lost);
+    text_close(&omitted);
+    return rv;
+}
+
 enum ctl_exit order_exchange_run(struct ctl *ctl)
 {
     struct command command = {.kind = COMMAND_ORDER_EXCHANGE};
@@ -375,6 +421,16 @@ enum ctl_exit order_exchange_run(struct ctl *ctl)
     struct reply reply;
     enum ctl_exit rv =
         option_read_lines(ctl, command.order_exchange.lines, &command.order_exchange.lines_count);
+    rv = rv == CTL_OK ? ctl_open(ctl) : rv;
+    if (rv == CTL_OK && ctl_given(ctl, "user") && ctl_may(ctl, CREDENTIAL_READS_ORDERS)) {
+        Holdfast__Response *response;
+        const char *wrong;
+        if (ctl_ask_quietly(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response, &wrong) ==
+            CTL_OK) {
+            rv = announce_hand_over(ctl, response->orders->items[0], &command);
+        }
+        ctl_free(response);
+    }
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv == CTL_OK) {
         print_exchange(ctl, command.order_exchange.order, &reply);

@@ -18,6 +18,7 @@
 #include "proto/json/sale_document.h"
 #include "proto/record/sale_options.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/money.h"
 
 /* What was asked for, apart from the sale as it is: objects with the fields that a sale has in JSON. */
 struct wish {
@@ -60,7 +61,8 @@ static size_t find_offer(const json_t *offers, const char *sku)
 
 /* ---- what was asked for ---- */
 
-/* "SKU=PRICE[,max=N][,oversell=N]", read from its end, for a SKU may hold commas and equals signs. */
+/* "SKU=PRICE[,max=N][,oversell=N]", read from its end, for a SKU may hold commas and equals signs. A decimal price stays
+ * a text until the currency is known. */
 static json_t *parse_offer(const char *text)
 {
     char copy[256];
@@ -77,13 +79,15 @@ static json_t *parse_offer(const char *text)
         json_object_set_new(offer, name, ctl_json_u64(n));
     }
     char *equals = good ? strrchr(copy, '=') : NULL;
-    if (equals == NULL || !str_to_u64(str_from(equals + 1), &n)) {
+    bool is_decimal = equals != NULL && parse_is_decimal(equals + 1);
+    if (equals == NULL || (!is_decimal && !str_to_u64(str_from(equals + 1), &n))) {
         json_decref(offer);
         return NULL;
     }
     *equals = '\0';
     json_object_set_new(offer, "sku", json_string(copy));
-    json_object_set_new(offer, "unit_price", ctl_json_u64(n));
+    json_object_set_new(offer, "unit_price",
+                        is_decimal ? json_string(equals + 1) : ctl_json_u64(n));
     return offer;
 }
 
@@ -124,10 +128,10 @@ static enum ctl_exit read_list(struct wish *w, const char *option, json_t *(*par
 
 static enum ctl_exit read_offers(struct wish *w)
 {
-    enum ctl_exit rv = read_list(
-        w, "offer", parse_offer,
-        "SKU=PRICE[,max=UNITS][,oversell=UNITS], where PRICE is a whole number in minor units",
-        "offers");
+    enum ctl_exit rv = read_list(w, "offer", parse_offer,
+                                 "SKU=PRICE[,max=UNITS][,oversell=UNITS], with a PRICE such as "
+                                 "149.00, or 14900 in minor units",
+                                 "offers");
     const json_t *offers = json_object_get(w->flags, "offers");
     for (size_t i = 0; i < json_array_size(offers); i++) {
         const json_t *sku = json_object_get(json_array_get(offers, i), "sku");
@@ -246,6 +250,27 @@ static json_t *lay_over(const struct wish *w, const Holdfast__Sale *present)
     return sale;
 }
 
+/* Converts the decimal prices of --offer by the currency that the sale will have. */
+static enum ctl_exit convert_prices(const struct wish *w, json_t *document)
+{
+    const char *currency = json_string_value(json_object_get(document, "currency"));
+    const json_t *named = json_object_get(w->flags, "offers");
+    const json_t *offers = json_object_get(document, "offers");
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && currency != NULL && i < json_array_size(named); i++) {
+        const char *sku = json_string_value(json_object_get(json_array_get(named, i), "sku"));
+        const char *text =
+            json_string_value(json_object_get(json_array_get(named, i), "unit_price"));
+        uint64_t price = 0;
+        if (text != NULL) {
+            rv = money_convert(w->ctl, text, currency, &price);
+            json_object_set_new(json_array_get(offers, find_offer(offers, sku)), "unit_price",
+                                ctl_json_u64(price));
+        }
+    }
+    return rv;
+}
+
 /* Texts borrow from the document. */
 static enum ctl_exit read_definition(const struct wish *w, json_t *document,
                                      const Holdfast__Sale *present, struct command_sale *sale)
@@ -310,7 +335,8 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
                               .sale_put = {.id = str_from(id), .title = STR_LITERAL("")}};
     struct command_sale *sale = &command.sale_put, old = {.offers_count = 0};
     json_t *document = lay_over(w, present);
-    rv = read_definition(w, document, present, sale);
+    rv = convert_prices(w, document);
+    rv = rv == CTL_OK ? read_definition(w, document, present, sale) : rv;
     sale->expected_version = expected_version(w, present);
     if (present != NULL) {
         sale_definition_read(present, &old);
@@ -328,7 +354,12 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
         rv = ctl_submit_unless(ctl, &command, &reply, expected ? RESULT_OK : RESULT_STALE_VERSION);
         *again = rv == CTL_REFUSED && reply.result == RESULT_STALE_VERSION && !expected;
     }
-    if (rv == CTL_OK) {
+    if (rv == CTL_OK && ctl->output.format == OUTPUT_TABLE) { /* shows what the prices mean */
+        ctl_print_reply(ctl, "id=SALE, phase, version, log_index, replayed, currency, offers",
+                        json_pack("{s:s, s:s, s:O}", "id", id, "currency", sale->currency, "offers",
+                                  json_object_get(document, "offers")),
+                        &reply);
+    } else if (rv == CTL_OK) {
         sale_print_changed(ctl, id, &reply);
     }
     json_decref(document);

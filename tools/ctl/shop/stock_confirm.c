@@ -1,13 +1,8 @@
 #include "tools/ctl/shop/stock_confirm.h"
 
-#include <unistd.h>
-
-/* A script has nobody to answer. It is recognised by an output format for programs, by captured output, or by running the
- * command in the background. */
 static bool should_ask(const struct ctl *ctl)
 {
-    return !ctl_given(ctl, "yes") && ctl->output.format == OUTPUT_TABLE && isatty(STDOUT_FILENO) &&
-           isatty(STDERR_FILENO) && tcgetpgrp(STDIN_FILENO) == getpgrp();
+    return !ctl_given(ctl, "yes") && ctl_can_ask(ctl);
 }
 
 bool stock_is_emptied(int64_t available, int64_t change)
