@@ -43,7 +43,7 @@ export async function checkUnits(shop: Shop, sale: string, stock: Map<string, nu
     assert.deepEqual(parse<Record<string, string>>(stdout, { bom: true, columns: true }).sort(byOrder), expected.sort(byOrder))
 }
 
-export function checkMails({ mail }: Shop, winners: Winner[]): void {
+export function checkMails({ mail, stripe }: Shop, winners: Winner[]): void {
     for (const { visitor: { email }, order, fate, address, receipt, refunds } of winners) {
         const receipts = distinct(mail.to(email, "receipt"))
         assert.deepEqual({ order, fate, receipts: receipts.length, refunds: distinct(mail.to(email, "refunded")).length },
@@ -52,5 +52,9 @@ export function checkMails({ mail }: Shop, winners: Winner[]): void {
     }
     const receipts = distinct(mail.inbox.filter(({ kind }) => kind === "receipt"))
     assert.equal(receipts.length, winners.filter(winner => winner.receipt).length)
-    assert.deepEqual(mail.to(STAFF).map(({ text }) => text), [])
+    // Stripe refuses to expire the sessions of late buyers. On a slow machine, that lasts until the service warns of it.
+    const lingering = winners.filter(({ fate }) => fate.startsWith("late")).flatMap(({ order, visitor }) =>
+        [order, ...stripe.sessions.ofBuyer(visitor.email).map(({ session }) => session.id)])
+    const isExpected = (text: string) => text.includes("keep failing") && lingering.some(id => text.includes(id))
+    assert.deepEqual(mail.to(STAFF).map(({ text }) => text).filter(text => !isExpected(text)), [])
 }
