@@ -377,23 +377,6 @@ enum data_dir_result data_dir_move_aside(const char *given, int64_t wall_ms, cha
     return result;
 }
 
-int data_dir_write_refilling(const char *directory, struct identity *identity)
-{
-    char path[PATH_SIZE + 16];
-    struct stat st;
-    identity->state = IDENTITY_REFILLING;
-    if (identity_write(directory, identity) < 0) {
-        return -1;
-    }
-    snprintf(path, sizeof path, "%s/identity", directory);
-    /* The node may run as another user. */
-    if (geteuid() == 0 && (stat(directory, &st) < 0 || lchown(path, st.st_uid, st.st_gid) < 0)) {
-        log_error("%s: %s", path, strerror(errno));
-        return -1;
-    }
-    return 0;
-}
-
 enum data_dir_result data_dir_rebuild(const char *given, int64_t wall_ms, char *moved_to,
                                       size_t moved_to_size, bool *has_identity)
 {
@@ -417,7 +400,7 @@ enum data_dir_result data_dir_rebuild(const char *given, int64_t wall_ms, char *
 
     int rv = move_aside(directory, wall_ms, moved_to, moved_to_size);
     if (rv == 0 && *has_identity) {
-        rv = data_dir_write_refilling(directory, &identity);
+        rv = identity_set(directory, identity.node_id, identity.cluster_id, IDENTITY_REFILLING);
     }
     close(fd);
     return rv == 0 ? DATA_DIR_OK : DATA_DIR_BAD;

@@ -60,9 +60,6 @@ enum data_dir_result data_dir_rebuild(const char *directory, int64_t wall_ms, ch
 enum data_dir_result data_dir_move_aside(const char *directory, int64_t wall_ms, char *moved_to,
                                          size_t moved_to_size);
 
-/* Gives a blank directory the identity of a node that its cluster must fill. Returns 0, or -1 after logging. */
-int data_dir_write_refilling(const char *directory, struct identity *identity);
-
 /* Whether a name in a data directory belongs to the file system, or to data that was moved aside. */
 bool data_dir_is_no_data(const char *name);
 /* Whether this is a directory that has only such names and a lock. */

@@ -62,11 +62,21 @@ static int make_directory(const char *directory)
     return file_sync(parent) < 0 ? fail_errno(directory) : 0;
 }
 
-int identity_lock(const char *directory, bool create)
+/* Root restores and rebuilds a directory, and the node runs as its owner. A node that is root itself can do without. */
+static void give_to_owner(int fd, const char *directory)
+{
+    struct stat status;
+    if (geteuid() == 0 && stat(directory, &status) == 0 &&
+        fchown(fd, status.st_uid, status.st_gid) < 0) {
+        log_warn("%s: cannot give a file to the directory's owner: %s", directory, strerror(errno));
+    }
+}
+
+static int lock_directory(const char *directory, bool create)
 {
     char path[PATH_SIZE];
     snprintf(path, sizeof path, "%s/lock", directory);
-    int fd = open(path, (create ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC, 0600);
+    int fd = open(path, (create ? O_RDWR | O_CREAT | O_NOFOLLOW : O_RDONLY) | O_CLOEXEC, 0600);
     if (fd < 0) {
         return !create && errno == ENOENT ? IDENTITY_LOCK_NONE : fail_errno(path);
     }
@@ -77,14 +87,24 @@ int identity_lock(const char *directory, bool create)
     return fd;
 }
 
+int identity_lock(const char *directory, bool create)
+{
+    int fd = lock_directory(directory, create);
+    if (fd >= 0 && create) {
+        give_to_owner(fd, directory);
+    }
+    return fd;
+}
+
 static int write_identity(const char *directory, const char *path, const char *text)
 {
     char temporary[PATH_SIZE + 8];
     snprintf(temporary, sizeof temporary, "%s.tmp", path);
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) {
         return fail_errno(temporary);
     }
+    give_to_owner(fd, directory);
     size_t size = strlen(text);
     bool ok = FAILPOINT_WRITE("identity/before-write", "identity.tmp is empty", fd, text, size,
                               -1) == 0 &&
@@ -256,7 +276,7 @@ int identity_claim(const char *directory, uint64_t node_id,
     struct identity i;
     char path[PATH_SIZE];
     if (identity_path(directory, path) < 0 || make_directory(directory) < 0 ||
-        identity_lock(directory, true) < 0) {
+        lock_directory(directory, true) < 0) {
         return -1;
     }
     int rv = identity_read(directory, &i);

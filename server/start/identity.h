@@ -39,7 +39,7 @@ struct identity {
 
 /* 0; 1: there is none; -1 after logging what is damaged and where. Changes nothing. */
 int identity_read(const char *directory, struct identity *i);
-/* Durable on return. -1 after logging. */
+/* Durable on return. As root, this and identity_lock give their file to the directory's owner. -1 after logging. */
 int identity_write(const char *directory, const struct identity *i);
 /* Locks the directory for as long as the file that is returned stays open: nobody else may use it.
  * With create it makes the lock's file if it is missing, else IDENTITY_LOCK_NONE is returned then.

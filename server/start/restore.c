@@ -21,6 +21,7 @@
 #include "engine/state/status.h"
 #include "proto/record/order_id.h"
 #include "raft/log/log_seed.h"
+#include "raft/membership.h"
 #include "server/group/checkpoint_driver.h"
 #include "server/options.h"
 #include "server/start/data_dir.h"
@@ -121,6 +122,24 @@ uint64_t restore_first_index(const struct snapshot_header *h)
     return position_decode(&old, h->position, h->position_size) == 0
                ? old.index + RESTORE_INDEX_GAP + 1
                : 0;
+}
+
+size_t restore_read_voters(const struct snapshot_header *h,
+                           struct replica_member voters[static REPLICA_MEMBERS_MAX])
+{
+    struct replica_position old;
+    struct membership all;
+    size_t count = 0;
+    if (position_decode(&old, h->position, h->position_size) < 0 ||
+        membership_decode(old.configuration, old.configuration_size, &all) < 0) {
+        return 0;
+    }
+    for (size_t i = 0; i < all.count; i++) {
+        if (all.members[i].role == REPLICA_VOTER) {
+            voters[count++] = all.members[i];
+        }
+    }
+    return count;
 }
 
 /* Loads and proves the snapshot, and computes what the new cluster's checkpoint is called. */
@@ -374,17 +393,16 @@ static enum restore_result make(struct restore *r)
     if (log_seed(path, c->id, r->cluster_id, r->position.index, r->position.term) < 0) {
         return fail(r, RESTORE_FAILED, "%s: the log cannot be created: see above", path);
     }
-    struct identity identity = {.node_id = c->id, .state = IDENTITY_MEMBER};
-    memcpy(identity.cluster_id, r->cluster_id, sizeof identity.cluster_id);
-    FAILPOINT("restore/before-identity", "checkpoint and log are restored, there is no identity");
-    if (file_sync(c->data_dir) < 0 || identity_write(c->data_dir, &identity) < 0) {
-        return fail(r, RESTORE_FAILED, "%s: its identity cannot be written: see above",
-                    c->data_dir);
-    }
     if (geteuid() == 0 && give_contents(AT_FDCWD, c->data_dir, &r->owner) < 0) {
         return fail(r, RESTORE_FAILED,
                     "%s: cannot change the owner of its files to the directory's owner: %s",
                     c->data_dir, strerror(errno));
+    }
+    FAILPOINT("restore/before-identity", "checkpoint and log are restored, there is no identity");
+    if (file_sync(c->data_dir) < 0 ||
+        identity_set(c->data_dir, c->id, r->cluster_id, IDENTITY_MEMBER) < 0) {
+        return fail(r, RESTORE_FAILED, "%s: its identity cannot be written: see above",
+                    c->data_dir);
     }
     return RESTORE_OK;
 }

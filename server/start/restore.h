@@ -20,6 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "raft/replica.h"
 #include "storage/checkpoint/snapshot.h"
 
 /* How far behind the snapshot's last log index the new cluster begins. Order ids are made of log
@@ -58,6 +59,10 @@ enum restore_result {
 
 /* The lowest first log index of a cluster that is restored from this snapshot. 0: its position cannot be decoded. */
 uint64_t restore_first_index(const struct snapshot_header *header);
+
+/* The voters of the cluster that the snapshot was taken from. Returns their number, or 0 if they cannot be decoded. */
+size_t restore_read_voters(const struct snapshot_header *header,
+                           struct replica_member voters[static REPLICA_MEMBERS_MAX]);
 
 /* Blocks. All strings are borrowed. */
 enum restore_result restore_run(const struct restore_config *config, struct restore_report *report,

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""`holdfastctl recover --dir` with the real services and PostgreSQL: refusals, losses, interruptions, repeated restores and
-three hosts. tests/integration/setup has the same command on hosts with systemd.
+"""`holdfastctl recover --dir` with the real services and PostgreSQL: refusals, losses, interruptions, repeated restores,
+several database servers and three hosts. tests/integration/setup has the same command on hosts with systemd.
 
 Usage: recover.py BUILD [TEST...]
 """
@@ -9,6 +9,7 @@ import fcntl
 import json
 import os
 import pathlib
+import pty
 import re
 import shutil
 import signal
@@ -19,6 +20,8 @@ import uuid
 import harness
 import own_network
 import programs
+from faultclock import FaultClock
+from faultio import Faults
 from holdfastctl import FAILURE, REFUSED, USAGE, Holdfastctl, clean_environment
 from own_mounts import unshare_mounts
 from private_pg import PrivatePostgres, psql
@@ -31,6 +34,8 @@ PLAIN = Holdfastctl(CTL)  # without a context
 UNITS = 10
 GAP = 1 << 32
 SCREEN_LINES = 24
+DAY_MS = 86_400_000
+NOBODY = 65534
 
 
 class Host(Holdfastctl):
@@ -44,8 +49,11 @@ class Host(Holdfastctl):
         PLAIN.ctl("setup", "--dir", self.dir, "--yes", *words)
         for name in "gateway.ini", "admin.ini", "relay.ini":
             (self.dir / name).unlink(missing_ok=True)
-        with open(self.dir / "node.ini", "a", encoding="utf-8") as file:
-            file.write(f"listen-http = 127.0.0.1:720{self.option('id')}\n")
+        self.append("node.ini", f"listen-http = 127.0.0.1:720{self.option('id')}")
+
+    def append(self, name, line):
+        with open(self.dir / name, "a", encoding="utf-8") as file:
+            print(line, file=file)
 
     def option(self, name):
         return re.search(rf"^{name} = (.*)", (self.dir / "node.ini").read_text(), re.MULTILINE)[1]
@@ -120,9 +128,9 @@ class Shop:
         self.host.set_up("--hosts", "localhost", "--postgres", self.url)
         return self.host
 
-    def lose_database(self):
-        self.server.sql(f"DROP DATABASE {self.name} WITH (FORCE)")
-        self.server.database(self.name)
+    def lose_database(self, suffix=""):
+        self.server.sql(f"DROP DATABASE {self.name}{suffix} WITH (FORCE)")
+        self.server.database(self.name + suffix)
 
     def state(self):
         """All files, and whose the database is."""
@@ -152,6 +160,42 @@ def damaged_copy(backup, pattern):
     return copy
 
 
+@contextlib.contextmanager
+def at_the_question(host, backup):
+    """Yields recover on a terminal, where it waits for the confirmation, and that terminal."""
+    terminal, its_end = pty.openpty()
+    words = [word for word in host.words(backup) if word != "--yes"]
+    with subprocess.Popen([host.holdfastctl, *words], env=clean_environment(), stdin=its_end, stdout=its_end, stderr=its_end,
+                          preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
+        os.close(its_end)
+        try:
+            read_until(terminal, "Type recover to continue")
+            yield process, terminal
+        finally:
+            process.kill()
+            os.close(terminal)
+
+
+def read_until(terminal, text):
+    said = ""
+    with contextlib.suppress(OSError):
+        while text not in said:
+            said += os.read(terminal, 4096).decode()
+    assert text in said, said
+
+
+def check_the_question(shop, backup):
+    host, before = shop.host, shop.state()
+    with at_the_question(host, backup) as (process, _):
+        process.send_signal(signal.SIGINT)
+        assert process.wait() == -signal.SIGINT
+    assert shop.state() == before, "Ctrl-C has left files behind"
+    with at_the_question(host, backup) as (process, terminal), host.running():
+        os.write(terminal, b"recover\n")
+        read_until(terminal, "is still running on these hosts")
+        assert process.wait() == FAILURE and not (host.dir / "recover.json").exists()
+
+
 def check_refusals(shop, backup):
     host = shop.host
     shop.refuses("nowhere", "No such file")
@@ -164,11 +208,24 @@ def check_refusals(shop, backup):
         os.rename(host.dir / name, "away")
         shop.refuses(backup, (name, "config import"))
         os.rename("away", host.dir / name)
+    os.rename(host.dir / "admin.credential", "away")
+    shutil.copy("old.credential", host.dir / "admin.credential")
+    shop.refuses(backup, ("admin/old", "has been revoked", f"--root-key-file {host.dir}/root.key"))
+    os.rename("away", host.dir / "admin.credential")
 
     node = (host.dir / "node.ini").read_text()
     (host.dir / "node.ini").write_text(node.replace(host.option("cluster-id"), str(uuid.uuid4())))
     shop.refuses(backup, "but this host is configured for cluster")
+    (host.dir / "node.ini").write_text(node.replace("member = 1=", "listen-raft = :7001\nlisten-node = :7101\nmember = 2="))
+    shop.refuses(backup, "node 1 is not among the members")
+    (host.dir / "node.ini").write_text(node.replace("member = ", "member = 2=10.0.0.2:7002/10.0.0.2:7102, "))
+    host.recover(backup, "--dry-run", says=f"set this on every host first: {re.search('(?m)^member = .*', node)[0]}\n")
     (host.dir / "node.ini").write_text(node)
+    record = {"holdfast_recover": 1, "request": "", "members": "", "index": 1, "first_index": 511 * GAP,
+              "cluster_id": str(uuid.uuid4()), "from_cluster_id": str(uuid.uuid4())}
+    (host.dir / "recover.json").write_text(json.dumps(record))
+    shop.refuses(backup, "no order IDs are left", "--dry-run")
+    (host.dir / "recover.json").unlink()
     shop.refuses(shutil.copytree(backup, host.dir / "data/copy"), "which recover moves aside")
     shutil.rmtree(host.dir / "data/copy")
     os.chmod(".", 0o777)
@@ -182,6 +239,7 @@ def check_refusals(shop, backup):
     plan = host.recover(backup, "--dry-run", says="log entries more than the backup")
     assert any("move the old data aside" in step["action"] for step in plan), plan
     assert shop.state() == before
+    check_the_question(shop, backup)
 
 
 def test_refusals_and_losses(shop):
@@ -189,6 +247,8 @@ def test_refusals_and_losses(shop):
     with host.running():
         host.open_sale()
         kept = host.sell(3)
+        host.ctl("credential", "create", "admin/old", "old.credential", "--root-key-file", host.dir / "root.key")
+        host.ctl("credential", "revoke", "admin/old", "--yes")
         backup = host.copy_backup("copy")
         lost = host.sell(5)
         host.ctl("audit", "--wait", "60s")
@@ -202,6 +262,7 @@ def test_refusals_and_losses(shop):
     assert done.returncode == 0, done.stdout
     summary = done.stdout[done.stdout.index("\nCLUSTER"):]
     assert "off sale: 5\n" in summary and summary.count("\n") <= SCREEN_LINES, summary
+    assert f"export HOLDFAST_CONTEXT={host.dir}/ctl.ini\n" in summary, summary
     assert old_id in next(host.dir.glob("data/damaged-*/identity")).read_text()
     assert not list(pathlib.Path().glob(".holdfast-*"))
     with host.running():
@@ -270,6 +331,7 @@ def test_killed_in_each_step(shop):
             cluster_id = json.loads((host.dir / "recover.json").read_text())["cluster_id"]
             if cluster_id in (host.dir / "data/identity").read_text():
                 ids.add(cluster_id)
+    host.recover(backup, "--index", 1 << 20, status=FAILURE, says="does not continue the interrupted recovery")
     assert ids == {host.recover(backup)["cluster_id"]}, ids
     with host.running():
         host.resume()
@@ -323,6 +385,63 @@ def test_no_id_is_used_twice(shop):
     assert tokens == sorted(set(tokens)), tokens
 
 
+def test_several_servers(shop):
+    host = shop.set_up()
+    host.append("node.ini", "shards = 2")
+    with host.running():
+        host.open_sale()
+        kept = host.sell(1)
+        without_b = host.copy_backup("without-b")
+    b = shop.server.database(shop.name + "_b")
+    host.append("servers", f"b {b}")
+    for name in "node.ini", "ctl.ini":
+        host.append(name, f"postgres-servers-file = {host.dir}/servers")
+    options = (host.dir / "backup.conf").read_text()
+    (host.dir / "backup.conf").write_text(options.replace("OPTIONS=", f"OPTIONS=--postgres-servers-file {host.dir}/servers "))
+
+    # The backup has no dump of a server that was added later.
+    host.recover(without_b, status=FAILURE, says="try: holdfastctl migrate up")
+    host.ctl("migrate", "up")
+    assert host.recover(without_b)["state"] == "on_hold"
+    with host.running():
+        host.resume()
+        wait("both dumps", lambda: len(list(host.dir.glob(f"backup/{host.option('cluster-id')}/*.dump"))) == 2)
+        host.ctl("shard", "move", "1", "--to", "b")
+        before_the_move = host.copy_backup("old-dumps")
+    shutil.rmtree(host.dir / "backup" / host.option("cluster-id"))
+    with host.running():
+        wait("new dumps", lambda: len(list(host.dir.glob(f"backup/{host.option('cluster-id')}/*.dump.sha256"))) == 2)
+        backup = host.copy_backup("new-dumps")
+        lost = host.sell(UNITS - len(kept))
+        host.ctl("audit", "--wait", "60s")
+    known = [order for order in psql(b, "SELECT holdfast.order_id_text(id) FROM holdfast.orders").split() if order in lost]
+
+    shop.lose_database()
+    host.recover(before_the_move, status=FAILURE, says="put the database aside on every server")
+    shop.lose_database()
+    result = host.recover(backup, says="cannot know of")
+    assert result["losses"].get("held_back", {}).get("order", 0) == len(known), result
+    with host.running():
+        host.resume()
+        assert host.available() == len(lost) - len(known)
+
+
+def check_owner_comes_first(host, bundle):
+    """A node that has an identity is not restored again, so its files must be usable by then."""
+    faults = Faults(harness.build() / "tests/faults/libfaultio.so", ".")
+    faults.set("name */data/identity hold")
+    (host.dir / "data").mkdir()
+    os.chown(host.dir / "data", NOBODY, NOBODY)
+    with subprocess.Popen([host.holdfastctl, *host.words(bundle)], env={**clean_environment(), **faults.environment},
+                          stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            faults.wait_hit(patience=120)
+        finally:
+            process.kill()
+    owners = {path.name: path.stat().st_uid for path in (host.dir / "data").rglob("*")}
+    assert "identity.tmp" in owners and set(owners.values()) == {NOBODY}, owners
+
+
 def test_three_hosts(shop):
     PLAIN.ctl("setup", "--dir", "host-1", "--hosts", "10.0.0.1,10.0.0.2,10.0.0.3", "--postgres", shop.url)
     one, two, three = hosts = [Host(pathlib.Path(f"host-{n}").resolve()) for n in (1, 2, 3)]
@@ -350,11 +469,13 @@ def test_three_hosts(shop):
     shop.refuses("recover.bundle", "no node of the bundle's cluster")
     with one.serve():
         wait("the first node", lambda: PLAIN.ctl_succeeds(*two.words("recover.bundle", "--dry-run")))
+        two.recover(backup, status=FAILURE, says=("would begin a second one", "holdfastctl recover recover.bundle"))
         os.unlink("recover.bundle")
         assert one.recover(backup)["state"] == "waiting"  # writes it again
         subprocess.run([two.holdfastctl, *two.words("-")], input=bundle, env=clean_environment(), capture_output=True, check=True)
         assert len(list(two.dir.glob("data.damaged-*"))) == 1
         with two.running():
+            check_owner_comes_first(three, "recover.bundle")
             three.recover("recover.bundle", says="restore node 3")
             assert two.recover("recover.bundle")["losses"]["held_back"]["order"] == len(lost)
             with three.running():
@@ -386,6 +507,17 @@ def test_without_a_database(shop):
         moment = host.ctl_json("order", "get", host.sell(1)[0])["changed_at"]
         host.sell(4)
         backup = host.copy_backup("copy", has_dump=False)
+
+    # Only the clock tells two recoveries of one backup apart, however wrong it is.
+    export = host.export("export")
+    clock = FaultClock(harness.build() / "tests/faults/libfaultclock.so", ".")
+    first_indexes = set()
+    for days in 100, 100, -100, -100:
+        clock.set(wall=days * DAY_MS)
+        first_indexes.add(host.recover(backup, environment=clock.environment, says="this host's clock shows")["first_index"])
+        host.replace(export)
+    assert len(first_indexes) == 4, first_indexes
+
     assert host.recover(backup, "--time", moment)["state"] == "on_hold"
     with host.running():
         host.resume()

@@ -148,7 +148,8 @@ static void explain_failure(const struct replay *reached, const char *error)
     ctl_say("nothing was restored. The newest state that can be restored before this point is at "
             "index %" PRIu64 ", time %s",
             replay_index(reached), time);
-    ctl_hint("another copy of the backup, or the same command with --index %" PRIu64,
+    ctl_hint("another copy of the backup, or the same command with --index %" PRIu64
+             " and without --time",
              replay_index(reached));
 }
 

@@ -14,6 +14,10 @@
 #include "tools/ctl/restore/resume.h"
 
 #define NO_SERVER UINT8_MAX
+#define MOVED_CURE                                                                                 \
+    "if a shard was moved after the dump, put the database aside on every server, so that all "    \
+    "are "                                                                                         \
+    "filled from the same dumps: ALTER SCHEMA holdfast RENAME TO holdfast_old"
 
 static bool has_table(PGconn *c, const char *name)
 {
@@ -71,8 +75,7 @@ static enum ctl_exit read_watermarks(struct ctl *ctl, struct ctl_servers *s, siz
             ctl_say("shard %" PRIu64
                     " on the server '%s' is unknown or also exists on another server",
                     shard, s->known.items[server].name);
-            ctl_hint(
-                "restore into empty databases, with an --index from before the shard was moved");
+            ctl_hint(MOVED_CURE);
             rv = CTL_REFUSED;
         } else {
             database->server_of[shard] = (uint8_t)server;
@@ -127,6 +130,7 @@ static enum ctl_exit read_state(struct ctl *ctl, struct ctl_servers *s,
         ctl_say("shard %td was not found on any PostgreSQL server", missing - database->server_of);
         ctl_hint("list all servers in --postgres-servers-file; if a shard was being moved during "
                  "the dump, restore into empty databases with an earlier --index");
+        ctl_hint(MOVED_CURE);
         return CTL_REFUSED;
     }
     return read_audit_log(ctl, s->connections[0], database);

@@ -149,18 +149,10 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
     }
     if (result != RESTORE_OK) {
         ctl_say("%s", error);
-    }
-    switch (result) {
-    case RESTORE_OK:
-        break;
-    case RESTORE_INVALID:
-    case RESTORE_REFUSED:
-        return CTL_REFUSED;
-    case RESTORE_DAMAGED:
-        ctl_hint("holdfastctl snapshot verify with another snapshot");
-        return CTL_FAILURE;
-    case RESTORE_FAILED:
-        return CTL_FAILURE;
+        if (result == RESTORE_DAMAGED) {
+            ctl_hint("holdfastctl snapshot verify with another snapshot");
+        }
+        return result == RESTORE_REFUSED ? CTL_REFUSED : CTL_FAILURE;
     }
     ctl_print(ctl,
               "data_dir=DATA DIRECTORY, id=NODE, cluster_id=CLUSTER, from_cluster_id=FROM CLUSTER, "
@@ -173,9 +165,9 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
                         (json_int_t)report.first_index, "digest", digest_text(report.digest)));
     ctl_say("the new cluster is on hold: it accepts no orders until 'persist adopt' or 'cluster "
             "resume' has settled its losses");
-    ctl_say("credentials that were revoked after this backup was saved are valid again in the new "
-            "cluster");
-    ctl_hint("revoke them again with holdfastctl credential revoke as soon as the nodes are "
-             "running: docs/reference/manual-restore.md");
+    ctl_say("credentials that were revoked after this backup was saved are valid again, until "
+            "those commands repeat the revocations that PostgreSQL has recorded");
+    ctl_hint("repeat any others with holdfastctl credential revoke: "
+             "docs/reference/restore-losses.md");
     return CTL_OK;
 }

@@ -10,7 +10,6 @@
 
 #include "base/check.h"
 #include "base/file.h"
-#include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/recover/recover.h"
 
 #define HEADER_SIZE_MAX (4 * sizeof(struct recover_record))
@@ -84,35 +83,24 @@ static bool read_header(struct recovery *r, FILE *input, const char *name)
     return good;
 }
 
-static bool has_member(const char *members, const char *member, size_t size)
+/* In any order. */
+static bool has_same_members(const struct recovery *r)
 {
-    for (const char *at = members; *at != '\0'; at += strspn(at, ",")) {
-        size_t length = strcspn(at, ",");
-        if (length == size && memcmp(at, member, size) == 0) {
-            return true;
-        }
-        at += length;
-    }
-    return false;
-}
-
-static bool has_all_members(const char *members, const char *wanted)
-{
-    for (const char *at = wanted; *at != '\0'; at += strspn(at, ",")) {
-        size_t length = strcspn(at, ",");
-        if (!has_member(members, at, length)) {
+    struct checkup_member theirs;
+    struct checkup_member ours;
+    for (const char *at = r->record.members; checkup_next_member(&at, &theirs);) {
+        if (!installation_find_member(r, strtoull(theirs.id, NULL, 10), &ours) ||
+            strcmp(ours.raft, theirs.raft) != 0 || strcmp(ours.node, theirs.node) != 0) {
             return false;
         }
-        at += length;
     }
-    return true;
+    return strlen(r->record.members) == strlen(r->members);
 }
 
 static bool check_host(const struct recovery *r)
 {
     const struct recover_record *record = &r->record;
-    if (!has_all_members(record->members, r->members) ||
-        !has_all_members(r->members, record->members)) {
+    if (!has_same_members(r)) {
         ctl_say("the bundle has the members %s, but %s lists %s", record->members,
                 files_path(&r->setup, "node.ini").text, r->members);
         ctl_hint("the same line `member` on every host");
@@ -170,18 +158,6 @@ static bool check_cluster(struct recovery *r)
     return true;
 }
 
-static bool verify_snapshot(const struct recovery *r, const char *name)
-{
-    struct snapshot_header header;
-    char error[SNAPSHOT_ERROR_SIZE];
-    if (snapshot_load(r->snapshot, &header, NULL, NULL, error) < 0) {
-        ctl_say("%s is incomplete or damaged: %s", name, error);
-        ctl_hint("copy it again from the host with the backup");
-        return false;
-    }
-    return true;
-}
-
 bool recover_bundle_read(struct recovery *r, const char *path)
 {
     bool is_stdin = strcmp(path, "-") == 0;
@@ -193,8 +169,8 @@ bool recover_bundle_read(struct recovery *r, const char *path)
     }
     bool good =
         read_header(r, input, name) && check_host(r) && continue_earlier(r) &&
-        (r->record.stage >= STAGE_STARTED ||
-         (copy("", input, name, r->snapshot) && verify_snapshot(r, name) && check_cluster(r)));
+        (r->record.stage >= STAGE_STARTED || (copy("", input, name, r->snapshot) &&
+                                              guards_check_snapshot(r, name) && check_cluster(r)));
     if (!is_stdin) {
         (void)fclose(input);
     }

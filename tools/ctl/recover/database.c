@@ -47,9 +47,15 @@ static void refuse_owner(const struct recovery *r, const char *server, const cha
         "the database on the server '%s' belongs to cluster %s%s, but the backup is of cluster %s",
         server, owner, is_recovered ? ", which the last recovery has created" : "",
         r->record.from_id);
-    ctl_hint("a backup of cluster %s. Or put that database aside, so that recover builds a new one "
-             "and cannot list its orders as losses: ALTER SCHEMA holdfast RENAME TO holdfast_%.8s",
-             owner, owner);
+    if (!is_recovered && r->needs_bundle) {
+        ctl_hint("if another host was recovered first: holdfastctl recover " RECOVER_BUNDLE
+                 ", with the file from there");
+    }
+    ctl_hint(
+        "a backup of cluster %s. Or put that database aside, so that recover builds a new one. "
+        "You must then write off the units of orders that only the old one has: "
+        "ALTER SCHEMA holdfast RENAME TO holdfast_%.8s",
+        owner, owner);
 }
 
 static bool inspect_server(struct recovery *r, PGconn *c, const char *server)
@@ -110,8 +116,8 @@ bool recover_database_inspect(struct recovery *r)
     return good;
 }
 
-/* A commit on one of several servers may have been the last thing that an interrupted run did. */
-static bool leave_out_adopted(const struct recovery *r, struct ctl_servers *servers)
+/* Leaves out the servers that an interrupted run has adopted, and those that were added after the dump and have no shards. */
+static bool choose_servers(const struct recovery *r, struct ctl_servers *servers)
 {
     size_t kept = 0;
     for (size_t i = 0; i < servers->known.count; i++) {
@@ -122,7 +128,7 @@ static bool leave_out_adopted(const struct recovery *r, struct ctl_servers *serv
         }
         servers_read_cluster(c, owner);
         PQfinish(c);
-        if (strcmp(owner, r->record.cluster_id) == 0) {
+        if (strcmp(owner, r->record.cluster_id) == 0 || (i > 0 && owner[0] == '\0')) {
             servers->single = true;
         } else {
             servers->known.items[kept++] = servers->known.items[i];
@@ -139,7 +145,7 @@ static bool adopt(struct recovery *r, bool dry)
         return false;
     }
     bool good =
-        leave_out_adopted(r, &servers) &&
+        choose_servers(r, &servers) &&
         (servers.known.count == 0 ||
          (servers_connect(&r->session, CONNECT_WRITE, SERVERS_HOLD_ROWS, &servers) == CTL_OK &&
           adopt_before_start(&r->session, &servers, r->snapshot, r->record.cluster_id, dry) ==

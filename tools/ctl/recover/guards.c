@@ -1,4 +1,5 @@
-/* What recover refuses on any host: an old cluster that still runs, and an unsafe place for its files. */
+/* What recover refuses on any host: an old cluster that still runs, a revoked credential, and an unsafe place for its files. */
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,12 +21,18 @@ static void note_index(struct recovery *r, uint64_t index)
 }
 
 /* Nodes without a leader sell nothing, and recover stops each of them on its own host. */
-static bool check_nodes(struct recovery *r)
+bool guards_check_nodes(struct recovery *r)
 {
     const struct recover_survey survey = nodes_survey(r, &r->record);
     char cluster_id[CTL_CLUSTER_SIZE];
     if (nodes_find_other_leader(r, &survey, cluster_id)) {
         ctl_say("cluster %s is still running on these hosts, and has a leader", cluster_id);
+    } else if (r->has_backup && survey.held_address[0] != '\0') {
+        ctl_say("the node at %s already belongs to a recovered cluster, and this command would "
+                "begin a second one",
+                survey.held_address);
+        ctl_hint("holdfastctl recover " RECOVER_BUNDLE
+                 ", with the file from the host that was recovered first");
     } else if (2 * survey.silent > survey.count) {
         ctl_say("nodes listen at the addresses %s, but do not answer, so they may still be selling",
                 r->members);
@@ -61,7 +68,36 @@ static bool check_old_data(struct recovery *r)
 
 bool guards_check_old_cluster(struct recovery *r)
 {
-    return r->record.stage >= STAGE_STARTED || (check_nodes(r) && check_old_data(r));
+    return r->record.stage >= STAGE_STARTED || (guards_check_nodes(r) && check_old_data(r));
+}
+
+/* The export may be older than the revocation, and the restored node would then not answer this command. */
+static bool check_credential(const struct recovery *r, const struct engine *e)
+{
+    const char *file = ctl_text(&r->session, "cluster-key-file");
+    struct link_keys keys;
+    bool good = ctl_read_keys(file, &keys) == CTL_OK;
+    if (good && engine_is_revoked(e, str_from(keys.credential.name))) {
+        ctl_say("the credential %s in %s has been revoked", keys.credential.name, file);
+        installation_hint_credential(r);
+        good = false;
+    }
+    sodium_memzero(&keys, sizeof keys);
+    return good;
+}
+
+bool guards_check_snapshot(struct recovery *r, const char *origin)
+{
+    struct engine *e;
+    char error[SNAPSHOT_ERROR_SIZE];
+    if (snapshot_load(r->snapshot, &r->header, NULL, &e, error) < 0) {
+        ctl_say("%s is incomplete or damaged: %s", origin, error);
+        ctl_hint("copy it again from the host with the backup");
+        return false;
+    }
+    bool good = check_credential(r, e);
+    engine_destroy(e);
+    return good;
 }
 
 bool guards_check_working_directory(void)

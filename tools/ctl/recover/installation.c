@@ -10,7 +10,6 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "server/start/data_dir.h"
-#include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/child.h"
 #include "tools/ctl/core/context.h"
 #include "tools/ctl/core/host_config.h"
@@ -100,6 +99,55 @@ static bool read_node(struct recovery *r)
     return true;
 }
 
+bool installation_find_member(const struct recovery *r, uint64_t id, struct checkup_member *member)
+{
+    for (const char *at = r->members; checkup_next_member(&at, member);) {
+        if (strtoull(member->id, NULL, 10) == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The new cluster stores the addresses, and another host's export would give two hosts one node ID. With --dir, this command
+ * may run in another container than the node, and a node with listen-node may be behind NAT. */
+static bool check_own_member(const struct recovery *r)
+{
+    const struct setup *s = &r->setup;
+    struct checkup_member m;
+    char listener[CLIENT_ADDRESS_SIZE];
+    if (!installation_find_member(r, s->node_id, &m)) {
+        ctl_say("node %zu is not among the members in %s", s->node_id,
+                files_path(s, NODE_FILE).text);
+        ctl_hint("the same line `member` on every host, with all nodes of the new cluster");
+        return false;
+    }
+    if (!s->uses_systemd ||
+        files_read_option(s, NODE_FILE, "listen-node", listener, sizeof listener)) {
+        return true;
+    }
+    *strrchr(m.node, ':') = '\0'; /* holdfastd has accepted it as HOST:PORT */
+    if (checkup_locate_host(m.node) != 0) {
+        ctl_say("%s is that of node %zu at %s, which is not this host",
+                files_path(s, NODE_FILE).text, s->node_id, m.node);
+        ctl_hint("this host's own export. If its address has changed, correct the DNS, /etc/hosts "
+                 "or the "
+                 "configuration: see \"New hosts\" in docs/operations/backup-and-restore.md");
+        return false;
+    }
+    return true;
+}
+
+void installation_hint_credential(const struct recovery *r)
+{
+    char root_key[PATH_MAX];
+    bool has_key =
+        files_read_option(&r->setup, NODE_FILE, "root-key-file", root_key, sizeof root_key);
+    ctl_hint("holdfastctl credential create admin/NAME FILE --root-key-file %s, and set "
+             "cluster-key-file = FILE in %s",
+             has_key ? root_key : "KEY", files_path(&r->setup, CTL_FILE_NAME).text);
+}
+
 /* The session has the options that `cluster resume` would have with DIR/ctl.ini, under the name of this command. */
 static bool prepare_session(struct recovery *r)
 {
@@ -127,7 +175,7 @@ static bool prepare_session(struct recovery *r)
     if (!good) {
         ctl_say("recover needs an admin credential as the cluster-key-file of %s",
                 files_path(&r->setup, CTL_FILE_NAME).text);
-        ctl_hint("holdfastctl credential create admin/NAME FILE");
+        installation_hint_credential(r);
     }
     return good;
 }
@@ -135,7 +183,7 @@ static bool prepare_session(struct recovery *r)
 bool installation_read(struct recovery *r)
 {
     struct setup *s = &r->setup;
-    if (!check_files(s) || !state_read(s) || !read_node(r)) {
+    if (!check_files(s) || !state_read(s) || !read_node(r) || !check_own_member(r)) {
         return false;
     }
     r->is_made_by_setup = s->progress >= PROGRESS_CONFIGURED;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "tools/ctl/check/checkup.h"
 #include "tools/ctl/recover/recover.h"
 
 #define ASK_TIMEOUT_MS 3000
@@ -60,11 +59,15 @@ static bool ask_node(struct ctl *session, const struct checkup_member *m, struct
     return false;
 }
 
-static void add_node(struct recover_survey *survey, const struct recover_record *record,
-                     const struct checkup_member *m, const struct status *node)
+static void add_node(struct recover_survey *survey, const struct recovery *r,
+                     const struct recover_record *record, const struct checkup_member *m,
+                     const struct status *node)
 {
     if (strcmp(node->cluster_id, record->cluster_id) != 0) {
         survey->others++;
+        if (node->is_on_hold && strtoull(m->id, NULL, 10) != r->setup.node_id) {
+            memcpy(survey->held_address, m->node, sizeof m->node);
+        }
         if (node->last_index > survey->other_index) {
             survey->other_index = node->last_index;
             memcpy(survey->other_address, m->node, sizeof m->node);
@@ -87,7 +90,7 @@ struct recover_survey nodes_survey(struct recovery *r, const struct recover_reco
         }
         survey.listening++;
         if (ask_node(&r->session, &m, &status)) {
-            add_node(&survey, record, &m, &status);
+            add_node(&survey, r, record, &m, &status);
         } else {
             survey.silent++;
         }
@@ -114,10 +117,5 @@ bool nodes_find_other_leader(struct recovery *r, const struct recover_survey *su
 bool nodes_is_own_listening(const struct recovery *r)
 {
     struct checkup_member m;
-    for (const char *at = r->members; checkup_next_member(&at, &m);) {
-        if (strtoull(m.id, NULL, 10) == r->setup.node_id) {
-            return host_answers(m.node, NULL);
-        }
-    }
-    return false;
+    return installation_find_member(r, r->setup.node_id, &m) && host_answers(m.node, NULL);
 }

@@ -1,9 +1,10 @@
 /* holdfastctl recover: the checks, the plan and the confirmation. See recover.h. */
 #include "tools/ctl/recover/recover.h"
 
-#include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/crc32c.h"
 
 /* The checkpoint is larger than the snapshot, and the log needs its first segment. */
 #define DATA_SIZE_FACTOR 2
@@ -19,39 +21,64 @@
 
 /* ---- the temporary files ---- */
 
-static void remove_work_dir(const struct recovery *r)
+/* A copy of r->work_dir, for the signal handler. Empty until the directory is ours. */
+static char work_dir[RECOVER_WORK_DIR_SIZE];
+
+/* Calls only what a signal handler may call. */
+static void remove_work_dir(void)
 {
-    DIR *d = opendir(r->work_dir);
-    if (d == NULL) {
+    static const char *const names[] = {"snapshot", "snapshot.part", "newest", "newest.part",
+                                        "bundle"};
+    int fd = open(work_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
         return;
     }
-    for (const struct dirent *e; (e = readdir(d)) != NULL;) {
-        (void)unlinkat(dirfd(d), e->d_name, 0);
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        (void)unlinkat(fd, names[i], 0);
     }
-    closedir(d);
-    (void)rmdir(r->work_dir);
+    close(fd);
+    (void)rmdir(work_dir);
 }
 
-/* Its name is fixed, so that a run removes what a killed one has left. */
+static void remove_work_dir_and_end(int number)
+{
+    remove_work_dir();
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
+}
+
+/* The hidden directory has every order, so Ctrl-C must not leave it behind. */
+static void catch_interruptions(void)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+    for (size_t i = 0; i < ARRAY_COUNT(numbers); i++) {
+        if (signal(numbers[i], remove_work_dir_and_end) == SIG_IGN) {
+            (void)signal(numbers[i], SIG_IGN);
+        }
+    }
+}
+
+/* It is named after the installation, whose lock this command holds, so that a run removes what a killed one has left. */
 static bool create_work_dir(struct recovery *r)
 {
     struct stat status;
-    char name[sizeof r->work_dir];
-    snprintf(name, sizeof name, ".holdfast-recover-%zu", r->setup.node_id);
     if (!guards_check_outside_data(r, ".") || !guards_check_working_directory()) {
         return false;
     }
-    if (lstat(name, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid()) {
-        memcpy(r->work_dir, name, sizeof name);
-        remove_work_dir(r);
+    snprintf(r->work_dir, sizeof r->work_dir, ".holdfast-recover-%08" PRIx32,
+             crc32c(0, r->setup.dir, strlen(r->setup.dir)));
+    snprintf(r->snapshot, sizeof r->snapshot, "%s/snapshot", r->work_dir);
+    if (lstat(r->work_dir, &status) == 0 && S_ISDIR(status.st_mode) && status.st_uid == geteuid()) {
+        memcpy(work_dir, r->work_dir, sizeof work_dir);
+        remove_work_dir();
     }
-    if (mkdir(name, 0700) != 0) {
-        ctl_say("cannot create %s in the working directory: %s", name, strerror(errno));
+    if (mkdir(r->work_dir, 0700) != 0) {
+        ctl_say("cannot create %s in the working directory: %s", r->work_dir, strerror(errno));
         ctl_hint("the same command in a directory that has room for a snapshot");
         return false;
     }
-    memcpy(r->work_dir, name, sizeof name);
-    snprintf(r->snapshot, sizeof r->snapshot, "%s/snapshot", name);
+    memcpy(work_dir, r->work_dir, sizeof work_dir);
+    catch_interruptions();
     return true;
 }
 
@@ -96,17 +123,27 @@ static bool check_all(struct recovery *r, const char *operand)
         return false;
     }
     return r->record.stage >= STAGE_STARTED ||
-           (source_check(r, operand) && recover_database_inspect(r) && source_check_dumps(r));
+           (guards_check_snapshot(r, operand) && source_check(r, operand) &&
+            recover_database_inspect(r) && source_check_dumps(r) && source_choose_first_index(r));
 }
 
-/* Somebody who repeats a finished recovery may only want to see its summary again. */
+/* Somebody who has stopped the node, or changed a word of the command, may not mean to begin again. */
 static void mention_earlier(const struct recovery *r)
 {
-    if (r->record.stage == STAGE_NONE && r->earlier.stage >= STAGE_STARTED &&
-        strcmp(r->record.request, r->earlier.request) == 0 &&
-        installation_has_data_of(r, r->earlier.cluster_id)) {
+    const struct recover_record *earlier = &r->earlier;
+    if (!r->has_backup || r->record.stage != STAGE_NONE || earlier->stage == STAGE_NONE ||
+        !installation_has_data_of(r, earlier->cluster_id)) {
+        return;
+    }
+    if (earlier->stage < STAGE_FINISHED) {
+        ctl_say("note: this command does not continue the interrupted recovery from %s",
+                earlier->request);
+        ctl_hint("the same backup and options as before, to continue that recovery");
+    } else if (strcmp(r->record.request, earlier->request) == 0) {
         ctl_say("note: this host has already been recovered with this command, as cluster %s",
-                r->earlier.cluster_id);
+                earlier->cluster_id);
+        ctl_hint(
+            "to keep that cluster, make sure that its services run, and see holdfastctl status");
     }
 }
 
@@ -138,6 +175,11 @@ static enum ctl_exit carry_out(struct recovery *r)
                  ? ctl_confirm(s->ctl, "recover", "the shop will go back to its state of %s", time)
                  : ctl_confirm(s->ctl, "recover",
                                "this node will become a member of the restored cluster");
+        /* The backup took time to read, and the question may have been open for hours. */
+        if (rv == CTL_OK && !guards_check_nodes(r)) {
+            ctl_say("nothing was changed");
+            rv = CTL_FAILURE;
+        }
     }
     if (rv == CTL_OK && !is_dry) {
         rv = plan_run(s, recover_steps, plan, count) ? CTL_OK : CTL_FAILURE;
@@ -163,17 +205,15 @@ static enum ctl_exit recover(struct recovery *r)
         return CTL_FAILURE;
     }
     host_clear_environment();
-    (void)host_lock_directory(s);
+    (void)host_lock_directory(s); /* installation_read reports a missing directory */
     bool good = installation_read(r) && recover_record_read(r) && create_work_dir(r) &&
                 check_all(r, operand);
     mention_earlier(r);
-    if (good) {
-        warn_of_newer_node(r);
-    }
     if (!good) {
         ctl_say("nothing was changed");
         return CTL_FAILURE;
     }
+    warn_of_newer_node(r);
     return carry_out(r);
 }
 
@@ -182,7 +222,7 @@ enum ctl_exit recover_run(struct ctl *ctl)
     struct recovery *r = check_calloc(1, sizeof *r);
     r->setup = (struct setup){.ctl = ctl, .answers = json_object(), .files = json_object()};
     enum ctl_exit rv = recover(r);
-    remove_work_dir(r);
+    remove_work_dir();
     ctl_close(&r->session);
     json_decref(r->losses);
     json_decref(r->setup.answers);

@@ -16,12 +16,15 @@
 #include <limits.h>
 
 #include "storage/backup/folder.h"
+#include "storage/checkpoint/snapshot.h"
+#include "tools/ctl/check/checkup.h"
 #include "tools/ctl/setup/setup.h"
 
 #define RECOVER_RECORD SETUP_RECOVERY_RECORD
 #define RECOVER_BUNDLE "recover.bundle"
 
-#define RECOVER_MEMBERS_SIZE 4096
+#define RECOVER_MEMBERS_SIZE  4096
+#define RECOVER_WORK_DIR_SIZE 64
 
 enum recover_stage {
     STAGE_NONE,     /* there is no record */
@@ -60,7 +63,9 @@ struct recovery {
 
     bool has_backup; /* false: the operand is a bundle */
     char folder[BACKUP_PATH_SIZE];
-    char work_dir[64], snapshot[128]; /* in the working directory, while the command runs */
+    char work_dir[RECOVER_WORK_DIR_SIZE],
+        snapshot[128];             /* in the working directory, while the command runs */
+    struct snapshot_header header; /* of that snapshot */
     uint64_t known_index; /* the highest log index that an earlier cluster is known to have used */
     int64_t known_ms;     /* when the newest snapshot of any backup was saved */
     uint64_t saved_index; /* the highest log index in the name of any backup's file */
@@ -92,6 +97,10 @@ bool recover_record_write(struct recovery *r, enum recover_stage stage);
 
 /* Reads and checks the configuration, and prepares r->session. */
 bool installation_read(struct recovery *r);
+/* Prints how to get a credential that recover can use. */
+void installation_hint_credential(const struct recovery *r);
+/* Finds a node in r->members. */
+bool installation_find_member(const struct recovery *r, uint64_t id, struct checkup_member *member);
 /* Whether the data directory belongs to this cluster. */
 bool installation_has_data_of(const struct recovery *r, const char *cluster_id);
 /* Runs holdfastctl with -o json, and returns what it prints. Its messages pass through. NULL: it has failed. */
@@ -113,6 +122,7 @@ struct recover_survey {
     size_t others;
     uint64_t other_index;
     char other_address[CLIENT_ADDRESS_SIZE];
+    char held_address[CLIENT_ADDRESS_SIZE]; /* of one on another host that is on hold, or empty */
 };
 /* Asks each member of node.ini. It waits for those that are loading their data, and prints nothing. */
 struct recover_survey nodes_survey(struct recovery *r, const struct recover_record *record);
@@ -127,11 +137,12 @@ bool nodes_is_own_listening(const struct recovery *r);
 bool source_read(struct recovery *r, const char *directory);
 /* The option that chooses an earlier state: "time", "index" or NULL. */
 const char *source_find_target(const struct recovery *r);
-/* Refuses the backup of another shop, and warns of an outdated one. */
+/* Refuses the backup of another shop, and warns of an outdated one, a wrong clock and different members. */
 bool source_check(const struct recovery *r, const char *directory);
 /* Refuses a backup that cannot fill the database, if that is empty. */
 bool source_check_dumps(const struct recovery *r);
-uint64_t source_choose_first_index(const struct recovery *r);
+/* Sets it in the record of a new recovery. Refuses if no indexes are left. */
+bool source_choose_first_index(struct recovery *r);
 
 /* ---- bundle.c ---- */
 
@@ -143,6 +154,10 @@ bool recover_bundle_write(const struct recovery *r);
 
 /* Refuses while another cluster runs on these hosts, and notes how far its log has come. */
 bool guards_check_old_cluster(struct recovery *r);
+/* The part of that which asks the nodes, and does not read the old data. */
+bool guards_check_nodes(struct recovery *r);
+/* Loads r->snapshot, and sets r->header. Refuses if it is damaged, or this host's credential is revoked in it. */
+bool guards_check_snapshot(struct recovery *r, const char *origin);
 /* Refuses a working directory in which another user could replace root's temporary files. */
 bool guards_check_working_directory(void);
 /* Refuses a path that would be moved aside with the old data. */

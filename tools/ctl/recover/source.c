@@ -7,13 +7,18 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "proto/record/order_id.h"
 #include "server/start/replay.h"
 #include "server/start/restore.h"
 #include "tools/ctl/recover/recover.h"
 
 /* No cluster keeps up this many log entries per millisecond. */
 #define ENTRIES_PER_MS_MAX 10
-#define CLOCK_GAP_MAX      (16 * RESTORE_INDEX_GAP) /* 80 days */
+#define CLOCK_GAP_PERIOD   (16 * RESTORE_INDEX_GAP) /* 80 days */
+
+/* A backup outside these ages suggests a wrong clock, or a wrong copy. */
+#define AGE_MIN_MS (-60000)
+#define AGE_MAX_MS 86400000
 
 /* ---- the folders ---- */
 
@@ -85,15 +90,26 @@ static uint64_t note_folders(struct recovery *r, struct folders f)
 }
 
 /* The gap passes whatever the known clusters may have written last. But the same backup may also have been restored before, by
- * a cluster of which nothing is left. The time since the backup therefore counts too, faster than any log grows. */
-uint64_t source_choose_first_index(const struct recovery *r)
+ * a cluster of which nothing is left. The time since the backup therefore counts too, faster than any log grows. It wraps
+ * around, so that it also works for an old backup and with a wrong clock. */
+bool source_choose_first_index(struct recovery *r)
 {
+    if (!r->has_backup || r->record.stage != STAGE_NONE) {
+        return true;
+    }
     uint64_t known = r->saved_index > r->known_index ? r->saved_index : r->known_index;
     known = r->record.index > known ? r->record.index : known;
     known = r->earlier.first_index > known ? r->earlier.first_index : known;
-    int64_t age_ms = clock_wall_ms() - r->known_ms;
-    uint64_t clock_gap = age_ms > 0 ? (uint64_t)age_ms * ENTRIES_PER_MS_MAX : 0;
-    return known + RESTORE_INDEX_GAP + (clock_gap < CLOCK_GAP_MAX ? clock_gap : CLOCK_GAP_MAX) + 1;
+    uint64_t age_ms = (uint64_t)clock_wall_ms() - (uint64_t)r->known_ms;
+    uint64_t gap = RESTORE_INDEX_GAP + age_ms * ENTRIES_PER_MS_MAX % CLOCK_GAP_PERIOD;
+    if (known > ORDER_ID_INDEX_MAX - RESTORE_INDEX_GAP / 2 - gap) {
+        ctl_say("an earlier cluster has reached log index %" PRIu64
+                ", so no order IDs are left for another one",
+                known);
+        return false;
+    }
+    r->record.first_index = known + gap + 1;
+    return true;
 }
 
 /* ---- the state ---- */
@@ -243,6 +259,47 @@ bool source_read(struct recovery *r, const char *directory)
 
 /* ---- checks ---- */
 
+static void warn_of_clock(const struct recovery *r)
+{
+    char end[CLOCK_RFC3339_SIZE];
+    char now[CLOCK_RFC3339_SIZE];
+    int64_t end_ms = r->record.time_ms > r->known_ms ? r->record.time_ms : r->known_ms;
+    int64_t now_ms = clock_wall_ms();
+    if (now_ms - end_ms < AGE_MIN_MS || now_ms - end_ms > AGE_MAX_MS) {
+        clock_format_rfc3339(end_ms, end);
+        clock_format_rfc3339(now_ms, now);
+        ctl_say("warning: the backup dates from %s, and this host's clock shows %s", end, now);
+        ctl_hint("if the clock is wrong, correct it first. Payment deadlines and sales go by "
+                 "cluster time, which starts from that clock and never goes back");
+    }
+}
+
+/* A running cluster stores its members itself, so node.ini may have missed a change. Only the IDs are compared, because new
+ * hosts have new addresses. */
+static void warn_of_members(const struct recovery *r)
+{
+    struct replica_member voters[REPLICA_MEMBERS_MAX];
+    struct checkup_member m;
+    size_t count = restore_read_voters(&r->header, voters);
+    size_t listed = 0;
+    for (const char *at = r->members; checkup_next_member(&at, &m);) {
+        listed++;
+    }
+    bool is_same = listed == count;
+    struct text old = TEXT_INIT;
+    for (size_t i = 0; i < count; i++) {
+        is_same = is_same && installation_find_member(r, voters[i].id, &m);
+        text_appendf(&old, "%s%" PRIu64 "=%s", i > 0 ? "," : "", voters[i].id, voters[i].address);
+    }
+    if (count > 0 && !is_same) {
+        ctl_say("warning: the old cluster had other voters than the new one will have: %s",
+                r->members);
+        ctl_hint("if node.ini is outdated, set this on every host first: member = %s",
+                 text_cstring(&old));
+    }
+    text_close(&old);
+}
+
 /* A restore changes the cluster's ID, so an export of the configuration can be older or newer than the backup. */
 bool source_check(const struct recovery *r, const char *directory)
 {
@@ -251,6 +308,8 @@ bool source_check(const struct recovery *r, const char *directory)
     if (r->record.stage != STAGE_NONE) {
         return true;
     }
+    warn_of_clock(r);
+    warn_of_members(r);
     if (source_find_target(r) == NULL && r->saved_index > r->record.index + 1) {
         ctl_say("warning: there is a newer backup beside this one or in %s. It reaches log index "
                 "%" PRIu64 ", and this one ends at %" PRIu64,

@@ -8,7 +8,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/record/order_id.h"
 #include "server/start/data_dir.h"
 #include "server/start/restore.h"
 #include "tools/ctl/recover/recover.h"
@@ -59,18 +58,11 @@ static void describe_beginning(struct setup *s, struct text *t)
     }
 }
 
+/* A PostgreSQL that the first step has started may know of a higher index. */
 static bool begin(struct setup *s)
 {
     struct recovery *r = recovery_of(s);
-    if (r->has_backup) {
-        r->record.first_index = source_choose_first_index(r);
-    }
-    if (r->record.first_index > ORDER_ID_INDEX_MAX - RESTORE_INDEX_GAP / 2) {
-        ctl_say(
-            "this shop has been restored so often that no order IDs are left for another cluster");
-        return false;
-    }
-    return recover_record_write(r, STAGE_BEGUN);
+    return source_choose_first_index(r) && recover_record_write(r, STAGE_BEGUN);
 }
 
 /* ---- the old services ---- */
@@ -169,9 +161,9 @@ static bool move_old_data(const struct setup *s)
 /* The node may have been a member before, so it must catch up before it votes. */
 static bool create_empty_node(const struct recovery *r)
 {
-    struct identity identity = {.node_id = r->setup.node_id};
-    CHECK(cluster_id_parse(r->record.cluster_id, identity.cluster_id) == 0);
-    return data_dir_write_refilling(r->setup.data_dir, &identity) == 0;
+    uint8_t cluster_id[CLUSTER_ID_SIZE];
+    CHECK(cluster_id_parse(r->record.cluster_id, cluster_id) == 0);
+    return identity_set(r->setup.data_dir, r->setup.node_id, cluster_id, IDENTITY_REFILLING) == 0;
 }
 
 static bool restore_node(struct setup *s)

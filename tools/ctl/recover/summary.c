@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/recover/recover.h"
 #include "tools/ctl/restore/losses.h"
@@ -73,10 +72,15 @@ static void explain_hold(const struct recovery *r, json_t *sums)
     if (!r->is_served) {
         fprintf(stderr, "  %u. Start the services: holdfastctl serve %s\n", ++step, r->setup.dir);
     }
+    if (strcmp(r->setup.dir, SERVICES_CONFIG_DIR) != 0) {
+        fprintf(stderr, "  %u. For the other commands: export HOLDFAST_CONTEXT=%s\n", ++step,
+                shell_word(files_path(&r->setup, "ctl.ini").text));
+    }
     if (has_losses) {
         fprintf(stderr,
                 "  %u. Save and read the list: holdfastctl cluster resume --dry-run -o json > "
-                "losses.json\n",
+                "losses.json\n"
+                "     Settle it as docs/reference/restore-losses.md says.\n",
                 ++step);
     }
     fprintf(stderr,
