@@ -88,7 +88,7 @@ class Case(unittest.TestCase):
         """Carries out advice word for word."""
         path = f"{CTL.parent}:{os.environ['PATH']}"
         done = subprocess.run(["bash", "-eo", "pipefail", "-c", command], env={**ENVIRONMENT, "PATH": path, **environment},
-                              capture_output=True, text=True, check=False)
+                              cwd=self.folder, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     @contextlib.contextmanager
@@ -177,7 +177,7 @@ class OneHost(Case):
         self.interrupt("self-signed.crt", "admin.ini", "backup.conf")
         self.finish(*ONE, "--domain", "other.example:9443", "--backup-dir", "disk")
         self.assertEqual({name for name, content in self.tree().items() if content != whole.get(name)},
-                         {"d/gateway.ini", "d/backup.conf", "d/tls.pem", "d/self-signed.crt", "d/setup.json"})
+                         {"d/gateway.ini", "d/backup.conf", "d/tls.pem", "d/tls.pem.1", "d/self-signed.crt", "d/setup.json"})
         self.assertIn("DNS:other.example", names_in(self.dir / "self-signed.crt"))
 
     def test_questions(self):
@@ -204,13 +204,24 @@ class OneHost(Case):
         self.assertIn("already set up", self.finish(*ONE).stderr)
         self.assertIn("key add NAME shop", self.finish(*ONE, "--shop-system", "yes").stderr)
         after = self.tree()
-        self.assertEqual({name for name in after if after[name] != before.get(name)}, {"d/gateway.credential", "d/setup.json"})
+        self.assertEqual({name for name in after if after[name] != before.get(name)},
+                         {"d/gateway.credential", "d/gateway.credential.1", "d/setup.json"})
         self.assertTrue(after["d/gateway.credential"].startswith(b"shop/host-1 "))
         self.assertEqual((self.dir / "gateway.credential").stat().st_mode & 0o077, 0)
         self.assertIn("already set up", self.finish(*ONE, "--shop-system", "yes").stderr)
         self.assertEqual(self.tree(), after)
-        self.assertEqual(self.correct("--shop-system", "no"), {"gateway.credential"})
+        self.assertEqual(self.correct("--shop-system", "no"), {"gateway.credential", "gateway.credential.2"})
         self.assertEqual((self.dir / "gateway.credential").read_bytes(), before["d/gateway.credential"])
+
+        # The gateway never gets a credential that the nodes would refuse.
+        with self.serving():
+            self.wait_until_ready()
+            self.ctl("credential", "revoke", "shop/host-1", "--yes")
+            self.correct("--shop-system", "yes")
+        self.assertTrue((self.dir / "gateway.credential").read_text().startswith("shop/host-1b "))
+        (self.dir / "root.key").rename(self.dir / "moved.key")
+        self.edit("node.ini", "/root.key", "/moved.key")
+        self.refuses("cannot replace the gateway's credential", *ONE, "--shop-system", "no")
 
     def test_wrong_answers(self):
         for message, words in (
@@ -261,22 +272,28 @@ class OneHost(Case):
         self.assertIn((self.folder / "good.crt").read_text(), (self.dir / "tls.pem").read_text())
         self.assertFalse((self.dir / "self-signed.crt").exists())
         first = (self.dir / "tls.pem").read_bytes()
-        self.assertEqual(self.correct("--certificate", "other.crt,other.key"), {"tls.pem", "tls.pem.1"})
-        self.assertEqual(((self.dir / "tls.pem.1").read_bytes(), (self.dir / "tls.pem.1").stat().st_mode & 0o77), (first, 0))
+        self.assertEqual(self.correct("--certificate", "other.crt,other.key"), {"tls.pem", "tls.pem.2"})
+        self.assertEqual(((self.dir / "tls.pem.2").read_bytes(), (self.dir / "tls.pem.2").stat().st_mode & 0o77), (first, 0))
         self.refuses("is not for shop.example", *ONE, "--domain", "shop.example")
 
         # The same flag installs renewed files, but never older or missing ones.
         other = str(self.folder / "other.crt"), str(self.folder / "other.key")
-        for days, changed in (300, {"tls.pem", "tls.pem.2"}), (200, set()):
+        for days, changed in (300, {"tls.pem", "tls.pem.3"}), (200, set()):
             authority.issue(*other, expires_in_s=days * DAY_S)
             self.assertEqual(self.correct("--certificate", "other.crt,other.key"), changed)
         os.unlink(other[0])
         self.assertEqual(self.correct("--certificate", "other.crt,other.key"), set())
-        self.assertEqual(self.correct("--certificate", "self-signed"), {"tls.pem", "tls.pem.3", "self-signed.crt"})
+        self.assertEqual(self.correct("--certificate", "self-signed"), {"tls.pem", "tls.pem.4", "self-signed.crt"})
 
         # A compose file repeats its flags after the administrator has written a certificate to tls.pem.
         (self.dir / "tls.pem").write_bytes(first)
         self.assertEqual(self.correct("--certificate", "self-signed"), set())
+
+        # It stays the administrator's own if the clients' file gets a copy of it.
+        shutil.copy(self.folder / "good.crt", self.dir / "self-signed.crt")
+        self.refuses("is not for shop.example", *ONE, "--domain", "shop.example")
+        self.edit("setup.json", "127.0.0.1:8443", "shop.example:8443")
+        self.assertIn("is not for shop.example", self.findings("setup")[0]["detail"])
 
 
 class Corrections(Case):
@@ -287,7 +304,7 @@ class Corrections(Case):
         (self.dir / "gateway.ini").chmod(0o640)
         edited = (self.dir / "gateway.ini").read_text()
         self.refuses("This needs confirmation", "--dir", "d", "--domain", "shop.example")
-        self.assertEqual(self.correct("--domain", "shop.example"), {"tls.pem", "self-signed.crt"})
+        self.assertEqual(self.correct("--domain", "shop.example"), {"tls.pem", "tls.pem.1", "self-signed.crt"})
         self.assertIn("DNS:shop.example", names_in(self.dir / "tls.pem"))
         self.assertIn("https://shop.example:8443", self.finish(*ONE).stdout)
 
@@ -309,8 +326,37 @@ class Corrections(Case):
         self.edit("gateway.ini", "hsts = 5m", "sign-in-url = https://shop.example/sign-in")
         self.refuses("try: set it to :7443 there", *ONE, "--domain", "shop.example:7443")
         self.edit("gateway.ini", "1:10443", "1:7443")
-        self.assertEqual(self.correct("--domain", "www.example:7443"), {"tls.pem", "self-signed.crt"})
+        self.assertEqual(self.correct("--domain", "www.example:7443"), {"tls.pem", "tls.pem.2", "self-signed.crt"})
         self.assertIn("still name shop.example: sign-in-url", self.printed)
+
+    def fail_to_correct(self, name, *words):
+        """Lets a correction end at this file, which cannot be replaced for a while."""
+        path = self.dir / name
+        content = path.read_bytes()
+        with tempfile.TemporaryFile(buffering=0) as nameless:
+            nameless.write(content)
+            path.unlink()
+            path.symlink_to(f"/proc/{os.getpid()}/fd/{nameless.fileno()}")
+            self.assertIn(f"cannot write {path}", self.setup("--dir", "d", "--yes", *words).stderr)
+        path.unlink()
+        path.write_bytes(content)
+
+    def test_an_interrupted_correction_is_undone_or_completed(self):
+        self.finish(*ONE)
+        whole = self.tree()
+        self.fail_to_correct("admin.ini", "--hosts", "10.0.0.2")
+        self.assertEqual(self.correct("--hosts", "localhost"), {"node.ini", "gateway.ini"})
+        self.assertEqual(self.tree(), whole)
+        self.fail_to_correct("admin.ini", "--hosts", "10.0.0.2")
+        self.follow(self.findings("setup")[0]["cure"])
+        self.assertEqual([name for name, content in self.tree().items() if b"localhost:7" in (content or b"")], [])
+        self.assertEqual(self.findings("setup"), [])
+
+        # It ended between the certificate and its public part.
+        self.correct("--domain", "shop.example")
+        (self.dir / "self-signed.crt").write_bytes(whole["d/self-signed.crt"])
+        self.assertEqual(self.correct(), {"self-signed.crt"})
+        self.assertIn("DNS:shop.example", names_in(self.dir / "self-signed.crt"))
 
     def test_a_host_that_is_set_up_starts(self):
         self.finish(*ONE)
@@ -356,12 +402,20 @@ class Corrections(Case):
         self.assertEqual(self.correct("--certificate", "self-signed"), {"tls.pem", "tls.pem.1", "self-signed.crt"})
 
         # A secret is never replaced by a new one, and nothing is derived from a missing one.
+        (self.folder / "passphrase").write_text("a-long-passphrase")
+        self.follow(f"holdfastctl config export host-1.config --config-dir {self.dir} --passphrase-file passphrase")
+        self.edit("backup.conf", "--keep 7d", "--keep 30d")
+        whole = self.tree()
+        (self.dir / "ctl.ini").unlink()
         (self.dir / "root.key").unlink()
         (self.dir / "gateway.credential").unlink()
         before = self.tree()
-        self.setup(*ONE)
+        done = self.setup(*ONE)
         self.assertEqual(self.tree(), before)
-        self.assertRegex(str(self.findings("setup")), "root.key is missing.*config import")
+        for cure in re.findall("try: (.*config import.*)", done.stderr):
+            self.follow(cure.replace("--root", "--passphrase-file passphrase --root"))
+        self.correct()
+        self.assertEqual(self.tree(), whole)
         (self.dir / "setup.json").write_text("{")
         self.assertRegex(str(self.findings("setup")), "cannot read .*/d/setup.json.*config import")
 
@@ -435,6 +489,8 @@ class Growing(Case):
         self.assertEqual(sorted(p.name for p in self.folder.glob("*.bundle")), ["host-2.bundle", "host-3.bundle"])
         for name, content in json.loads((self.folder / "host-3.bundle").read_text())["files"].items():
             self.assertEqual(content, (self.dir / name).read_text() if name != "pgpass" else "", name)
+        self.edit("node.ini", "10.0.0.1:7101", "10.0.0.1:7101, 2=10.0.0.2:7001/10.0.0.2:7101")
+        self.refuses("a cluster that has no others", "--dir", "d", "--hosts", "10.0.0.3", "--yes")
 
     def test_the_cluster_knows_another_address(self):
         self.finish("--dir", "d", "--hosts", "10.0.0.1", "--postgres", "none", "--yes")
@@ -502,8 +558,14 @@ class Database(Case):
             (self.dir / "data/log").mkdir()
             done = self.refuses("does not have this cluster's orders", *answers("third"), PGPASSWORD=password)
             self.follow(re.search("env -u PGPASSWORD pg_dump .*", done.stderr)[0], PGPASSWORD=password)
+            self.edit("node.ini", "/?dbname=my%20shop&", "/third?")
             self.correct(*answers("third")[4:6], PGPASSWORD=password)
             self.assertRegex((self.dir / "backup.conf").read_text(), r"--keep 30d --postgres-url \S*/third\?")
+
+            # The way back leads to a database that lacks what was sold in the meantime.
+            server.sql("INSERT INTO holdfast.watermark VALUES (0, 1, 5, 9)",
+                       server.url.replace("dbname=postgres", "dbname=third"))
+            self.refuses("does not have this cluster's latest orders", *answers("my shop"), PGPASSWORD=password)
 
 
 if __name__ == "__main__":

@@ -54,9 +54,27 @@ def test(folder, package):
     run("holdfastctl setup --domain shop.example --yes")
     assert "www.example" not in run("certbot certificates")
 
+    # setup does not take back a name that the administrator has requested from certbot.
+    run("certbot certonly --non-interactive --webroot -w /var/lib/holdfast-acme --cert-name holdfast -d www.example "
+        "--deploy-hook /etc/holdfast/install-certificate")
+    printed = run("holdfastctl setup --yes")
+    assert "already set up" in printed and "is not for shop.example" in printed, printed
+    run("certbot certonly --non-interactive --webroot -w /var/lib/holdfast-acme --cert-name holdfast -d shop.example,www.example "
+        "--deploy-hook /etc/holdfast/install-certificate")
+
+    # The installed certificate is older than certbot's, which is not due yet.
+    Authority(host.root / "root/due").issue(str(host.root / "root/due.crt"), str(host.root / "root/due.key"),
+                                            names=["DNS:shop.example"], begins_in_s=-85 * DAY_S, expires_in_s=5 * DAY_S)
+    run("echo '# Installed by certbot' | cat - due.key due.crt > /etc/holdfast/tls.pem; holdfastctl setup --yes")
+    run(READY.format("root.pem").replace("shop.example", "www.example"))
+
+    # certbot's files are incomplete.
+    run("rm /etc/letsencrypt/renewal/holdfast.conf; holdfastctl setup --yes")
+    assert "shop.example" in run("certbot certificates --cert-name holdfast")
+
     # The gateway restarts with an expired certificate, and certbot renews it without help.
     Authority(host.root / "root/old").issue(str(host.root / "root/old.crt"), str(host.root / "root/old.key"),
-                                            begins_in_s=-9 * DAY_S, expires_in_s=-DAY_S)
+                                            names=["DNS:shop.example"], begins_in_s=-9 * DAY_S, expires_in_s=-DAY_S)
     run("""echo '# Installed by certbot' | cat - old.key old.crt > /etc/holdfast/tls.pem; systemctl restart holdfast-gateway
            curl -sSf --retry 30 --retry-delay 1 --retry-all-errors http://127.0.0.1:8082/livez""")
     assert "certificate expired at" in run("holdfastctl check", status=1)
@@ -69,7 +87,7 @@ def test(folder, package):
     run("holdfastctl setup --yes; sed -i 1d /etc/holdfast/tls.pem")
     assert "was not installed" in run("certbot renew --force-renewal --no-random-sleep-on-renew")
     assert "try: holdfastctl setup --certificate certbot" in run("holdfastctl check")
-    run("cp /etc/holdfast/tls.pem own.pem; holdfastctl setup --certificate certbot --yes; cmp own.pem /etc/holdfast/tls.pem.1")
+    run("cp /etc/holdfast/tls.pem own.pem; holdfastctl setup --certificate certbot --yes; cmp own.pem /etc/holdfast/tls.pem.2")
 
     # With another answer, the renewals end.
     run("holdfastctl setup --certificate own.pem --yes")

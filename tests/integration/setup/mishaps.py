@@ -55,7 +55,8 @@ class Administrator:
     def findings(self):
         """What `check` objects to, apart from this machine's disk, memory and clock."""
         rows = json.loads(self.run("holdfastctl check -o json 2>/dev/null || true"))
-        return [row for row in rows if row["verdict"] != "ok" and row["subject"] in SUBJECTS]
+        return [row for row in rows if row["verdict"] == "wrong" and row["cure"].startswith("chown")
+                or row["verdict"] != "ok" and row["subject"] in SUBJECTS]
 
     def cure(self, *problems):
         """`check` names each problem, and the advice for the first one repairs everything."""
@@ -112,7 +113,7 @@ def share_postgres(admin, flags):
     """PostgreSQL cannot be installed at first. Then it has other people's databases, which stay as they are."""
     admin.run("dpkg --remove --force-depends postgresql")
     admin.is_refused(flags, "the package postgresql could not be installed")
-    admin.run(f"""{REPOSITORY}
+    admin.run(f"""
         pg_createcluster --start "$(ls /usr/lib/postgresql | tail -1)" main
         cd /; {PSQL} -c 'CREATE DATABASE holdfast' -c 'CREATE DATABASE blog' -c 'CREATE ROLE root LOGIN' \\
             -c 'CREATE DATABASE mine OWNER root'""")
@@ -123,7 +124,7 @@ def share_postgres(admin, flags):
     settings = "sha256sum /etc/postgresql/*/main/*.conf"
     before = admin.run(settings)
     printed = admin.run(f"{SETUP} {flags}")
-    assert "install Debian's package postgresql" in printed, printed
+    assert "start this host's PostgreSQL" in printed, printed  # the package could bring a second, newer server
     assert admin.run(settings) == before
     assert admin.run(f"cd /; {PSQL} -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'").split() == [
         "blog", "earlier", "holdfast", "mine", "postgres"]
@@ -151,6 +152,19 @@ def correct_answers(admin):
     admin.wait_for("holdfastctl backup verify /var/lib/holdfast-backup")
 
 
+def keep_selling(admin):
+    """An edit that the gateway has not read yet has a typo. Then the administrator moves the port before setup does."""
+    is_up = f"curl -sSf --cacert /etc/holdfast/self-signed.crt https://{admin.host.name}:{{}}/readyz"
+    admin.run("echo 'log-levle = info' >> /etc/holdfast/gateway.ini")
+    done = admin.host.run(f"{SETUP} --domain {admin.host.name}:8443")
+    assert done.returncode == 1 and "log-levle" in done.stdout and "no service was restarted" in done.stdout, done.stdout
+    admin.run(f"{is_up.format(443)}; sed -i '$d' /etc/holdfast/gateway.ini")
+    admin.cure("restart holdfast-gateway")
+    admin.run("sed -i 's/^listen = :8443/listen = :443/' /etc/holdfast/gateway.ini; systemctl restart holdfast-gateway")
+    admin.wait_for(is_up.format(443))
+    admin.run(f"{SETUP} --domain {admin.host.name}")
+
+
 def share_the_port(admin):
     """setup reloads and restarts the instances of workers.md, and never starts the unit that conflicts with them."""
     pids = "systemctl show -p MainPID -p ActiveState holdfast-gateway holdfast-gateway@8085 holdfast-gateway@8086"
@@ -170,14 +184,23 @@ def repair_damage(admin):
     admin.run("""
         systemctl stop 'postgresql@*' holdfast-gateway@8086; systemctl disable --now holdfast-relay
         cd /etc/holdfast; chown root pgpass; chmod 600 api-keys; chmod 644 backup.pgpass; rm admin-gateway.credential
+        chmod 640 root.key; chown holdfast-gateway:root user.secret; chmod 600 user.secret
         rm /etc/systemd/system/postgresql@*/holdfast.conf""")
     assert "create the role" not in admin.run("holdfastctl setup --dry-run")
     admin.cure("start this host's PostgreSQL", "restart PostgreSQL after a failure", "holdfast-gateway@8086", "holdfast-relay",
-               "mode of pgpass", "mode of api-keys", "mode of backup.pgpass", "restore admin-gateway.credential")
+               "mode of pgpass", "mode of api-keys", "mode of backup.pgpass", "restore admin-gateway.credential",
+               "mode of root.key", "mode of user.secret")
+    admin.run("""chmod 700 /etc/holdfast; systemctl mask --now holdfast-relay
+                 echo manual | tee /etc/postgresql/*/main/start.conf; systemctl daemon-reload""")
+    admin.cure("prepare /etc/holdfast", "PostgreSQL start at boot")
+    admin.run("systemctl unmask holdfast-relay; chown root /var/lib/holdfast/identity; systemctl start holdfast-relay")
+    admin.cure("holdfast cannot read and write /var/lib/holdfast/identity")
+    admin.run("chown root /var/lib/holdfast-backup/*/snapshot-*")
+    admin.cure("holdfast-backup cannot read and write")
     admin.run("""echo a-long-passphrase > p; holdfastctl config export host-1.config --passphrase-file p
                  rm /etc/holdfast/relay.ini""")
-    assert admin.findings()[0]["cure"].startswith("holdfastctl config import host-1.config"), admin.findings()
-    admin.run("holdfastctl config import host-1.config --passphrase-file p")
+    admin.run(admin.findings()[0]["cure"].replace("--root", "--passphrase-file p --root"))
+    assert not admin.findings()
 
 
 def rename_host(admin):
@@ -243,8 +266,9 @@ def kill_in_step(admin, action, delay_s):
 
 
 def kill_in_every_step(admin):
+    admin.run(f"dpkg --remove --force-depends postgresql; {REPOSITORY}")
     actions = [step["action"] for step in json.loads(admin.run("holdfastctl setup --dry-run -o json 2>/dev/null"))]
-    assert len(actions) == 8, actions
+    assert len(actions) == 8 and "install Debian's package postgresql" in actions[0], actions
     chance, files = random.Random(SEED), {}
     for action in actions:
         killed = kill_in_step(admin, action.split(",")[0], chance.uniform(0, 0.005))
@@ -263,7 +287,7 @@ def kill_in_every_step(admin):
 def test(folder, package):
     admin = Administrator(folder, package, 1)
     share_postgres(admin, give_wrong_answers(admin))
-    for scenario in correct_answers, share_the_port, repair_damage, rename_host, fill_disk_of_postgres:
+    for scenario in correct_answers, keep_selling, share_the_port, repair_damage, rename_host, fill_disk_of_postgres:
         scenario(admin)
         print(f"ok: {scenario.__name__}", flush=True)
     for number, scenario in enumerate((kill_in_every_step, serve_as_root), 2):

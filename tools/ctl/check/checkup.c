@@ -89,6 +89,19 @@ bool checkup_run_as(const struct passwd *user, checkup_look look, const void *qu
     return got == size && status == 0;
 }
 
+void checkup_clear_environment(void)
+{
+    extern char **environ;
+    for (size_t i = 0; environ[i] != NULL;) {
+        char name[128];
+        bool is_cleared = str_copy(name, sizeof name,
+                                   (struct str){environ[i], (uint32_t)strcspn(environ[i], "=")}) &&
+                          (strncmp(name, "HOLDFAST_", 9) == 0 || strncmp(name, "PG", 2) == 0) &&
+                          strcmp(name, "PGPASSWORD") != 0 && strcmp(name, "PGPASSFILE") != 0;
+        i = is_cleared && unsetenv(name) == 0 ? 0 : i + 1;
+    }
+}
+
 enum ctl_exit check_run(struct ctl *ctl)
 {
     struct checkup c = {.ctl = ctl, .records = json_array(), .claims = json_array()};

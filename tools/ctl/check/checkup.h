@@ -68,6 +68,17 @@ bool checkup_run_as(const struct passwd *user, checkup_look look, const void *qu
 /* What the process of a service's user does first. False: it may not. */
 bool checkup_become(const struct passwd *user);
 
+/* The services get no HOLDFAST_ or PG variables, so nothing that is tested for them may depend on these. It keeps those
+ * that give a password. */
+void checkup_clear_environment(void);
+/* Connects to a database as a service's user, and appends why that failed. */
+bool checkup_try_database(const struct passwd *user, const char *url, uint64_t timeout_ms,
+                          struct text *error);
+/* Looks for a file that the user cannot read and write, at or below these names of a directory. The list ends with NULL.
+ * If there is one, it appends a sentence that names it, and the command that gives the directory to the user. */
+bool checkup_find_denied(const struct passwd *user, const char *directory, const char *const *names,
+                         struct text *problem, struct text *cure);
+
 /* The subjects. */
 void checkup_programs(struct checkup *c); /* fills programs */
 /* Returns the size of the data directory's file system, or 0 if it is unknown. */
@@ -87,6 +98,8 @@ struct checkup_setup {
 /* False: this user's `holdfastctl setup` did not write the configuration that is checked. */
 bool checkup_find_setup(const struct checkup *c, struct checkup_setup *found);
 
+/* Connects to HOST:PORT. Returns a socket whose calls time out after two seconds, or a negated errno. */
+int checkup_connect(const char *address);
 /* Tries to take a numeric address, without listening there. Returns 0 or an errno. */
 int checkup_try_address(const char *host, uint16_t port);
 /* Returns 0 if one of the host's addresses belongs to this machine, ENOENT if it has none, or else EADDRNOTAVAIL. */

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <netdb.h>
-#include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,34 +56,51 @@ static void tell_silent(struct checkup *c, const char *address)
 
 /* ---- the port for other nodes ---- */
 
-/* Connects and hangs up. Returns 0 or an errno. */
-static int reach(const char *address)
+static int connect_to(const struct addrinfo *a)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
-    char host[ADDRESS_HOST_SIZE], service[8];
-    uint16_t port;
-    if (address_parse(address, host, &port) != 0) {
-        return EINVAL;
+    const struct timeval timeout = {.tv_sec = PATIENCE_MS / 1000};
+    int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
+        setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+        connect(fd, a->ai_addr, a->ai_addrlen) == 0) {
+        return fd;
     }
-    snprintf(service, sizeof service, "%u", port);
-    if (getaddrinfo(host, service, &hints, &found) != 0) {
-        return EADDRNOTAVAIL;
-    }
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int error = fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
-    if (fd >= 0 && error == EINPROGRESS) {
-        struct pollfd ready = {.fd = fd, .events = POLLOUT};
-        socklen_t size = sizeof error;
-        error = ETIMEDOUT;
-        if (poll(&ready, 1, PATIENCE_MS) > 0) {
-            (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
-        }
-    }
+    int error = errno == EINPROGRESS ? ETIMEDOUT : errno;
     if (fd >= 0) {
         close(fd);
     }
+    return -error;
+}
+
+int checkup_connect(const char *address)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found = NULL;
+    char host[ADDRESS_HOST_SIZE];
+    uint16_t port;
+    if (address_parse(address, host, &port) != 0) {
+        return -EINVAL;
+    }
+    if (getaddrinfo(host, strrchr(address, ':') + 1, &hints, &found) != 0) {
+        return -EADDRNOTAVAIL;
+    }
+    int result = connect_to(found);
+    for (const struct addrinfo *a = found->ai_next; a != NULL && result < 0; a = a->ai_next) {
+        int fd = connect_to(a);
+        result = fd >= 0 ? fd : result; /* the error of the preferred address */
+    }
     freeaddrinfo(found);
-    return error;
+    return result;
+}
+
+/* Connects and hangs up. Returns 0 or an errno. */
+static int reach(const char *address)
+{
+    int fd = checkup_connect(address);
+    if (fd < 0) {
+        return -fd;
+    }
+    close(fd);
+    return 0;
 }
 
 /* ---- the port for gateways and tools ---- */

@@ -124,23 +124,34 @@ static void try_connecting(const void *question, void *error)
     PQfinish(connection);
 }
 
-/* The relay's role has other rights, and its database is that of a node, so only its own password file is in question. */
-static void judge_relay(struct checkup *c, const struct checkup_program *relay)
+bool checkup_try_database(const struct passwd *user, const char *url, uint64_t timeout_ms,
+                          struct text *error)
 {
-    char error[CONNECT_ERROR_SIZE] = "";
-    const char *url = checkup_value(relay, "postgres-url");
+    char reason[CONNECT_ERROR_SIZE] = "the check could not be run";
     const struct attempt a = {{.url = url,
                                .application_name = "holdfastctl",
                                .purpose = CONNECT_SESSION,
-                               .timeout_ms = c->ctl->timeout_ms},
-                              relay->user != NULL};
+                               .timeout_ms = timeout_ms},
+                              user != NULL};
+    (void)checkup_run_as(user, try_connecting, &a, reason, sizeof reason);
+    text_appendf(error, "%s", reason);
+    return reason[0] == '\0';
+}
+
+/* The relay's role has other rights, and its database is that of a node, so only its own password file is in question. */
+static void judge_relay(struct checkup *c, const struct checkup_program *relay)
+{
+    struct text error = TEXT_INIT;
+    const char *url = checkup_value(relay, "postgres-url");
     if (url != NULL && strstr(url, "passfile=") != NULL && strstr(url, "...") == NULL &&
-        checkup_run_as(relay->user, try_connecting, &a, error, sizeof error) && error[0] != '\0') {
+        !checkup_try_database(relay->user, url, c->ctl->timeout_ms, &error)) {
         checkup_tell(c, VERDICT_WARNING, SUBJECT,
                      "correct the URL or its password file: docs/operations/postgresql.md, Change "
                      "the password",
-                     "the relay cannot connect with the URL in %s: %s", relay->file, error);
+                     "the relay cannot connect with the URL in %s: %s", relay->file,
+                     text_cstring(&error));
     }
+    text_close(&error);
 }
 
 void checkup_database(struct checkup *c)

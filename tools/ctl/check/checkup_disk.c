@@ -1,6 +1,7 @@
 /* The data directory and its file system: docs/operations/sizing.md, disk-full.md. */
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/magic.h>
@@ -211,6 +212,53 @@ static void judge_place(struct checkup *c, const struct checkup_program *node,
     }
 }
 
+static char denied[PATH_MAX]; /* nftw passes no context */
+
+static int try_file_cb(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+    (void)status, (void)walk;
+    int needed = type == FTW_D ? R_OK | W_OK | X_OK : R_OK | W_OK;
+    bool is_denied = access(path, needed) != 0 && errno == EACCES;
+    return is_denied && str_copy(denied, sizeof denied, str_from(path)) ? 1 : 0;
+}
+
+static void try_files(const void *path, void *result)
+{
+    (void)result; /* it is `denied` */
+    if (try_file_cb(path, NULL, FTW_F, NULL) == 0) {
+        (void)nftw(path, try_file_cb, 8, 0);
+    }
+}
+
+bool checkup_find_denied(const struct passwd *user, const char *directory, const char *const *names,
+                         struct text *problem, struct text *cure)
+{
+    denied[0] = '\0';
+    for (; user != NULL && *names != NULL; names++) {
+        char path[PATH_MAX];
+        snprintf(path, sizeof path, "%s/%s", directory, *names);
+        if (checkup_run_as(user, try_files, path, denied, sizeof denied) && denied[0] != '\0') {
+            text_appendf(problem, "%s cannot read and write %s", user->pw_name, denied);
+            text_appendf(cure, "chown -RH %s: %s && chmod -R u+rwX %s", user->pw_name,
+                         shell_word(directory), shell_word(directory));
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A running node has its files open, so it would fail only at its next start. */
+static void check_files(struct checkup *c, const struct passwd *user, const char *directory)
+{
+    static const char *const names[] = {"identity", "lock", "log", "checkpoint", NULL};
+    struct text problem = TEXT_INIT, cure = TEXT_INIT;
+    if (checkup_find_denied(user, directory, names, &problem, &cure)) {
+        checkup_tell(c, VERDICT_WRONG, SUBJECT, text_cstring(&cure), "%s", text_cstring(&problem));
+    }
+    text_close(&problem);
+    text_close(&cure);
+}
+
 uint64_t checkup_disk(struct checkup *c, const struct checkup_program *node)
 {
     static struct disk_seen seen;
@@ -222,6 +270,7 @@ uint64_t checkup_disk(struct checkup *c, const struct checkup_program *node)
     }
     judge_type(c, directory, seen.type);
     judge_space(c, node, &seen);
+    check_files(c, node->user, directory);
     judge_place(c, node, &seen);
     if (node->user != NULL && strncmp(directory, STATE_DIR, strlen(STATE_DIR)) != 0 &&
         access("/etc/systemd/system/holdfastd.service.d", F_OK) != 0) {

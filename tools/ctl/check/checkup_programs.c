@@ -43,26 +43,13 @@ static void rewrite_as_text(char log[static ANSWER_SIZE])
     text_close(&text);
 }
 
-/* As systemd starts it: the variables of this shell do not count. */
-static void forget_environment(void)
-{
-    extern char **environ;
-    for (size_t i = 0; environ[i] != NULL;) {
-        char name[128];
-        size_t len = strcspn(environ[i], "=");
-        bool ours = strncmp(environ[i], "HOLDFAST_", 9) == 0 &&
-                    str_copy(name, sizeof name, (struct str){environ[i], (uint32_t)len});
-        i = ours && unsetenv(name) == 0 ? 0 : i + 1;
-    }
-}
-
 static void prepare_cb(const void *context)
 {
     const struct passwd *user = context;
     if (user != NULL && !checkup_become(user)) {
         child_fail("become the user", user->pw_name);
     }
-    forget_environment();
+    checkup_clear_environment();
 }
 
 static void ask(const char *path, const char *file, const struct passwd *user, bool is_gateway,

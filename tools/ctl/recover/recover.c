@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
+#include "tools/ctl/check/checkup.h"
 
 /* The checkpoint is larger than the snapshot, and the log needs its first segment. */
 #define DATA_SIZE_FACTOR 2
@@ -204,7 +205,7 @@ static enum ctl_exit recover(struct recovery *r)
     if (s->uses_systemd && !preflight_system(s)) {
         return CTL_FAILURE;
     }
-    host_clear_environment();
+    checkup_clear_environment();
     (void)host_lock_directory(s); /* installation_read reports a missing directory */
     bool good = installation_read(r) && recover_record_read(r) && create_work_dir(r) &&
                 check_all(r, operand);

@@ -237,46 +237,29 @@ static bool parse_shop_system(struct setup *s, const char *text, struct text *no
 
 /* ---- defaults ---- */
 
-static void default_shop_system(const struct setup *s, struct text *t)
+static const char *default_hosts(const struct setup *s)
 {
     (void)s;
-    text_appendf(t, "no");
-}
-
-static void default_hosts(const struct setup *s, struct text *t)
-{
-    (void)s;
-    char name[256] = "";
+    static char name[256];
     (void)gethostname(name, sizeof name - 1);
-    text_appendf(t, "%s", name);
+    return name;
 }
 
-static void default_domain(const struct setup *s, struct text *t)
+static const char *default_domain(const struct setup *s)
 {
-    text_appendf(t, "%s", s->hosts[0]);
+    return s->hosts[0];
 }
 
-static void default_certificate(const struct setup *s, struct text *t)
+static const char *default_postgres(const struct setup *s)
 {
-    (void)s;
-    text_appendf(t, "self-signed");
+    return s->uses_systemd && s->hosts_count == 1 ? "local" : "";
 }
 
-static void default_postgres(const struct setup *s, struct text *t)
+static const char *default_backup_dir(const struct setup *s)
 {
-    text_appendf(t, "%s", s->uses_systemd && s->hosts_count == 1 ? "local" : "");
-}
-
-static void default_backup_dir(const struct setup *s, struct text *t)
-{
-    bool is_standard = strcmp(s->dir, SERVICES_CONFIG_DIR) == 0;
-    text_appendf(t, "%s", is_standard ? SERVICES_BACKUP_DIR : files_path(s, "backup").text);
-}
-
-static void default_listen_admin(const struct setup *s, struct text *t)
-{
-    (void)s;
-    text_appendf(t, "127.0.0.1:8081");
+    static struct setup_path path;
+    path = files_path(s, "backup");
+    return strcmp(s->dir, SERVICES_CONFIG_DIR) == 0 ? SERVICES_BACKUP_DIR : path.text;
 }
 
 /* ---- the table ---- */
@@ -285,29 +268,30 @@ static void default_listen_admin(const struct setup *s, struct text *t)
 static const struct answer {
     const char *name;     /* of its flag */
     const char *question; /* NULL: only the flag gives it */
-    void (*initial)(const struct setup *s, struct text *t);
     bool (*parse)(struct setup *s, const char *text, struct text *normal);
+    const char *initial; /* the default, unless a function chooses it */
+    const char *(*choose_initial)(const struct setup *s);
 } answers[] = {
     {"hosts",
      "Which hosts run holdfast? Give this host's name, or three names separated by commas.",
-     default_hosts, parse_hosts},
+     parse_hosts, .choose_initial = default_hosts},
     {"domain", "Which domain name do buyers use? Add :PORT if the default port is in use.",
-     default_domain, parse_domain},
+     parse_domain, .choose_initial = default_domain},
     {"certificate",
      "Which certificate? 'certbot' gets one from Let's Encrypt, and accepts its terms of service.\n"
      "Browsers warn about 'self-signed'. For your own, give its PEM file, or CHAIN,KEY.",
-     default_certificate, parse_certificate},
+     parse_certificate, .initial = "self-signed"},
     {"postgres",
      "Which PostgreSQL? 'local' installs it on a single host. Otherwise give a URL such as\n"
      "postgresql://ROLE:PASSWORD@HOST/DATABASE, or 'none' to run without webhooks and history.",
-     default_postgres, parse_postgres},
+     parse_postgres, .choose_initial = default_postgres},
     {"backup-dir", "Which directory holds the backup? Choose one on another disk if you can.",
-     default_backup_dir, parse_backup_dir},
+     parse_backup_dir, .choose_initial = default_backup_dir},
     {"shop-system",
      "Will a shop system confirm and refund orders with an API key over the public address?\n"
      "'yes' permits the public gateway to refund orders. You can enable this later.",
-     default_shop_system, parse_shop_system},
-    {"listen-admin", NULL, default_listen_admin, parse_listen_admin},
+     parse_shop_system, .initial = "no"},
+    {"listen-admin", NULL, parse_listen_admin, .initial = "127.0.0.1:8081"},
 };
 
 bool answers_set(struct setup *s, const char *name, const char *text)
@@ -401,27 +385,25 @@ enum ctl_exit answers_collect(struct setup *s)
     }
     bool good = true;
     for (const struct answer *a = answers; good && a < answers + ARRAY_COUNT(answers); a++) {
-        struct text initial = TEXT_INIT;
-        a->initial(s, &initial);
+        const char *initial = a->initial != NULL ? a->initial : a->choose_initial(s);
         if (ctl_given(s->ctl, a->name)) {
             good = set_from_flag(s, a->name);
         } else if (asks && a->question != NULL) {
-            good = ask(s, a, text_cstring(&initial));
-        } else if (initial.len > 0) {
-            good = answers_set(s, a->name, text_cstring(&initial));
+            good = ask(s, a, initial);
+        } else if (initial[0] != '\0') {
+            good = answers_set(s, a->name, initial);
         } else {
             good = false;
             (void)ctl_usage(s->ctl, "--%s is required, because it has no default in this case",
                             a->name);
         }
-        text_close(&initial);
     }
     return good ? CTL_OK : CTL_USAGE;
 }
 
 bool answers_is_given(const struct setup *s, const char *name)
 {
-    return s->before != NULL && ctl_given(s->ctl, name);
+    return s->before != NULL && (ctl_given(s->ctl, name) || answers_is_changed(s, name));
 }
 
 bool answers_is_changed(const struct setup *s, const char *name)
@@ -432,12 +414,18 @@ bool answers_is_changed(const struct setup *s, const char *name)
     return strcmp(answers_get(s->before, name), answers_get(s, name)) != 0;
 }
 
-/* An answer without a flag is validated again, because it may depend on one that has changed. */
+/* An answer without a flag is validated again, because it may depend on one that has changed. After an interrupted
+ * correction, the files have a mixture of the recorded and the intended answers, and can be changed to either. */
 static bool reconcile(struct setup *s, const char *name)
 {
     const char *recorded = answers_get(s->before, name);
-    if (!(ctl_given(s->ctl, name) ? set_from_flag(s, name) : answers_set(s, name, recorded))) {
+    const char *intended = json_string_value(json_object_get(s->before->intended, name));
+    const char *latest = intended != NULL ? intended : recorded;
+    if (!(ctl_given(s->ctl, name) ? set_from_flag(s, name) : answers_set(s, name, latest))) {
         return false;
+    }
+    if (!answers_is_changed(s, name) && strcmp(latest, recorded) != 0) {
+        return answers_set(s->before, name, latest);
     }
     if (ctl_given(s->ctl, "BUNDLE") && answers_is_changed(s, name)) {
         ctl_say("--%s was already set to %s when the bundle was written", name, recorded);

@@ -142,7 +142,7 @@ static bool prepare_growing(struct setup *s)
     if (sizes_choose(&s->machine, &sizes)) {
         warn_of_edits(s);
     }
-    bool is_self_signed = certificate_is_self_signed(s);
+    bool is_self_signed = certificate_inspect(s).origin == ORIGIN_SELF_SIGNED;
     if (!answers_set(s, "certificate",
                      is_self_signed ? "self-signed" : files_path(s, SETUP_CERTIFICATE).text)) {
         return false;

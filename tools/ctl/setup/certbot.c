@@ -2,9 +2,9 @@
  *
  * The gateway answers the challenge, so it must already run with some certificate, which may be self-signed or expired.
  * certbot's timer renews the certificate, and a deploy hook copies each new one to tls.pem. */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -12,6 +12,7 @@
 
 #define NAME     "holdfast" /* apart from the administrator's own certificates */
 #define LINEAGE  "/etc/letsencrypt/live/" NAME
+#define ARCHIVE  "/etc/letsencrypt/archive/" NAME
 #define RENEWAL  "/etc/letsencrypt/renewal/" NAME ".conf"
 #define DISABLED RENEWAL ".disabled" /* certbot ignores it */
 #define TIMER    "certbot.timer"
@@ -43,27 +44,27 @@ static const char hook[] =
 /* Earlier releases wrote this one. Any other hook is the administrator's. */
 static const char silent_hook[] = HOOK_BEGINNING "exit 0\n" HOOK_END;
 
+/* A certbot that fails can leave an empty file behind. */
 static bool renews(void)
 {
-    return access(RENEWAL, F_OK) == 0;
+    struct stat status;
+    return stat(RENEWAL, &status) == 0 && status.st_size > 0 &&
+           access(LINEAGE "/fullchain.pem", F_OK) == 0;
 }
 
 static bool needs_hook(const struct setup *s)
 {
-    char text[2 * sizeof hook];
-    return !files_exist(s, HOOK) || (file_read(files_path(s, HOOK).text, text, sizeof text) >= 0 &&
-                                     strcmp(text, silent_hook) == 0);
+    const struct setup_path path = files_path(s, HOOK);
+    char text[2 * sizeof hook] = "";
+    (void)file_read(path.text, text, sizeof text);
+    return !files_exist(s, HOOK) || strcmp(text, silent_hook) == 0 ||
+           (strcmp(text, hook) == 0 && access(path.text, X_OK) != 0);
 }
 
-/* A masked timer is left to the administrator, who may renew by other means. */
-static bool needs_timer(void)
+/* The administrator may have installed it with snap or pip. */
+static bool has_certbot(void)
 {
-    struct text state = TEXT_INIT;
-    (void)host_run(HOST_WORDS("systemctl", "is-enabled", TIMER), &state);
-    bool needs = strcmp(text_cstring(&state), "disabled\n") == 0 ||
-                 (strcmp(text_cstring(&state), "enabled\n") == 0 && !units_is("is-active", TIMER));
-    text_close(&state);
-    return needs;
+    return host_run(HOST_WORDS("sh", "-c", "command -v certbot >/dev/null"), NULL) == 0;
 }
 
 bool certbot_is_pending(const struct setup *s)
@@ -76,8 +77,13 @@ bool certbot_is_pending(const struct setup *s)
     case ORIGIN_MISSING:
     case ORIGIN_SELF_SIGNED:
         return true;
-    case ORIGIN_CERTBOT: /* after a restore, certbot's own files are missing */
-        return !renews() || !installed.is_valid || !installed.has_domain;
+    case ORIGIN_CERTBOT:
+        if (installed.is_complete &&
+            !installed.has_domain) { /* the administrator may have asked certbot for it */
+            return answers_is_given(s, "domain") || answers_is_given(s, "certificate");
+        }
+        /* After a restore, certbot's own files are missing. */
+        return !renews() || !has_certbot() || !installed.is_valid || installed.is_overdue;
     case ORIGIN_OWN:
         break;
     }
@@ -116,46 +122,64 @@ void certbot_describe(struct setup *s, struct text *t)
     }
     if (certbot_is_pending(s)) {
         text_appendf(t, "%sget a certificate for %s, and accept Let's Encrypt's terms of service",
-                     host_has_package("certbot") ? "" : "install Debian's package certbot, ",
-                     s->domain);
+                     has_certbot() ? "" : "install Debian's package certbot, ", s->domain);
         return;
     }
     if (renews() && needs_hook(s)) {
         text_appendf(t, "write certbot's hook %s", files_path(s, HOOK).text);
     }
-    if (renews() && needs_timer()) {
+    if (renews() && units_needs_start(TIMER)) {
         text_appendf(t, "%senable and start " TIMER, t->len > 0 ? ", " : "");
     }
 }
 
-static bool move_renewal(const char *from, const char *to)
+static bool move_if_present(const char *from, const char *to)
 {
-    if (rename(from, to) != 0 && errno != ENOENT) {
-        ctl_say("cannot rename %s: %s", from, strerror(errno));
-        return false;
-    }
-    return true;
+    return access(from, F_OK) != 0 ||
+           host_must(HOST_WORDS("mv", "--backup=numbered", "-T", from, to));
 }
 
 bool certbot_stop_renewing(void)
 {
-    return move_renewal(RENEWAL, DISABLED);
+    return move_if_present(RENEWAL, DISABLED);
+}
+
+/* With remains of the earlier certificate, certbot would fail after it has been issued a new one, or choose another name. */
+static bool prepare_files(void)
+{
+    if (!renews() && !move_if_present(DISABLED, RENEWAL)) {
+        return false;
+    }
+    return renews() ||
+           (move_if_present(RENEWAL, RENEWAL ".old") && move_if_present(LINEAGE, LINEAGE ".old") &&
+            move_if_present(ARCHIVE, ARCHIVE ".old"));
+}
+
+/* A renewal keeps the further names and the plugin that the administrator may have chosen. */
+static int call_certbot(const struct setup *s, const char *hook_path)
+{
+    if (certificate_inspect_files(s, LINEAGE "/fullchain.pem", LINEAGE "/privkey.pem").has_domain) {
+        return host_run(HOST_WORDS("env", "INSTALL_AFTERWARDS=yes", "certbot", "renew",
+                                   "--non-interactive", "--no-random-sleep-on-renew", "--cert-name",
+                                   NAME),
+                        NULL);
+    }
+    return host_run(HOST_WORDS("env", "INSTALL_AFTERWARDS=yes", "certbot", "certonly",
+                               "--non-interactive", "--agree-tos",
+                               "--register-unsafely-without-email", "--cert-name", NAME, "--domain",
+                               s->domain, "--key-type", "ecdsa", "--webroot", "--webroot-path",
+                               SETUP_ACME_DIR, "--deploy-hook", hook_path),
+                    NULL);
 }
 
 static bool obtain_certificate(const struct setup *s)
 {
     static const char lineage[] = "RENEWED_LINEAGE=" LINEAGE;
     const struct setup_path hook_path = files_path(s, HOOK);
-    if (!(renews() || move_renewal(DISABLED, RENEWAL)) ||
-        !units_wait_for_gateway(s, SERVICE_GATEWAY, "/livez")) {
+    if (!prepare_files() || !units_wait_for_gateway(s, SERVICE_GATEWAY, "/livez")) {
         return false;
     }
-    if (host_run(HOST_WORDS("env", "INSTALL_AFTERWARDS=yes", "certbot", "certonly",
-                            "--non-interactive", "--agree-tos", "--register-unsafely-without-email",
-                            "--keep-until-expiring", "--cert-name", NAME, "--domain", s->domain,
-                            "--key-type", "ecdsa", "--webroot", "--webroot-path", SETUP_ACME_DIR,
-                            "--deploy-hook", hook_path.text),
-                 NULL) != 0) {
+    if (call_certbot(s, hook_path.text) != 0) {
         ctl_say("certbot could not obtain a certificate. The shop is running with its previous "
                 "certificate");
         ctl_hint("make %s resolve to this host, and open port 80 to the internet. If the name is "
@@ -168,18 +192,22 @@ static bool obtain_certificate(const struct setup *s)
 
 bool certbot_run(struct setup *s)
 {
-    if (!host_install_package("certbot") ||
+    if ((!has_certbot() && !host_install_package("certbot")) ||
         (needs_hook(s) && !files_write(files_path(s, HOOK).text, hook, 0755)) ||
-        (needs_timer() && !host_must(HOST_WORDS("systemctl", "enable", "--now", TIMER)))) {
+        (units_needs_start(TIMER) &&
+         !host_must(HOST_WORDS("systemctl", "enable", "--now", TIMER)))) {
         return false;
     }
     if (!certbot_is_pending(s)) {
         return true;
     }
-    if ((certificate_inspect(s).origin == ORIGIN_OWN && !files_keep_copy(s, SETUP_CERTIFICATE)) ||
+    enum certificate_origin origin = certificate_inspect(s).origin;
+    if ((origin == ORIGIN_OWN && !files_keep_copy(s, SETUP_CERTIFICATE)) ||
         !obtain_certificate(s)) {
         return false;
     }
-    (void)unlink(files_path(s, SETUP_SELF_SIGNED).text);
+    if (origin == ORIGIN_SELF_SIGNED) {
+        (void)unlink(files_path(s, SETUP_SELF_SIGNED).text);
+    }
     return true;
 }

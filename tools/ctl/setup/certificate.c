@@ -1,6 +1,6 @@
 /* The gateway's certificate: self-signed, or from files. docs/operations/https.md
  *
- * setup renews its own self-signed certificate by itself. It replaces any other only on request, and keeps a copy. */
+ * setup renews its own self-signed certificate by itself. It replaces any other only on request. */
 #include "net/certificate.h"
 
 #include <errno.h>
@@ -20,8 +20,8 @@
 #include "tools/ctl/setup/setup.h"
 
 #define DAY_S            86400L
-#define SELF_SIGNED_DAYS 820 /* Apple's clients accept at most 825 */
-#define RENEWAL_DAYS     14  /* before it expires, when the gateway begins to warn */
+#define SELF_SIGNED_DAYS 820                 /* Apple's clients accept at most 825 */
+#define RENEWAL_MS       (14 * DAY_S * 1000) /* before it expires, when the gateway begins to warn */
 
 /* ---- a self-signed certificate ---- */
 
@@ -160,44 +160,31 @@ bool certificate_provide(const struct setup *s, struct text *pem)
 
 /* ---- the installed certificate ---- */
 
-bool certificate_is_self_signed(const struct setup *s)
+/* Its unusual lifetime tells it from one that the administrator has signed. */
+static bool is_generated(X509 *certificate, const struct certificate_info *info)
 {
-    struct text installed = TEXT_INIT, public = TEXT_INIT;
-    bool same = files_exist(s, SETUP_SELF_SIGNED) && files_exist(s, SETUP_CERTIFICATE) &&
-                append_file(files_path(s, SETUP_SELF_SIGNED).text, &public) &&
-                append_file(files_path(s, SETUP_CERTIFICATE).text, &installed) &&
-                strstr(text_cstring(&installed), text_cstring(&public)) != NULL;
-    text_close(&installed);
-    text_close(&public);
-    return same;
+    return X509_self_signed(certificate, 0) == 1 &&
+           (info->expires_ms - info->begins_ms) / (DAY_S * 1000) == SELF_SIGNED_DAYS + 1;
 }
 
-static enum certificate_origin find_origin(const struct setup *s)
-{
-    char line[sizeof SETUP_CERTBOT_MARK + 2];
-    if (!files_exist(s, SETUP_CERTIFICATE)) {
-        return ORIGIN_MISSING;
-    }
-    if (file_read_line(files_path(s, SETUP_CERTIFICATE).text, line, sizeof line) == 0 &&
-        strcmp(line, SETUP_CERTBOT_MARK) == 0) {
-        return ORIGIN_CERTBOT;
-    }
-    /* An interrupted run may not have written the public part yet. */
-    bool is_fresh = s->progress < PROGRESS_CONFIGURED && s->before != NULL &&
-                    s->before->certificate != CERTIFICATE_FILE;
-    return is_fresh || certificate_is_self_signed(s) ? ORIGIN_SELF_SIGNED : ORIGIN_OWN;
-}
-
-static struct certificate_state inspect(const struct setup *s, const char *chain, const char *key)
+struct certificate_state certificate_inspect_files(const struct setup *s, const char *chain,
+                                                   const char *key)
 {
     struct certificate_info info = {0};
     struct certificate_state state = {.origin = ORIGIN_OWN};
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     CHECK(context != NULL);
-    state.is_complete = certificate_load(context, chain, key, clock_wall_ms(), true, &info);
-    state.is_valid = state.is_complete && clock_wall_ms() < info.expires_ms;
-    state.has_domain = state.is_complete && has_domain(s, SSL_CTX_get0_certificate(context));
-    state.expires_ms = info.expires_ms;
+    if (certificate_load(context, chain, key, clock_wall_ms(), true, &info)) {
+        X509 *certificate = SSL_CTX_get0_certificate(context);
+        int64_t left_ms = info.expires_ms - clock_wall_ms();
+        state = (struct certificate_state){
+            .origin = is_generated(certificate, &info) ? ORIGIN_SELF_SIGNED : ORIGIN_OWN,
+            .is_complete = true,
+            .is_valid = left_ms > 0,
+            .is_overdue = left_ms < RENEWAL_MS && left_ms < (info.expires_ms - info.begins_ms) / 5,
+            .has_domain = has_domain(s, certificate),
+            .expires_ms = info.expires_ms};
+    }
     SSL_CTX_free(context);
     return state;
 }
@@ -205,18 +192,22 @@ static struct certificate_state inspect(const struct setup *s, const char *chain
 struct certificate_state certificate_inspect(const struct setup *s)
 {
     const struct setup_path path = files_path(s, SETUP_CERTIFICATE);
-    struct certificate_state state = inspect(s, path.text, path.text);
-    state.origin = find_origin(s);
+    struct certificate_state state = certificate_inspect_files(s, path.text, path.text);
+    char line[sizeof SETUP_CERTBOT_MARK + 2];
+    if (!files_exist(s, SETUP_CERTIFICATE)) {
+        state.origin = ORIGIN_MISSING;
+    } else if (file_read_line(path.text, line, sizeof line) == 0 &&
+               strcmp(line, SETUP_CERTBOT_MARK) == 0) {
+        state.origin = ORIGIN_CERTBOT;
+    }
     return state;
 }
 
 /* The administrator may have given the gateway other files, or put it behind a proxy. */
 static bool is_in_use(const struct setup *s)
 {
-    struct setup_path file;
     return s->progress < PROGRESS_CONFIGURED ||
-           (files_read_option(s, "gateway.ini", "tls-cert-file", file.text, sizeof file.text) &&
-            strcmp(file.text, files_path(s, SETUP_CERTIFICATE).text) == 0);
+           settings_names_file(s, "gateway.ini", "tls-cert-file", SETUP_CERTIFICATE);
 }
 
 static bool lacks_new_domain(const struct setup *s, const struct certificate_state *installed)
@@ -227,20 +218,20 @@ static bool lacks_new_domain(const struct setup *s, const struct certificate_sta
 /* A flag that only repeats the answer, as in a compose file, must not undo a renewal that was written to tls.pem. */
 static bool needs_files(const struct setup *s, const struct certificate_state *installed)
 {
-    const struct certificate_state source = inspect(s, s->chain_file, s->key_file);
+    const struct certificate_state source =
+        certificate_inspect_files(s, s->chain_file, s->key_file);
     bool is_better = !installed->is_valid ||
                      (installed->has_domain && source.expires_ms > installed->expires_ms);
     return source.is_valid && source.has_domain &&
-           (installed->origin == ORIGIN_MISSING || installed->origin == ORIGIN_SELF_SIGNED ||
-            lacks_new_domain(s, installed) || (answers_is_given(s, "certificate") && is_better));
+           (installed->origin == ORIGIN_MISSING || lacks_new_domain(s, installed) ||
+            (answers_is_given(s, "certificate") && is_better));
 }
 
 static bool needs_self_signed(const struct setup *s, const struct certificate_state *installed)
 {
     bool is_given = answers_is_given(s, "certificate");
     if (installed->origin == ORIGIN_MISSING || installed->origin == ORIGIN_SELF_SIGNED) {
-        return !installed->has_domain ||
-               installed->expires_ms < clock_wall_ms() + RENEWAL_DAYS * DAY_S * 1000;
+        return !installed->has_domain || installed->is_overdue;
     }
     if (s->certificate ==
         CERTIFICATE_CERTBOT) { /* the gateway must start to answer the challenge */
@@ -249,7 +240,7 @@ static bool needs_self_signed(const struct setup *s, const struct certificate_st
     return is_given && (!installed->is_valid || lacks_new_domain(s, installed));
 }
 
-bool certificate_is_pending(const struct setup *s)
+static bool is_pending(const struct setup *s)
 {
     if (s->progress < PROGRESS_CONFIGURED &&
         !(s->progress == PROGRESS_ANSWERED && files_exist(s, SETUP_CERTIFICATE))) {
@@ -276,7 +267,7 @@ bool certificate_check_installed(const struct setup *s)
         ctl_hint("set tls-cert-file and tls-key-file in gateway.ini to that file, and restart the "
                  "gateway");
     }
-    if (certificate_is_pending(s)) {
+    if (is_pending(s)) {
         struct text pem = TEXT_INIT;
         bool good = certificate_provide(s, &pem);
         text_close(&pem);
@@ -293,20 +284,35 @@ bool certificate_check_installed(const struct setup *s)
     if (!installed.is_valid && s->progress >= PROGRESS_CONFIGURED) {
         ctl_say("warning: the certificate in %s is missing, damaged or expired", path.text);
         ctl_hint("run setup with --certificate and valid files, or with --certificate self-signed");
+    } else if (installed.is_valid && !installed.has_domain) {
+        ctl_say("warning: the certificate in %s is not for %s", path.text, s->domain);
+        ctl_hint(
+            "run setup with --domain and the name that buyers use, or with another --certificate");
     } else if (s->certificate == CERTIFICATE_FILE && answers_is_given(s, "certificate") &&
-               !inspect(s, s->chain_file, s->key_file).is_valid) {
+               !certificate_inspect_files(s, s->chain_file, s->key_file).is_valid) {
         ctl_say("warning: %s has no valid certificate with its key, so the installed one stays",
                 s->chain_file);
     }
     return true;
 }
 
+/* Whether the clients' copy of a self-signed certificate is missing, or is that of an earlier one. */
+static bool lacks_public_part(struct setup *s)
+{
+    if (s->certificate == CERTIFICATE_FILE || certificate_inspect(s).origin != ORIGIN_SELF_SIGNED) {
+        return false;
+    }
+    const char *pem = files_content(s, SETUP_CERTIFICATE);
+    const char *part = pem != NULL ? strstr(pem, "-----BEGIN CERTIFICATE-----") : NULL;
+    const char *copy = files_exist(s, SETUP_SELF_SIGNED) ? files_content(s, SETUP_SELF_SIGNED) : "";
+    return part != NULL && copy != NULL && strstr(copy, part) == NULL;
+}
+
 void certificate_describe(struct setup *s, struct text *t)
 {
-    if (!certificate_is_pending(s)) {
-        return;
-    }
-    if (s->certificate == CERTIFICATE_FILE) {
+    if (!is_pending(s)) {
+        text_appendf(t, "%s", lacks_public_part(s) ? "restore " SETUP_SELF_SIGNED : "");
+    } else if (s->certificate == CERTIFICATE_FILE) {
         text_appendf(t, "install the certificate %s", s->chain_file);
     } else {
         text_appendf(t, "install a new self-signed certificate for %s", s->domain);
@@ -315,16 +321,12 @@ void certificate_describe(struct setup *s, struct text *t)
 
 bool certificate_install(struct setup *s)
 {
-    struct text pem = TEXT_INIT;
-    bool good = certificate_provide(s, &pem) &&
-                (find_origin(s) != ORIGIN_OWN || files_keep_copy(s, SETUP_CERTIFICATE)) &&
-                files_replace(s, SETUP_CERTIFICATE, text_cstring(&pem));
-    if (good && s->certificate == CERTIFICATE_FILE) {
-        (void)unlink(files_path(s, SETUP_SELF_SIGNED).text);
-    } else if (good) {
-        good = files_replace(s, SETUP_SELF_SIGNED,
-                             strstr(text_cstring(&pem), "-----BEGIN CERTIFICATE-----"));
+    bool was_self_signed = certificate_inspect(s).origin == ORIGIN_SELF_SIGNED;
+    if (is_pending(s) && !files_generate_again(s, SETUP_CERTIFICATE)) {
+        return false;
     }
-    text_close(&pem);
-    return good;
+    if (was_self_signed && s->certificate == CERTIFICATE_FILE) {
+        (void)unlink(files_path(s, SETUP_SELF_SIGNED).text);
+    }
+    return !lacks_public_part(s) || files_generate_again(s, SETUP_SELF_SIGNED);
 }

@@ -1,8 +1,8 @@
 /* Corrected answers: a flag that differs from the record changes the files that follow from it (settings.c), and the
  * services that read those files are restarted (units.c).
  *
- * Happy path: record which restarts are needed → change the files → record the new answers. If it is interrupted before the
- * last write, the same command repeats it; afterwards, any run of setup completes the restarts.
+ * Happy path: record the intended answers and the restarts that they need → change the files → record the new answers.
+ * Wherever it is interrupted, the next run of setup continues.
  *
  * Failure modes: a correction that would separate the cluster from its orders or its other nodes is refused before
  * anything is changed. */
@@ -21,11 +21,17 @@
 
 static bool check_hosts(const struct setup *s)
 {
-    if (!answers_is_changed(s, "hosts") || (s->hosts_count == 1 && s->before->hosts_count == 1)) {
+    /* The record of the first host does not list the hosts that were added later. */
+    char members[SETUP_URL_SIZE] = "";
+    (void)files_read_option(s, "node.ini", "member", members, sizeof members);
+    bool is_single =
+        s->hosts_count == 1 && s->before->hosts_count == 1 && strchr(members, ',') == NULL;
+    if (is_single || !answers_is_changed(s, "hosts")) {
         return true;
     }
     const char *before = answers_get(s->before, "hosts");
-    ctl_say("--hosts was set to %s. setup can rename a single host, and add hosts to one that is "
+    ctl_say("--hosts was set to %s. setup can rename only the host of a cluster that has no "
+            "others, and add hosts to one that is "
             "completely set up",
             before);
     ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME. If a host has a new name, keep the "
@@ -43,29 +49,40 @@ static bool has_never_run(const struct setup *s)
     return s->hosts_count == 1 && !steps_data_is_lost(s) && access(log.text, F_OK) != 0;
 }
 
-/* The URL that the node uses, which the record lacks for a local server, and which the administrator may have changed. */
-static void find_previous_url(struct setup *s)
+/* The record lacks the URL of a local server, and the administrator may have changed the URL. If node.ini has the new one
+ * already, ctl.ini, which is changed last, has the previous one. */
+static void find_previous_database(struct setup *s)
 {
-    char url[SETUP_URL_SIZE];
-    char *passfile = files_read_option(s, "node.ini", "postgres-url", url, sizeof url)
-                         ? strstr(url, "passfile=")
-                         : NULL;
-    if (passfile != NULL && passfile > url) {
+    static const char *const files[] = {"ctl.ini", "node.ini"};
+    for (size_t i = 0; i < ARRAY_COUNT(files); i++) {
+        char url[SETUP_URL_SIZE] = "";
+        (void)files_read_option(s, files[i], "postgres-url", url, sizeof url);
+        char *passfile = strstr(url, "passfile=");
+        if (passfile == NULL || passfile == url) {
+            continue;
+        }
         passfile[-1] = '\0';
-        memcpy(s->before->url, url, sizeof url);
+        if (strcmp(url, s->url) != 0) {
+            memcpy(s->before->url, url, sizeof url);
+        }
     }
+    const char *content = files_exist(s, "pgpass") ? files_content(s, "pgpass") : NULL;
+    database_read_passfile(s->before, content != NULL ? content : "");
 }
 
 static void explain_copy(const struct setup *s)
 {
     struct text url = TEXT_INIT;
     config_append_url(s->before, "pgpass", &url);
-    ctl_say("the database at %s does not have this cluster's orders", s->url);
-    ctl_hint("stop %s on every host, copy the data with the command below, and run the same setup "
-             "command again\n  env -u PGPASSWORD pg_dump --schema holdfast --no-owner %s | psql -X "
-             "-q -1 -v ON_ERROR_STOP=1 %s",
-             s->uses_systemd ? "holdfastd and holdfast-relay" : "holdfastctl serve",
-             shell_word(text_cstring(&url)), shell_word(s->url));
+    ctl_say("the database at %s does not have this cluster's %sorders", s->url,
+            s->has_history ? "latest " : "");
+    ctl_hint(
+        "%sstop %s on every host, copy the data with the command below, and run the same setup "
+        "command again\n  env -u PGPASSWORD pg_dump --schema holdfast --no-owner %s | psql -X "
+        "-q -1 -v ON_ERROR_STOP=1 %s",
+        s->has_history ? "replace that database by an empty one, " : "",
+        s->uses_systemd ? "holdfastd and holdfast-relay" : "holdfastctl serve",
+        shell_word(text_cstring(&url)), shell_word(s->url));
     text_close(&url);
 }
 
@@ -88,12 +105,14 @@ static bool check_database(struct setup *s)
                  "as --postgres");
         return false;
     }
-    find_previous_url(s);
+    find_previous_database(s);
     s->has_history = false;
     if (!database_check(s, true)) {
         return false;
     }
-    if (!s->has_history && !has_never_run(s)) {
+    /* The previous one is counted first, because both URLs may lead to the same database, which keeps growing. */
+    uint64_t events = database_count_events(s->before);
+    if (s->has_history ? database_count_events(s) < events : !has_never_run(s)) {
         explain_copy(s);
         return false;
     }
@@ -113,20 +132,41 @@ static bool needs_credential(struct setup *s)
                                   (s->has_shop_system ? CREDENTIAL_GATEWAY : CREDENTIAL_SHOP);
 }
 
-/* Returns false if the file cannot be merged. `names` stays empty if the answers do not concern it. */
-static bool merge(const struct setup *s, size_t index, bool writes, struct text *names)
+static bool check_credential(struct setup *s)
 {
-    const char *file = config_file(index);
-    if (!answers_is_changed(s, NULL) || !files_exist(s, file)) {
+    if (s->progress < PROGRESS_CONFIGURED || !needs_credential(s) ||
+        (repair_has_root_key(s) &&
+         settings_names_file(s, "gateway.ini", "cluster-key-file", CREDENTIAL))) {
+        return true;
+    }
+    ctl_say("setup cannot replace the gateway's credential, because the root key or the credential "
+            "is no longer where setup wrote it");
+    ctl_hint("docs/operations/credentials.md, Change a gateway's credential");
+    return false;
+}
+
+/* Appends the files and options that the answers change, and notes the restarts. False: a file cannot be merged. */
+static bool merge_files(struct setup *s, bool writes, struct text *edits)
+{
+    if (!answers_is_changed(s, NULL)) {
         return true;
     }
     if (!answers_is_changed(s, "postgres")) { /* a local server's URL is found only later */
         memcpy(s->before->url, s->url, sizeof s->url);
     }
-    struct text content = TEXT_INIT;
-    bool good = settings_merge(s, file, &content, names) &&
-                (!writes || names->len == 0 || files_rewrite(s, file, text_cstring(&content)));
-    text_close(&content);
+    bool good = true;
+    for (size_t i = 0; good && i < CONFIG_FILES; i++) {
+        const char *file = config_file(i);
+        struct text content = TEXT_INIT, names = TEXT_INIT;
+        good = !files_exist(s, file) || settings_merge(s, file, &content, &names);
+        if (good && names.len > 0) {
+            text_appendf(edits, "; edit %s (%s)", file, text_cstring(&names) + 1);
+            s->pending |= i < SERVICES && s->progress >= PROGRESS_CONFIGURED ? 1U << i : 0;
+            good = !writes || files_rewrite(s, file, text_cstring(&content));
+        }
+        text_close(&content);
+        text_close(&names);
+    }
     return good;
 }
 
@@ -149,27 +189,21 @@ static void warn_of_previous_domain(const struct setup *s)
 
 bool change_check(struct setup *s)
 {
-    if (!check_hosts(s) || !check_database(s)) {
+    struct text edits = TEXT_INIT;
+    bool good =
+        check_hosts(s) && check_database(s) && check_credential(s) && merge_files(s, false, &edits);
+    text_close(&edits);
+    if (!good) {
         return false;
     }
-    unsigned pending = needs_credential(s) ? PENDING_RELOAD : 0;
-    bool good = true;
-    for (size_t i = 0; i < CONFIG_FILES; i++) {
-        struct text names = TEXT_INIT;
-        good = merge(s, i, false, &names) && good;
-        pending |= i < SERVICES && names.len > 0 ? 1U << i : 0;
-        text_close(&names);
+    if (s->progress >= PROGRESS_CONFIGURED && needs_credential(s)) {
+        s->pending |= PENDING_RELOAD;
     }
     if (answers_is_changed(s, "hosts") && !has_never_run(s)) {
-        pending |= PENDING_MOVE;
+        s->pending |= PENDING_MOVE;
     }
-    if (s->progress >= PROGRESS_CONFIGURED) {
-        s->pending |= pending;
-    }
-    if (good && s->before != NULL) {
-        warn_of_previous_domain(s);
-    }
-    return good;
+    warn_of_previous_domain(s);
+    return true;
 }
 
 void change_describe(struct setup *s, struct text *t)
@@ -183,65 +217,38 @@ void change_describe(struct setup *s, struct text *t)
                          answers_get(s->before, name), json_string_value(value));
         }
     }
-    for (size_t i = 0; i < CONFIG_FILES; i++) {
-        struct text names = TEXT_INIT;
-        if (merge(s, i, false, &names) && names.len > 0) {
-            text_appendf(t, "; edit %s (%s)", config_file(i), text_cstring(&names) + 1);
-        }
-        text_close(&names);
-    }
+    (void)merge_files(s, false, t);
     if (needs_credential(s)) {
-        text_appendf(t, "%sreplace the gateway's credential with %s/host-%zu",
-                     t->len > 0 ? "; " : "", s->has_shop_system ? "shop" : "gateway", s->node_id);
+        text_appendf(t, "%sreplace the gateway's credential with a %s credential",
+                     t->len > 0 ? "; " : "", s->has_shop_system ? "shop" : "gateway");
     }
 }
 
 /* ---- changing ---- */
 
-static bool replace_credential(struct setup *s)
-{
-    char own[32];
-    snprintf(own, sizeof own, "%s/host-%zu ", s->has_shop_system ? "gateway" : "shop", s->node_id);
-    const char *previous = files_content(s, CREDENTIAL);
-    struct text content = TEXT_INIT;
-    bool good = previous != NULL &&
-                (strncmp(previous, own, strlen(own)) == 0 || files_keep_copy(s, CREDENTIAL)) &&
-                files_generate(s, CREDENTIAL, &content) &&
-                files_replace(s, CREDENTIAL, text_cstring(&content));
-    text_close(&content);
-    return good;
-}
-
-static bool replace_passfile(const struct setup *s, const char *name)
-{
-    struct text previous = TEXT_INIT, content = TEXT_INIT;
-    database_append_passfile(s->password, &content);
-    bool good = !files_exist(s, name) ||
-                (files_read(s, name, &previous) &&
-                 (strcmp(text_cstring(&previous), text_cstring(&content)) == 0 ||
-                  (files_keep_copy(s, name) && files_rewrite(s, name, text_cstring(&content)))));
-    text_close(&previous);
-    text_close(&content);
-    return good;
-}
-
 static bool switch_database(struct setup *s)
 {
+    static const char *const names[] = {"pgpass", "relay.pgpass", "backup.pgpass"};
+    struct text content = TEXT_INIT;
+    bool good = true;
+    database_append_passfile(s->password, &content);
+    for (size_t i = 0; good && i < ARRAY_COUNT(names); i++) {
+        good = !files_exist(s, names[i]) || files_replace(s, names[i], text_cstring(&content));
+    }
+    text_close(&content);
     bool needs_schema = s->progress >= PROGRESS_CONFIGURED && !s->has_history;
-    return replace_passfile(s, "pgpass") && replace_passfile(s, "relay.pgpass") &&
-           replace_passfile(s, "backup.pgpass") && (!needs_schema || database_create_schema(s));
+    return good && (!needs_schema || database_create_schema(s));
 }
 
 bool change_apply(struct setup *s)
 {
+    struct text edits = TEXT_INIT;
     s->before->pending = s->pending;
-    bool good =
-        state_write(s->before, s->progress) && (!needs_credential(s) || replace_credential(s));
-    for (size_t i = 0; good && i < CONFIG_FILES; i++) {
-        struct text names = TEXT_INIT;
-        good = merge(s, i, true, &names);
-        text_close(&names);
-    }
+    s->before->intended = s->answers;
+    bool good = state_write(s->before, s->progress) &&
+                (!needs_credential(s) || files_generate_again(s, CREDENTIAL)) &&
+                merge_files(s, true, &edits);
+    text_close(&edits);
     if (good && answers_is_changed(s, "postgres")) {
         good = switch_database(s);
     }
@@ -254,5 +261,7 @@ bool change_apply(struct setup *s)
         ctl_say("the earlier backup stays in %s. Copy %s off this host from now on",
                 s->before->backup_dir, s->backup_dir);
     }
+    json_decref(s->intended);
+    s->intended = NULL;
     return good && state_write(s, s->progress);
 }

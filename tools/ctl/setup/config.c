@@ -16,7 +16,7 @@ bool config_redirects(const struct setup *s)
     return s->uses_systemd && (s->port == 443 || s->certificate == CERTIFICATE_CERTBOT);
 }
 
-void config_append_endpoints(const struct setup *s, struct text *t)
+static void append_endpoints(const struct setup *s, struct text *t)
 {
     for (size_t i = 0; i < s->hosts_count; i++) {
         text_appendf(t, "%s%s:%d", i > 0 ? "," : "", s->hosts[i], SETUP_PORT_NODE);
@@ -45,7 +45,7 @@ static void append_file(const struct setup *s, const char *option, const char *n
 static void append_nodes(const struct setup *s, const char *option, struct text *t)
 {
     text_appendf(t, "%s = ", option);
-    config_append_endpoints(s, t);
+    append_endpoints(s, t);
     text_appendf(t, "\n");
 }
 
@@ -133,7 +133,7 @@ static void config_backup(const struct setup *s, struct text *t)
                  "changes. `holdfastctl backup run --help` lists all options.\n"
                  "DIRECTORY=%s\nHOLDFAST_ENDPOINTS=",
                  s->backup_dir);
-    config_append_endpoints(s, t);
+    append_endpoints(s, t);
     text_appendf(t, "\nHOLDFAST_CLUSTER_KEY_FILE=%s\nOPTIONS=--keep 7d",
                  files_path(s, "backup.credential").text);
     if (s->database != DATABASE_NONE) {

@@ -155,14 +155,19 @@ void database_read_passfile(struct setup *s, const char *content)
 
 /* ---- the checks ---- */
 
+static void append_url(const struct setup *s, struct text *url)
+{
+    text_appendf(url, "%s", s->url);
+    if (s->password[0] != '\0') {
+        text_appendf(url, "%cpassword=", strchr(s->url, '?') != NULL ? '&' : '?');
+        database_append_encoded(url, s->password);
+    }
+}
+
 static PGconn *open_database(const struct setup *s, char error[static CONNECT_ERROR_SIZE])
 {
     struct text url = TEXT_INIT;
-    text_appendf(&url, "%s", s->url);
-    if (s->password[0] != '\0') {
-        text_appendf(&url, "%cpassword=", strchr(s->url, '?') != NULL ? '&' : '?');
-        database_append_encoded(&url, s->password);
-    }
+    append_url(s, &url);
     const struct connect_config config = {.url = text_cstring(&url),
                                           .application_name = "holdfastctl",
                                           .purpose = CONNECT_SESSION,
@@ -172,29 +177,22 @@ static PGconn *open_database(const struct setup *s, char error[static CONNECT_ER
     return c;
 }
 
-static void connect_as_node(const void *s, void *error)
-{
-    (void)unsetenv("HOME"); /* libpq would look for root's certificates */
-    PGconn *c = open_database(s, error);
-    if (c != NULL) {
-        *(char *)error = '\0';
-    }
-    PQfinish(c);
-}
-
 /* Root may get in where a service does not: by peer authentication, or with files that only root can read. */
 static bool check_as_node(const struct setup *s)
 {
-    char error[CONNECT_ERROR_SIZE] = "the check could not be run";
+    struct text url = TEXT_INIT, error = TEXT_INIT;
     const struct passwd *user = host_user(s, services[SERVICE_NODE].user);
-    if (user == NULL || s->node_id == 0 ||
-        (checkup_run_as(user, connect_as_node, s, error, sizeof error) && error[0] == '\0')) {
-        return true;
+    append_url(s, &url);
+    bool good = user == NULL || s->node_id == 0 ||
+                checkup_try_database(user, text_cstring(&url), s->ctl->timeout_ms, &error);
+    if (!good) {
+        ctl_say("root can connect to PostgreSQL, but the user %s cannot: %s",
+                services[SERVICE_NODE].user, text_cstring(&error));
+        ctl_hint("use a role with a password, and keep certificates outside /root and /home");
     }
-    ctl_say("root can connect to PostgreSQL, but the user %s cannot: %s",
-            services[SERVICE_NODE].user, error);
-    ctl_hint("use a role with a password, and keep certificates outside /root and /home");
-    return false;
+    text_close(&url);
+    text_close(&error);
+    return good;
 }
 
 static bool check_owner(struct setup *s, PGconn *c)
@@ -294,6 +292,18 @@ bool database_check(struct setup *s, bool warns)
     }
     PQfinish(c);
     return good && check_as_node(s);
+}
+
+uint64_t database_count_events(const struct setup *s)
+{
+    char error[CONNECT_ERROR_SIZE], count[32] = "";
+    PGconn *c = open_database(s, error);
+    if (c != NULL) {
+        (void)postgres_value(c, "SELECT sum(sequence) FROM holdfast.watermark", NULL, count,
+                             sizeof count);
+    }
+    PQfinish(c);
+    return strtoull(count, NULL, 10);
 }
 
 /* ---- the schema ---- */

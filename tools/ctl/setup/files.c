@@ -21,22 +21,9 @@
 #define API_KEY_LETTERS  40
 #define PASSWORD_LETTERS 32
 
-/* Who can read a file. Root always can. */
-enum access { ACCESS_ROOT, ACCESS_SERVICE, ACCESS_GATEWAYS, ACCESS_ALL };
-
-struct file {
-    const char *name;
-    enum service_kind service; /* without it, the host does not get the file */
-    enum access access;
-    bool is_shared; /* the same on all hosts, so a bundle has it */
-    /* Appends the content, or nothing if this host needs no such file. */
-    bool (*generate)(struct setup *s, const struct file *f, struct text *t);
-    const char *credential; /* its name without the node's ID */
-};
-
 /* ---- generating ---- */
 
-static bool generate_hex(struct setup *s, const struct file *f, struct text *t)
+static bool generate_hex(struct setup *s, const struct setup_file *f, struct text *t)
 {
     (void)s, (void)f;
     uint8_t secret[SECRET_SIZE];
@@ -46,7 +33,7 @@ static bool generate_hex(struct setup *s, const struct file *f, struct text *t)
     return true;
 }
 
-static bool generate_payment_secret(struct setup *s, const struct file *f, struct text *t)
+static bool generate_payment_secret(struct setup *s, const struct setup_file *f, struct text *t)
 {
     (void)s, (void)f;
     uint8_t secret[SECRET_SIZE];
@@ -59,7 +46,7 @@ static bool generate_payment_secret(struct setup *s, const struct file *f, struc
 }
 
 /* A cluster that grows keeps the keys that it has, even if they were taken off the host. */
-static bool generate_api_key(struct setup *s, const struct file *f, struct text *t)
+static bool generate_api_key(struct setup *s, const struct setup_file *f, struct text *t)
 {
     (void)f;
     char key[API_KEY_LETTERS + 1];
@@ -82,14 +69,33 @@ static bool append_key_line(struct setup *s, const char *caller, const char *fil
     return key != NULL;
 }
 
-static bool generate_api_keys(struct setup *s, const struct file *f, struct text *t)
+static bool generate_api_keys(struct setup *s, const struct setup_file *f, struct text *t)
 {
     (void)f;
     return append_key_line(s, "shop backend", "shop.key", t) &&
            append_key_line(s, "admin admin", "admin.key", t);
 }
 
-static bool generate_credential(struct setup *s, const struct file *f, struct text *t)
+/* A revoked name is blocked permanently, so its successors get a letter. A cluster that is down cannot be asked. */
+static void avoid_revoked_name(const struct setup *s, char name[static CREDENTIAL_NAME_SIZE])
+{
+    struct text revoked = TEXT_INIT;
+    char line[CREDENTIAL_NAME_SIZE + 2];
+    size_t size = strlen(name);
+    text_appendf(&revoked, "\n");
+    (void)host_run_ctl(
+        s, HOST_WORDS("credential", "list", "--all", "-o", "plain", "--timeout", "2s"), &revoked);
+    for (int letter = 'b'; letter <= 'z'; letter++) {
+        snprintf(line, sizeof line, "\n%s\t", name);
+        if (strstr(text_cstring(&revoked), line) == NULL) {
+            break;
+        }
+        snprintf(name + size, CREDENTIAL_NAME_SIZE - size, "%c", letter);
+    }
+    text_close(&revoked);
+}
+
+static bool generate_credential(struct setup *s, const struct setup_file *f, struct text *t)
 {
     const char *root_key = files_content(s, "root.key");
     struct credential_roots roots = {{0}};
@@ -106,15 +112,20 @@ static bool generate_credential(struct setup *s, const struct file *f, struct te
     }
     bool is_shop = f->service == SERVICE_GATEWAY && s->has_shop_system;
     snprintf(name, sizeof name, "%s-%zu", is_shop ? "shop/host" : f->credential, s->node_id);
+    if (s->progress >= PROGRESS_CONFIGURED) {
+        avoid_revoked_name(s, name);
+    }
     credential_derive(&c, &roots, str_from(name));
     text_appendf(t, "%s %s %s\n", c.name, c.root,
                  sodium_bin2hex(hex, sizeof hex, c.key, sizeof c.key));
     return true;
 }
 
-static bool generate_passfile(struct setup *s, const struct file *f, struct text *t)
+static bool generate_passfile(struct setup *s, const struct setup_file *f, struct text *t)
 {
-    (void)f;
+    if (s->progress >= PROGRESS_CONFIGURED && files_exist(s, f->source)) {
+        return files_read(s, f->source, t); /* the server has the password already */
+    }
     if (s->database == DATABASE_LOCAL) {
         ctl_random_letters(s->password, PASSWORD_LETTERS);
     }
@@ -125,32 +136,31 @@ static bool generate_passfile(struct setup *s, const struct file *f, struct text
 }
 
 /* libpq ignores a password file that a group can read, so every service has its own copy. */
-static bool copy_passfile(struct setup *s, const struct file *f, struct text *t)
+static bool copy_passfile(struct setup *s, const struct setup_file *f, struct text *t)
 {
-    (void)f;
-    const char *content = files_content(s, "pgpass");
+    const char *content = files_content(s, f->source);
     text_appendf(t, "%s", content != NULL ? content : "");
     return content != NULL;
 }
 
-static bool generate_certificate(struct setup *s, const struct file *f, struct text *t)
+static bool generate_certificate(struct setup *s, const struct setup_file *f, struct text *t)
 {
     (void)f;
     return certificate_provide(s, t);
 }
 
-static bool copy_self_signed(struct setup *s, const struct file *f, struct text *t)
+static bool copy_self_signed(struct setup *s, const struct setup_file *f, struct text *t)
 {
     (void)f;
     const char *pem = files_content(s, SETUP_CERTIFICATE);
     const char *public = pem != NULL ? strstr(pem, "-----BEGIN CERTIFICATE-----") : NULL;
-    if (public != NULL && s->certificate != CERTIFICATE_FILE && s->hosts_known == 0) {
+    if (public != NULL && s->certificate != CERTIFICATE_FILE) {
         text_appendf(t, "%s", public);
     }
     return pem != NULL;
 }
 
-static bool generate_config(struct setup *s, const struct file *f, struct text *t)
+static bool generate_config(struct setup *s, const struct setup_file *f, struct text *t)
 {
     config_generate(s, f->name, t);
     return true;
@@ -158,7 +168,7 @@ static bool generate_config(struct setup *s, const struct file *f, struct text *
 
 /* In the order in which they are written: a file comes after those from which it derives, and a service's configuration
  * comes last, because it lets the unit start. */
-static const struct file files[] = {
+const struct setup_file setup_files[] = {
     {"root.key", SERVICE_NODE, ACCESS_SERVICE, true, .generate = generate_hex},
     {"user.secret", SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_hex},
     {"payment.secret", SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_payment_secret},
@@ -167,9 +177,11 @@ static const struct file files[] = {
     {"api-keys", SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_api_keys},
     {SETUP_CERTIFICATE, SERVICE_GATEWAY, ACCESS_GATEWAYS, true, .generate = generate_certificate},
     {SETUP_SELF_SIGNED, SERVICE_GATEWAY, ACCESS_ALL, true, .generate = copy_self_signed},
-    {"pgpass", SERVICE_NODE, ACCESS_SERVICE, true, .generate = generate_passfile},
-    {"relay.pgpass", SERVICE_RELAY, ACCESS_SERVICE, .generate = copy_passfile},
-    {"backup.pgpass", SERVICE_BACKUP, ACCESS_SERVICE, .generate = copy_passfile},
+    {"pgpass", SERVICE_NODE, ACCESS_SERVICE, true, .generate = generate_passfile,
+     .source = "relay.pgpass"},
+    {"relay.pgpass", SERVICE_RELAY, ACCESS_SERVICE, .generate = copy_passfile, .source = "pgpass"},
+    {"backup.pgpass", SERVICE_BACKUP, ACCESS_SERVICE, .generate = copy_passfile,
+     .source = "pgpass"},
     {"admin.credential", SERVICE_NODE, ACCESS_ROOT, .generate = generate_credential,
      .credential = "admin/host"},
     {"gateway.credential", SERVICE_GATEWAY, ACCESS_SERVICE, .generate = generate_credential,
@@ -185,12 +197,13 @@ static const struct file files[] = {
     {"relay.ini", SERVICE_RELAY, ACCESS_ALL, .generate = generate_config},
     {"backup.conf", SERVICE_BACKUP, ACCESS_ALL, .generate = generate_config},
 };
+const size_t setup_files_count = ARRAY_COUNT(setup_files);
 
-static const struct file *find_file(const char *name)
+static const struct setup_file *find_file(const char *name)
 {
-    const struct file *f = files;
+    const struct setup_file *f = setup_files;
     while (strcmp(f->name, name) != 0) {
-        CHECK(++f < files + ARRAY_COUNT(files));
+        CHECK(++f < setup_files + setup_files_count);
     }
     return f;
 }
@@ -211,9 +224,9 @@ bool files_exist(const struct setup *s, const char *name)
 
 const char *files_find_existing(const struct setup *s)
 {
-    for (size_t i = ARRAY_COUNT(files); i-- > 0;) {
-        if (files_exist(s, files[i].name)) {
-            return files[i].name;
+    for (size_t i = setup_files_count; i-- > 0;) {
+        if (files_exist(s, setup_files[i].name)) {
+            return setup_files[i].name;
         }
     }
     return NULL;
@@ -230,12 +243,6 @@ bool files_read(const struct setup *s, const char *name, struct text *content)
     return good;
 }
 
-bool files_generate(struct setup *s, const char *name, struct text *content)
-{
-    const struct file *f = find_file(name);
-    return f->generate(s, f, content);
-}
-
 const char *files_content(struct setup *s, const char *name)
 {
     struct text content = TEXT_INIT;
@@ -245,7 +252,8 @@ const char *files_content(struct setup *s, const char *name)
     } else if (json_object_get(s->files, name) != NULL) {
         return json_string_value(json_object_get(s->files, name));
     } else {
-        good = files_generate(s, name, &content);
+        const struct setup_file *f = find_file(name);
+        good = f->generate(s, f, &content);
     }
     if (good) {
         json_object_set_new(s->files, name, ctl_json_text(text_cstring(&content)));
@@ -257,7 +265,7 @@ const char *files_content(struct setup *s, const char *name)
 json_t *files_pack_shared(struct setup *s)
 {
     json_t *shared = json_object();
-    for (const struct file *f = files; f < files + ARRAY_COUNT(files); f++) {
+    for (const struct setup_file *f = setup_files; f < setup_files + setup_files_count; f++) {
         const char *content = f->is_shared ? files_content(s, f->name) : "";
         if (content == NULL) {
             json_decref(shared);
@@ -297,7 +305,7 @@ bool files_write(const char *path, const char *content, mode_t mode)
     return write_file(path, content, (struct config_attributes){mode, (uid_t)-1, (gid_t)-1});
 }
 
-static struct config_attributes choose_attributes(const struct setup *s, const struct file *f)
+struct config_attributes files_attributes(const struct setup *s, const struct setup_file *f)
 {
     const struct passwd *user = host_user(s, services[f->service].user);
     struct config_attributes a = {f->access == ACCESS_ALL ? 0644 : 0600, (uid_t)-1, (gid_t)-1};
@@ -310,27 +318,27 @@ static struct config_attributes choose_attributes(const struct setup *s, const s
     return a;
 }
 
-bool files_describe(const struct setup *s, size_t index, struct setup_file *file)
+bool files_replace(const struct setup *s, const char *name, const char *content)
 {
-    if (index >= ARRAY_COUNT(files)) {
-        return false;
+    struct text previous = TEXT_INIT;
+    bool is_secret = find_file(name)->access != ACCESS_ALL;
+    bool good = true;
+    if (is_secret && access(files_path(s, name).text, F_OK) == 0) {
+        good = files_read(s, name, &previous) &&
+               (strcmp(text_cstring(&previous), content) == 0 || files_keep_copy(s, name));
     }
-    const struct file *f = &files[index];
-    *file = (struct setup_file){.name = f->name,
-                                .source = f->generate == copy_passfile ? "pgpass" : NULL,
-                                .user = f->access != ACCESS_ROOT ? services[f->service].user : NULL,
-                                .attributes = choose_attributes(s, f)};
-    if (f->credential != NULL) {
-        file->source = "root.key";
-    } else if (f->generate == generate_passfile) {
-        file->source = "relay.pgpass";
-    }
-    return true;
+    text_close(&previous);
+    return good &&
+           write_file(files_path(s, name).text, content, files_attributes(s, find_file(name)));
 }
 
-bool files_replace(struct setup *s, const char *name, const char *content)
+bool files_generate_again(struct setup *s, const char *name)
 {
-    return write_file(files_path(s, name).text, content, choose_attributes(s, find_file(name)));
+    const struct setup_file *f = find_file(name);
+    struct text content = TEXT_INIT;
+    bool good = f->generate(s, f, &content) && files_replace(s, name, text_cstring(&content));
+    text_close(&content);
+    return good;
 }
 
 bool files_rewrite(const struct setup *s, const char *name, const char *content)
@@ -371,7 +379,7 @@ bool files_keep_copy(const struct setup *s, const char *name)
 
 bool files_write_missing(struct setup *s)
 {
-    for (const struct file *f = files; f < files + ARRAY_COUNT(files); f++) {
+    for (const struct setup_file *f = setup_files; f < setup_files + setup_files_count; f++) {
         if (!config_runs(s, f->service) || files_exist(s, f->name)) {
             continue;
         }

@@ -1,7 +1,6 @@
 /* What setup needs from the host: other programs, Debian's packages, user accounts and connections. */
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,11 +11,11 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/child.h"
 #include "tools/ctl/setup/setup.h"
 
-#define WORDS_MAX        32
-#define ANSWER_TIMEOUT_S 2
+#define WORDS_MAX 32
 
 /* ---- programs ---- */
 
@@ -78,19 +77,6 @@ bool host_must_ctl(const struct setup *s, const char *const *words)
 {
     struct text output = TEXT_INIT;
     return report(host_run_ctl(s, words, &output), "holdfastctl", words, &output);
-}
-
-void host_clear_environment(void)
-{
-    extern char **environ;
-    for (size_t i = 0; environ[i] != NULL;) {
-        char name[128];
-        bool is_cleared = str_copy(name, sizeof name,
-                                   (struct str){environ[i], (uint32_t)strcspn(environ[i], "=")}) &&
-                          (strncmp(name, "HOLDFAST_", 9) == 0 || strncmp(name, "PG", 2) == 0) &&
-                          strcmp(name, "PGPASSWORD") != 0 && strcmp(name, "PGPASSFILE") != 0;
-        i = is_cleared && unsetenv(name) == 0 ? 0 : i + 1;
-    }
 }
 
 bool host_has_leader(const struct setup *s)
@@ -181,6 +167,25 @@ const struct passwd *host_user(const struct setup *s, const char *name)
     return has_users && name != NULL ? getpwnam(name) : NULL;
 }
 
+struct access_request {
+    const char *path;
+    int mode;
+};
+
+static void try_access(const void *question, void *is_allowed)
+{
+    const struct access_request *r = question;
+    *(bool *)is_allowed = access(r->path, r->mode) == 0;
+}
+
+bool host_can_access(const struct setup *s, const char *user, const char *path, int mode)
+{
+    const struct access_request r = {path, mode};
+    bool is_allowed = false;
+    return checkup_run_as(host_user(s, user), try_access, &r, &is_allowed, sizeof is_allowed) &&
+           is_allowed;
+}
+
 /* ---- connections ---- */
 
 struct setup_path host_address(const struct setup *s, size_t node_id, int port)
@@ -202,26 +207,11 @@ static bool ask_http(int fd, const char *path)
 
 bool host_answers(const char *address, const char *path)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    const struct timeval timeout = {.tv_sec = ANSWER_TIMEOUT_S};
-    struct addrinfo *found;
-    char host[ADDRESS_HOST_SIZE];
-    uint16_t port;
-    if (address_parse(address, host, &port) != 0 ||
-        getaddrinfo(host, strrchr(address, ':') + 1, &hints, &found) != 0) {
+    int fd = checkup_connect(address);
+    if (fd < 0) {
         return false;
     }
-    bool answers = false;
-    for (const struct addrinfo *a = found; a != NULL && !answers; a = a->ai_next) {
-        int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        answers =
-            fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
-            setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
-            connect(fd, a->ai_addr, a->ai_addrlen) == 0 && (path == NULL || ask_http(fd, path));
-        if (fd >= 0) {
-            close(fd);
-        }
-    }
-    freeaddrinfo(found);
+    bool answers = path == NULL || ask_http(fd, path);
+    close(fd);
     return answers;
 }

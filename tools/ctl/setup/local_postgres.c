@@ -26,7 +26,7 @@ static const char drop_in[] =
 
 struct server {
     char version[16], port[8];
-    bool is_online;
+    bool is_online, has_programs;
 };
 
 /* Finds the server named main. After an upgrade of Debian there are two: then it is the one that node.ini names, or else
@@ -41,10 +41,11 @@ static bool find_server(const struct setup *setup, struct server *found)
         host_run(HOST_WORDS("pg_lsclusters", "--no-header"), &list) == 0 ? list.data : NULL;
     for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
         struct server s;
-        char name[16], status[32];
-        if (sscanf(line, "%15s %15s %7s %31s", s.version, name, s.port, status) == 4 &&
+        char name[16], status[64];
+        if (sscanf(line, "%15s %15s %7s %63s", s.version, name, s.port, status) == 4 &&
             strcmp(name, "main") == 0) {
             s.is_online = strncmp(status, "online", 6) == 0;
+            s.has_programs = strstr(status, "binaries_missing") == NULL;
             char address[32];
             snprintf(address, sizeof address, "@localhost:%s/", s.port);
             bool is_named = strstr(url, address) != NULL;
@@ -66,25 +67,36 @@ bool local_postgres_is_running(struct setup *s)
     return runs;
 }
 
-/* name: "" for the directory. */
-static struct setup_path drop_in_path(const struct server *server, const char *name)
+static struct setup_path unit_name(const struct server *server)
+{
+    struct setup_path unit;
+    snprintf(unit.text, sizeof unit.text, "postgresql@%s-main", server->version);
+    return unit;
+}
+
+static struct setup_path drop_in_path(const struct server *server)
 {
     struct setup_path path;
-    snprintf(path.text, sizeof path.text, "/etc/systemd/system/postgresql@%s-main.service.d/%s",
-             server->version, name);
+    snprintf(path.text, sizeof path.text,
+             "/etc/systemd/system/postgresql@%s-main.service.d/holdfast.conf", server->version);
     return path;
 }
 
 static bool has_drop_in(const struct server *server)
 {
-    return access(drop_in_path(server, "holdfast.conf").text, F_OK) == 0;
+    return access(drop_in_path(server).text, F_OK) == 0;
 }
 
-static bool write_drop_in(const struct server *server)
+/* The package brings the newest version, which a server that already has its programs does not need. */
+static bool needs_package(const struct server *server)
 {
-    return host_make_directory(drop_in_path(server, "").text, 0755) &&
-           files_write(drop_in_path(server, "holdfast.conf").text, drop_in, 0644) &&
-           host_must(HOST_WORDS("systemctl", "daemon-reload"));
+    return !server->has_programs && !host_has_package("postgresql");
+}
+
+/* Debian enables a server's unit at each boot if its start.conf says "auto". */
+static bool starts_at_boot(const struct server *server)
+{
+    return units_is("is-enabled", "postgresql") && units_is("is-enabled", unit_name(server).text);
 }
 
 void local_postgres_describe_start(struct setup *s, struct text *t)
@@ -93,10 +105,9 @@ void local_postgres_describe_start(struct setup *s, struct text *t)
     bool exists = find_server(s, &server);
     if (!local_postgres_is_running(s)) {
         text_appendf(t, "%s",
-                     host_has_package("postgresql")
-                         ? "start this host's PostgreSQL"
-                         : "install Debian's package postgresql, and start it");
-    } else if (!units_is("is-enabled", "postgresql")) {
+                     needs_package(&server) ? "install Debian's package postgresql, and start it"
+                                            : "start this host's PostgreSQL");
+    } else if (!starts_at_boot(&server)) {
         text_appendf(t, "have this host's PostgreSQL start at boot");
     }
     if (!exists || !has_drop_in(&server)) {
@@ -120,20 +131,21 @@ static bool create_server(void)
 bool local_postgres_start(struct setup *s)
 {
     struct server server;
-    char unit[64];
-    if (!local_postgres_is_running(s) && !host_install_package("postgresql")) {
+    (void)find_server(s, &server);
+    if (needs_package(&server) && !host_install_package("postgresql")) {
         return false;
     }
     if (!find_server(s, &server) && !(create_server() && find_server(s, &server))) {
         ctl_say("the PostgreSQL server 'main' could not be created");
         return false;
     }
-    snprintf(unit, sizeof unit, "postgresql@%s-main", server.version);
-    if (!has_drop_in(&server) && !write_drop_in(&server)) {
+    const struct setup_path unit = unit_name(&server);
+    if (!has_drop_in(&server) && !units_write_drop_in(drop_in_path(&server).text, drop_in)) {
         return false;
     }
     if (!host_must(HOST_WORDS("systemctl", "enable", "postgresql")) ||
-        !(server.is_online || host_must(HOST_WORDS("systemctl", "start", unit))) ||
+        !(starts_at_boot(&server) || host_must(HOST_WORDS("systemctl", "enable", unit.text))) ||
+        !(server.is_online || host_must(HOST_WORDS("systemctl", "start", unit.text))) ||
         !local_postgres_is_running(s)) {
         ctl_say("PostgreSQL failed to start");
         ctl_hint("read /var/log/postgresql/postgresql-%s-main.log", server.version);
@@ -269,6 +281,10 @@ void local_postgres_describe_database(struct setup *s, struct text *t)
     if (!state.has_database && !(is_unknown && is_live)) {
         text_appendf(t, "create the role and the database holdfast in PostgreSQL%s",
                      is_unknown ? ", unless they exist" : "");
+        text_appendf(t, "%s",
+                     is_live ? ", to replace the lost database: see docs/operations/postgresql.md, "
+                               "Recover from a larger data loss"
+                             : "");
     }
 }
 

@@ -107,11 +107,6 @@ static bool check_data_dir(const struct setup *s)
     return true;
 }
 
-static void try_entering(const void *path, void *error)
-{
-    *(int *)error = access(path, X_OK) == 0 ? 0 : errno;
-}
-
 /* Whether the backup's unit can reach the directory, once setup has given it to the unit's user. */
 static bool is_reachable(const struct setup *s)
 {
@@ -126,11 +121,7 @@ static bool is_reachable(const struct setup *s)
         is_hidden = preflight_is_below(real, hidden[i]);
     }
     free(real);
-    int error = 0;
-    return !is_hidden &&
-           checkup_run_as(host_user(s, services[SERVICE_BACKUP].user), try_entering, parent.text,
-                          &error, sizeof error) &&
-           error == 0;
+    return !is_hidden && host_can_access(s, services[SERVICE_BACKUP].user, parent.text, X_OK);
 }
 
 /* The same text for all partitions of one disk. */
@@ -234,17 +225,19 @@ static bool check_hosts(const struct setup *s)
     return good;
 }
 
-static bool check_port(const char *address, const char *purpose, const char *alternative)
+/* file: the configuration of the service that needs the port, and that may hold it already. */
+static bool check_port(const char *address, const char *file, const char *purpose,
+                       const char *alternative)
 {
     char host[ADDRESS_HOST_SIZE], why[256], name[32], holder[64] = "";
     uint16_t port;
     CHECK(address_resolve(address, host, &port, why, sizeof why) == 0);
     int error = checkup_try_address(host, port);
-    if (error == 0) {
+    const struct checkup_program own = {.name = "", .file = file};
+    int pid = error == EADDRINUSE ? checkup_find_listener(&own, host, port, name) : 0;
+    if (error == 0 || (pid != 0 && checkup_is_process_of(&own, pid))) {
         return true;
     }
-    const struct checkup_program nobody = {.name = "", .file = ""};
-    int pid = error == EADDRINUSE ? checkup_find_listener(&nobody, host, port, name) : 0;
     if (pid != 0) {
         snprintf(holder, sizeof holder, " by %s (process %d)", name, pid);
     }
@@ -262,18 +255,7 @@ static bool check_https_port(const struct setup *s)
 {
     char address[8];
     snprintf(address, sizeof address, ":%u", s->port);
-    return check_port(address, "HTTPS", OTHER_HTTPS_PORT);
-}
-
-/* Also true for an address that this host does not have, so that check_port reports it. */
-static bool has_other_admin_port(const struct setup *s)
-{
-    char host[ADDRESS_HOST_SIZE];
-    uint16_t port = 0, before = 0;
-    return answers_is_changed(s, "listen-admin") &&
-           (address_parse(s->before->listen_admin, host, &before) != 0 ||
-            address_parse(s->listen_admin, host, &port) != 0 || port != before ||
-            checkup_try_address(host, 0) != 0);
+    return check_port(address, "", "HTTPS", OTHER_HTTPS_PORT);
 }
 
 static bool check_ports(const struct setup *s)
@@ -283,7 +265,7 @@ static bool check_ports(const struct setup *s)
     snprintf(https, sizeof https, ":%u", s->port);
     snprintf(raft, sizeof raft, ":%d", SETUP_PORT_RAFT);
     snprintf(node, sizeof node, ":%d", SETUP_PORT_NODE);
-    /* On a host that is set up, its own services hold the ports that stay the same. */
+    /* On a host that is set up, the administrator may have moved the listeners that the answers do not change. */
     bool is_new = s->progress < PROGRESS_CONFIGURED;
     const struct {
         const char *address, *purpose, *alternative;
@@ -295,7 +277,7 @@ static bool check_ports(const struct setup *s)
          !is_new && !config_redirects(s->before)},
         {s->listen_admin, "administration",
          "choose another port with --listen-admin 127.0.0.1:8181",
-         !is_new && has_other_admin_port(s)},
+         answers_is_changed(s, "listen-admin")},
         {raft, "the node", by_hand, false},
         {node, "the node", by_hand, false},
         {SETUP_NODE_MONITORING, "the node's metrics", by_hand, false},
@@ -317,7 +299,11 @@ static bool check_ports(const struct setup *s)
         }
         /* serve may run elsewhere. */
         if (s->uses_systemd && ports[i].address != NULL && (is_new || ports[i].is_changed)) {
-            good = check_port(ports[i].address, ports[i].purpose, ports[i].alternative) && good;
+            const struct setup_path file =
+                files_path(s, ports[i].address == s->listen_admin ? "admin.ini" : "gateway.ini");
+            good =
+                check_port(ports[i].address, file.text, ports[i].purpose, ports[i].alternative) &&
+                good;
         }
     }
     return good;
@@ -325,10 +311,8 @@ static bool check_ports(const struct setup *s)
 
 static bool check_cluster_answers(const struct setup *s)
 {
-    char address[2 * ADDRESS_HOST_SIZE];
-    for (size_t i = 0; i < s->hosts_known; i++) {
-        snprintf(address, sizeof address, "%s:%d", s->hosts[i], SETUP_PORT_NODE);
-        if (host_answers(address, NULL)) {
+    for (size_t id = 1; id <= s->hosts_known; id++) {
+        if (host_answers(host_address(s, id, SETUP_PORT_NODE).text, NULL)) {
             return true;
         }
     }

@@ -15,88 +15,104 @@
 
 enum damage { DAMAGE_NONE, DAMAGE_PERMISSIONS, DAMAGE_MISSING, DAMAGE_LOST };
 
-static bool is_in_use(const struct setup *s, const char *name)
+bool repair_has_root_key(const struct setup *s)
 {
-    struct text options = TEXT_INIT;
-    bool is_config = false;
-    for (size_t i = 0; i < CONFIG_FILES; i++) {
-        is_config = is_config || (strcmp(config_file(i), name) == 0 && files_exist(s, name));
-        settings_append_mentions(s, config_file(i), files_path(s, name).text, &options);
-    }
-    bool is_named = options.len > 0;
-    text_close(&options);
-    return is_config || is_named;
+    return files_exist(s, "root.key") &&
+           settings_names_file(s, "node.ini", "root-key-file", "root.key");
 }
 
-static void try_reading(const void *path, void *can_read)
+/* index: of a configuration file. A service whose file was removed is retired once its unit is disabled. */
+static bool is_needed_by(const struct setup *s, size_t index, const char *name)
 {
-    *(bool *)can_read = access(path, R_OK) == 0;
+    if (strcmp(config_file(index), name) == 0) {
+        return index == SERVICES || files_exist(s, name) ||
+               (s->uses_systemd && config_runs(s, (enum service_kind)index) &&
+                units_is("is-enabled", services[index].unit));
+    }
+    struct text options = TEXT_INIT;
+    settings_append_mentions(s, config_file(index), files_path(s, name).text, &options);
+    bool is_named = options.len > 0;
+    text_close(&options);
+    return is_named;
 }
 
 /* libpq ignores a password file that a group can read, and the programs refuse such a key unless root owns it. */
 static bool is_too_open(const struct setup_file *f, const struct stat *status)
 {
-    mode_t excess = status->st_mode & 077 & ~f->attributes.mode;
-    bool is_secret = (f->attributes.mode & 007) == 0;
-    return is_secret && ((excess & 007) != 0 || (excess != 0 && strstr(f->name, "pgpass") != NULL));
+    bool allows_group =
+        f->access == ACCESS_GATEWAYS || (status->st_uid == 0 && strstr(f->name, "pgpass") == NULL);
+    return f->access != ACCESS_ALL && (status->st_mode & (allows_group ? 007 : 077)) != 0;
+}
+
+/* The permissions of the directory are a step of their own. */
+static bool is_denied(const struct setup *s, const char *user, const char *path)
+{
+    return !host_can_access(s, user, path, R_OK) && host_can_access(s, user, s->dir, X_OK);
 }
 
 static enum damage find_damage(const struct setup *s, const struct setup_file *f)
 {
     const struct setup_path path = files_path(s, f->name);
+    bool is_needed = false, is_unreadable = false;
+    for (size_t i = 0; s->progress >= PROGRESS_CONFIGURED && i < CONFIG_FILES; i++) {
+        if (is_needed_by(s, i, f->name)) {
+            is_needed = true;
+            is_unreadable =
+                is_unreadable || (i < SERVICES && is_denied(s, services[i].user, path.text));
+        }
+    }
     struct stat status;
-    if (s->progress < PROGRESS_CONFIGURED || !is_in_use(s, f->name)) {
+    if (!is_needed) {
         return DAMAGE_NONE;
     }
     if (lstat(path.text, &status) != 0) {
-        return f->source != NULL && files_exist(s, f->source) ? DAMAGE_MISSING : DAMAGE_LOST;
+        bool has_source = f->credential != NULL ? repair_has_root_key(s)
+                                                : f->source != NULL && files_exist(s, f->source);
+        return has_source ? DAMAGE_MISSING : DAMAGE_LOST;
     }
-    const struct passwd *user = host_user(s, f->user);
-    bool can_read = true;
-    if (user != NULL) {
-        (void)checkup_run_as(user, try_reading, path.text, &can_read, sizeof can_read);
-    }
-    return S_ISREG(status.st_mode) && (!can_read || is_too_open(f, &status)) ? DAMAGE_PERMISSIONS
-                                                                             : DAMAGE_NONE;
+    return S_ISREG(status.st_mode) && (is_unreadable || is_too_open(f, &status))
+               ? DAMAGE_PERMISSIONS
+               : DAMAGE_NONE;
+}
+
+/* Importing the whole export would also undo every later change, such as the removal of an API key. */
+static void warn_of_lost_file(const struct setup *s, const char *name)
+{
+    const struct setup_path path = files_path(s, name);
+    ctl_say("warning: %s is missing, and setup cannot create it again. Take it from your export, "
+            "or see "
+            "docs/operations/deploy.md, Repair a host",
+            path.text);
+    ctl_hint("d=$(mktemp -d); holdfastctl config import host-%zu.config --root $d && cp -p $d%s "
+             "%s; rm -r $d",
+             s->node_id, path.text, s->dir);
 }
 
 void repair_warn(const struct setup *s)
 {
-    struct setup_file f;
-    for (size_t i = 0; files_describe(s, i, &f); i++) {
-        bool is_derived = f.source != NULL && strcmp(f.name, "pgpass") != 0;
-        if (!is_derived && strcmp(f.name, SETUP_CERTIFICATE) != 0 && !files_exist(s, f.name) &&
-            find_damage(s, &f) == DAMAGE_LOST) {
-            ctl_say("warning: %s is missing, and setup does not replace a secret",
-                    files_path(s, f.name).text);
-            ctl_hint(
-                "holdfastctl config import host-%zu.config. Without that export, copy the file "
-                "from another host, or create it as in docs/operations/manual-setup.md",
-                s->node_id);
+    for (const struct setup_file *f = setup_files; f < setup_files + setup_files_count; f++) {
+        if (!files_exist(s, f->name) && strcmp(f->name, SETUP_CERTIFICATE) != 0 &&
+            find_damage(s, f) == DAMAGE_LOST) {
+            warn_of_lost_file(s, f->name);
         }
     }
-    for (enum service_kind kind = 0; s->uses_systemd && kind < SERVICES; kind++) {
-        const struct service *service = &services[kind];
-        if (config_runs(s, kind) && !files_exist(s, service->file) &&
-            units_is("is-enabled", service->unit)) {
-            ctl_say("warning: %s is missing, so %s cannot start", files_path(s, service->file).text,
-                    service->unit);
-            ctl_hint(
-                "holdfastctl config import host-%zu.config. If you have removed it on purpose: "
-                "systemctl disable --now %s",
-                s->node_id, service->unit);
-        }
+    struct text problem = TEXT_INIT, cure = TEXT_INIT;
+    if (checkup_find_denied(host_user(s, services[SERVICE_BACKUP].user), s->backup_dir,
+                            HOST_WORDS(s->cluster_id), &problem, &cure)) {
+        ctl_say("warning: %s", text_cstring(&problem));
+        ctl_hint("%s", text_cstring(&cure));
     }
+    text_close(&problem);
+    text_close(&cure);
 }
 
 void repair_describe(struct setup *s, struct text *t)
 {
-    struct setup_file f;
-    for (size_t i = 0; files_describe(s, i, &f); i++) {
-        enum damage damage = find_damage(s, &f);
+    for (const struct setup_file *f = setup_files; f < setup_files + setup_files_count; f++) {
+        enum damage damage = find_damage(s, f);
         if (damage == DAMAGE_MISSING || damage == DAMAGE_PERMISSIONS) {
             text_appendf(t, "%srestore %s%s", t->len > 0 ? ", " : "",
-                         damage == DAMAGE_PERMISSIONS ? "the owner and mode of " : "", f.name);
+                         damage == DAMAGE_PERMISSIONS ? "the owner and mode of " : "", f->name);
         }
     }
 }
@@ -104,32 +120,20 @@ void repair_describe(struct setup *s, struct text *t)
 static bool restore_permissions(const struct setup *s, const struct setup_file *f)
 {
     const struct setup_path path = files_path(s, f->name);
-    if (chown(path.text, f->attributes.owner, f->attributes.group) != 0 ||
-        chmod(path.text, f->attributes.mode) != 0) {
+    const struct config_attributes a = files_attributes(s, f);
+    if (chown(path.text, a.owner, a.group) != 0 || chmod(path.text, a.mode) != 0) {
         ctl_say("cannot change the owner and mode of %s: %s", path.text, strerror(errno));
         return false;
     }
     return true;
 }
 
-static bool restore_content(struct setup *s, const struct setup_file *f)
-{
-    struct text content = TEXT_INIT;
-    bool is_copy = strstr(f->name, "pgpass") != NULL;
-    bool good =
-        (is_copy ? files_read(s, f->source, &content) : files_generate(s, f->name, &content)) &&
-        files_replace(s, f->name, text_cstring(&content));
-    text_close(&content);
-    return good;
-}
-
 bool repair_files(struct setup *s)
 {
-    struct setup_file f;
-    for (size_t i = 0; files_describe(s, i, &f); i++) {
-        enum damage damage = find_damage(s, &f);
-        if ((damage == DAMAGE_PERMISSIONS && !restore_permissions(s, &f)) ||
-            (damage == DAMAGE_MISSING && !restore_content(s, &f))) {
+    for (const struct setup_file *f = setup_files; f < setup_files + setup_files_count; f++) {
+        enum damage damage = find_damage(s, f);
+        if ((damage == DAMAGE_PERMISSIONS && !restore_permissions(s, f)) ||
+            (damage == DAMAGE_MISSING && !files_generate_again(s, f->name))) {
             return false;
         }
     }

@@ -70,6 +70,14 @@ bool files_read_option(const struct setup *s, const char *file, const char *opti
     return found;
 }
 
+bool settings_names_file(const struct setup *s, const char *file, const char *option,
+                         const char *name)
+{
+    struct setup_path value;
+    return files_read_option(s, file, option, value.text, sizeof value.text) &&
+           strcmp(value.text, files_path(s, name).text) == 0;
+}
+
 bool files_read_backup_variable(const struct setup *s, const char *name, char *value, size_t size)
 {
     const char *file = services[SERVICE_BACKUP].file;

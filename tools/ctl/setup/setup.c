@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "tools/ctl/check/checkup.h"
 
 /* ---- before the plan ---- */
 
@@ -179,7 +180,7 @@ static void print_summary(const struct setup *s, enum setup_progress before)
     if (config_runs(s, SERVICE_BACKUP)) {
         fprintf(stderr, "  - a continually updated copy of %s\n", s->backup_dir);
     }
-    if (certificate_is_self_signed(s)) {
+    if (certificate_inspect(s).origin == ORIGIN_SELF_SIGNED) {
         fprintf(stderr,
                 "\nThe certificate is self-signed, so browsers warn about it, and curl needs "
                 "--cacert %s.\nTo replace it, run setup again with --certificate FILE%s.\n",
@@ -255,7 +256,7 @@ enum ctl_exit setup_run(struct ctl *ctl)
     if (rv == CTL_OK && s.uses_systemd && !preflight_system(&s)) {
         rv = CTL_FAILURE;
     }
-    host_clear_environment();
+    checkup_clear_environment();
     /* `check` makes a dry run, also while the setup that has started it holds the lock. */
     bool has_directory = rv == CTL_OK && !s.is_dry && host_lock_directory(&s);
     rv = rv == CTL_OK ? find_answers(&s, &writes_bundles) : rv;
@@ -268,5 +269,6 @@ enum ctl_exit setup_run(struct ctl *ctl)
     }
     json_decref(s.answers);
     json_decref(s.files);
+    json_decref(s.intended);
     return rv;
 }

@@ -55,7 +55,8 @@ enum setup_progress {
     PROGRESS_RUNNING,    /* the node has been a member of a running cluster */
 };
 
-/* What a corrected answer still needs after the files were changed. The lower bits are restarts, by service_kind. */
+/* What a corrected answer still needs after the files were changed. The lower bits are restarts, by service_kind. The record
+ * stores these values. */
 enum setup_pending {
     PENDING_RELOAD = 1U << SERVICES,     /* of the public gateways */
     PENDING_MOVE = 1U << (SERVICES + 1), /* the cluster has the node's previous address */
@@ -93,6 +94,7 @@ struct setup {
     struct machine machine;
     enum setup_progress progress;
     unsigned pending; /* setup_pending; a bundle does not have it */
+    json_t *intended; /* the answers of a correction that was interrupted, or NULL */
 
     struct setup *before; /* as the record had it before the flags were applied, or NULL */
     json_t *files;        /* contents by name: from a bundle, or generated and not written yet */
@@ -109,7 +111,7 @@ enum ctl_exit answers_choose_directories(struct setup *s);
 enum ctl_exit answers_collect(struct setup *s);
 /* The answers of a record or a bundle are loaded: applies the flags, and keeps the earlier state in s->before. */
 enum ctl_exit answers_reconcile(struct setup *s);
-/* Whether a flag of this run repeats or corrects a recorded answer. */
+/* Whether this run repeats or corrects a recorded answer. */
 bool answers_is_given(const struct setup *s, const char *name);
 /* Whether it corrects that answer; with a NULL name, any answer. */
 bool answers_is_changed(const struct setup *s, const char *name);
@@ -128,6 +130,8 @@ bool change_apply(struct setup *s);
 
 /* ---- repair.c: files that were lost, or have the wrong permissions ---- */
 
+/* Whether root.key is there, and is still the key that the node uses. */
+bool repair_has_root_key(const struct setup *s);
 /* Warns of what setup cannot repair. */
 void repair_warn(const struct setup *s);
 void repair_describe(struct setup *s, struct text *t);
@@ -153,6 +157,23 @@ bool bundle_read(struct setup *s, const char *path);
 
 /* ---- files.c ---- */
 
+/* Who can read a file. Root always can. */
+enum setup_access { ACCESS_ROOT, ACCESS_SERVICE, ACCESS_GATEWAYS, ACCESS_ALL };
+
+struct setup_file {
+    const char *name;
+    enum service_kind service; /* without it, the host does not get the file */
+    enum setup_access access;
+    bool is_shared; /* the same on all hosts, so a bundle has it */
+    /* Appends the content, or nothing if this host needs no such file. */
+    bool (*generate)(struct setup *s, const struct setup_file *f, struct text *t);
+    const char *credential; /* its name without the node's ID */
+    const char *source;     /* another file with the same content */
+};
+extern const struct setup_file setup_files[];
+extern const size_t setup_files_count;
+
+struct config_attributes files_attributes(const struct setup *s, const struct setup_file *f);
 struct setup_path files_path(const struct setup *s, const char *name);
 bool files_exist(const struct setup *s, const char *name);
 /* The content of a file: from DIR if it is there, else from the bundle, else generated. NULL: it cannot be had. */
@@ -162,25 +183,16 @@ const char *files_find_existing(const struct setup *s);
 /* The secrets that all hosts share, by name. */
 json_t *files_pack_shared(struct setup *s);
 bool files_write_missing(struct setup *s);
-/* Replaces one of setup's files. */
-bool files_replace(struct setup *s, const char *name, const char *content);
-/* Appends what the answers and the other files ask for now, whether the file exists or not. */
-bool files_generate(struct setup *s, const char *name, struct text *content);
+/* Writes one of setup's files, and keeps a copy of a secret that it replaces. */
+bool files_replace(const struct setup *s, const char *name, const char *content);
+/* The same with what the answers and the other files ask for now. */
+bool files_generate_again(struct setup *s, const char *name);
 /* Appends the content of a file in DIR. */
 bool files_read(const struct setup *s, const char *name, struct text *content);
 /* Changes the content of a file in DIR, and keeps its owner and mode. */
 bool files_rewrite(const struct setup *s, const char *name, const char *content);
 /* Copies a file that is about to be replaced to NAME.1, NAME.2 and so on, which only the current user can read. */
 bool files_keep_copy(const struct setup *s, const char *name);
-
-struct setup_file {
-    const char *name;
-    const char *source; /* the file from which it can be generated again, or NULL */
-    const char *user;   /* who must be able to read it; NULL: only root */
-    struct config_attributes attributes;
-};
-/* Describes each of setup's files in turn. False: the index is past the last one. */
-bool files_describe(const struct setup *s, size_t index, struct setup_file *file);
 /* Writes any file atomically, for the current user. */
 bool files_write(const char *path, const char *content, mode_t mode);
 /* Removes what an interrupted write has left in a directory. */
@@ -191,7 +203,9 @@ void files_remove_temporary(const char *directory);
 /* Reads an option from one of the .ini files in DIR. False: the file does not set it. */
 bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
                        size_t size);
-
+/* Whether the option names this file of DIR. */
+bool settings_names_file(const struct setup *s, const char *file, const char *option,
+                         const char *name);
 /* Reads a variable from backup.conf. False: the file does not set it. */
 bool files_read_backup_variable(const struct setup *s, const char *name, char *value, size_t size);
 /* Appends the options that an .ini file in DIR sets differently than setup would, as " name" each. */
@@ -221,8 +235,6 @@ void config_generate(const struct setup *s, const char *file, struct text *t);
 /* Whether this host runs the service. */
 bool config_runs(const struct setup *s, enum service_kind kind);
 bool config_redirects(const struct setup *s);
-/* "one:7101,two:7101" */
-void config_append_endpoints(const struct setup *s, struct text *t);
 /* The URL with a password file of DIR. */
 void config_append_url(const struct setup *s, const char *passfile, struct text *t);
 
@@ -232,21 +244,20 @@ void config_append_url(const struct setup *s, const char *passfile, struct text 
 bool certificate_provide(const struct setup *s, struct text *pem);
 /* Whether a gateway can use this key and chain for the domain. */
 bool certificate_check(const struct setup *s, const char *pem);
-/* Whether the installed certificate is the self-signed one that setup made. */
-bool certificate_is_self_signed(const struct setup *s);
 
 enum certificate_origin { ORIGIN_MISSING, ORIGIN_SELF_SIGNED, ORIGIN_CERTBOT, ORIGIN_OWN };
 struct certificate_state {
     enum certificate_origin origin;
     bool is_complete; /* the key and the chain can be loaded */
     bool is_valid;    /* and it has not expired */
+    bool is_overdue;  /* for its renewal */
     bool has_domain;
     int64_t expires_ms;
 };
 /* Examines tls.pem, and prints nothing. */
 struct certificate_state certificate_inspect(const struct setup *s);
-/* Whether tls.pem must be replaced by the files of the answer, or by a new self-signed certificate. */
-bool certificate_is_pending(const struct setup *s);
+struct certificate_state certificate_inspect_files(const struct setup *s, const char *chain,
+                                                   const char *key);
 /* Refuses answers that would leave a certificate for another domain, and warns of one that setup will not repair. */
 bool certificate_check_installed(const struct setup *s);
 void certificate_describe(struct setup *s, struct text *t);
@@ -272,6 +283,8 @@ bool database_parse_url(struct setup *s, const char *text, const char *host);
 void database_append_encoded(struct text *t, const char *value);
 /* Connects to s->url and checks that the cluster can use the database. Sets password and has_history. */
 bool database_check(struct setup *s, bool warns);
+/* How many events the database at s->url has stored; 0 if it cannot be asked. */
+uint64_t database_count_events(const struct setup *s);
 /* Applies the migrations to s->url, with the password in DIR. */
 bool database_create_schema(struct setup *s);
 /* The line of a password file, and back. */
@@ -337,6 +350,10 @@ bool plan_run(struct setup *s, const struct setup_step *steps, const json_t *pla
 
 /* state: "is-active", "is-enabled" or "is-failed" */
 bool units_is(const char *state, const char *unit);
+/* Whether it is stopped or disabled. A masked unit is left to the administrator. */
+bool units_needs_start(const char *unit);
+/* Empty content removes the file. */
+bool units_write_drop_in(const char *path, const char *content);
 /* Adds the units that run a service. The public gateway can have instances that share its port. */
 void units_list(enum service_kind kind, struct words *units);
 void units_describe_start(struct setup *s, struct text *t);
@@ -364,8 +381,6 @@ bool host_must(const char *const *words);
 int host_run_ctl(const struct setup *s, const char *const *words, struct text *output);
 bool host_must_ctl(const struct setup *s, const char *const *words);
 bool host_has_leader(const struct setup *s);
-/* The services get no HOLDFAST_ or PG variables, so nothing that is tested for them may depend on these. */
-void host_clear_environment(void);
 /* Locks DIR, if it exists, until this process and the programs that it starts have ended. The next setup therefore waits for
  * an installation that an interrupted one has left running. */
 bool host_lock_directory(const struct setup *s);
@@ -379,6 +394,8 @@ bool host_install_package(const char *name);
 /* The account that a service runs as, under systemd or under `serve`. NULL: it runs as the current user, or the name is
  * NULL. Valid until the next call. */
 const struct passwd *host_user(const struct setup *s, const char *name);
+/* mode: as for access(2). */
+bool host_can_access(const struct setup *s, const char *user, const char *path, int mode);
 /* "HOST:PORT" of a node. */
 struct setup_path host_address(const struct setup *s, size_t node_id, int port);
 /* Whether something accepts connections at HOST:PORT. With an HTTP path, it must also answer that with status 200. */

@@ -14,14 +14,6 @@ static const char *const progress_names[] = {[PROGRESS_ANSWERED] = "answered",
                                              [PROGRESS_CONFIGURED] = "configured",
                                              [PROGRESS_RUNNING] = "running"};
 
-static const char *pending_name(unsigned bit)
-{
-    if (bit < SERVICES) {
-        return services[bit].unit;
-    }
-    return 1U << bit == PENDING_RELOAD ? "reload" : "move";
-}
-
 void state_make_cluster_id(char text[static CLUSTER_ID_TEXT_SIZE])
 {
     uint8_t id[CLUSTER_ID_SIZE];
@@ -108,11 +100,8 @@ bool state_read(struct setup *s)
     for (enum setup_progress p = PROGRESS_ANSWERED; progress != NULL && p < PROGRESS_RUNNING; p++) {
         s->progress = strcmp(progress, progress_names[p]) == 0 ? p : s->progress;
     }
-    for (unsigned bit = 0; 1U << bit <= PENDING_MOVE; bit++) {
-        bool is_pending =
-            json_is_true(json_object_get(json_object_get(record, "pending"), pending_name(bit)));
-        s->pending |= is_pending ? 1U << bit : 0;
-    }
+    s->pending = (unsigned)json_integer_value(json_object_get(record, "pending"));
+    s->intended = json_incref(json_object_get(record, "intended"));
     if (good && s->progress >= PROGRESS_CONFIGURED) {
         follow_configuration(s);
     }
@@ -126,16 +115,12 @@ bool state_write(struct setup *s, enum setup_progress progress)
     CHECK(progress > PROGRESS_NONE && progress >= s->progress);
     json_t *record = state_pack(s);
     json_object_set_new(record, "progress", json_string(progress_names[progress]));
-    json_t *pending = json_object();
-    for (unsigned bit = 0; 1U << bit <= PENDING_MOVE; bit++) {
-        if ((s->pending & 1U << bit) != 0) {
-            json_object_set_new(pending, pending_name(bit), json_true());
-        }
-    }
     if (s->pending != 0) {
-        json_object_set(record, "pending", pending);
+        json_object_set_new(record, "pending", json_integer(s->pending));
     }
-    json_decref(pending);
+    if (s->intended != NULL) {
+        json_object_set(record, "intended", s->intended);
+    }
     char *json = json_dumps(record, JSON_INDENT(2));
     CHECK(json != NULL);
     struct text content = TEXT_INIT;

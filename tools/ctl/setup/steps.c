@@ -15,10 +15,9 @@
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/setup/setup.h"
 
-#define WAIT_MS     60000 /* for the first backup */
-#define POLL_MS     200
-#define DROP_IN_DIR "/etc/systemd/system/holdfast-backup.service.d"
-#define DROP_IN     DROP_IN_DIR "/setup.conf"
+#define WAIT_MS 60000 /* for the first backup */
+#define POLL_MS 200
+#define DROP_IN "/etc/systemd/system/holdfast-backup.service.d/setup.conf"
 
 bool steps_data_is_lost(const struct setup *s)
 {
@@ -80,109 +79,101 @@ static bool write_files(struct setup *s)
 }
 
 struct directory {
-    const char *path, *user; /* a NULL user: root */
-    mode_t mode;
+    const char *path, *user; /* a NULL user: it belongs to root, and every service can enter it */
 };
-
-static bool needs_drop_in(const struct setup *s)
-{
-    return s->uses_systemd && config_runs(s, SERVICE_BACKUP) &&
-           strcmp(s->backup_dir, SERVICES_BACKUP_DIR) != 0;
-}
-
-static void append_drop_in(const struct setup *s, struct text *t)
-{
-    text_appendf(t,
-                 "# holdfastctl setup keeps this file in line with DIRECTORY in backup.conf.\n"
-                 "[Unit]\nRequiresMountsFor=%s\n\n[Service]\nReadWritePaths=-%s\n",
-                 s->backup_dir, s->backup_dir);
-}
-
-static bool lacks_drop_in(const struct setup *s)
-{
-    char actual[4 * SETUP_PATH_SIZE];
-    struct text expected = TEXT_INIT;
-    append_drop_in(s, &expected);
-    bool lacks = needs_drop_in(s) && (file_read(DROP_IN, actual, sizeof actual) < 0 ||
-                                      strcmp(actual, text_cstring(&expected)) != 0);
-    text_close(&expected);
-    return lacks;
-}
-
-/* It would keep the backup from starting once the earlier disk is gone. */
-static bool has_stale_drop_in(const struct setup *s)
-{
-    return s->uses_systemd && !needs_drop_in(s) && access(DROP_IN, F_OK) == 0;
-}
 
 static size_t list_directories(const struct setup *s, struct directory list[static 4])
 {
     size_t count = 0;
-    list[count++] = (struct directory){s->data_dir, services[SERVICE_NODE].user, 0700};
+    if (access(s->dir, F_OK) == 0) {
+        list[count++] = (struct directory){s->dir, NULL};
+    }
+    list[count++] = (struct directory){s->data_dir, services[SERVICE_NODE].user};
     if (config_runs(s, SERVICE_BACKUP)) {
-        list[count++] = (struct directory){s->backup_dir, services[SERVICE_BACKUP].user, 0700};
+        list[count++] = (struct directory){s->backup_dir, services[SERVICE_BACKUP].user};
     }
     if (config_redirects(s)) {
-        list[count++] = (struct directory){SETUP_ACME_DIR, NULL, 0755};
-    }
-    if (needs_drop_in(s)) {
-        list[count++] = (struct directory){DROP_IN_DIR, NULL, 0755};
+        list[count++] = (struct directory){SETUP_ACME_DIR, NULL};
     }
     return count;
 }
 
 static bool is_prepared(const struct setup *s, const struct directory *d)
 {
+    if (d->user == NULL) {
+        bool can_enter = true;
+        for (size_t i = 0; can_enter && i < SERVICES; i++) {
+            can_enter = host_can_access(s, services[i].user, d->path, X_OK);
+        }
+        return can_enter;
+    }
     const struct passwd *user = host_user(s, d->user);
     struct stat status;
-    return stat(d->path, &status) == 0 && (user == NULL || status.st_uid == user->pw_uid);
+    return stat(d->path, &status) == 0 && (user == NULL || (status.st_uid == user->pw_uid &&
+                                                            (status.st_mode & S_IRWXU) == S_IRWXU));
 }
 
 static void describe_directories(struct setup *s, struct text *t)
 {
     struct directory list[4];
     for (size_t i = 0, count = list_directories(s, list); i < count; i++) {
-        if (!is_prepared(s, &list[i]) && strcmp(list[i].path, DROP_IN_DIR) != 0) {
+        if (!is_prepared(s, &list[i])) {
             text_appendf(t, "%s%s", t->len == 0 ? "prepare " : ", ", list[i].path);
         }
     }
-    if (lacks_drop_in(s)) {
-        text_appendf(t, "%s" DROP_IN, t->len == 0 ? "prepare " : ", ");
-    } else if (has_stale_drop_in(s)) {
-        text_appendf(t, "%sremove " DROP_IN, t->len == 0 ? "" : ", and ");
-    }
-}
-
-static bool write_drop_in(const struct setup *s)
-{
-    struct text t = TEXT_INIT;
-    append_drop_in(s, &t);
-    bool good = files_write(DROP_IN, text_cstring(&t), 0644) &&
-                host_must(HOST_WORDS("systemctl", "daemon-reload"));
-    text_close(&t);
-    return good;
 }
 
 static bool prepare_directories(struct setup *s)
 {
     struct directory list[4];
     for (size_t i = 0, count = list_directories(s, list); i < count; i++) {
-        if (!is_prepared(s, &list[i]) &&
-            !host_prepare_directory(s, list[i].path, list[i].user, list[i].mode)) {
+        const struct directory *d = &list[i];
+        if (!is_prepared(s, d) &&
+            !host_prepare_directory(s, d->path, d->user != NULL ? d->user : "root",
+                                    d->user != NULL ? 0700 : 0755)) {
             return false;
         }
     }
-    if (has_stale_drop_in(s)) {
-        return host_must(HOST_WORDS("rm", DROP_IN)) &&
-               host_must(HOST_WORDS("systemctl", "daemon-reload"));
+    return true;
+}
+
+/* Empty for the default directory. A stale drop-in would keep the backup from starting once the earlier disk is gone. */
+static void append_drop_in(const struct setup *s, struct text *t)
+{
+    if (config_runs(s, SERVICE_BACKUP) && strcmp(s->backup_dir, SERVICES_BACKUP_DIR) != 0) {
+        text_appendf(t,
+                     "# holdfastctl setup keeps this file in line with DIRECTORY in backup.conf.\n"
+                     "[Unit]\nRequiresMountsFor=%s\n\n[Service]\nReadWritePaths=-%s\n",
+                     s->backup_dir, s->backup_dir);
     }
-    return !lacks_drop_in(s) || write_drop_in(s);
+}
+
+static void describe_drop_in(struct setup *s, struct text *t)
+{
+    char actual[8 * SETUP_PATH_SIZE] = "";
+    struct text expected = TEXT_INIT;
+    append_drop_in(s, &expected);
+    (void)file_read(DROP_IN, actual, sizeof actual);
+    if (s->uses_systemd && strcmp(actual, text_cstring(&expected)) != 0) {
+        text_appendf(t, "%s " DROP_IN, expected.len > 0 ? "write" : "remove");
+    }
+    text_close(&expected);
+}
+
+static bool write_drop_in(struct setup *s)
+{
+    struct text content = TEXT_INIT;
+    append_drop_in(s, &content);
+    bool good = units_write_drop_in(DROP_IN, text_cstring(&content));
+    text_close(&content);
+    return good;
 }
 
 /* What a host lacks that has got only its configuration back. */
 static const struct setup_step empty_host_steps[] = {
     {describe_server, local_postgres_start},
     {describe_directories, prepare_directories},
+    {describe_drop_in, write_drop_in},
     {describe_database, local_postgres_create_database},
 };
 
@@ -373,8 +364,9 @@ const struct setup_step setup_steps[] = {
     {certificate_describe, certificate_install},
     {change_describe, change_apply},
     {describe_files, write_files},
-    {repair_describe, repair_files},
     {describe_directories, prepare_directories},
+    {describe_drop_in, write_drop_in},
+    {repair_describe, repair_files},
     {describe_database, local_postgres_create_database},
     {describe_schema, database_create_schema},
     {describe_node, create_node},

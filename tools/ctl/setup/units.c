@@ -2,7 +2,6 @@
  *
  * The administrator may have replaced holdfast-gateway by instances of holdfast-gateway@ (docs/operations/workers.md).
  * Starting the former would stop those, so every action here applies to the units that are in use. */
-#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,8 +11,6 @@
 #define WAIT_MS 120000
 #define POLL_MS 200
 
-#define INSTANCES     "holdfast-gateway@*.service"
-#define WANTS_DIR     "/etc/systemd/system/multi-user.target.wants/"
 #define RESTARTS_MASK ((1U << SERVICES) - 1)
 
 bool units_is(const char *state, const char *unit)
@@ -24,38 +21,41 @@ bool units_is(const char *state, const char *unit)
     return status == 0;
 }
 
-static void add_once(struct words *units, const char *unit)
+bool units_needs_start(const char *unit)
 {
-    for (size_t i = 0; i < units->count; i++) {
-        if (strcmp(units->items[i], unit) == 0) {
-            return;
-        }
-    }
-    words_add(units, unit);
+    struct text state = TEXT_INIT;
+    bool is_enabled = host_run(HOST_WORDS("systemctl", "is-enabled", unit), &state) == 0;
+    bool needs = is_enabled ? !units_is("is-active", unit)
+                            : strstr(text_cstring(&state), "disabled\n") != NULL;
+    text_close(&state);
+    return needs;
+}
+
+bool units_write_drop_in(const char *path, const char *content)
+{
+    struct setup_path directory;
+    snprintf(directory.text, sizeof directory.text, "%.*s", (int)(strrchr(path, '/') - path), path);
+    bool good = content[0] == '\0'
+                    ? host_must(HOST_WORDS("rm", path))
+                    : host_make_directory(directory.text, 0755) && files_write(path, content, 0644);
+    return good && host_must(HOST_WORDS("systemctl", "daemon-reload"));
 }
 
 /* Those that are enabled or running. */
 static void list_instances(struct words *units)
 {
-    glob_t enabled;
-    if (glob(WANTS_DIR INSTANCES, 0, NULL, &enabled) == 0) {
-        for (size_t i = 0; i < enabled.gl_pathc; i++) {
-            add_once(units, enabled.gl_pathv[i] + strlen(WANTS_DIR));
-        }
-        globfree(&enabled);
-    }
-    struct text running = TEXT_INIT;
-    int status = host_run(HOST_WORDS("systemctl", "list-units", "--plain", "--no-legend", "--full",
-                                     "--state=active,activating,reloading", INSTANCES),
-                          &running);
-    for (char *rest = status == 0 ? running.data : NULL, *line;
-         (line = strsep(&rest, "\n")) != NULL;) {
+    struct text loaded = TEXT_INIT;
+    (void)host_run(HOST_WORDS("systemctl", "list-units", "--all", "--plain", "--no-legend",
+                              "--full", "holdfast-gateway@*"),
+                   &loaded);
+    for (char *rest = loaded.data, *line; (line = strsep(&rest, "\n")) != NULL;) {
         line[strcspn(line, " ")] = '\0';
-        if (strchr(line, '@') != NULL) {
-            add_once(units, line);
+        if (strchr(line, '@') != NULL &&
+            (units_is("is-enabled", line) || units_is("is-active", line))) {
+            words_add(units, line);
         }
     }
-    text_close(&running);
+    text_close(&loaded);
 }
 
 void units_list(enum service_kind kind, struct words *units)
@@ -137,7 +137,7 @@ static void list_stopped(const struct setup *s, struct words *stopped)
             units_list(kind, &units);
         }
         for (size_t i = 0; i < units.count; i++) {
-            if (!units_is("is-enabled", units.items[i]) || !units_is("is-active", units.items[i])) {
+            if (units_needs_start(units.items[i])) {
                 words_add(stopped, units.items[i]);
             }
         }
@@ -153,6 +153,9 @@ void units_describe_start(struct setup *s, struct text *t)
     }
     for (size_t i = 0; i < stopped.count; i++) {
         text_appendf(t, "%s%s", i == 0 ? "enable and start " : ", ", stopped.items[i]);
+        if (units_is("is-failed", stopped.items[i])) {
+            text_appendf(t, " (it has failed: see journalctl -u %s)", stopped.items[i]);
+        }
     }
     words_close(&stopped);
 }
@@ -192,6 +195,21 @@ void units_describe_restart(struct setup *s, struct text *t)
     }
 }
 
+/* A running service has not read the edits since its start, and a mistake among them would keep it down. */
+static bool check_config(const struct setup *s, enum service_kind kind)
+{
+    const struct service *service = &services[kind];
+    const struct setup_path file = files_path(s, service->file);
+    if (kind == SERVICE_BACKUP || !files_exist(s, service->file) ||
+        host_must(HOST_WORDS("runuser", "-u", service->user, "--", service->program, "--config",
+                             file.text, "--check-config"))) {
+        return true;
+    }
+    ctl_say("%s rejects %s, so no service was restarted", service->program, file.text);
+    ctl_hint("correct that file");
+    return false;
+}
+
 /* Instances take turns, so that their shared port stays open. A unit that is not running is left to units_start. */
 static bool restart_service(const struct setup *s, enum service_kind kind, const char *action)
 {
@@ -219,6 +237,11 @@ bool units_restart(struct setup *s)
     if (!s->uses_systemd) {
         ctl_say("if holdfastctl serve is running, %s",
                 (s->pending & RESTARTS_MASK) != 0 ? "restart it" : "send it SIGHUP");
+    }
+    for (enum service_kind kind = 0; s->uses_systemd && kind < SERVICES; kind++) {
+        if (find_action(s, kind) != NULL && !check_config(s, kind)) {
+            return false;
+        }
     }
     for (enum service_kind kind = 0; s->uses_systemd && kind < SERVICES; kind++) {
         const char *action = find_action(s, kind);
