@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "proto/command/reply.h"
 #include "proto/record/held_back.h"
+#include "proto/record/order_id.h"
 
 void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry)
 {
@@ -30,7 +31,6 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .units = json_object(),
                          .held_back = json_object(),
                          .short_skus = json_object(),
-                         .short_sales = json_object(),
                          .rows = json_array()};
 }
 
@@ -39,7 +39,7 @@ void losses_close(struct losses *l)
     json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
                            l->eligibilities, l->entries,    l->units,         l->held_back,
                            l->short_skus,    l->rows,       l->lost_parts,    l->absent,
-                           l->payments,      l->allowances, l->expected,      l->short_sales};
+                           l->payments,      l->allowances, l->expected};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }
@@ -70,6 +70,14 @@ json_t *losses_object(json_t *object, const char *name)
     return json_object_get(object, name);
 }
 
+json_t *losses_array(json_t *object, const char *name)
+{
+    if (json_object_get(object, name) == NULL) {
+        json_object_set_new(object, name, json_array());
+    }
+    return json_object_get(object, name);
+}
+
 bool losses_is_action(const json_t *entry, const char *action)
 {
     return strcmp(losses_text(entry, "action"), action) == 0;
@@ -86,6 +94,12 @@ bool losses_is_refund(const json_t *event)
 {
     return losses_is_type(event, "order.refunded") ||
            losses_is_type(event, "order.partially_refunded");
+}
+
+const json_t *losses_last_event(const struct losses *l, const char *order)
+{
+    const json_t *events = json_object_get(l->orders, order);
+    return json_array_get(events, json_array_size(events) - 1);
 }
 
 const json_t *losses_find_event(const struct losses *l, const char *order, const char *type)
@@ -122,24 +136,43 @@ void losses_write_lines(struct text *t, const json_t *event)
 
 /* ---- rows ---- */
 
-json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss_action action,
-                   const char *format, ...)
+void losses_set_action(json_t *row, enum loss_action action)
 {
     static const char *const actions[] = {[LOSS_NONE] = "none",
                                           [LOSS_REPLAYED] = "replayed",
                                           [LOSS_HELD_BACK] = "held_back",
                                           [LOSS_MANUAL] = "manual"};
+    json_object_set_new(row, "action", json_string(actions[action]));
+    json_object_set_new(row, "repeated", action == LOSS_MANUAL ? json_false() : json_null());
+}
+
+json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss_action action,
+                   const char *format, ...)
+{
     va_list arguments;
     va_start(arguments, format);
     json_t *description = json_vsprintf(format, arguments);
     va_end(arguments);
-    json_t *row = json_pack("{s:s, s:s, s:s, s:n, s:n, s:o, s:n, s:n, s:o}", "kind", kind, "id", id,
-                            "action", actions[action], "amount", "currency", "description",
-                            description, "command", "release_command", "repeated",
-                            action == LOSS_MANUAL ? json_false() : json_null());
+    json_t *row =
+        json_pack("{s:s, s:s, s:n, s:n, s:n, s:o, s:n, s:n}", "kind", kind, "id", id, "action",
+                  "amount", "currency", "description", description, "command", "release_command");
     CHECK(row != NULL); /* all texts come from JSON, so they are UTF-8 */
+    losses_set_action(row, action);
     json_array_append_new(l->rows, row);
     return row;
+}
+
+void losses_describe(json_t *row, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *more = json_vsprintf(format, arguments);
+    va_end(arguments);
+    CHECK(more != NULL);
+    json_object_set_new(
+        row, "description",
+        json_sprintf("%s%s", losses_text(row, "description"), json_string_value(more)));
+    json_decref(more);
 }
 
 void losses_add_command(json_t *row, const char *member, const char *format, ...)
@@ -225,6 +258,13 @@ enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Respo
     Holdfast__GetSale body = HOLDFAST__GET_SALE__INIT;
     body.id = ctl_lend(id);
     return ctl_find(l->ctl, ASK(GET_SALE, &body, CLIENT_TARGET_LEADER), response);
+}
+
+enum ctl_exit losses_find_order(struct losses *l, const char *id, Holdfast__Response **response)
+{
+    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
+    (void)order_id_parse(str_from(id), &body.id);
+    return ctl_find(l->ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), response);
 }
 
 /* ---- printing ---- */

@@ -36,7 +36,7 @@ struct losses {
     json_t *orders;        /* order id: the order's events, each a payload with its "type" */
     json_t *returnable;    /* payment id: the last event of a payment that paid no order */
     json_t *stock_changes; /* array of payloads */
-    json_t *sale_changes;  /* sale id: array of payloads */
+    json_t *sale_changes;  /* sale id: array of payloads; empty if it only offers a short SKU */
     json_t *eligibilities; /* aggregate id: the last payload */
     json_t *entries;       /* array of audit entries */
     json_t *payments; /* order id: its payment's id, if that or a refund by the platform is lost */
@@ -51,12 +51,11 @@ struct losses {
     json_t *absent;   /* order id: true, if the cluster does not have it in its last state */
 
     /* These name no SKU with parts, except short_skus. */
-    json_t *units;       /* SKU: by how much the losses changed its available units */
-    json_t *held_back;   /* SKU: the units of lost orders */
-    json_t *short_skus;  /* SKU: the units that could not be taken off sale */
-    json_t *short_sales; /* sale id: true, if it offers such a SKU and is not closed */
-    json_t *rows;        /* the list */
-    json_t *expected;    /* array of rows, each with an audit entry that its command makes */
+    json_t *units;      /* SKU: by how much the losses changed its available units */
+    json_t *held_back;  /* SKU: the units of lost orders */
+    json_t *short_skus; /* SKU: the units that could not be taken off sale */
+    json_t *rows;       /* the list */
+    json_t *expected;   /* array of rows, each with an audit entry that its command makes */
 };
 
 void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry);
@@ -115,6 +114,10 @@ enum loss_action {
 /* Adds a row to the list and returns it. format is its description. */
 json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss_action action,
                    const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* Changes the action of a row. */
+void losses_set_action(json_t *row, enum loss_action action);
+/* Appends to the row's description. */
+void losses_describe(json_t *row, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Appends a shell command to the row's member "command" or "release_command". format is what follows "holdfastctl". */
 void losses_add_command(json_t *row, const char *member, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -130,8 +133,9 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
  * nothing: it gets the refusal that an earlier run got, or else RESULT_OK. */
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply);
 
-/* *response is NULL if the cluster does not have the sale. */
+/* *response is NULL if the cluster does not have the sale or order. */
 enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Response **response);
+enum ctl_exit losses_find_order(struct losses *l, const char *id, Holdfast__Response **response);
 
 /* Adds the row of a refund. order: whose money it is. After an exchange, the money and the units are in the events of two
  * orders; otherwise both are one event. in_cluster: the cluster has the order as it was before the refund. */
@@ -170,6 +174,8 @@ bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *e
 /* Adds each SKU with a part that is in l->short_skus to these, with the number of its units that cover the shortage. */
 void losses_add_short_parts(struct losses *l);
 
+/* The last lost event of an order, or NULL. */
+const json_t *losses_last_event(const struct losses *l, const char *order);
 /* The last lost event of an order that has this type, or NULL. */
 const json_t *losses_find_event(const struct losses *l, const char *order, const char *type);
 bool losses_is_type(const json_t *event, const char *type);
@@ -183,8 +189,9 @@ const char *losses_first_order(const json_t *event);
 /* Members of a payload; "" and 0 if they are absent. */
 const char *losses_text(const json_t *object, const char *name);
 int64_t losses_number(const json_t *object, const char *name);
-/* A member that is an object. It is added if it is absent. */
+/* A member that is an object, or an array. It is added if it is absent. */
 json_t *losses_object(json_t *object, const char *name);
+json_t *losses_array(json_t *object, const char *name);
 /* Adds to a member of an object of numbers. */
 void losses_count(json_t *counts, const char *name, int64_t number);
 

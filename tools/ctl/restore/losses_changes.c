@@ -14,57 +14,17 @@ struct sale_loss {
     const char *id;
     json_t *fields;
     json_t *offers;                /* SKU: its fields */
-    bool differs;                  /* the definition is not that of the backup */
-    bool is_lowered;               /* an oversell allowance is reduced by lost pre-orders */
     const Holdfast__Sale *present; /* NULL: the backup does not have the sale */
 };
 
 static void fold_change(struct sale_loss *s, const json_t *change)
 {
     const char *sku = losses_text(change, "sku"), *name;
-    json_t *to = s->fields, *field;
-    if (sku[0] != '\0') {
-        if (json_object_get(s->offers, sku) == NULL) {
-            json_object_set_new(s->offers, sku, json_object());
-        }
-        to = json_object_get(s->offers, sku);
-    }
+    json_t *to = sku[0] != '\0' ? losses_object(s->offers, sku) : s->fields, *field;
     json_object_foreach(json_object_get(change, "fields"), name, field)
     {
         json_object_set(to, name, json_object_get(field, "new"));
     }
-}
-
-static bool is_state(const char *field)
-{
-    return strcmp(field, "paused") == 0 || strcmp(field, "closed") == 0 ||
-           strcmp(field, "drawn") == 0;
-}
-
-/* Whether the changes, taken together, leave the sale's definition different from what it was. */
-static bool changes_definition(const struct sale_loss *s, const json_t *changes)
-{
-    json_t *seen = json_object(), *field;
-    struct text key = TEXT_INIT;
-    const char *name;
-    bool differs = false;
-    for (size_t i = 0; i < json_array_size(changes); i++) {
-        const char *sku = losses_text(json_array_get(changes, i), "sku");
-        const json_t *last = sku[0] != '\0' ? json_object_get(s->offers, sku) : s->fields;
-        json_object_foreach(json_object_get(json_array_get(changes, i), "fields"), name, field)
-        {
-            text_clear(&key);
-            text_appendf(&key, "%s %s", name, sku);
-            if (!is_state(name) && json_object_get(seen, key.data) == NULL) {
-                differs = differs ||
-                          !json_equal(json_object_get(field, "old"), json_object_get(last, name));
-                json_object_set_new(seen, key.data, json_true());
-            }
-        }
-    }
-    text_close(&key);
-    json_decref(seen);
-    return differs;
 }
 
 static const Holdfast__Offer *find_offer(const Holdfast__Sale *sale, const char *sku)
@@ -111,8 +71,9 @@ static bool offers_short_sku(const struct losses *l, const struct sale_loss *s)
     return false;
 }
 
-/* Lost pre-orders have used up a part of the oversell allowance, which the restored SKU cannot record. */
-static void lower_allowance(const struct losses *l, struct sale_loss *s, const char *sku,
+/* Lost pre-orders have used up a part of the oversell allowance, which the restored SKU cannot record. Returns
+ * whether the sale has an allowance to lower. */
+static bool lower_allowance(const struct losses *l, struct sale_loss *s, const char *sku,
                             int64_t units)
 {
     const Holdfast__Offer *present = find_offer(s->present, sku);
@@ -123,11 +84,11 @@ static void lower_allowance(const struct losses *l, struct sale_loss *s, const c
         allowance = json_integer_value(changed != NULL ? changed : restored);
     }
     if (allowance == 0) {
-        return;
+        return false;
     }
     json_object_set_new(losses_object(s->offers, sku), "oversell_allowance",
                         json_integer(allowance > units ? allowance - units : 0));
-    s->is_lowered = true;
+    return true;
 }
 
 /* Sets the row's command to the `sale put` that restores the definition, if that changed. */
@@ -166,11 +127,6 @@ static void add_control(struct losses *l, json_t *row, const char *sale, const c
     losses_expect(l, row, json_pack("{s:s+, s:s}", "action", "sale.", verb, "about", sale));
 }
 
-static void expect_put(struct losses *l, json_t *row, const char *sale)
-{
-    losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", sale));
-}
-
 /* The reopening comes first, because a closed sale cannot be changed. */
 static void list_reopening(struct losses *l, const struct sale_loss *s, const char *by)
 {
@@ -207,10 +163,9 @@ static void add_sale_row(struct losses *l, const struct sale_loss *s, const char
 {
     const json_t *paused = json_object_get(s->fields, "paused");
     json_t *row = losses_add(l, "sale", s->id, LOSS_MANUAL, "%s", description);
-    size_t expected = json_array_size(l->expected);
     add_definition(row, s);
-    if (s->differs || s->is_lowered) {
-        expect_put(l, row, s->id);
+    if (losses_text(row, "command")[0] != '\0') {
+        losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", s->id));
     }
     if (json_is_true(json_object_get(s->fields, "closed"))) {
         add_control(l, row, s->id, "close");
@@ -219,17 +174,12 @@ static void add_sale_row(struct losses *l, const struct sale_loss *s, const char
     } else if (json_is_false(paused) && s->present != NULL) {
         add_control(l, row, s->id, "resume");
     }
-    /* The changes cancel each other, or the draw's own row has them. */
-    bool is_drawn =
-        json_object_get(s->fields, "drawn") != NULL && l->format < LOSSES_AUDIT_LOG_FORMAT;
-    if (json_array_size(l->expected) == expected && !is_drawn) {
-        json_object_set_new(row, "action", json_string("none"));
-        json_object_set_new(row, "command", json_null());
-        json_object_set_new(row, "repeated", json_null());
+    /* A draw has a row of its own, if there is an audit log. */
+    if (losses_text(row, "command")[0] == '\0' && l->format >= LOSSES_AUDIT_LOG_FORMAT) {
+        losses_set_action(row, LOSS_NONE);
     }
 }
 
-/* changes: NULL if the sale only offers a SKU that is short. */
 static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *changes)
 {
     Holdfast__Response *response;
@@ -244,25 +194,25 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
     struct text description = TEXT_INIT;
     const char *by = "", *sku;
     json_t *units;
+    bool is_lowered = false;
     for (size_t i = 0; i < json_array_size(changes); i++) {
         fold_change(&s, json_array_get(changes, i));
         by = losses_text(json_array_get(changes, i), "by");
     }
-    s.differs = changes_definition(&s, changes);
-    if (changes != NULL) {
+    if (json_array_size(changes) > 0) {
         list_reopening(l, &s, by);
         describe_changes(&description, &s, by);
     }
     json_object_foreach(l->short_skus, sku, units)
     {
-        lower_allowance(l, &s, sku, json_integer_value(units));
+        is_lowered = lower_allowance(l, &s, sku, json_integer_value(units)) || is_lowered;
     }
-    if (s.is_lowered) {
+    if (is_lowered) {
         text_appendf(
             &description,
             "%slost pre-orders have used its oversell allowance, which the command lowers; "
             "to continue the sale afterwards, run: holdfastctl sale resume -- %s",
-            changes != NULL ? "; " : "", shell_word(id));
+            description.len > 0 ? "; " : "", shell_word(id));
     }
     if (description.len > 0) {
         add_sale_row(l, &s, description.data);
@@ -272,24 +222,6 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
     json_decref(s.offers);
     ctl_free(response);
     return CTL_OK;
-}
-
-static enum ctl_exit list_sales(struct losses *l)
-{
-    enum ctl_exit rv = CTL_OK;
-    const char *id;
-    json_t *value;
-    json_object_foreach(l->sale_changes, id, value)
-    {
-        rv = rv == CTL_OK ? list_sale(l, id, value) : rv;
-    }
-    json_object_foreach(l->short_sales, id, value)
-    {
-        if (rv == CTL_OK && json_object_get(l->sale_changes, id) == NULL) {
-            rv = list_sale(l, id, NULL);
-        }
-    }
-    return rv;
 }
 
 /* ---- what only the audit log knows ---- */
@@ -357,7 +289,11 @@ enum ctl_exit losses_list_changes(struct losses *l)
     const char *id;
     json_t *value;
     list_entries(l, true); /* before the sales that offer these SKUs */
-    enum ctl_exit rv = list_sales(l);
+    enum ctl_exit rv = CTL_OK;
+    json_object_foreach(l->sale_changes, id, value)
+    {
+        rv = rv == CTL_OK ? list_sale(l, id, value) : rv;
+    }
     json_object_foreach(l->eligibilities, id, value)
     {
         rv = rv == CTL_OK ? losses_settle_eligibility(l, id, value) : rv;

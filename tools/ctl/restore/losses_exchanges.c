@@ -129,29 +129,21 @@ static void write_changed_prices(struct text *t, const struct losses *l, const s
 static void withhold_command(json_t *row, const char *why)
 {
     if (losses_text(row, "command")[0] != '\0') {
-        json_object_set_new(
-            row, "description",
-            json_sprintf("%s; no command is listed, because %s, this repeats it: %s",
-                         losses_text(row, "description"), why, losses_text(row, "command")));
+        losses_describe(row, "; no command is listed, because %s, this repeats it: %s", why,
+                        losses_text(row, "command"));
         json_object_set_new(row, "command", json_null());
     }
 }
 
 /* ---- texts ---- */
 
-static const json_t *last_event(const struct losses *l, const char *order)
-{
-    const json_t *events = json_object_get(l->orders, order);
-    return json_array_get(events, json_array_size(events) - 1);
-}
-
 /* Whether the new order's last reference or note is another than the command gives it: the old order's last one, or after a
  * hand-over none. */
 static bool needs_text(const struct losses *l, const struct exchange *x, const char *name)
 {
     bool copies = strcmp(losses_text(x->placed, "user"), losses_text(x->given, "user")) == 0;
-    return strcmp(losses_text(last_event(l, x->new_id), name),
-                  copies ? losses_text(last_event(l, x->old_id), name) : "") != 0;
+    return strcmp(losses_text(losses_last_event(l, x->new_id), name),
+                  copies ? losses_text(losses_last_event(l, x->old_id), name) : "") != 0;
 }
 
 static bool needs_texts(const struct losses *l, const struct exchange *x)
@@ -171,7 +163,7 @@ static void list_texts(struct losses *l, const struct exchange *x)
         const char *name = order_text_rules[i].name;
         if (needs_text(l, x, name)) {
             losses_add_command(row, "command", "order set " NEW_ID " --%s=%s", x->new_id, name,
-                               shell_word(losses_text(last_event(l, x->new_id), name)));
+                               shell_word(losses_text(losses_last_event(l, x->new_id), name)));
             losses_expect(l, row,
                           json_pack("{s:s, s:s}", "action", "order.describe", "order", x->new_id));
         }
@@ -374,16 +366,13 @@ void losses_list_exchanges(struct losses *l)
     const char *id;
     json_object_foreach(l->orders, id, events)
     {
-        const json_t *last = json_array_get(events, json_array_size(events) - 1);
+        const json_t *last = losses_last_event(l, id);
         const char *first = losses_first_order(last);
         if (first == NULL || json_object_get(l->absent, first) != NULL ||
             json_object_get(last, "rehearsal") != NULL) {
             continue;
         }
-        if (json_object_get(chains, first) == NULL) {
-            json_object_set_new(chains, first, json_array());
-        }
-        json_array_extend(json_object_get(chains, first), events);
+        json_array_extend(losses_array(chains, first), events);
     }
     json_object_foreach(chains, id, events)
     {

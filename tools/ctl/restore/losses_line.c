@@ -29,7 +29,7 @@ static json_t *sum_up_buyers(const struct losses *l)
     json_object_foreach(l->orders, id, events)
     {
         const json_t *first = json_array_get(events, 0);
-        const json_t *last = json_array_get(events, json_array_size(events) - 1);
+        const json_t *last = losses_last_event(l, id);
         const char *paid_with = losses_text(first, "paid_with");
         bool is_placed = losses_is_type(first, "order.placed");
         /* The exchange of a restored order is repeated by its command, and the cluster then counts it. */

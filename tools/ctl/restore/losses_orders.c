@@ -138,7 +138,7 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
         hold_back(l, h, row);
     }
     if (exchanged != NULL && losses_text(row, "release_command")[0] == '\0') {
-        json_object_set_new(row, "action", json_string("none")); /* the next order has the units */
+        losses_set_action(row, LOSS_NONE); /* the next order has the units */
     }
 }
 
@@ -167,12 +167,8 @@ void losses_mark_short_orders(const struct losses *l, json_t *rows)
         json_t *row = json_array_get(rows, i);
         if (strcmp(losses_text(row, "action"), "held_back") == 0 &&
             covers_shortage(l, losses_text(row, "id"), shortages)) {
-            json_object_set_new(row, "action", json_string("manual"));
-            json_object_set_new(row, "repeated", json_false());
-            json_object_set_new(
-                row, "description",
-                json_sprintf("%s; its units are not in stock, so they could not be held back",
-                             losses_text(row, "description")));
+            losses_set_action(row, LOSS_MANUAL);
+            losses_describe(row, "; its units are not in stock, so they could not be held back");
         }
     }
     json_decref(shortages);
@@ -196,12 +192,10 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
 }
 
 /* A dry run has no reply that tells the order's status. */
-static enum ctl_exit read_order_status(struct losses *l, uint64_t order, struct reply *reply)
+static enum ctl_exit read_order_status(struct losses *l, const char *order, struct reply *reply)
 {
-    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
     Holdfast__Response *response;
-    body.id = order;
-    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response);
+    enum ctl_exit rv = losses_find_order(l, order, &response);
     if (rv == CTL_OK && response != NULL) {
         reply->order_status = (uint8_t)response->orders->items[0]->status;
     }
@@ -247,7 +241,7 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
         read_extras(h->paid, &c.payment.extras);
     }
     enum ctl_exit rv = losses_submit(l, &c, &reply);
-    rv = rv == CTL_OK && l->dry ? read_order_status(l, h->number, &reply) : rv;
+    rv = rv == CTL_OK && l->dry ? read_order_status(l, h->id, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;
     if (*paid) {
         json_t *row = losses_add(l, "payment", h->id, LOSS_REPLAYED, "%s paid with payment %s",

@@ -119,10 +119,8 @@ bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *e
     struct kit_text k;
     const char *why = read_kit(entry, &k);
     if (why != NULL) {
-        json_object_set_new(row, "description",
-                            json_sprintf("%s; no command is listed, because %s: %s",
-                                         losses_text(row, "description"), why,
-                                         losses_text(entry, "reason")));
+        losses_describe(row, "; no command is listed, because %s: %s", why,
+                        losses_text(entry, "reason"));
         return false;
     }
     struct text options = TEXT_INIT;
@@ -148,7 +146,7 @@ static json_t *find_created(const struct losses *l)
     for (size_t i = 0; i < json_array_size(l->entries); i++) {
         json_t *entry = json_array_get(l->entries, i);
         const char *sku = losses_text(entry, "about");
-        if (strcmp(losses_text(entry, "action"), "sku.put") == 0 &&
+        if (losses_is_action(entry, "sku.put") &&
             known_skus_find(&l->skus, str_from(sku)) == NULL &&
             losses_number(json_object_get(created, sku), "amount") == 0) {
             json_object_set(created, sku, entry);
@@ -168,7 +166,7 @@ static json_t *find_ordered(const struct losses *l)
     const char *id;
     json_object_foreach(l->orders, id, events)
     {
-        const json_t *last = json_array_get(events, json_array_size(events) - 1);
+        const json_t *last = losses_last_event(l, id);
         if (!losses_is_type(last, "order.cancelled") && !losses_is_type(last, "order.expired") &&
             json_object_get(last, "rehearsal") == NULL) {
             losses_count_lines(l, ordered, last, "quantity", 1);

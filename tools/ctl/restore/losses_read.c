@@ -51,28 +51,20 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static void append_to(json_t *lists, const char *id, json_t *item)
-{
-    if (json_object_get(lists, id) == NULL) {
-        json_object_set_new(lists, id, json_array());
-    }
-    json_array_append(json_object_get(lists, id), item);
-}
-
 static void take_event(struct losses *l, json_t *row)
 {
     json_t *event = json_object_get(row, "payload");
     const char *type = losses_text(event, "type"), *id = losses_text(row, "aggregateid");
     bool by_time = strcmp(type, "order.expired") == 0 || json_object_get(event, "lapsed") != NULL;
     if (begins_with(type, "order.")) {
-        append_to(l->orders, id, event);
+        json_array_append(losses_array(l->orders, id), event);
         if (strcmp(type, "order.paid") == 0 && json_object_get(event, "payment") != NULL) {
             json_object_set(l->payments, id, json_object_get(event, "payment"));
         }
     } else if (strcmp(type, "stock.changed") == 0) {
         json_array_append(l->stock_changes, event);
     } else if (strcmp(type, "sale.changed") == 0) {
-        append_to(l->sale_changes, id, event);
+        json_array_append(losses_array(l->sale_changes, id), event);
     } else if (begins_with(type, "eligibility.")) {
         json_object_set(l->eligibilities, id, event);
     } else if (!begins_with(type, "payment.")) {

@@ -28,10 +28,7 @@ static json_t *find_similar(json_t *log, const json_t *entry)
     }
     struct text key = TEXT_INIT;
     text_appendf(&key, "%s %s", losses_text(entry, "action"), subject);
-    if (json_object_get(log, key.data) == NULL) {
-        json_object_set_new(log, key.data, json_array());
-    }
-    json_t *similar = json_object_get(log, key.data);
+    json_t *similar = losses_array(log, key.data);
     text_close(&key);
     return similar;
 }

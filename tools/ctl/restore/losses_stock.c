@@ -164,7 +164,7 @@ static enum ctl_exit pause_if_short(struct losses *l, const Holdfast__Sale *sale
                                 .sale_control = {.sale = str_from(sale->id),
                                                  .expected_version = COMMAND_VERSION_ANY}};
             struct reply reply;
-            json_object_set_new(l->short_sales, sale->id, json_true());
+            (void)losses_array(l->sale_changes, sale->id); /* so that it gets a row */
             return l->dry ? CTL_OK : losses_submit(l, &c, &reply);
         }
     }

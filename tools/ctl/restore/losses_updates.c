@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "proto/command/reply.h"
-#include "proto/record/order_id.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -95,10 +94,8 @@ static void list_texts(struct losses *l, const char *id, const json_t *event,
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid)
 {
     const char *id = losses_text(event, "order");
-    Holdfast__GetOrder body = HOLDFAST__GET_ORDER__INIT;
     Holdfast__Response *response;
-    (void)order_id_parse(str_from(id), &body.id);
-    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_ORDER, &body, CLIENT_TARGET_LEADER), &response);
+    enum ctl_exit rv = losses_find_order(l, id, &response);
     if (rv != CTL_OK || response == NULL) {
         return rv;
     }
