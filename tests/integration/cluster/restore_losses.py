@@ -38,6 +38,7 @@ class Losses(unittest.TestCase):
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
+        self.api_keys = pathlib.Path(self.cluster.path("host-api-keys"))
         self.reported = []  # what each count said about held-back units
 
     def latin1(self):
@@ -52,7 +53,7 @@ class Losses(unittest.TestCase):
     def run_shell(self, command, script=""):
         environment = {"PATH": f"{self.cluster.holdfastctl.parent}:{os.environ['PATH']}",
                        "HOLDFAST_ENDPOINTS": ",".join(self.cluster.endpoints()), "HOLDFAST_POSTGRES_URL": self.postgres[1],
-                       "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.admin()}
+                       "HOLDFAST_CLUSTER_KEY_FILE": self.cluster.link_keys.admin(), "HOLDFAST_API_KEYS_FILE": str(self.api_keys)}
         return subprocess.run(["sh", "-ec", command], env=environment, capture_output=True, text=True, timeout=60, input=script)
 
     def shell(self, command):
@@ -482,6 +483,8 @@ class Losses(unittest.TestCase):
         self.sale({"A": 9})
         won, pending, charged_again, failed, mixed = orders = [self.bought(user, "A") for user in "abcde"]
         self.cluster.stage.pay("0000000000000", "stray", 70)
+        self.cluster.ctl("payment", "refunded", f"pay-{won}", "--total", "0", "--currency", "EUR", "--as-of", "+1h",
+                         status=USAGE, says="future")  # it would outrank the reports below
 
         def total(order, amount, **more):
             self.report("refunded", order, refunded_amount=amount, **more,
@@ -529,7 +532,21 @@ class Losses(unittest.TestCase):
         self.cluster.ctl_json("sale", "put", "lots", "--offer", "A=250", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",
                               "--allocation", "draw", "--draws", "+1h", "--draw-source", "dice")
         self.cluster.ctl_json("eligibility", "grant", "S", "uninvited")
+        keys = ("--api-keys-file", self.api_keys)
+        self.cluster.ctl_json("key", "add", "stays", "support", *keys)
+        early = self.cluster.ctl_json("key", "add", "early", "support", *keys)["id"]
+        self.cluster.ctl_json("key", "remove", early, "--yes", *keys)
+        fired = self.cluster.ctl_json("key", "add", "fired", "support", *keys)["id"]
+        exported = self.api_keys.read_text()
+        for _ in range(2):  # on two hosts, after the export but before the backup
+            self.api_keys.write_text(exported)
+            self.cluster.ctl_json("key", "remove", fired, "--yes", *keys)
+        self.cluster.shop("launch", "B", units=2, rehearsal=True)
+        self.pay(self.order("tester", "launch", "B"))
         self.save()
+        self.cluster.ctl_json("sale", "clear", "launch", "--yes")
+        self.cluster.ctl_json("sale", "put", "launch", "--reset", "rehearsal")
+        self.cluster.ctl_json("sale", "resume", "launch")
         self.cluster.ctl_json("eligibility", "revoke", "S", "uninvited")
         self.cluster.ctl_json("sale", "put", "lots", "--draws", "now")
         self.cluster.wait("the draw", lambda: self.cluster.ctl_succeeds("sale", "draw", "lots", "6", "--yes"))
@@ -544,12 +561,15 @@ class Losses(unittest.TestCase):
         self.wait_persisted()
         self.wait_audit_log()
         self.restore()
+        self.api_keys.write_text(exported)
 
         def works(name):
             return self.cluster.ctl_succeeds("order", "list", "--cluster-key-file", self.cluster.link_keys.credential(name))
         self.assertTrue(works("support/gone"))
         losses = self.cluster.ctl_json("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres,
-                                       "--cluster-key-file", self.cluster.link_keys.credential("admin/old"))["losses"]
+                                       "--cluster-key-file", self.cluster.link_keys.credential("admin/old"),
+                                       environment={"HOLDFAST_API_KEYS_FILE": str(self.api_keys)})["losses"]
+        self.assertEqual([row["id"] for row in losses if "key.remove" in row["description"]], ["support/fired"])
         self.assertEqual((works("support/gone"), works("admin/old")), (False, True))
         self.assertIn("still valid", next(row["description"] for row in losses if row["id"] == "admin/old"))
         self.assertEqual({entry["user_id"] for entry in self.cluster.ctl_json("denylist", "list")}, {"bot", "reprieved"})
@@ -559,6 +579,9 @@ class Losses(unittest.TestCase):
         shell = re.search(r"jq -r '\.\[\]\.command // empty' losses\.json \| (.*)", PAGE)[1]
         done = self.run_shell(shell, "".join(f"{row['command']}\n" for row in losses if row["command"] is not None))
         self.assertIn("NOT_DRAWN", done.stderr)  # the entries cannot close while time stands still
+        self.assertEqual([key["name"] for key in self.cluster.ctl_json("key", "list", *keys)], ["stays"])
+        launch = self.cluster.ctl_json("sale", "get", "launch")
+        self.assertEqual((launch["rehearsal"], launch["phase"], self.available("B")), (False, "open", 2))
         said = self.cluster.ctl("cluster", "resume", "--yes", *self.postgres).stderr
         self.assertRegex(said, r"1 manual change has not been repeated:\n  staff_change lots: .*\n +holdfastctl sale draw")
         self.assertFalse(works("admin/old"))
@@ -588,6 +611,8 @@ class Losses(unittest.TestCase):
             webhook("remove", name, "--yes")
         for name in ("replaced", "new"):
             webhook("add", name, url)
+        webhook("disable", "replaced")
+        webhook("enable", "replaced")  # this must not enable the older one
         index = self.cluster.node(1).status()["applied_index"]
         self.cluster.wait("the saved log", lambda: self.cluster.ctl_succeeds(
             "backup", "restore", folder, self.backup, "--index", index, "--no-postgres"))
@@ -597,11 +622,13 @@ class Losses(unittest.TestCase):
         for _ in range(2):
             self.cluster.ctl("backup", "restore", folder, self.backup, "--index", index, *self.postgres, environment=path,
                              says="webhooks may be missing")
+        self.assertEqual(self.database.sql("SELECT name FROM holdfast.sinks WHERE enabled ORDER BY name").split(),
+                         ["kept", "rotated"])
         self.restore()
         losses = self.adopt()["losses"]
         self.assertEqual([(row["kind"], row["id"], row["command"] is not None) for row in losses],
-                         [("staff_change", erased, False), ("webhook", "rotated", False), ("webhook", "disabled", True),
-                          ("webhook", "removed", True), ("webhook", "replaced", False), ("webhook", "new", False)])
+                         [("staff_change", erased, False), ("webhook", "rotated", False), ("webhook", "removed", True),
+                          ("webhook", "replaced", False), ("webhook", "new", False)])
         self.assertIn("http://127.0.0.1:1;", losses[-1]["description"])
         self.repeat(losses)
         webhook("rotate-secret", "rotated", "--at-once")

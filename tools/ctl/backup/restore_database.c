@@ -227,6 +227,5 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
         *outcome = loaded ? "restored" : "unchanged";
         rv = loaded ? resume_mark_rebuilt(servers, point->folder->cluster_id) : CTL_OK;
     }
-    return rv == CTL_OK && database.has_audit_log ? losses_warn_of_webhooks(servers->connections[0])
-                                                  : rv;
+    return rv == CTL_OK && database.has_audit_log ? losses_settle_webhooks(servers) : rv;
 }

@@ -63,7 +63,7 @@ void losses_close(struct losses *l);
 
 /* Reads the losses from connected servers whose databases have been adopted. */
 enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s);
-/* Repeats the revocations of credentials and the denials, and lists the removals from the denylist. */
+/* Repeats the revocations of credentials and the denials, and lists the removals of API keys and of denials. */
 enum ctl_exit losses_settle_access(struct losses *l);
 /* Reads which SKUs have parts, and lists the lost ones. Nothing else may follow if l->needs_parts is set. */
 enum ctl_exit losses_read_parts(struct losses *l);
@@ -84,22 +84,17 @@ void losses_say_unrepeated(const struct losses *l);
 /* Prints the list. A table is followed by the commands. */
 void losses_print(const struct losses *l);
 
-/* ---- for backup restore; c is the server with the audit log ---- */
+/* ---- for backup restore ---- */
 
-/* Notes, before they are rolled forward, that the database lacks the audit entries with ids above `after` up to `last`. */
+/* Notes, before they are rolled forward, that the database lacks the audit entries with ids above `after` up to `last`.
+ * c is the server with the audit log. */
 enum ctl_exit losses_mark_dump(PGconn *c, uint64_t after, uint64_t last);
-/* Makes `status` warn if these entries show a lost change to a webhook. */
-enum ctl_exit losses_warn_of_webhooks(PGconn *c);
+/* If these entries show lost changes to webhooks, makes `status` warn, and disables those that were removed or disabled. */
+enum ctl_exit losses_settle_webhooks(const struct ctl_servers *s);
 
 /* ---- for these files ---- */
 
-/* Selects an audit entry as JSON, from the table with the alias a. */
-#define LOSSES_ENTRY_SQL                                                                           \
-    "SELECT json_build_object('id', a.id, 'action', a.action, 'about', a.about, 'user', "          \
-    "a.user_id,"                                                                                   \
-    " 'reason', a.reason, 'amount', a.amount, 'by', coalesce(a.person, a.credential, 'cluster "    \
-    "key'))"
-/* Selects the entries of direct changes to the database that were lost when it was rebuilt. */
+/* Selects the ids of the audit entries whose changes to the database were lost when it was rebuilt. */
 extern const char losses_after_dump_sql[];
 /* Returns a log index between those of the old cluster and those of the restored one. */
 uint64_t losses_old_below(const struct losses *l);
@@ -181,6 +176,8 @@ const json_t *losses_find_event(const struct losses *l, const char *order, const
 bool losses_is_type(const json_t *event, const char *type);
 bool losses_is_refund(const json_t *event);
 bool losses_is_action(const json_t *entry, const char *action);
+/* Whether this host's file of API keys has the key that an entry key.remove names. */
+bool losses_has_api_key(const json_t *entry);
 /* Whether losses_settle_access handles this audit entry. */
 bool losses_is_access(const json_t *entry);
 /* The order that has the payment, if this event is of an exchanged order or of one that an exchange created; else NULL. */

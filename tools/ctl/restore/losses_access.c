@@ -1,4 +1,4 @@
-/* The losses of revoked credentials, of the denylist and of eligibilities. See losses.h.
+/* The losses of revoked credentials and API keys, of the denylist and of eligibilities. See losses.h.
  *
  * What takes access away is repeated, because a forgotten command would let somebody in whom the shop had locked out. What
  * gives access is only listed. Of several changes to one user, the last one counts. */
@@ -8,7 +8,10 @@
 
 #include "net/link/link.h"
 #include "proto/command/reply.h"
+#include "proto/json/api_keys.h"
 #include "proto/record/person.h"
+#include "tools/ctl/core/host_config.h"
+#include "tools/ctl/core/services.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -72,6 +75,53 @@ static enum ctl_exit revoke_credential(struct losses *l, const json_t *entry)
     return rv;
 }
 
+/* ---- API keys ---- */
+
+/* The file that the `key` commands use on this host. */
+static const char *api_keys_path(void)
+{
+    const char *path = host_config_value("HOLDFAST_API_KEYS_FILE");
+    return path != NULL && path[0] != '\0' ? path : SERVICES_CONFIG_DIR "/api-keys";
+}
+
+/* The reason of the entry ends with the key's id, which is the beginning of its digest. NULL if it has none. */
+static const char *api_key_id(const json_t *entry)
+{
+    const char *at = strstr(losses_text(entry, "reason"), ": id ");
+    return at != NULL ? at + strlen(": id ") : NULL;
+}
+
+bool losses_has_api_key(const json_t *entry)
+{
+    static struct api_keys keys;
+    struct text file = TEXT_INIT, error = TEXT_INIT;
+    char why[160];
+    const char *id = api_key_id(entry);
+    bool is_read = id != NULL &&
+                   ctl_read_file(api_keys_path(), API_KEYS_FILE_SIZE_MAX, &file, &error) &&
+                   api_keys_parse(&keys, str_from(text_cstring(&file)), why, sizeof why) == 0;
+    text_close(&file);
+    text_close(&error);
+    for (size_t i = 0; is_read && i < keys.count; i++) {
+        char digest[2 * sizeof keys.keys[i].digest + 1];
+        sodium_bin2hex(digest, sizeof digest, keys.keys[i].digest, sizeof keys.keys[i].digest);
+        if (strncmp(digest, id, strlen(id)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The removal is only listed, because a person must also copy the file to the other hosts and reload the gateways. */
+static void list_api_key(struct losses *l, const json_t *entry)
+{
+    json_t *row = losses_add(l, "staff_change", losses_text(entry, "about"), LOSS_MANUAL,
+                             "key.remove by %s; the API key is valid again: after the command, "
+                             "copy the file to the other hosts and reload all gateways",
+                             losses_text(entry, "by"));
+    losses_add_command(row, "command", "key remove --yes -- %s", shell_word(api_key_id(entry)));
+}
+
 /* ---- the denylist ---- */
 
 static enum ctl_exit deny(struct losses *l, const char *user, const json_t *entry)
@@ -115,6 +165,8 @@ enum ctl_exit losses_settle_access(struct losses *l)
         entry = json_array_get(l->entries, i);
         if (losses_is_action(entry, "credential.revoke")) {
             rv = revoke_credential(l, entry);
+        } else if (losses_is_action(entry, "key.remove")) {
+            list_api_key(l, entry);
         } else if (losses_is_access(entry)) {
             json_object_set(last, losses_text(entry, "user"), entry);
         }
@@ -132,7 +184,7 @@ enum ctl_exit losses_settle_access(struct losses *l)
 
 bool losses_is_access(const json_t *entry)
 {
-    return losses_is_action(entry, "credential.revoke") ||
+    return losses_is_action(entry, "credential.revoke") || losses_is_action(entry, "key.remove") ||
            losses_is_action(entry, "denylist.put") || losses_is_action(entry, "denylist.remove");
 }
 

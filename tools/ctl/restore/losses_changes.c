@@ -232,11 +232,28 @@ static const char *advise(const json_t *entry)
         return "; the restore brought the person's data back: after selling has resumed, repeat "
                "user erase with the name from your own records";
     }
+    if (losses_is_action(entry, "sale.clear")) {
+        return "; first run the refund rows of its orders, or their units are restocked twice";
+    }
     if (losses_is_action(entry, "sale.draw")) {
         return "; if the backup is older than the end of the entries, run the command after "
                "selling has resumed";
     }
     return "";
+}
+
+/* Whether the sale was created as a rehearsal, or turned into one, after the backup. The cluster then has nothing to clear. */
+static bool is_new_rehearsal(const struct losses *l, const char *sale)
+{
+    const json_t *changes = json_object_get(l->sale_changes, sale);
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const json_t *fields = json_object_get(json_array_get(changes, i), "fields");
+        const json_t *field = json_object_get(fields, "rehearsal");
+        if (field != NULL) {
+            return json_is_true(json_object_get(field, "new"));
+        }
+    }
+    return false;
 }
 
 static void list_entry(struct losses *l, const json_t *entry)
@@ -247,6 +264,9 @@ static void list_entry(struct losses *l, const json_t *entry)
     const json_t *kit = puts_sku ? json_object_get(l->lost_parts, about) : NULL;
     if (kit == entry || json_is_true(kit)) {
         return; /* it has a row; if that has no command, this one would create it without parts */
+    }
+    if (strcmp(action, "sale.clear") == 0 && is_new_rehearsal(l, about)) {
+        return;
     }
     json_t *row = losses_add(l, "staff_change", user[0] != '\0' ? user : about, LOSS_MANUAL,
                              "%s by %s%s", action, losses_text(entry, "by"), advise(entry));
@@ -269,11 +289,17 @@ static void list_entry(struct losses *l, const json_t *entry)
     }
 }
 
-static void list_entries(struct losses *l, bool of_skus)
+/* A sale may offer a new SKU. Clearing a rehearsal pauses it, and only then can it become the real sale. */
+static bool precedes_sales(const json_t *entry)
+{
+    return losses_is_action(entry, "sku.put") || losses_is_action(entry, "sale.clear");
+}
+
+static void list_entries(struct losses *l, bool before_sales)
 {
     for (size_t i = 0; i < json_array_size(l->entries); i++) {
         const json_t *entry = json_array_get(l->entries, i);
-        if (losses_is_action(entry, "sku.put") != of_skus || losses_is_access(entry)) {
+        if (precedes_sales(entry) != before_sales || losses_is_access(entry)) {
             continue;
         }
         if (strncmp(losses_text(entry, "action"), "webhook.", strlen("webhook.")) == 0) {
@@ -288,7 +314,7 @@ enum ctl_exit losses_list_changes(struct losses *l)
 {
     const char *id;
     json_t *value;
-    list_entries(l, true); /* before the sales that offer these SKUs */
+    list_entries(l, true);
     enum ctl_exit rv = CTL_OK;
     json_object_foreach(l->sale_changes, id, value)
     {

@@ -19,6 +19,11 @@
     " (SELECT FROM holdfast.audit_log r WHERE r.id > m[2]::bigint AND r.action = "                 \
     "'cluster.resume')"
 
+/* Whether the sink s is an older one of the name in the entry a. */
+#define IS_REPLACED_SQL                                                                            \
+    "EXISTS (SELECT FROM holdfast.audit_log b WHERE b.id > r.after AND b.id < a.id"                \
+    " AND b.action = 'webhook.remove' AND b.about = a.about AND b.happened_at > s.created_at)"
+
 /* The entries in the range that no later entry supersedes, and whose effect the table of sinks lacks. An entry follows its
  * change within seconds, so the dump can have the change without the entry. */
 #define MISSING_SQL                                                                                \
@@ -26,11 +31,9 @@
     " LEFT JOIN holdfast.sinks s ON s.name = a.about"                                              \
     " WHERE a.outcome IN ('OK', 'UNKNOWN') AND CASE a.action"                                      \
     "  WHEN 'person.erase' THEN true"                                                              \
-    "  WHEN 'webhook.add' THEN s.name IS NULL OR EXISTS (SELECT FROM holdfast.audit_log b"         \
-    "   WHERE b.id > r.after AND b.id < a.id AND b.action = 'webhook.remove'"                      \
-    "   AND b.about = a.about AND b.happened_at > s.created_at)"                                   \
+    "  WHEN 'webhook.add' THEN s.name IS NULL OR " IS_REPLACED_SQL                                 \
     "  WHEN 'webhook.remove' THEN s.name IS NOT NULL"                                              \
-    "  WHEN 'webhook.enable' THEN NOT s.enabled"                                                   \
+    "  WHEN 'webhook.enable' THEN NOT s.enabled AND NOT " IS_REPLACED_SQL                          \
     "  WHEN 'webhook.disable' THEN s.enabled"                                                      \
     "  WHEN 'webhook.rotate-secret' THEN s.created_at < a.happened_at"                             \
     "   AND coalesce(s.rotated_at < a.happened_at - interval '5 s', true) END"                     \
@@ -39,16 +42,24 @@
     "   AND b.action IN ('webhook.add', 'webhook.remove') OR a.action IN ('webhook.enable',"       \
     "   'webhook.disable') AND b.action IN ('webhook.enable', 'webhook.disable')))"
 
-const char losses_after_dump_sql[] = LOSSES_ENTRY_SQL MISSING_SQL " ORDER BY a.id";
+/* An array of the sinks in the dump that have since been removed, replaced or disabled. The table allows only
+ * letters, digits and hyphens in a name, so the array needs no quoting. */
+#define STOPPED_SQL                                                                                \
+    "SELECT coalesce(array_agg(s.name), '{}')" MISSING_SQL " AND s.enabled"                        \
+    " AND a.action IN ('webhook.add', 'webhook.remove', 'webhook.disable')"
+
+const char losses_after_dump_sql[] = "SELECT a.id" MISSING_SQL;
+
+static enum ctl_exit fail(PGconn *c)
+{
+    ctl_say("cannot record what the database lacks: %s", postgres_error(c));
+    ctl_hint("the same command with the URL of the schema's owner");
+    return CTL_FAILURE;
+}
 
 static enum ctl_exit run(PGconn *c, const char *sql)
 {
-    bool done = postgres_execute(c, sql);
-    if (!done) {
-        ctl_say("cannot record what the database lacks: %s", postgres_error(c));
-        ctl_hint("the same command with the URL of the schema's owner");
-    }
-    return done ? CTL_OK : CTL_FAILURE;
+    return postgres_execute(c, sql) ? CTL_OK : fail(c);
 }
 
 enum ctl_exit losses_mark_dump(PGconn *c, uint64_t after, uint64_t last)
@@ -64,16 +75,38 @@ enum ctl_exit losses_mark_dump(PGconn *c, uint64_t after, uint64_t last)
     return run(c, sql);
 }
 
-enum ctl_exit losses_warn_of_webhooks(PGconn *c)
+/* A relay would send buyers' events to these receivers before anybody has read the list of losses. The first server comes last,
+ * because its sinks tell a repeated run what is left to do. A server that was added after the dump has no schema yet. */
+static enum ctl_exit disable_stopped(const struct ctl_servers *s)
 {
+    PGresult *names = PQexec(s->connections[0], STOPPED_SQL);
+    enum ctl_exit rv = PQntuples(names) == 1 ? CTL_OK : fail(s->connections[0]);
+    struct text sql = TEXT_INIT;
+    text_appendf(&sql,
+                 "DO $$ BEGIN UPDATE holdfast.sinks SET enabled = false,"
+                 " reason = 'removed or disabled before the restore' WHERE name = ANY('%s');"
+                 " EXCEPTION WHEN undefined_table THEN NULL; END $$",
+                 rv == CTL_OK ? PQgetvalue(names, 0, 0) : "");
+    for (size_t i = s->known.count; rv == CTL_OK && i-- > 0;) {
+        rv = run(s->connections[i], text_cstring(&sql));
+    }
+    text_close(&sql);
+    PQclear(names);
+    return rv;
+}
+
+enum ctl_exit losses_settle_webhooks(const struct ctl_servers *s)
+{
+    PGconn *c = s->connections[0];
     if (postgres_value(c, "SELECT" MISSING_SQL " AND a.action <> 'person.erase'", NULL, NULL, 0) <=
         0) {
         return CTL_OK;
     }
     ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
     /* A schema without the column is skipped. */
-    return run(c, "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
-                  " EXCEPTION WHEN undefined_column THEN NULL; END $$");
+    enum ctl_exit rv = run(c, "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
+                              " EXCEPTION WHEN undefined_column THEN NULL; END $$");
+    return rv == CTL_OK ? disable_stopped(s) : rv;
 }
 
 void losses_list_webhook(struct losses *l, const json_t *entry)

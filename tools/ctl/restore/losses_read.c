@@ -23,14 +23,18 @@
 /* Log indexes that are further apart than this belong to different clusters. */
 #define SAME_CLUSTER ((int64_t)RESTORE_INDEX_GAP / 2)
 
-/* The actions that change the cluster's state and leave no event. An entry's id is made from its log index. */
+/* The actions after the backup that change the cluster's state and leave no event; an entry's id is made from its log index.
+ * Then the changes that a rebuilt database lacks, and every removed API key, whose file may come from an export of any age. */
 #define ENTRIES_SQL                                                                                \
-    LOSSES_ENTRY_SQL                                                                               \
-    " FROM holdfast.audit_log a WHERE outcome = 'OK' AND action IN ('sku.put', 'sale.draw',"       \
+    "SELECT json_build_object('id', id, 'action', action, 'about', about, 'user', user_id,"        \
+    " 'reason', reason, 'amount', amount, 'by', coalesce(person, credential, 'cluster key'))"      \
+    " FROM holdfast.audit_log WHERE (outcome = 'OK' AND action IN ('sku.put', 'sale.draw',"        \
     " 'sale.clear', 'page.set', 'line.enter', 'line.leave', 'denylist.put', 'denylist.remove',"    \
     " 'credential.revoke', 'person.erase', 'format.raise')"                                        \
     " AND id / %d < %" PRIu64 " AND (id / %d > %" PRIu64                                           \
-    " OR round(extract(epoch FROM happened_at) * 1000) > %" PRId64 ") ORDER BY id"
+    " OR round(extract(epoch FROM happened_at) * 1000) > %" PRId64 "))"                            \
+    " OR id IN (%s) OR id IN (SELECT max(id) FROM holdfast.audit_log"                              \
+    " WHERE outcome = 'OK' AND action = 'key.remove' GROUP BY reason) ORDER BY id"
 
 /* The event of a refund does not name the payment. That of a lost order is not needed. */
 #define PAYMENTS_SQL                                                                               \
@@ -90,8 +94,10 @@ static void take_last_index(struct losses *l, json_t *row)
 
 static void take_entry(struct losses *l, json_t *row)
 {
-    json_array_append(l->entries, row);
-    l->any = true;
+    if (!losses_is_action(row, "key.remove") || losses_has_api_key(row)) {
+        json_array_append(l->entries, row);
+        l->any = true;
+    }
 }
 
 static void take_payment(struct losses *l, json_t *row)
@@ -193,7 +199,7 @@ enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
 {
     const struct backup_point *b = &l->backup;
     uint64_t old_below = losses_old_below(l);
-    char sql[1024];
+    char sql[4096];
     snprintf(sql, sizeof sql, LAST_INDEX_SQL, b->time_ms);
     enum ctl_exit rv = read_servers(l, s, "holdfast.set_aside", sql, take_last_index);
     snprintf(sql, sizeof sql, EVENTS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
@@ -202,9 +208,7 @@ enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
     rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_payment) : rv;
     snprintf(sql, sizeof sql, ALLOWANCES_SQL, old_below);
     rv = rv == CTL_OK ? read_servers(l, s, "holdfast.sale_changes", sql, take_allowance) : rv;
-    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.audit_log", losses_after_dump_sql, take_entry)
-                      : rv;
     snprintf(sql, sizeof sql, ENTRIES_SQL, BATCH_COMMANDS_MAX, old_below, BATCH_COMMANDS_MAX,
-             b->index != 0 ? b->index : old_below, b->time_ms);
+             b->index != 0 ? b->index : old_below, b->time_ms, losses_after_dump_sql);
     return rv == CTL_OK ? read_servers(l, s, "holdfast.audit_log", sql, take_entry) : rv;
 }

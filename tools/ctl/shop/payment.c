@@ -5,9 +5,12 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "proto/command/command.h"
 #include "proto/record/currency.h"
 #include "tools/ctl/core/ctl.h"
+
+#define CLOCK_DIFFERENCE_MS 60000 /* that is tolerated between this host and the cluster */
 
 void ctl_put_decimals(json_t *record, const char *currency)
 {
@@ -82,6 +85,10 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
     struct reply reply;
     enum ctl_exit rv =
         ctl_resolve_time(ctl, ctl_value(ctl, "as-of"), &command.payment_refunded.as_of_ms);
+    if (rv == CTL_OK && command.payment_refunded.as_of_ms > clock_wall_ms() + CLOCK_DIFFERENCE_MS) {
+        return ctl_usage(ctl, "--as-of must not be in the future, because holdfast would ignore "
+                              "the platform's reports until then");
+    }
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv != CTL_OK) {
         return rv;
