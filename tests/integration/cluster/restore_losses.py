@@ -842,6 +842,37 @@ class Losses(unittest.TestCase):
         self.shell(advice["stock"])
         self.assertEqual(self.available(), 5)  # of 11 units, 6 are ordered
 
+    def test_missing_units_and_refunded_preorders_add_no_stock(self):
+        """broken has missing units in the backup, and early has received fewer than none. mixed gets missing units from its
+        write-off, and late comes to have received fewer than none through a listed refund."""
+        self.sale({"broken": 2, "mixed": 2})
+        for sku in ("early", "late"):
+            self.cluster.ctl_json("sku", "put", sku)
+        self.cluster.ctl_json("sale", "put", "S", *(f"--offer={sku}=250,max=9,oversell=9" for sku in ("early", "late", "mixed")))
+        self.bought("a", "broken", 2)
+        self.cluster.ctl_json("sku", "write-off", "broken", "2")
+        self.cluster.ctl_json("order", "refund", self.bought("b", "early", 2))
+        late, restocked, gone = self.bought("c", "late"), self.bought("d", "mixed"), self.bought("e", "mixed")
+        self.save()
+        self.cluster.ctl_json("sku", "adjust", "broken", "+5")
+        self.cluster.ctl_json("order", "refund", restocked, "--restock")
+        for order in (late, gone):
+            self.cluster.ctl_json("order", "refund", order)
+        for sku in ("broken", "early", "late", "mixed"):
+            self.bought(f"lost-{sku}", sku, 3)
+
+        def left_to_sell():
+            skus = {sku["id"]: sku for sku in self.cluster.ctl_json("sku", "list")}
+            return {o["sku"]: skus[o["sku"]]["available"] - skus[o["sku"]]["missing"] + o["oversell_allowance"]
+                    for o in self.cluster.ctl_json("sale", "get", "S")["offers"]}
+        before = left_to_sell()
+        self.assertEqual(before, {"broken": 0, "early": 4, "late": 5, "mixed": 7})
+        self.repeat(self.lose()[1])
+        self.assertEqual(left_to_sell(), before)
+        self.repeat(self.resume())
+        self.assertEqual(left_to_sell(), before)
+        self.cluster.ctl("audit", *self.postgres)
+
     def test_late_payments_are_judged_as_before(self):
         stage = self.cluster.stage
         self.cluster.shop("S", "A", units=2, payment_timeout_ms=1000, late_payment="refund")

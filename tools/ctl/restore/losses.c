@@ -29,6 +29,7 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .lost_parts = json_object(),
                          .absent = json_object(),
                          .units = json_object(),
+                         .returned = json_object(),
                          .held_back = json_object(),
                          .short_skus = json_object(),
                          .rows = json_array()};
@@ -39,7 +40,7 @@ void losses_close(struct losses *l)
     json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
                            l->eligibilities, l->entries,    l->units,         l->held_back,
                            l->short_skus,    l->rows,       l->lost_parts,    l->absent,
-                           l->payments,      l->allowances, l->expected};
+                           l->payments,      l->allowances, l->expected,      l->returned};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

@@ -52,6 +52,7 @@ struct losses {
 
     /* These name no SKU with parts, except short_skus. */
     json_t *units;      /* SKU: by how much the losses changed its available units */
+    json_t *returned;   /* SKU: the units that listed commands take out of restored orders */
     json_t *held_back;  /* SKU: the units of lost orders */
     json_t *short_skus; /* SKU: the units that could not be taken off sale */
     json_t *rows;       /* the list */

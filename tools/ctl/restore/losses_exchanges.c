@@ -48,8 +48,8 @@ static void count_units(struct losses *l, struct exchange *x)
         }
     }
     if (json_is_true(json_object_get(x->given, "restocked"))) {
-        losses_count_lines(l, l->units, x->given, "refunded_now", 1);
-        losses_count_passed_on(l, l->units, x->given, x->placed, -1);
+        losses_count_lines(l, l->returned, x->given, "refunded_now", 1);
+        losses_count_passed_on(l, l->returned, x->given, x->placed, -1);
     }
     json_decref(added);
 }

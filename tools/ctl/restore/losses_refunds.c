@@ -185,7 +185,7 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
                    "the order was refunded%s%s%s", by[0] != '\0' ? " by " : "", by,
                    restocked ? "; its restocked units are included in the stock rows" : "");
     if (restocked) {
-        losses_count_refunded(l, l->units, units, 1);
+        losses_count_refunded(l, l->returned, units, 1);
     }
     losses_set_money(row, amount != NULL ? amount : json_object_get(money, "amount"),
                      json_object_get(money, "currency"));

@@ -22,12 +22,14 @@
 _Static_assert(HELD_BACK_INDEX_MIN <= RESTORE_INDEX_GAP && HELD_BACK_TERM_MIN <= RESTORE_TERMS,
                "stock counts recognize a restored cluster by these");
 
-/* Format 1 has no write-off, so it can only take units that are available. */
+/* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
+ * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
 static enum ctl_exit submit_removal(struct losses *l, const char *sku, int64_t units,
                                     const char *step, struct reply *reply)
 {
     struct command c = {.key = str_from(losses_key(l, step, sku))};
-    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF)) {
+    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
+        losses_number(l->returned, sku) == 0) {
         c.kind = COMMAND_STOCK_WRITE_OFF;
         c.stock_write_off.sku = str_from(sku);
         c.stock_write_off.reason = STR_LITERAL(REASON);
@@ -70,7 +72,8 @@ static enum ctl_exit find_sku(struct losses *l, const char *id, Holdfast__Respon
     return ctl_find(l->ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), response);
 }
 
-/* Records the units of lost orders in the ledger, with a count that changes nothing. A SKU that was lost too is created. */
+/* Records the units of lost orders in the ledger, with a count that changes nothing. A SKU that was lost too is created.
+ * Refunded pre-orders can leave `received` below zero, which no count can state. */
 static enum ctl_exit record_held_back(struct losses *l, const char *id, int64_t units)
 {
     Holdfast__Response *response;
@@ -84,7 +87,8 @@ static enum ctl_exit record_held_back(struct losses *l, const char *id, int64_t 
         rv = losses_submit(l, &put, &reply);
         rv = rv == CTL_OK ? find_sku(l, id, &response) : rv;
     }
-    if (rv != CTL_OK || response == NULL) {
+    if (rv != CTL_OK || response == NULL || response->skus->items[0]->received < 0) {
+        ctl_free(response);
         return rv;
     }
     const Holdfast__Sku *sku = response->skus->items[0];
@@ -96,7 +100,7 @@ static enum ctl_exit record_held_back(struct losses *l, const char *id, int64_t 
                             l->format >= 3 ? command_if_stock(sku->version, sku->received) : 0,
                         .stock_count = {.sku = str_from(id),
                                         .reason = str_from(reason),
-                                        .counted = sku->available + sku->reserved + sku->sold,
+                                        .counted = sku->received,
                                         .unshipped = -1}};
     rv = losses_submit(l, &c, &reply);
     if (rv == CTL_OK && reply.result != RESULT_OK &&
@@ -202,13 +206,21 @@ enum ctl_exit losses_settle_stock(struct losses *l)
 {
     json_t *value;
     const char *sku;
+    json_object_foreach(l->returned, sku, value) /* so far only the restocked ones */
+    {
+        losses_count(l->units, sku, json_integer_value(value));
+    }
     for (size_t i = 0; i < json_array_size(l->stock_changes); i++) {
         const json_t *change = json_array_get(l->stock_changes, i);
         const char *reason = losses_text(change, "reason");
+        sku = losses_text(change, "sku");
         if (strcmp(losses_text(change, "kind"), "refund") == 0) {
+            int64_t units = -losses_number(change, "change"); /* negative after a won dispute */
+            if (units > 0 && json_object_get(l->absent, losses_text(change, "order")) == NULL) {
+                losses_count(l->returned, sku, units);
+            }
             continue; /* these units were sold, and the refund has its own row */
         }
-        sku = losses_text(change, "sku");
         losses_count(l->units, sku, losses_number(change, "change"));
         count_held_back(l, sku, change);
         losses_add(l, "stock_change", sku, LOSS_NONE,
