@@ -26,6 +26,7 @@
 
 #define BATCHES_MAX 128
 #define SEED_SIZE   3072
+#define STRAYS_MAX  256
 
 #define X64 "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
 
@@ -73,6 +74,9 @@ struct run {
     struct batch_builder batch;
     uint8_t kinds[BATCH_COMMANDS_MAX]; /* of the commands in the batch */
     bool in_form_5[BATCH_COMMANDS_MAX];
+    bool is_stray[BATCH_COMMANDS_MAX]; /* a payment whose scope is not "pay" */
+    uint64_t strays[STRAYS_MAX];       /* the newest orders that accepted one */
+    uint32_t strays_count;
     size_t last_size;       /* of the command in `encoded`; 0: there is none */
     uint64_t index, format; /* format: in force before the batch */
     int64_t time_ms;
@@ -94,6 +98,9 @@ static void check_reply(void *ctx, uint32_t position, const struct reply *reply)
     if (reply->result == RESULT_OK) {
         succeeded[r->format] |= 1ull << r->kinds[position];
         succeeded_in_form_5 |= (uint64_t)r->in_form_5[position] << r->kinds[position];
+        if (r->is_stray[position]) {
+            r->strays[r->strays_count++ % STRAYS_MAX] = reply->order;
+        }
     }
 }
 
@@ -155,8 +162,11 @@ static void add(struct run *r, const void *data, size_t size)
     }
     r->kinds[r->batch.count - 1] = command_kind_of(data, size);
     struct command c;
-    r->in_form_5[r->batch.count - 1] =
-        r->format >= 5 && command_decode(&c, data, size) == 0 && command_format(&c) == 5;
+    CHECK(command_decode(&c, data, size) == 0);
+    r->in_form_5[r->batch.count - 1] = r->format >= 5 && command_format(&c) == 5;
+    r->is_stray[r->batch.count - 1] =
+        (c.kind == COMMAND_PAYMENT_APPLY || c.kind == COMMAND_PAYMENT_REPORT) &&
+        !str_equal(c.scope, STR_LITERAL("pay"));
 }
 
 /* As a node does, which takes no command before its format is in force. command_is_admissible is not asked: the log may
@@ -187,6 +197,18 @@ static struct generator *current_generator(struct run *r)
     return &r->generator;
 }
 
+/* The script keeps a row for every order, but some rows cannot name a payment. A cluster without a database has no rows, and lists
+ * a repeated payment of a forgotten order as one to return. And the engine looks for a row's payment in the scope "pay". */
+static bool can_recall_payment(const struct run *r, uint64_t order)
+{
+    for (uint32_t i = 0; i < r->strays_count && i < STRAYS_MAX; i++) {
+        if (r->strays[i] == order) {
+            return false;
+        }
+    }
+    return !engine_may_have_forgotten(r->engine, order);
+}
+
 /* Submits a step of the default mix, or one command of the kind that the next byte names. */
 static void submit_step(struct run *r, bool of_mix)
 {
@@ -200,6 +222,10 @@ static void submit_step(struct run *r, bool of_mix)
                           commands);
     }
     for (uint32_t i = 0; i < count; i++) {
+        struct order_view *row = &commands[i].order_recall.order;
+        if (commands[i].kind == COMMAND_ORDER_RECALL && !can_recall_payment(r, row->id)) {
+            row->payment = STR_LITERAL("");
+        }
         submit(r, &commands[i]);
     }
 }
