@@ -380,6 +380,23 @@ static void test_exchange_leaves_the_units_of_the_next_sale(void **state)
     }
 }
 
+static void test_exchange_leaves_the_units_of_a_larger_request(void **state)
+{
+    (void)state;
+    for (uint32_t wanted = 2; wanted <= 3; wanted++) {
+        struct command_sale d = usual_sale("s");
+        begin(16);
+        put(&d);
+        deliver("A", 1);
+        deliver("B", 2);
+        uint64_t id = buy("u:ann", units(1, "A"), nothing);
+        reserve("u:cy", units(1, "B"));
+        enter("u:bob", "s", units(wanted, "B")); /* three can never be filled */
+        exchange("u:ann", id, units(1, "B"), nothing);
+        expect(ORDER_DIRECT, wanted == 2 ? RULE(ORDER_EXCHANGE) : 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -392,6 +409,7 @@ int main(void)
         cmocka_unit_test(test_waived_units_refund_nothing),
         cmocka_unit_test(test_nobody_passes_an_entry_that_fits),
         cmocka_unit_test(test_exchange_leaves_the_units_of_the_next_sale),
+        cmocka_unit_test(test_exchange_leaves_the_units_of_a_larger_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -134,8 +134,9 @@ static bool has_room_for_orders(const struct engine *e)
     struct limit_use uses[LIMITS_COUNT];
     engine_read_limits(e, uses);
     for (const struct limit_use *u = uses; u < uses + LIMITS_COUNT; u++) {
-        if ((u->limit == LIMIT_ORDERS || u->limit == LIMIT_EVENTS) &&
-            u->level == LIMIT_LEVEL_REACHED) {
+        /* Without a database, the level counts orders that are about to be forgotten as room. */
+        if ((u->limit == LIMIT_ORDERS && u->used >= u->max) ||
+            (u->limit == LIMIT_EVENTS && u->level == LIMIT_LEVEL_REACHED)) {
             return false;
         }
     }

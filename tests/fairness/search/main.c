@@ -3,7 +3,7 @@
  *     fairness-search [--seed N] [--count N] [--format N] [--features MASK] [--show RULE] [--mixed 1]
  *
  * Each seed uses a random subset of the generator's features, or those of --features. The run fails, and prints a shrunk script,
- * if a violation is none of the format's known faults. From 1,000 seeds on, it also fails unless it finds each of these that is not rare.
+ * if a violation is none of the format's known faults. From 2,000 seeds on, it also fails unless it finds each of these that is not rare.
  * --show prints the shrunk script of every violation of one rule. --mixed adds the generator's default mix and tiny limits, which
  * can use any feature. */
 #include <inttypes.h>
@@ -13,8 +13,9 @@
 #include "engine/state/status.h"
 #include "proto/format.h"
 #include "tests/fairness/search/run.h"
+#include "tests/unit/rounds.h"
 
-#define COUNT_COMPLETE 1000 /* seeds */
+#define COUNT_COMPLETE 2000 /* seeds */
 
 /* How the formats before FAIRNESS_FORMAT break the rules. */
 static const struct fault {
@@ -170,7 +171,8 @@ static bool parse_option(struct search *s, const char *name, const char *text)
 
 int main(int argc, char **argv)
 {
-    struct search s = {.run = {.seed = 1, .format = FORMAT_NEWEST}, .count = COUNT_COMPLETE};
+    struct search s = {.run = {.seed = 1, .format = FORMAT_NEWEST},
+                       .count = (uint64_t)rounds_of(COUNT_COMPLETE)};
     for (int i = 1; i < argc; i += 2) {
         if (i + 1 == argc || !parse_option(&s, argv[i], argv[i + 1])) {
             fprintf(stderr, "usage: fairness-search [--seed N] [--count N] [--format N] "
