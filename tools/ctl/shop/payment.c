@@ -85,7 +85,8 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
     struct reply reply;
     enum ctl_exit rv =
         ctl_resolve_time(ctl, ctl_value(ctl, "as-of"), &command.payment_refunded.as_of_ms);
-    if (rv == CTL_OK && command.payment_refunded.as_of_ms > clock_wall_ms() + CLOCK_DIFFERENCE_MS) {
+    int64_t now_ms = ctl->now_ms != 0 ? ctl->now_ms : clock_wall_ms(); /* the cluster's, if known */
+    if (rv == CTL_OK && command.payment_refunded.as_of_ms > now_ms + CLOCK_DIFFERENCE_MS) {
         return ctl_usage(ctl, "--as-of must not be in the future, because holdfast would ignore "
                               "the platform's reports until then");
     }
