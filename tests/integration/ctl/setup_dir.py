@@ -158,8 +158,9 @@ class OneHost(Case):
         # Without its data, the host never gets the permission to found a cluster again.
         shutil.rmtree(self.dir / "data")
         for _ in range(2):
-            done = self.setup(*ONE)
+            done = self.setup(*ONE, "--listen-admin", "127.0.0.1:8181")
             self.assertEqual(done.returncode, 1)
+            self.assertNotIn("restart it", done.stderr)
             self.assertIn("is missing. setup did not start", done.stderr)
             self.assertEqual(list((self.dir / "data").iterdir()), [])
 

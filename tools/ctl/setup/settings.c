@@ -60,6 +60,13 @@ static json_t *read_options(const struct setup *s, const char *file)
     return parse_options(&content);
 }
 
+static json_t *generate_options(const struct setup *s, const char *file)
+{
+    struct text generated = TEXT_INIT;
+    config_generate(s, file, &generated);
+    return parse_options(&generated);
+}
+
 bool files_read_option(const struct setup *s, const char *file, const char *option, char *value,
                        size_t size)
 {
@@ -98,9 +105,7 @@ void files_append_edits(const struct setup *s, const char *file, struct text *na
     /* These differ between hosts, or a bundle takes them from the file. */
     static const char ignored[] =
         " cluster-id data-dir drain-delay member nodes postgres-url workers ";
-    struct text generated = TEXT_INIT;
-    config_generate(s, file, &generated);
-    json_t *expected = parse_options(&generated), *actual = read_options(s, file), *value;
+    json_t *expected = generate_options(s, file), *actual = read_options(s, file), *value;
     const char *name;
     json_object_foreach(actual, name, value)
     {
@@ -218,13 +223,6 @@ bool settings_replace(const struct setup *s, const char *file, const char *optio
     good = good && files_rewrite(s, file, text_cstring(&content));
     text_close(&content);
     return good;
-}
-
-static json_t *generate_options(const struct setup *s, const char *file)
-{
-    struct text generated = TEXT_INIT;
-    config_generate(s, file, &generated);
-    return parse_options(&generated);
 }
 
 bool settings_merge(const struct setup *s, const char *file, struct text *content,

@@ -185,7 +185,8 @@ static const char *find_action(const struct setup *s, enum service_kind kind)
 
 void units_describe_restart(struct setup *s, struct text *t)
 {
-    for (enum service_kind kind = 0; kind < SERVICES; kind++) {
+    /* If data-dir was changed but the data was not moved yet, the node would start empty. */
+    for (enum service_kind kind = 0; kind < SERVICES && !steps_data_is_lost(s); kind++) {
         const char *action = find_action(s, kind);
         if (action != NULL && s->uses_systemd) {
             text_appendf(t, "%s%s %s", t->len > 0 ? ", " : "", action, services[kind].unit);
