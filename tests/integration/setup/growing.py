@@ -9,7 +9,7 @@ import sys
 import harness  # noqa: F401
 from built_package import ROOT, run_with_package
 from installation import disaster, upkeep
-from installation.shop import Buyers, Shop, expect
+from installation.shop import Buyers, Shop, ctl, expect
 from page_reader import DOMAIN, Reader
 
 BACKUP = "/mnt/backup"
@@ -37,7 +37,7 @@ def test(folder, package):
     shop = Shop.after_setup(reader)
     with Buyers(shop, reader.nodes[:1]) as buyers:
         reader.follow_page(ROOT / "docs/operations/growing.md", after_each=lambda: buyers.wait_for(5))
-        roles = [member["role"] for member in disaster.ctl(reader, "member list")]
+        roles = [member["role"] for member in ctl(reader, "member list")]
         expect(roles == ["voter"] * 3, roles)
         buyers.gateways = reader.nodes
         buyers.wait_for(20)

@@ -1,25 +1,23 @@
-"""Destroys an installation with its database, and carries out docs/operations/backup-and-restore.md on new hosts.
+"""Destroys an installation with its database in a rush, and carries out docs/operations/backup-and-restore.md on new hosts.
 
 The new hosts have other addresses, and get only what the page lists under "What you need".
 """
-import json
 import re
 import shutil
 
 from built_package import ROOT
-from installation.shop import SALE, expect, query
+from clients.times import unix_time
+from installation import crowd
+from installation.shop import SALE, SKU, ctl, expect, query
 from page_reader import Reader
 
 PAGE = ROOT / "docs/operations/backup-and-restore.md"
 NEW_NODES, NEW_DATABASE = ("10.0.0.11", "10.0.0.12", "10.0.0.13"), "10.0.0.19"
 BACKUP = "/var/lib/holdfast-backup"
+UNITS = 60  # for the rush
 # The conditions of the page's steps.
 HAS_ADDRESSES, HAS_GROWN = "If the configuration has IP addresses", "If you had [grown"
 HAS_DATABASE_HOST, HAS_SEVERAL_HOSTS = "If PostgreSQL had a host of its own", "**3.** If there are several hosts"
-
-
-def ctl(reader, words):
-    return json.loads(reader.output(f"holdfastctl {words} -o json 2>/dev/null"))
 
 
 def take_next_dump(reader, backup):
@@ -32,11 +30,12 @@ def take_next_dump(reader, backup):
 
 
 def read_state(reader):
-    """The orders and the stock in the cluster, and the orders in PostgreSQL, which the audit waits for."""
+    """The shop's orders and stock in the cluster, and its orders in PostgreSQL, which the audit waits for."""
     return reader.output(f"""
         holdfastctl audit > /dev/null
         holdfastctl order list --sale {SALE} --all -o json
-        holdfastctl sku list -o plain""") + query(reader, "SELECT id, status FROM holdfast.orders ORDER BY id")
+        holdfastctl sku list -o plain | grep -F {SKU}""") + query(
+        reader, f"SELECT id, status FROM holdfast.orders WHERE sale_id = '{SALE}' ORDER BY id")
 
 
 def wait_for_backup(reader, backup):
@@ -87,6 +86,41 @@ def steps_in_order(backup):
     return re.sub(r"^holdfastctl (recover .*|cluster resume)$", r"\g<0> --yes", steps, flags=re.MULTILINE)
 
 
+def lose_in_a_rush(old, buyers, backup):
+    """The last copy of the backup has unpaid orders and lacks later ones. Buyers keep coming while the hosts fail."""
+    buyers.wave()
+    keep_copies(old, backup, old.folder / "safe")
+    buyers.wave()
+    for host in filter(None, (*old.nodes, old.database)):
+        buyers.tickets.release(crowd.WAVE // 2)
+        host.destroy()
+    buyers.tickets.release(2 * UNITS)
+
+
+def restore(old, buyers, skipped, backup):
+    """Follows the page, whose step 4 has no block of commands. Returns the reader of the new hosts."""
+    new = buyers.reader = Reader(old.folder, old.package, NEW_NODES[:len(old.nodes)], NEW_DATABASE if old.database else "")
+    bring_copies(new, backup, old.folder / "safe")
+    page = old.folder / PAGE.name
+    page.write_text(steps_in_order(backup), encoding="utf-8")
+    has_old_addresses = HAS_ADDRESSES not in skipped
+
+    def after_each():
+        nonlocal has_old_addresses
+        if summary := re.search(r"holdfast cannot know of orders after (\S+)\.", new.printed):
+            met = buyers.settle(unix_time(summary[1]))
+            print(f"step 4 met {dict(met)}", flush=True)
+            expect(met["unknown"], "no order was lost")
+        elif has_old_addresses:
+            has_old_addresses = False
+            new.do(new.nodes[:1], f"holdfastctl recover {backup} --yes", status=1)
+            expect("which is not this host" in new.printed, new.printed)
+
+    new.follow_page(page, skipped, after_each)
+    expect("accepts orders again" in new.audit, f"the hold ended before the page's last step:\n{new.audit}")
+    return new
+
+
 def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     """skipped: the conditions that do not hold for this installation. Returns the reader of the new hosts."""
     export_configuration(old)
@@ -95,28 +129,26 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     in_log = shop.sell(old, "late")
     before = read_state(old)
     expect(all(order in before for order in shop.orders.values()), f"orders are missing:\n{before}")
-    keep_copies(old, backup, old.folder / "safe")
-    shop.order(old.nodes[0], "after-the-copy")
-    lost = shop.orders.pop("after-the-copy")
-    for host in filter(None, (*old.nodes, old.database)):
-        host.destroy()
-
-    new = Reader(old.folder, old.package, NEW_NODES[:len(old.nodes)], NEW_DATABASE if old.database else "")
-    bring_copies(new, backup, old.folder / "safe")
-    page = old.folder / PAGE.name
-    page.write_text(steps_in_order(backup), encoding="utf-8")
-    new.follow_page(page, skipped)
-    expect("accepts orders again" in new.audit, f"the hold ended before the page's last step:\n{new.audit}")
+    old.output(f"""holdfastctl sku put {crowd.SKU}
+        holdfastctl sale put {crowd.SALE} --currency EUR --opens now --closes +24h --offer {crowd.SKU}={crowd.PRICE} \\
+            --payment-timeout 2h""")
+    buyers = crowd.Crowd(shop, old)
+    buyers.receive(UNITS)
+    with buyers.rush():
+        lose_in_a_rush(old, buyers, backup)
+        new = restore(old, buyers, skipped, backup)
+    buyers.check()
     after = read_state(new)
     expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
     shop.wait_until_ready(new.nodes)
     for user, order in (in_dump | in_log).items():
         expect(shop.order(new.nodes[-1], user) == order, f"a retry by {user} placed a second order")
-    expect(lost not in shop.sell(new, "new").values(), "the id of a lost order was used again")
+    expect(not buyers.excused & set(shop.sell(new, "new").values()), "the id of a lost order was used again")
     new.output(f"holdfastctl order pay {in_log['late-0']}")
     shop.wait_for_event("order.paid", in_log["late-0"])
     shop.wait_for_event("order.paid", in_log["late-1"], times=2)
-    expect(all(len(set(ids)) == 1 for ids in shop.events.values()), f"an event came with two IDs: {shop.events}")
+    events = {event: ids for event, ids in shop.events.items() if event[1] in shop.orders.values()}
+    expect(all(len(set(ids)) == 1 for ids in events.values()), f"an event came with two IDs: {events}")
     check_new_backup(new, backup)
     new.wait_for("holdfastctl status")
     shop.check_orders(new)

@@ -24,6 +24,10 @@ def expect(condition, message):
         raise Failure(message)
 
 
+def ctl(reader, words):
+    return json.loads(reader.output(f"holdfastctl {words} -o json 2>/dev/null"))
+
+
 class Shop(WebhookServer):
     """The back end: it orders with its API key, and receives webhooks."""
 
@@ -64,10 +68,10 @@ class Shop(WebhookServer):
         expect(wait_until(lambda: len(self.events.get((kind, order), [])) >= times),
                f"{kind} of {order} was not delivered {times} times: {list(self.events)[-20:]}")
 
-    def call(self, host, method, path, body=None, headers=None):
+    def call(self, host, method, path, body=None, headers=None, timeout_s=60):
         """Returns the status and the body."""
         with contextlib.closing(http.client.HTTPConnection(self.domain or host.address)) as connection:
-            connection.sock = socket.create_connection((host.address, 443 if self.tls else 8080), timeout=60)
+            connection.sock = socket.create_connection((host.address, 443 if self.tls else 8080), timeout=timeout_s)
             if self.tls:
                 connection.sock = self.tls.wrap_socket(connection.sock, server_hostname=self.domain)
             connection.request(method, path, body, {"Authorization": f"Bearer {self.api_key}", **(headers or {})})
