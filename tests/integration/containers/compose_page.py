@@ -77,6 +77,8 @@ class Installation:
     def check_copy(self) -> None:
         self.shop.wait_for_backup()
         self.reader.follow("Copy the backup", FOLDER)
+        for name in ("backup.tar", "config.tar"):
+            assert (self.reader.home / name).stat().st_mode & 0o777 == 0o600, name
         self.reader.do("""tar -tf ~/config.tar ./root.key
             docker compose exec -T holdfast sh -ec 'mkdir /tmp/copy; tar -C /tmp/copy -x; holdfastctl backup verify /tmp/copy' \\
                 < ~/backup.tar""", FOLDER)
@@ -88,6 +90,15 @@ class Installation:
         self.reader.do("docker compose down", FOLDER)
         self.reader.follow("Start", FOLDER)
         assert self.holdfast().sandbox.address != running.sandbox.address and self.configuration() == before
+        self.shop.sell()
+
+    def check_corrected_domain(self) -> None:
+        command = self.compose.services["setup"]["command"]
+        command[command.index("--domain=localhost:8443")] = "--domain=shop.example:8443"
+        self.reader.do("docker compose down", FOLDER)
+        self.reader.follow("Start", FOLDER)
+        self.shop.domain = "shop.example"
+        self.shop.tls.load_verify_locations(cadata=self.holdfast().output("cat", "/etc/holdfast/self-signed.crt"))
         self.shop.sell()
 
     def check_power_failure(self) -> None:
@@ -108,7 +119,8 @@ class Installation:
         assert not self.holdfast().is_running()
 
     def restore(self) -> None:
-        self.shop.check_hold(self.reader.follow("Restore", FOLDER))
+        self.reader.follow("Restore", FOLDER)
+        self.shop.check_hold()
         self.reader.follow("Resume selling", FOLDER)
         self.shop.sell()
         self.shop.check()

@@ -102,7 +102,8 @@ class Installation:
         old = [self.kubelet.containers[name] for name in pods]
         if claims:
             self.do("kubectl delete --wait=false pvc " + " ".join(f"data-{name}" for name in pods))
-        self.do("kubectl delete pod " + " ".join(pods))
+        # kubectl 1.34 can wait forever for a pod that has been created again under the same name.
+        self.do("kubectl delete --wait=false pod " + " ".join(pods))
         self.wait("new pods", lambda: all(self.kubelet.containers.get(name) not in (None, *old)
                                           for name in pods if name in NODES))
 
@@ -122,6 +123,8 @@ class Installation:
 
     def check_secrets(self) -> None:
         secrets = {file.name: file.read_text(encoding="utf-8").strip() for file in (self.folder / "secrets").iterdir()}
+        readable = {name for name in secrets if (self.folder / "secrets" / name).stat().st_mode & 0o077}
+        assert readable <= {".gitignore", "kustomization.yaml", "tls.crt"}, readable
         for component, expected in SECRETS.items():
             visible = self.kubelet.containers[self.pods(component)[0]].output("sh", "-c", "env; cat /etc/holdfast/*; true")
             assert {name for name, content in secrets.items() if content in visible} == expected, component
@@ -156,6 +159,7 @@ class Installation:
     def check_copy(self) -> None:
         self.shop.wait_for_backup()
         self.reader.follow("Copy the backup", self.folder)
+        assert (self.reader.home / "backup.tar").stat().st_mode & 0o777 == 0o600
         self.do("""kubectl exec -i deployment/holdfast-backup -- \\
             sh -ec 'mkdir /tmp/copy; tar -C /tmp/copy -x; holdfastctl backup verify /tmp/copy' < ~/backup.tar""")
 
@@ -189,9 +193,9 @@ class Installation:
         self.do("kubectl apply -k .")
         self.wait_until_nodes_wait()
         self.wait("no gateway is ready", lambda: all(service != "holdfast-gateway" for service, _, _ in self.kubelet.endpoints()))
-        printed = self.reader.follow("Restore", self.folder)
+        self.reader.follow("Restore", self.folder)
         self.wait_until_ready()
-        self.shop.check_hold(printed)
+        self.shop.check_hold()
         self.reader.follow("Resume selling", self.folder)
         self.shop.sell()
         self.shop.check()

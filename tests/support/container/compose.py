@@ -51,13 +51,14 @@ class Compose:
     def volume(self, name: str) -> pathlib.Path:
         return self.machine.folder / f"volume-{name}"
 
-    def create(self, name: str, command: list[str] | None = None, streams: list[int] | None = None) -> Container:
+    def create(self, name: str, command: list[str] | None = None, streams: list[int] | None = None,
+               directory: str = "/") -> Container:
         service = self.services[name]
         image = self.machine.image(service["image"].rsplit("/", 1)[-1].split(":")[0])
         spec = Spec([*image.config.get("Entrypoint", []), *(command or service.get("command") or image.config["Cmd"])],
                     service.get("environment", {}), [(None, path, False) for path in service.get("tmpfs", [])],
                     read_only=service.get("read_only", False), open_files=service.get("ulimits", {}).get("nofile", 0),
-                    memory_bytes=int(service.get("mem_limit", "0g").removesuffix("g")) << 30)
+                    memory_bytes=int(service.get("mem_limit", "0g").removesuffix("g")) << 30, directory=directory)
         for volume, target, *mode in (entry.split(":") for entry in service["volumes"]):
             if volume.startswith("./"):
                 spec.mounts.append((self.folder / volume, target, mode == ["ro"]))
@@ -117,8 +118,8 @@ class Compose:
                 self.start(name)
             case ["compose", "exec", "-T", name, *command] | ["compose", "exec", name, *command]:
                 return subprocess.run(self.containers[name].inside(command), check=False, **stdio).returncode
-            case ["compose", "run", "--rm", "--no-deps", name, *command]:
-                return self.create(name, command, streams).process.wait()
+            case ["compose", "run", "--rm", "--no-deps", "--workdir", directory, name, *command]:
+                return self.create(name, command, streams, directory).process.wait()
             case _:
                 raise NotImplementedError(arguments)
         return 0

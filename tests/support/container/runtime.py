@@ -149,6 +149,7 @@ class Spec:
     read_only: bool = False
     memory_bytes: int = 0
     open_files: int = 0
+    directory: str = "/"
 
 
 class Container:
@@ -164,7 +165,7 @@ class Container:
             self.group.mkdir()
             limit_file(self.group).write_text(str(spec.memory_bytes), encoding="utf-8")
             self.prefix += ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', str(self.group)]
-        start = shlex.join(["unshare", "--root=root", *self._as_user(spec.command)])
+        start = shlex.join(["unshare", "--root=root", f"--wd={spec.directory}", *self._as_user(spec.command)])
         with (self.folder / "log").open("w", encoding="utf-8") as log:
             stdin, stdout, stderr = streams or (subprocess.DEVNULL, log, log)
             self.process = subprocess.Popen(

@@ -3,7 +3,6 @@ import http.client
 import http.server
 import itertools
 import json
-import re
 import socket
 import ssl
 import threading
@@ -72,9 +71,13 @@ class Shop:
         for earlier in self.paid:
             assert json.loads(self.ctl("order", "get", earlier, "-o", "json"))["status"] == "paid"
 
-    def check_hold(self, printed: str) -> None:
-        """`persist adopt` has printed this, and must not have resumed selling."""
-        assert re.findall(r"^SELLING +(yes|no)$", printed, re.MULTILINE)[0] == "no", printed
+    def check_hold(self) -> None:
+        """A restore must not have resumed selling."""
+        def is_refused() -> bool:
+            status, answer = self.order("too-early")
+            assert status in (503, 504), (status, answer)
+            return answer["code"] == "ON_HOLD"
+        wait_for("the gateway reports the hold", is_refused)
 
     def status(self) -> dict:
         return json.loads(self.node().run("holdfastctl", "status", "-o", "json").stdout or "{}")
