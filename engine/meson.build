@@ -1,11 +1,11 @@
 # tests/unit/engine builds them once more, with tables of its own
 engine_sources = files(
   'store/due_heap.c', 'store/hash.c', 'store/map.c', 'store/memory.c', 'store/rank_tree.c', 'store/table.c',
-  'state/event_kind.c', 'state/index.c', 'state/layout.c', 'state/state.c', 'state/status.c',
+  'state/event_kind.c', 'state/index.c', 'state/layout.c', 'state/state.c', 'state/status.c', 'state/waiting.c',
   'sales/denial.c', 'sales/draw.c', 'sales/eligibility.c', 'sales/entry.c', 'sales/line.c', 'sales/line_check.c',
   'sales/parts.c', 'sales/rehearsal.c', 'sales/sale.c', 'sales/sale_command.c', 'sales/sale_history.c', 'sales/sale_page.c',
-  'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/turns.c',
-  'sales/turns_run.c', 'sales/user.c',
+  'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/turn.c',
+  'sales/turn_older.c', 'sales/turns.c', 'sales/turns_run.c', 'sales/user.c',
   'orders/fingerprint.c', 'orders/idempotency.c', 'orders/order.c', 'orders/order_archive.c', 'orders/order_details.c',
   'orders/order_place.c', 'orders/order_recall.c', 'orders/order_refund.c', 'orders/order_replace.c',
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',

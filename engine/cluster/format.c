@@ -3,10 +3,11 @@
 
 #include "engine/event_queue.h"
 #include "engine/payments/payment_part.h"
+#include "engine/sales/turns.h"
 #include "proto/format.h"
 
 /* One entry, whatever the size of the state: the tables of the new format are there, and empty. Format 3 tells of
- * what older ones kept to themselves. */
+ * what older ones kept to themselves, and format 6 looks at all waiting lines again. */
 enum result format_raise(struct engine *e, const struct command *c, struct reply *r)
 {
     (void)r;
@@ -24,6 +25,9 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
     if (to_3) {
         s->format_2_index = format_in_force(e, 2) ? s->format_index : e->root->index;
         s->event_oldest = e->root->event_first;
+    }
+    if (c->format_raise.format >= 6 && !format_in_force(e, 6)) {
+        turns_change_rules(e);
     }
     e->root->format = c->format_raise.format;
     s->format_index = e->root->index;

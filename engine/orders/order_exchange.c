@@ -168,31 +168,80 @@ static bool has_same_units(const struct order_request *q)
     return same;
 }
 
-/* What order lines cost at the sale's present prices; -1: not all of them are on offer. */
-static int64_t price_today(const struct engine *e, uint32_t sale, const struct order_line *lines,
-                           uint32_t count)
+/* Since format 6, an order line that does not grow stays out of the comparison of prices, and keeps its own. */
+static uint32_t units_staying(const struct engine *e, const struct order_request *q, uint32_t sku)
 {
-    int64_t price = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct offer *offer = sale_offer(e, sale, lines[i].sku);
-        if (offer == NULL && lines[i].quantity > 0) {
-            return -1;
+    const struct order_line *held = format_in_force(e, 6) ? held_line(q, sku) : NULL;
+    for (uint32_t i = 0; held != NULL && i < q->count; i++) {
+        if (q->line[i].sku == sku && q->line[i].quantity <= held->quantity) {
+            return q->line[i].quantity;
         }
-        price += offer != NULL ? offer->unit_price * (int64_t)lines[i].quantity : 0;
     }
-    return price;
+    return 0;
+}
+
+/* The units of one of the two orders that do not stay. */
+struct side {
+    uint32_t units;
+    int64_t price;
+    int64_t price_today; /* at the sale's present prices */
+    bool is_on_offer;
+};
+
+static struct side sum_side(const struct engine *e, const struct order_request *q,
+                            const struct order_line *lines, uint32_t count)
+{
+    struct side side = {.is_on_offer = true};
+    for (const struct order_line *l = lines; l < lines + count; l++) {
+        const struct offer *offer = sale_offer(e, q->sale, l->sku);
+        uint32_t units = l->quantity - units_staying(e, q, l->sku);
+        side.units += units;
+        side.price += l->unit_price * (int64_t)units;
+        side.price_today += offer != NULL ? offer->unit_price * (int64_t)units : 0;
+        side.is_on_offer = side.is_on_offer && (offer != NULL || units == 0);
+    }
+    return side;
+}
+
+/* Counts the parts, so that a pack of three is three units. */
+static bool gains_units(const struct engine *e, const struct order_request *q)
+{
+    struct demand d;
+    int64_t gain = 0;
+    order_request_demand(e, q, &d);
+    for (uint32_t i = 0; i < d.count; i++) {
+        gain += d.item[i].wanted - d.item[i].held;
+    }
+    return gain > 0;
 }
 
 /* In an even exchange the new units take over the price of the old ones, in proportion to their own. */
-static void take_over_prices(const struct engine *e, struct exchange *x, int64_t today)
+static void take_over_prices(const struct engine *e, struct order_request *q, struct side given)
 {
     __extension__ typedef __int128 wide;
-    struct order_request *q = &x->q;
     q->amount = 0;
     for (struct order_line *l = q->line; l < q->line + q->count; l++) {
-        wide price = (wide)sale_offer(e, q->sale, l->sku)->unit_price * x->held_price / today;
-        l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
+        if (units_staying(e, q, l->sku) == 0) {
+            wide price =
+                (wide)sale_offer(e, q->sale, l->sku)->unit_price * given.price / given.price_today;
+            l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
+        }
         q->amount += l->unit_price * (int64_t)l->quantity;
+    }
+}
+
+/* A buyer must not turn a rise in price into more units. */
+static void compare_prices(const struct engine *e, struct exchange *x)
+{
+    struct order_request *q = &x->q;
+    const struct side given = sum_side(e, q, q->held, q->held_count);
+    const struct side taken = sum_side(e, q, q->line, q->count);
+    bool profits = format_in_force(e, 6) && x->by_buyer && taken.price_today > given.price &&
+                   gains_units(e, q);
+    x->even = x->paid && taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
+              taken.price_today == given.price_today && !profits;
+    if (x->even && given.price_today > 0 && taken.price != given.price) {
+        take_over_prices(e, q, given);
     }
 }
 
@@ -220,6 +269,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     order_request_begin_instead(e, x->old, q);
     q->rest_of = x->old;
     q->keeps_deadline = true;
+    q->yields_to_entries = x->by_buyer && format_in_force(e, 6);
     if (q->held_units == 0) {
         return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
     }
@@ -235,11 +285,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     if (!x->handed_over && has_same_units(q)) {
         return refuse_exchange(e, x->old, EXCHANGE_NO_CHANGE, r);
     }
-    int64_t today = price_today(e, q->sale, q->line, q->count);
-    x->even = x->paid && today >= 0 && today == price_today(e, q->sale, q->held, q->held_count);
-    if (x->even && today > 0 && q->amount != x->held_price) {
-        take_over_prices(e, x, today);
-    }
+    compare_prices(e, x);
     if (x->paid && !x->command->order_exchange.restock) {
         set_gone_aside(e, x);
     }

@@ -70,7 +70,7 @@ void order_request_begin(struct order_request *q)
     }
     q->price = (struct command_price){false, 0};
     q->replaced = q->rest_of = q->held_count = q->held_orders = q->held_units = 0;
-    q->from_line = q->keeps_deadline = false;
+    q->from_line = q->keeps_deadline = q->yields_to_entries = false;
     q->key = (struct hash128){0};
     q->fingerprint = 0;
 }
@@ -117,7 +117,7 @@ static enum result check_sale(const struct engine *e, const struct order_request
         r->opens_ms = s->opens_ms;
         return RESULT_SALE_NOT_OPEN;
     }
-    if (s->allocation == ALLOCATION_DRAW && !draw_is_done(e, q->sale)) {
+    if (draw_is_pending(e, q->sale)) {
         r->opens_ms = sale_line_at(e, q->sale)->draws_ms;
         return RESULT_NOT_DRAWN;
     }
@@ -245,9 +245,22 @@ void order_request_demand(const struct engine *e, const struct order_request *q,
     }
 }
 
-static bool others_come_first(const struct engine *e, const struct order_request *q, uint32_t sku)
+/* The units of a part that this order can take. */
+static int64_t units_free(const struct engine *e, const struct order_request *q, uint32_t part,
+                          uint32_t allowance)
 {
-    return sku_at(e, sku)->waited != 0 && !q->from_line && turns_come_first(e, sku);
+    int64_t free = sku_at(e, part)->available + allowance;
+    if (free <= 0) {
+        return 0;
+    }
+    if (sku_at(e, part)->waited != 0 && !q->from_line) {
+        free = turns_leave(e, part, free);
+    }
+    if (q->yields_to_entries) {
+        int64_t spare = sku_at(e, part)->available + allowance - turn_units_awaited(e, part);
+        free = spare < free ? spare : free;
+    }
+    return free > 0 ? free : 0;
 }
 
 /* The units that the replaced order holds are free for this one, also if they are missing, for then it is no worse than
@@ -255,9 +268,8 @@ static bool others_come_first(const struct engine *e, const struct order_request
 static bool is_short(const struct engine *e, const struct order_request *q,
                      const struct demand_item *item)
 {
-    int64_t left = sku_at(e, item->sku)->available + item->held - item->wanted;
     return item->wanted > item->held &&
-           (left < -(int64_t)item->allowance || others_come_first(e, q, item->sku));
+           item->wanted - item->held > units_free(e, q, item->sku, item->allowance);
 }
 
 /* How many units of an order line's SKU can still be ordered, if nothing else is. */
@@ -267,10 +279,8 @@ static int64_t units_to_order(const struct engine *e, const struct order_request
     int64_t units = INT64_MAX;
     for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
         struct stock_part p = sku_part(e, q->line[line].sku, i);
-        int64_t free = others_come_first(e, q, p.sku)
-                           ? 0
-                           : sku_at(e, p.sku)->available + part_allowance(p, q->allowance[line]);
-        int64_t made = part_makes(p, (free > 0 ? free : 0) + demand_item(d, p.sku)->held);
+        int64_t free = units_free(e, q, p.sku, part_allowance(p, q->allowance[line]));
+        int64_t made = part_makes(p, free + demand_item(d, p.sku)->held);
         units = made < units ? made : units;
     }
     return units;

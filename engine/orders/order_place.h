@@ -21,9 +21,10 @@ struct order_request {
     uint32_t replaced, held_count;
     uint32_t held_orders, held_units; /* of that, what counts against this user's limits */
     struct order_line held[ORDER_LINES_MAX];
-    uint32_t rest_of;    /* 0, or the order whose currency it keeps */
-    bool keeps_deadline; /* of the order that it replaces */
-    bool from_line;      /* an entry has its turn */
+    uint32_t rest_of;       /* 0, or the order whose currency it keeps */
+    bool keeps_deadline;    /* of the order that it replaces */
+    bool from_line;         /* an entry has its turn */
+    bool yields_to_entries; /* it takes no unit that an entry waits for, in whatever sale */
     struct str texts[ORDER_TEXT_COUNT];
     struct command_price price;
     struct hash128 key; /* zero: the order does not answer for a key */

@@ -114,7 +114,7 @@ static void rank_step(struct engine *e, uint32_t sale)
     }
     if (left > 0) {
         l->stage = DRAW_DONE;
-        sale_look(e, sale);
+        turns_note_draw(e, sale);
     }
 }
 

@@ -13,37 +13,13 @@
 
 #include "engine/sales/sale.h"
 #include "engine/sales/turns.h"
-#include "engine/state/derived.h"
-
-static void turns_insert(struct engine *e, uint32_t member, uint64_t rank)
-{
-    struct line_entry *x = line_entry_edit(e, member);
-    uint32_t sale = member_at(e, member)->sale;
-    x->rank = rank;
-    x->trees |= ENTRY_HAS_RANK;
-    struct stock_part wish = entry_wish(e, x);
-    rank_tree_insert(&e->turns, (struct rank_key){wish.sku, sale, rank, x->id, member},
-                     wish.quantity);
-    if (sku_at(e, wish.sku)->waited == 0) {
-        sku_edit(e, wish.sku)->waited = 1;
-    }
-    turns_look(e, wish.sku);
-}
+#include "engine/state/waiting.h"
 
 static void turns_remove(struct engine *e, uint32_t member)
 {
-    uint32_t sku = entry_wish(e, line_entry_at(e, member)).sku;
     line_entry_edit(e, member)->trees &= (uint8_t)~ENTRY_HAS_RANK;
-    rank_tree_remove(&e->turns, member);
-    uint32_t left = rank_tree_first(&e->turns, (struct rank_key){.sku = sku}, UINT32_MAX);
-    if (left == 0 || e->turns.nodes[left].key.sku != sku) {
-        turns_forget(e, sku);
-    } else if (sale_settings_at(e, member_at(e, member)->sale)->line_hold_ms != 0) {
-        turns_look(e, sku); /* another entry may be the first now */
-    }
-    if (entry_hold_at(e, member)->state != HOLD_NONE) {
-        *entry_hold_edit(e, member) = (struct entry_hold){.state = HOLD_NONE};
-    }
+    waiting_remove(e, member);
+    turns_note_departure(e, member);
 }
 
 static void draw_remove(struct engine *e, uint32_t member)
@@ -54,7 +30,11 @@ static void draw_remove(struct engine *e, uint32_t member)
 
 void entry_set_rank(struct engine *e, uint32_t member, uint64_t rank)
 {
-    turns_insert(e, member, rank);
+    struct line_entry *x = line_entry_edit(e, member);
+    x->rank = rank;
+    x->trees |= ENTRY_HAS_RANK;
+    waiting_insert(e, member);
+    turns_wake(e, x->sku);
 }
 
 void entry_end(struct engine *e, uint32_t member, enum entry_state state)

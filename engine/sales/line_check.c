@@ -3,6 +3,7 @@
 
 #include "engine/sales/turns.h"
 #include "engine/state/derived.h"
+#include "engine/state/waiting.h"
 
 /* A node sums up its subtrees, and is where its key belongs. */
 static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t quantity)
@@ -32,11 +33,16 @@ static const char *check_entry(const struct engine *e, uint32_t member)
     if ((ranked && x->state != ENTRY_WAITING) || (x->state == ENTRY_WAITING && !ranked && !draws)) {
         return "an entry waits in no tree, or is in one and does not wait";
     }
-    if (ranked && (!node_is_right(&e->turns, member, entry_wish(e, x).quantity) ||
-                   e->turns.nodes[member].key.sku != entry_wish(e, x).sku ||
-                   e->turns.nodes[member].key.sale != m->sale ||
-                   e->turns.nodes[member].key.rank != x->rank)) {
+    if (ranked &&
+        (!node_is_right(&e->turns, member, x->quantity) ||
+         e->turns.nodes[member].key.sku != x->sku || e->turns.nodes[member].key.sale != m->sale ||
+         e->turns.nodes[member].key.rank != x->rank)) {
         return "the place of an entry in its line";
+    }
+    for (uint32_t i = 0; ranked && i < sku_parts_count(e, x->sku); i++) {
+        if (waiting_next_sku(e, sku_part(e, x->sku, i).sku, x->sku - 1) != x->sku) {
+            return "a part does not lead to an entry that waits for it";
+        }
     }
     if (draws &&
         (!node_is_right(&e->draws, member, x->quantity) ||
@@ -50,8 +56,10 @@ static const char *check_entry(const struct engine *e, uint32_t member)
 static const char *check_sku(const struct engine *e, uint32_t sku)
 {
     const struct sku_more *more = sku_more_at(e, sku);
-    uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku}, UINT32_MAX);
-    bool waited = slot != 0 && e->turns.nodes[slot].key.sku == sku;
+    bool waited = waiting_next_sale(e, sku, 0) != 0;
+    if (waited != (waiting_next_sku(e, sku, 0) != 0)) {
+        return "a part leads to a SKU that nobody waits for";
+    }
     if ((sku_at(e, sku)->waited != 0) != (more->has_turns != 0) ||
         (more->has_turns != 0 && !waited) ||
         (more->has_turns != 0) != (e->turns_due.place[sku] != 0)) {
@@ -59,9 +67,11 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
     }
     bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
     struct turn next = turns_find(e, sku);
+    bool is_recorded = format_in_force(e, 6)
+                           ? sku_kept_at(e, sku)->until_ms == next.kept_until_ms
+                           : entry_hold_at(e, next.kept_for)->state == HOLD_RUNNING;
     if (!due && next.kept_for != 0 &&
-        (entry_hold_at(e, next.kept_for)->state != HOLD_RUNNING ||
-         more->turns_ms > next.change_ms)) {
+        (!is_recorded || more->turns_ms > turns_change_ms(e, sku, next))) {
         return "units are kept for an entry, and nothing will end that";
     }
     return !due && next.member != 0 ? "units are free, and an entry waits that wants no more"

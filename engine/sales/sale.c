@@ -40,6 +40,17 @@ bool draw_is_done(const struct engine *e, uint32_t sale)
     return sale_line_at(e, sale)->stage == DRAW_DONE;
 }
 
+bool draw_is_pending(const struct engine *e, uint32_t sale)
+{
+    return sale_at(e, sale)->allocation == ALLOCATION_DRAW && !draw_is_done(e, sale);
+}
+
+bool sale_gives_turns(const struct engine *e, uint32_t sale)
+{
+    return sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_OPEN &&
+           !sale_is_draft(e, sale) && !draw_is_pending(e, sale);
+}
+
 bool sale_is_draft(const struct engine *e, uint32_t sale)
 {
     return sale_more_at(e, sale)->draft != 0;

@@ -12,10 +12,14 @@ static inline bool members_needed(const struct engine *e, const struct sale *s)
 /* Nobody enters or leaves the list any more. */
 bool draw_is_closed(const struct engine *e, uint32_t sale);
 bool draw_is_done(const struct engine *e, uint32_t sale);
+/* It is a draw, and not all its entries have ranks yet. */
+bool draw_is_pending(const struct engine *e, uint32_t sale);
 uint32_t sale_find(const struct engine *e, struct str id);
 enum sale_phase sale_phase_at(const struct sale *s, int64_t time_ms);
 /* Nobody can order in a draft, or get a right to: for them there is no such sale. */
 bool sale_is_draft(const struct engine *e, uint32_t sale);
+/* Whether its waiting entries can become orders now. */
+bool sale_gives_turns(const struct engine *e, uint32_t sale);
 /* Marks an answer about this sale whose witness is not for buyers. sale 0: it is about none. */
 void sale_hide_witness(const struct engine *e, uint32_t sale, struct reply *r);
 /* RESULT_OK, or the refusal of what a closed or paused sale does not do. */

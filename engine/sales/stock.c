@@ -44,8 +44,8 @@ static void move(struct engine *e, uint32_t slot, int64_t available, int64_t res
     if (available != 0) {
         stock_watch(e, slot);
     }
-    if (available > 0 && s->waited != 0) {
-        turns_note_return(e, slot);
+    if (s->waited != 0 && (available != 0 || reserved != 0)) {
+        turns_note_move(e, slot, available > 0);
     }
 }
 

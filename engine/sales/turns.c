@@ -1,83 +1,151 @@
 /* Turns: free units go to whoever waits for them, before they are on sale. docs/internals/adr/0053.
  *
- * After the commands of a batch, each SKU that is due is looked at: the first entry that wants no more
- * than what is free becomes an order, until nobody's wish fits or the batch has done its part. A SKU is
- * due when units of it came free, somebody entered, or a sale of it changed; and when a sale with
- * waiting entries opens or closes. When all those sales are over, `waited` of the SKU is 0 again: entries
- * that are left cost the next sale nothing, until one of theirs goes on.
+ * A part is a SKU with stock of its own. After the commands of a batch, each part that is due is looked at: entries become
+ * orders until none fits or the batch has done its share. A part is due when its stock has changed, an entry has come or gone,
+ * or a sale of it has changed; when a sale with entries for it opens or closes; and when units are no longer kept.
  *
- * In a sale with line_hold_ms, units that are too few for the first entry are kept for it, and neither smaller entries nor direct
- * orders get them. When that time is up they pass, and units that come back later are kept again. Units are not kept if the
- * sale would close meanwhile.
- *
- * Here a SKU is one with stock of its own: an entry for a SKU with a part waits for that part.
+ * When all those sales are over, `waited` of the part is 0 again, so entries that are left cost the next sale nothing.
  *
  * Without room for the order and its events all turns wait: orders leave memory, and PostgreSQL catches
  * up, in batches that run turns again. */
 #include "engine/sales/turns.h"
 
 #include "engine/event_queue.h"
-#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/turn_older.h"
 #include "engine/state/derived.h"
+#include "engine/state/waiting.h"
 
-/* ---- which SKUs are due ---- */
+#define BELOW_ALL_STOCK (-(int64_t)UINT32_MAX) /* the largest oversell allowance */
 
-void turns_set_due(struct engine *e, uint32_t sku, int64_t at_ms)
+/* ---- which parts are due ---- */
+
+static void set_due(struct engine *e, uint32_t part, int64_t at_ms)
 {
-    const struct sku_more *old = sku_more_at(e, sku);
+    const struct sku_more *old = sku_more_at(e, part);
     if (old->has_turns == 0 || old->turns_ms != at_ms) {
-        struct sku_more *s = sku_more_edit(e, sku);
+        struct sku_more *s = sku_more_edit(e, part);
         s->has_turns = 1;
         s->turns_ms = at_ms;
-        due_heap_put(&e->turns_due, sku, at_ms);
+        due_heap_put(&e->turns_due, part, at_ms);
     }
 }
 
-void turns_look(struct engine *e, uint32_t sku)
+static void look(struct engine *e, uint32_t part)
 {
-    if (sku_at(e, sku)->waited != 0) {
-        turns_set_due(e, sku, e->root->time_ms);
+    if (sku_at(e, part)->waited != 0) {
+        set_due(e, part, e->root->time_ms);
     }
 }
 
-void turns_note_return(struct engine *e, uint32_t sku)
+static void record_kept(struct engine *e, uint32_t part, struct turn t)
 {
-    if (format_in_force(e, 5)) {
-        sku_more_edit(e, sku)->returns++;
+    const struct sku_kept kept = {sku_at(e, part)->available, t.kept_units, t.kept_until_ms};
+    if (memcmp(sku_kept_at(e, part), &kept, sizeof kept) != 0) {
+        *sku_kept_edit(e, part) = kept;
     }
-    turns_look(e, sku);
 }
 
 void turns_wake(struct engine *e, uint32_t sku)
 {
-    uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku}, UINT32_MAX);
-    if (slot != 0 && e->turns.nodes[slot].key.sku == sku && sku_at(e, sku)->waited == 0) {
-        sku_edit(e, sku)->waited = 1;
+    uint32_t count = format_in_force(e, 6) ? sku_parts_count(e, sku) : 1;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t part = sku_part(e, sku, i).sku;
+        if (sku_at(e, part)->waited == 0 && waiting_next_sku(e, part, 0) != 0) {
+            sku_edit(e, part)->waited = 1;
+            if (format_in_force(e, 6)) {
+                record_kept(e, part, (struct turn){.member = 0});
+            }
+        }
+        look(e, part);
     }
-    turns_look(e, sku);
+}
+
+static void forget(struct engine *e, uint32_t part)
+{
+    if (sku_at(e, part)->waited != 0) {
+        sku_edit(e, part)->waited = 0;
+    }
+    if (sku_more_at(e, part)->has_turns != 0) {
+        struct sku_more *s = sku_more_edit(e, part);
+        s->has_turns = 0;
+        s->turns_ms = 0;
+        due_heap_remove(&e->turns_due, part);
+    }
+}
+
+void turns_note_departure(struct engine *e, uint32_t member)
+{
+    uint32_t sku = line_entry_at(e, member)->sku;
+    bool keeps_units = sale_settings_at(e, member_at(e, member)->sale)->line_hold_ms != 0;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        uint32_t part = sku_part(e, sku, i).sku;
+        if (waiting_next_sku(e, part, 0) == 0) {
+            forget(e, part);
+        } else if (keeps_units) {
+            look(e, part); /* another entry may be the first now */
+        }
+    }
+    if (entry_hold_at(e, member)->state != HOLD_NONE) {
+        *entry_hold_edit(e, member) = (struct entry_hold){.state = HOLD_NONE};
+    }
+}
+
+/* Whether units are kept for a kit depends on the stock of all its parts. */
+static void look_around(struct engine *e, uint32_t part)
+{
+    for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
+        for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+            look(e, sku_part(e, sku, i).sku);
+        }
+    }
+}
+
+void turns_note_move(struct engine *e, uint32_t part, bool is_return)
+{
+    if (format_in_force(e, 6)) {
+        look_around(e, part);
+    } else if (is_return) {
+        if (format_in_force(e, 5)) {
+            sku_more_edit(e, part)->returns++;
+        }
+        look(e, part);
+    }
 }
 
 void sale_look(struct engine *e, uint32_t sale)
 {
     const struct sale *s = sale_at(e, sale);
     for (uint32_t i = 0; i < s->offers_count; i++) {
-        turns_wake(e, sku_part(e, s->offer_skus[i], 0).sku);
+        turns_wake(e, s->offer_skus[i]);
     }
 }
 
-void turns_forget(struct engine *e, uint32_t sku)
+void turns_note_draw(struct engine *e, uint32_t sale)
 {
-    if (sku_at(e, sku)->waited != 0) {
-        sku_edit(e, sku)->waited = 0;
+    const struct sale *s = sale_at(e, sale);
+    sale_look(e, sale);
+    if (!format_in_force(e, 6) || sale_settings_at(e, sale)->line_hold_ms == 0) {
+        return;
     }
-    if (sku_more_at(e, sku)->has_turns != 0) {
-        struct sku_more *s = sku_more_edit(e, sku);
-        s->has_turns = 0;
-        s->turns_ms = 0;
-        due_heap_remove(&e->turns_due, sku);
+    for (uint32_t offer = 0; offer < s->offers_count; offer++) {
+        for (uint32_t i = 0; i < sku_parts_count(e, s->offer_skus[offer]); i++) {
+            sku_kept_edit(e, sku_part(e, s->offer_skus[offer], i).sku)->available = BELOW_ALL_STOCK;
+        }
     }
 }
+
+void turns_change_rules(struct engine *e)
+{
+    for (uint32_t part = 1; part <= sku_used(e); part++) {
+        if (sku_at(e, part)->waited != 0) {
+            record_kept(e, part, turn_older_find(e, part));
+            look(e, part);
+        }
+    }
+}
+
+/* ---- looking ---- */
 
 int64_t turns_next_ms(const struct engine *e)
 {
@@ -85,131 +153,49 @@ int64_t turns_next_ms(const struct engine *e)
     return room ? due_heap_first_due(&e->turns_due) : INT64_MAX;
 }
 
-/* ---- whose turn it is ---- */
-
-/* The next sale with entries that wait for the SKU; 0: none. */
-static uint32_t next_sale(const struct engine *e, uint32_t sku, uint32_t sale)
+struct turn turns_find(const struct engine *e, uint32_t part)
 {
-    struct rank_key from = {.sku = sku, .sale = sale + 1};
-    uint32_t slot = rank_tree_first(&e->turns, from, UINT32_MAX);
-    return slot != 0 && e->turns.nodes[slot].key.sku == sku ? e->turns.nodes[slot].key.sale : 0;
-}
-
-/* The units that the entries of a sale can get. If several offers take from the SKU, the smallest allowance counts. */
-static int64_t free_for_sale(const struct engine *e, uint32_t sku, uint32_t sale)
-{
-    const struct sale *s = sale_at(e, sale);
-    const struct sku *k = sku_at(e, sku);
-    int64_t allowance = INT64_MAX;
-    for (uint32_t i = 0; k->available + k->oversell_allowance > 0 && i < s->offers_count; i++) {
-        struct stock_part p = sku_part(e, s->offer_skus[i], 0);
-        if (p.sku == sku && sku_parts_count(e, s->offer_skus[i]) == 1) {
-            uint32_t own =
-                part_allowance(p, offer_at(e, sale * SALE_OFFERS_MAX + i)->oversell_allowance);
-            allowance = own < allowance ? own : allowance;
-        }
-    }
-    return allowance != INT64_MAX ? k->available + allowance : 0;
-}
-
-/* The first entry of one sale that wants no more than so many units; 0: none. */
-static uint32_t first_of_sale(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units)
-{
-    uint32_t slot = rank_tree_first(&e->turns, (struct rank_key){.sku = sku, .sale = sale},
-                                    units < UINT32_MAX ? (uint32_t)units : UINT32_MAX);
-    const struct rank_key *key = &e->turns.nodes[slot].key;
-    return slot != 0 && key->sku == sku && key->sale == sale ? slot : 0;
-}
-
-/* Whether units that are kept for this entry now are kept for the full time. */
-static bool hold_begins(const struct engine *e, uint32_t sku, uint32_t member)
-{
-    const struct entry_hold *h = entry_hold_at(e, member);
-    return h->state == HOLD_NONE ||
-           (h->state == HOLD_LAPSED && h->returns != sku_more_at(e, sku)->returns);
-}
-
-/* Until when the free units are kept for the first entry of a sale; 0: they are not. */
-static int64_t kept_until(const struct engine *e, uint32_t sku, uint32_t sale, uint32_t first,
-                          int64_t free)
-{
-    int64_t now = e->root->time_ms, wanted = e->turns.nodes[first].quantity;
-    bool begins = hold_begins(e, sku, first);
-    if (wanted <= free || (!begins && entry_hold_at(e, first)->state == HOLD_LAPSED)) {
-        return 0;
-    }
-    int64_t until_ms = (begins ? now : entry_hold_at(e, first)->since_ms) +
-                       (int64_t)sale_settings_at(e, sale)->line_hold_ms;
-    return until_ms > now && until_ms < sale_at(e, sale)->closes_ms ? until_ms : 0;
-}
-
-struct turn turns_find(const struct engine *e, uint32_t sku)
-{
-    struct turn t = {.change_ms = INT64_MAX};
-    for (uint32_t sale = next_sale(e, sku, 0); sale != 0; sale = next_sale(e, sku, sale)) {
-        const struct sale *s = sale_at(e, sale);
-        enum sale_phase phase = sale_phase_at(s, e->root->time_ms);
-        if (phase == SALE_CLOSED) {
-            continue;
-        }
-        int64_t next_ms = e->root->time_ms < s->opens_ms ? s->opens_ms : s->closes_ms;
-        t.change_ms = next_ms < t.change_ms ? next_ms : t.change_ms;
-        if (phase != SALE_OPEN || sale_is_draft(e, sale) ||
-            (s->allocation == ALLOCATION_DRAW && !draw_is_done(e, sale))) {
-            continue; /* a change of the sale, or the end of the draw, looks again */
-        }
-        int64_t free = free_for_sale(e, sku, sale);
-        if (free <= 0) {
-            continue;
-        }
-        uint32_t first = sale_settings_at(e, sale)->line_hold_ms != 0
-                             ? first_of_sale(e, sku, sale, UINT32_MAX)
-                             : 0;
-        int64_t until_ms = first != 0 ? kept_until(e, sku, sale, first, free) : 0;
-        if (until_ms != 0) {
-            t.kept_for = first;
-            t.change_ms = until_ms < t.change_ms ? until_ms : t.change_ms;
-            return t;
-        }
-        t.member = first_of_sale(e, sku, sale, free);
-        if (t.member != 0) {
-            return t;
-        }
-    }
-    return t;
-}
-
-void turns_note_holds(struct engine *e, uint32_t sku, uint32_t kept_for)
-{
-    for (uint32_t sale = next_sale(e, sku, 0); format_in_force(e, 5) && sale != 0;
-         sale = next_sale(e, sku, sale)) {
-        uint32_t first = first_of_sale(e, sku, sale, UINT32_MAX);
-        const struct entry_hold *h = entry_hold_at(e, first);
-        if (first == kept_for && hold_begins(e, sku, first)) {
-            *entry_hold_edit(e, first) = (struct entry_hold){e->root->time_ms, 0, HOLD_RUNNING};
-        } else if (first != kept_for && h->state == HOLD_RUNNING) {
-            *entry_hold_edit(e, first) =
-                (struct entry_hold){h->since_ms, sku_more_at(e, sku)->returns, HOLD_LAPSED};
-        }
-    }
-}
-
-bool turns_come_first(const struct engine *e, uint32_t sku)
-{
-    struct turn t = turns_find(e, sku);
-    return t.member != 0 || t.kept_for != 0;
+    return format_in_force(e, 6) ? turn_find(e, part) : turn_older_find(e, part);
 }
 
 bool turns_are_owed(const struct engine *e, uint32_t sale)
 {
-    const struct sale *s = sale_at(e, sale);
-    for (uint32_t i = 0; i < s->offers_count; i++) {
-        uint32_t sku = sku_part(e, s->offer_skus[i], 0).sku;
-        int64_t free = free_for_sale(e, sku, sale);
-        if (free > 0 && first_of_sale(e, sku, sale, free) != 0 &&
-            turns_find(e, sku).kept_for == 0) {
-            return true;
+    return format_in_force(e, 6) ? turn_is_owed(e, sale) : turn_older_is_owed(e, sale);
+}
+
+int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
+{
+    /* Older formats keep all units, so later sales cannot matter meanwhile. */
+    bool keeps_all = t.kept_for != 0 && !format_in_force(e, 6);
+    uint32_t last_sale = keeps_all ? member_at(e, t.kept_for)->sale : UINT32_MAX;
+    int64_t change_ms = t.kept_for != 0 ? t.kept_until_ms : INT64_MAX;
+    for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0 && sale <= last_sale;) {
+        const struct sale *s = sale_at(e, sale);
+        int64_t next_ms = e->root->time_ms < s->opens_ms ? s->opens_ms : s->closes_ms;
+        if (sale_phase_at(s, e->root->time_ms) != SALE_CLOSED && next_ms < change_ms) {
+            change_ms = next_ms;
         }
     }
-    return false;
+    return change_ms;
+}
+
+void turns_rest(struct engine *e, uint32_t part, struct turn t)
+{
+    int64_t change_ms = turns_change_ms(e, part, t);
+    if (change_ms == INT64_MAX) {
+        forget(e, part);
+        return;
+    }
+    if (format_in_force(e, 6)) {
+        record_kept(e, part, t);
+    } else if (format_in_force(e, 5)) {
+        turn_older_note_holds(e, part, t.kept_for);
+    }
+    set_due(e, part, change_ms);
+}
+
+int64_t turns_leave(const struct engine *e, uint32_t part, int64_t free)
+{
+    struct turn t = turns_find(e, part);
+    return t.member == 0 && free > t.kept_units ? free - t.kept_units : 0;
 }

@@ -1,36 +1,36 @@
-/* turns: which waiting entry is served next. */
+/* turns: when the entries that wait for a part are looked at. turn.h decides whose turn it is then. */
 #ifndef ENGINE_TURNS_H
 #define ENGINE_TURNS_H
 
-#include "engine/state/state.h"
+#include "engine/sales/turn.h"
 
-/* Somebody may have a turn for units of this SKU, for something has changed. */
-void turns_look(struct engine *e, uint32_t sku);
-/* The same after a change of a sale, which may be going on again. */
+/* ---- what has changed ---- */
+
+/* An entry for this SKU may have its turn, even if its parts were forgotten. */
 void turns_wake(struct engine *e, uint32_t sku);
-/* Nobody waits for it whose sale goes on. */
-void turns_forget(struct engine *e, uint32_t sku);
-/* Whether a waiting entry wants no more of it than what is free, or the free units are kept for one: nobody else is served before. */
-bool turns_come_first(const struct engine *e, uint32_t sku);
-/* Whether free units are enough for an entry of this sale and are not kept for another, whatever the sale's phase. */
-bool turns_are_owed(const struct engine *e, uint32_t sale);
-/* When the next can have theirs; INT64_MAX: nobody, or there is no room for orders. */
-int64_t turns_next_ms(const struct engine *e);
-/* Entries that wait for its SKUs may have their turns. */
+/* A member's entry has left its queue. */
+void turns_note_departure(struct engine *e, uint32_t member);
+/* The stock of a part that entries wait for has changed. */
+void turns_note_move(struct engine *e, uint32_t part, bool is_return);
+/* The sale has changed, and may give turns again. */
 void sale_look(struct engine *e, uint32_t sale);
-/* Schedules the next look at the entries that wait for this SKU. */
-void turns_set_due(struct engine *e, uint32_t sku, int64_t at_ms);
-/* Units have come free of a SKU that entries wait for. */
-void turns_note_return(struct engine *e, uint32_t sku);
+/* The same when its draw is done. All its free units count as having just come back. */
+void turns_note_draw(struct engine *e, uint32_t sale);
+/* The rules of format 6 are about to apply. A hold that is running continues if they allow it. */
+void turns_change_rules(struct engine *e);
 
-struct turn {
-    uint32_t member;   /* whose turn it is; 0: nobody's */
-    uint32_t kept_for; /* else the member for whom the free units are kept; 0: they are on sale */
-    /* If it is nobody's turn: when that may change by itself. INT64_MAX: all sales with entries are over. */
-    int64_t change_ms;
-};
-struct turn turns_find(const struct engine *e, uint32_t sku);
-/* It is nobody's turn: notes from when units are kept, and for whom that time is up. */
-void turns_note_holds(struct engine *e, uint32_t sku, uint32_t kept_for);
+/* ---- looking ---- */
+
+/* When the next part is due; INT64_MAX: none is, or there is no room for orders. */
+int64_t turns_next_ms(const struct engine *e);
+/* turn_find or turn_is_owed, by the rules of the format in force. */
+struct turn turns_find(const struct engine *e, uint32_t part);
+bool turns_are_owed(const struct engine *e, uint32_t sale);
+/* When the result of turns_find may change by itself. INT64_MAX: all sales with entries for the part are over. */
+int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t);
+/* It is nobody's turn: records what is kept, and schedules the next look. */
+void turns_rest(struct engine *e, uint32_t part, struct turn t);
+/* How many of these free units of a part the waiting entries leave to direct orders. */
+int64_t turns_leave(const struct engine *e, uint32_t part, int64_t free);
 
 #endif

@@ -1,4 +1,4 @@
-/* Gives waiting entries their turns after the commands of a batch. turns.c describes the rules. */
+/* Gives waiting entries their turns after the commands of a batch. turn.c describes the rules. */
 #include "engine/sales/turns_run.h"
 
 #include "engine/orders/order_place.h"
@@ -44,11 +44,8 @@ void turns_run(struct engine *e, uint32_t commands)
             take_turn(e, next.member);
             e->position++;
             left--;
-        } else if (next.change_ms != INT64_MAX) {
-            turns_note_holds(e, sku, next.kept_for);
-            turns_set_due(e, sku, next.change_ms);
         } else {
-            turns_forget(e, sku);
+            turns_rest(e, sku, next);
         }
     }
 }

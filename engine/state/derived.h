@@ -33,13 +33,23 @@ static inline struct stock_part sku_part(const struct engine *e, uint32_t sku, u
     return sku_has_parts(e, sku) ? sku_makeup_at(e, sku)->parts[i] : (struct stock_part){sku, 1};
 }
 
-/* What an entry waits for: the only part of its SKU, and how many units of that. SKUs of one part share a waiting line. */
-static inline struct stock_part entry_wish(const struct engine *e, const struct line_entry *x)
+/* The units of a part in one unit of a SKU; 0: it has no such part. */
+static inline uint32_t sku_part_quantity(const struct engine *e, uint32_t sku, uint32_t part)
 {
-    struct stock_part p = sku_part(e, x->sku, 0);
-    return (struct stock_part){p.sku, p.quantity * x->quantity};
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        if (sku_part(e, sku, i).sku == part) {
+            return sku_part(e, sku, i).quantity;
+        }
+    }
+    return 0;
 }
-_Static_assert(1LL * PART_QUANTITY_MAX * QUANTITY_MAX < UINT32_MAX, "the largest wish fits");
+
+/* The units of a part that an entry waits for. */
+static inline int64_t entry_units(const struct engine *e, uint32_t member, uint32_t part)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    return (int64_t)x->quantity * sku_part_quantity(e, x->sku, part);
+}
 
 /* The sum of the order lines. */
 static inline int64_t order_goods_amount(const struct engine *e, uint32_t slot)

@@ -7,6 +7,7 @@
 #include "engine/state/index.h"
 
 #include "engine/state/derived.h"
+#include "engine/state/waiting.h"
 
 /* clang-format off */
 #define STATE_MAPS(MAP) \
@@ -89,7 +90,7 @@ void indexes_place(struct engine *e, struct memory *first, struct memory *later)
     e->index_memory = (struct engine_memory){e->keys.entries, first->size - begin};
     STATE_QUEUES(QUEUE_PLACE)
     due_heap_share(&e->retiring, &e->pending); /* no order is in both */
-    rank_tree_place(&e->turns, later, r->eligibilities_max);
+    waiting_place(e, later);
     rank_tree_place(&e->draws, later, r->eligibilities_max);
 }
 
@@ -112,9 +113,7 @@ void entry_place(struct engine *e, uint32_t member)
     const struct line_entry *x = line_entry_at(e, member);
     uint32_t sale = member_at(e, member)->sale;
     if ((x->trees & ENTRY_HAS_RANK) != 0) {
-        struct stock_part wish = entry_wish(e, x);
-        rank_tree_insert(&e->turns, (struct rank_key){wish.sku, sale, x->rank, x->id, member},
-                         wish.quantity);
+        waiting_insert(e, member);
     }
     if ((x->trees & ENTRY_IN_DRAW) != 0) {
         rank_tree_insert(&e->draws, (struct rank_key){0, sale, x->id, x->id, member}, x->quantity);

@@ -121,7 +121,8 @@ struct sku_more {
     uint8_t turn;      /* enum stock_turn: towards what is to be reported */
     uint8_t has_turns; /* 0: turns_ms says nothing */
     uint8_t unused;
-    uint32_t returns; /* how often units came free while entries waited; it wraps; since format 5 */
+    uint32_t
+        returns; /* how often units came free while entries waited; it wraps; only in format 5 */
 };
 _Static_assert(sizeof(struct sku_more) == 40, "no padding");
 
@@ -303,7 +304,7 @@ enum {
     ENTRY_IN_DRAW = 2,  /* it is in the tree of draws */
 };
 
-/* Of the first entry of a waiting line, for which units are kept, in the slot of its record: see turns.c. Since format 5. */
+/* Of the first entry of a waiting line, for which units are kept, in the slot of its record: see turn_older.c. Only in format 5. */
 struct entry_hold {
     int64_t since_ms;
     uint32_t returns; /* sku_more.returns when it lapsed */
@@ -315,6 +316,13 @@ enum {
     HOLD_LAPSED = 2, /* its time is up, and smaller entries have had their turns */
 };
 _Static_assert(sizeof(struct entry_hold) == 16, "no padding");
+
+/* Of a SKU that entries wait for, as it was when it was last nobody's turn: see turn.c. Since format 6. */
+struct sku_kept {
+    int64_t available;       /* whatever is available beyond this has come back since */
+    int64_t units, until_ms; /* that were kept for an entry; 0: none */
+};
+_Static_assert(sizeof(struct sku_kept) == 24, "no padding");
 
 struct order {
     uint64_t id;          /* 0: free */

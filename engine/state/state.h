@@ -52,6 +52,7 @@ struct engine {
     struct due_heap stock_reports; /* SKUs */
     struct due_heap right_ends;    /* members whose right ends */
     struct rank_tree turns, draws; /* members: entries by SKU, sale and rank; by sale and id */
+    struct rank_tree waited_skus;  /* by part: see waiting.c */
     struct due_heap turns_due;     /* SKUs */
     struct due_heap draws_due;     /* sales */
     struct due_heap returned;      /* payments that were returned, the earliest first */

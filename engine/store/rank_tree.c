@@ -1,7 +1,5 @@
 #include "engine/store/rank_tree.h"
 
-#include <stdbool.h>
-
 #include "base/check.h"
 
 #ifndef RANK_TREE_VISIT /* a test counts the nodes that are looked at */
@@ -13,7 +11,7 @@ void rank_tree_place(struct rank_tree *t, struct memory *m, uint32_t slots_max)
     *t = (struct rank_tree){.nodes = memory_take(m, (size_t)slots_max + 1, sizeof *t->nodes)};
 }
 
-static bool is_before(const struct rank_key *a, const struct rank_key *b)
+bool rank_key_is_before(const struct rank_key *a, const struct rank_key *b)
 {
     RANK_TREE_VISIT();
     if (a->sku != b->sku) {
@@ -57,7 +55,7 @@ static void split(struct rank_tree *t, uint32_t slot, const struct rank_key *key
         return;
     }
     struct rank_node *n = &t->nodes[slot];
-    if (is_before(&n->key, key)) {
+    if (rank_key_is_before(&n->key, key)) {
         split(t, n->right, key, &n->right, rest);
         *before = slot;
     } else {
@@ -92,7 +90,7 @@ static uint32_t insert(struct rank_tree *t, uint32_t at, uint32_t slot)
         sum_up(t, slot);
         return slot;
     }
-    if (is_before(&n->key, &t->nodes[at].key)) {
+    if (rank_key_is_before(&n->key, &t->nodes[at].key)) {
         t->nodes[at].left = insert(t, t->nodes[at].left, slot);
     } else {
         t->nodes[at].right = insert(t, t->nodes[at].right, slot);
@@ -116,7 +114,7 @@ static uint32_t take_out(struct rank_tree *t, uint32_t at, uint32_t slot)
     if (at == slot) {
         return join(t, n->left, n->right);
     }
-    if (is_before(&t->nodes[slot].key, &n->key)) {
+    if (rank_key_is_before(&t->nodes[slot].key, &n->key)) {
         n->left = take_out(t, n->left, slot);
     } else {
         n->right = take_out(t, n->right, slot);
@@ -136,7 +134,7 @@ struct rank_sum rank_tree_before(const struct rank_tree *t, struct rank_key key)
     struct rank_sum sum = {0, 0};
     for (uint32_t at = t->root; at != 0;) {
         const struct rank_node *n = &t->nodes[at];
-        if (is_before(&n->key, &key)) {
+        if (rank_key_is_before(&n->key, &key)) {
             sum.count += t->nodes[n->left].count + 1;
             sum.units += t->nodes[n->left].units + n->quantity;
             at = n->right;
@@ -157,7 +155,7 @@ static uint32_t first(const struct rank_tree *t, uint32_t at, const struct rank_
     if (at == 0 || n->least > quantity_max) {
         return 0;
     }
-    if (from != NULL && is_before(&n->key, from)) {
+    if (from != NULL && rank_key_is_before(&n->key, from)) {
         return first(t, n->right, from, quantity_max);
     }
     uint32_t found = first(t, n->left, from, quantity_max);

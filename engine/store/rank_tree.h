@@ -8,6 +8,7 @@
 #ifndef ENGINE_RANK_TREE_H
 #define ENGINE_RANK_TREE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "engine/store/memory.h"
@@ -18,6 +19,8 @@ struct rank_key {
     uint64_t rank, id;
     uint32_t slot;
 };
+
+bool rank_key_is_before(const struct rank_key *a, const struct rank_key *b);
 
 struct rank_node {
     struct rank_key key;

@@ -6,30 +6,55 @@
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
+#include "engine/state/waiting.h"
 #include "engine/views.h"
 
 #define SMALLER_COUNTED_MAX 16 /* entries */
 
-/* The units that smaller entries behind this one want. Beyond the first few, all entries count, whatever their size. */
-static uint64_t smaller_units_behind(const struct rank_tree *turns, uint32_t member)
+/* The units that entries of at most this size want in a queue, from a position on. Beyond the first few, all entries count,
+ * whatever their size. */
+static uint64_t sum_smaller(const struct engine *e, struct rank_key from, int64_t units_max)
 {
-    const struct rank_node *own = &turns->nodes[member];
-    struct rank_key from = own->key;
     uint64_t units = 0;
-    for (int counted = 0; own->quantity > 1; counted++) {
-        uint32_t slot = rank_tree_first(turns, from, own->quantity - 1);
-        from = turns->nodes[slot].key;
-        if (slot == 0 || from.sku != own->key.sku || from.sale != own->key.sale) {
-            break;
-        }
+    uint32_t member;
+    for (int counted = 0; (member = waiting_first(e, from, units_max)) != 0; counted++) {
+        from = waiting_position(e, from.sku, member);
         if (counted == SMALLER_COUNTED_MAX) {
-            struct rank_key end = {.sku = from.sku, .sale = from.sale + 1};
-            return units + rank_tree_before(turns, end).units - rank_tree_before(turns, from).units;
+            return units + waiting_from(e, from).units;
         }
-        units += turns->nodes[slot].quantity;
+        units += line_entry_at(e, member)->quantity;
         from.slot++;
     }
     return units;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Counts the entry's competitors for one part, in units of its own SKU. The part with the most counts. */
+static void view_competitors(const struct engine *e, uint32_t member, struct stock_part p,
+                             struct entry_view *out)
+{
+    uint32_t own_sku = line_entry_at(e, member)->sku;
+    uint64_t people = 0;
+    uint64_t ahead = 0;
+    uint64_t smaller = 0;
+    for (uint32_t sku = 0; (sku = waiting_next_sku(e, p.sku, sku)) != 0;) {
+        const struct rank_key position = waiting_position(e, sku, member);
+        const struct rank_sum before = waiting_before(e, position);
+        uint32_t quantity = sku_part_quantity(e, sku, p.sku);
+        /* While a kit waits for another part, an entry of any size can pass it. */
+        bool any_passes = sku != own_sku && sku_parts_count(e, own_sku) > 1;
+        int64_t passes = any_passes ? INT64_MAX : (entry_units(e, member, p.sku) - 1) / quantity;
+        people += before.count;
+        ahead += before.units * quantity;
+        smaller += sum_smaller(e, position, passes) * quantity;
+    }
+    out->ahead_people = larger(out->ahead_people, people);
+    out->ahead_units = larger(out->ahead_units, (ahead + p.quantity - 1) / p.quantity);
+    out->smaller_units = larger(out->smaller_units, (smaller + p.quantity - 1) / p.quantity);
 }
 
 static void view_entry(const struct engine *e, uint32_t member, struct entry_view *out)
@@ -47,16 +72,8 @@ static void view_entry(const struct engine *e, uint32_t member, struct entry_vie
         .order = x->order,
     };
     out->ranked = out->state == ENTRY_WAITING && (x->trees & ENTRY_HAS_RANK) != 0;
-    if (out->ranked) {
-        struct stock_part p = sku_part(e, x->sku, 0);
-        const struct rank_key first = {.sku = p.sku, .sale = m->sale};
-        struct rank_sum line = rank_tree_before(&e->turns, first);
-        struct rank_sum ahead = rank_tree_before(&e->turns, e->turns.nodes[member].key);
-        out->ahead_people = ahead.count - line.count;
-        out->ahead_units =
-            (ahead.units - line.units + p.quantity - 1) / p.quantity; /* of its own SKU */
-        out->smaller_units =
-            (smaller_units_behind(&e->turns, member) + p.quantity - 1) / p.quantity;
+    for (uint32_t i = 0; out->ranked && i < sku_parts_count(e, x->sku); i++) {
+        view_competitors(e, member, sku_part(e, x->sku, i), out);
     }
 }
 
@@ -71,70 +88,146 @@ bool engine_get_entry(const struct engine *e, struct str sale, struct str user,
     return true;
 }
 
-/* Entries of a tree with this SKU and sale. */
+/* ---- listing ---- */
+
+/* The queues of a sale whose SKUs have the same first part are listed as one waiting line. */
+struct listed_line {
+    uint32_t part, sale;
+};
+
+static uint32_t next_listed_sku(const struct engine *e, struct listed_line line, uint32_t sku)
+{
+    do {
+        sku = waiting_next_sku(e, line.part, sku);
+    } while (sku != 0 && sku_part(e, sku, 0).sku != line.part);
+    return sku;
+}
+
+static uint32_t count_below_rank(const struct engine *e, struct listed_line line, uint64_t rank)
+{
+    uint32_t count = 0;
+    for (uint32_t sku = 0; (sku = next_listed_sku(e, line, sku)) != 0;) {
+        count += waiting_before(e, (struct rank_key){sku, line.sale, rank, 0, 0}).count;
+    }
+    return count;
+}
+
+/* Returns the first member from this position on, or 0, and moves the position behind it. */
+static uint32_t take_listed(const struct engine *e, struct listed_line line, struct rank_key *from)
+{
+    uint32_t first = 0;
+    for (from->sku = 0; (from->sku = next_listed_sku(e, line, from->sku)) != 0;) {
+        first = waiting_earlier(e, first, waiting_first(e, *from, INT64_MAX));
+    }
+    if (first != 0) {
+        *from = waiting_position(e, 0, first);
+        from->slot++;
+    }
+    return first;
+}
+
+/* The position behind so many entries, by a binary search for its rank. */
+static struct rank_key seek_listed(const struct engine *e, struct listed_line line, uint32_t count)
+{
+    struct rank_key from = {.sale = line.sale};
+    for (uint64_t bit = 1ULL << 63; count > 0 && bit != 0; bit >>= 1) {
+        from.rank |= count_below_rank(e, line, from.rank | bit) <= count ? bit : 0;
+    }
+    uint32_t passed = count_below_rank(e, line, from.rank);
+    while (passed < count && take_listed(e, line, &from) != 0) {
+        passed++;
+    }
+    return from;
+}
+
+/* Whether no earlier offer has the same waiting line. */
+static bool begins_line(const struct engine *e, uint32_t sale, uint32_t offer)
+{
+    const uint32_t *skus = sale_at(e, sale)->offer_skus;
+    for (uint32_t i = 0; i < offer; i++) {
+        if (sku_part(e, skus[i], 0).sku == sku_part(e, skus[offer], 0).sku) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct page {
+    struct entry_view *entries;
+    size_t count, max;
+    uint32_t at; /* entries of the present waiting line that were listed or passed over */
+};
+
+/* These two return whether they have reached the end. */
+static bool list_line(const struct engine *e, struct listed_line line, struct page *page)
+{
+    struct rank_key from = seek_listed(e, line, page->at);
+    for (uint32_t member; (member = take_listed(e, line, &from)) != 0; page->at++) {
+        if (page->count == page->max) {
+            return false;
+        }
+        view_entry(e, member, &page->entries[page->count++]);
+    }
+    return true;
+}
+
+/* The entries of a sale in the tree of draws. */
 struct stretch {
-    const struct rank_tree *tree;
     uint32_t begin, count;
 };
 
-static struct stretch find_stretch(const struct rank_tree *tree, uint32_t sku, uint32_t sale)
+static struct stretch find_draw(const struct engine *e, uint32_t sale)
 {
-    uint32_t begin = rank_tree_before(tree, (struct rank_key){.sku = sku, .sale = sale}).count;
-    uint32_t end = rank_tree_before(tree, (struct rank_key){.sku = sku, .sale = sale + 1}).count;
-    return (struct stretch){tree, begin, end - begin};
+    return (struct stretch){rank_tree_before(&e->draws, (struct rank_key){.sale = sale}).count,
+                            draw_size(e, sale)};
 }
 
-/* Of an offer; empty if an earlier offer has the same waiting line. */
-static struct stretch stretch_of_offer(const struct engine *e, uint32_t sale, uint32_t offer)
+#define PASSED_OVER_MAX 64 /* entries in one call that are not listed */
+
+static bool list_unranked(const struct engine *e, uint32_t sale, struct page *page)
 {
-    const uint32_t *skus = sale_at(e, sale)->offer_skus;
-    uint32_t part = sku_part(e, skus[offer], 0).sku;
-    for (uint32_t i = 0; i < offer; i++) {
-        if (sku_part(e, skus[i], 0).sku == part) {
-            return (struct stretch){&e->turns, 0, 0};
+    const struct stretch s = find_draw(e, sale);
+    for (size_t passed = 0; page->at < s.count; page->at++) {
+        if (page->count == page->max || passed == PASSED_OVER_MAX) {
+            return false;
+        }
+        uint32_t member = rank_tree_at(&e->draws, s.begin + page->at);
+        const struct line_entry *x = line_entry_at(e, member);
+        if (x->state == ENTRY_WAITING && (x->trees & ENTRY_HAS_RANK) == 0) {
+            view_entry(e, member, &page->entries[page->count++]);
+        } else {
+            passed++;
         }
     }
-    return find_stretch(&e->turns, part, sale);
+    return true;
 }
 
-#define PASSED_OVER_MAX                                                                            \
-    64 /* entries in one call that have a rank already: they were given before */
-
-/* The cursor: offer, and entries of its SKU that were given; behind the last offer those of a draw that
- * have no rank yet. */
+/* The cursor has an offer and page.at. Behind the last offer come the entries of a draw that have no rank yet. */
 size_t engine_list_entries(const struct engine *e, struct str sale, uint64_t *cursor,
                            struct entry_view *out, size_t max)
 {
     uint32_t slot = engine_initialized(e) ? sale_find(e, sale) : 0;
+    uint32_t offer = (uint32_t)(*cursor >> 32);
+    struct page page = {.entries = out, .max = max, .at = (uint32_t)*cursor};
+    *cursor = 0;
     if (slot == 0) {
-        *cursor = 0;
         return 0;
     }
-    uint32_t offers = sale_at(e, slot)->offers_count;
-    bool drawn = sale_at(e, slot)->allocation != ALLOCATION_DRAW || draw_is_done(e, slot);
-    uint32_t offer = (uint32_t)(*cursor >> 32), at = (uint32_t)*cursor;
-    size_t count = 0, passed = 0;
-    *cursor = 0;
-    for (uint32_t last = drawn ? offers : offers + 1; offer < last; offer++, at = 0) {
-        struct stretch s =
-            offer < offers ? stretch_of_offer(e, slot, offer) : find_stretch(&e->draws, 0, slot);
-        for (; at < s.count; at++) {
-            if (count == max || passed == PASSED_OVER_MAX) {
-                *cursor = (uint64_t)offer << 32 | at;
-                return count;
-            }
-            uint32_t member = rank_tree_at(s.tree, s.begin + at);
-            const struct line_entry *x = line_entry_at(e, member);
-            bool given = offer == offers && (x->trees & ENTRY_HAS_RANK) != 0; /* among the others */
-            if (x->state == ENTRY_WAITING && !given) {
-                view_entry(e, member, &out[count++]);
-            } else {
-                passed++;
-            }
+    const struct sale *s = sale_at(e, slot);
+    for (; offer < s->offers_count; offer++, page.at = 0) {
+        const struct listed_line line = {sku_part(e, s->offer_skus[offer], 0).sku, slot};
+        if (begins_line(e, slot, offer) && !list_line(e, line, &page)) {
+            *cursor = (uint64_t)offer << 32 | page.at;
+            return page.count;
         }
     }
-    return count;
+    if (offer == s->offers_count && draw_is_pending(e, slot) && !list_unranked(e, slot, &page)) {
+        *cursor = (uint64_t)offer << 32 | page.at;
+    }
+    return page.count;
 }
+
+/* ---- draws ---- */
 
 bool engine_draw_is_settled(const struct engine *e, struct str sale, struct reply *refusal)
 {
@@ -190,11 +283,10 @@ size_t engine_list_draw(const struct engine *e, struct str sale, uint64_t *curso
                         size_t max)
 {
     uint32_t slot = engine_initialized(e) ? sale_find(e, sale) : 0;
-    struct stretch s =
-        slot != 0 ? find_stretch(&e->draws, 0, slot) : (struct stretch){&e->draws, 0, 0};
+    struct stretch s = slot != 0 ? find_draw(e, slot) : (struct stretch){0, 0};
     size_t count = 0;
     for (; count < max && *cursor < s.count; ++*cursor) {
-        uint32_t member = rank_tree_at(s.tree, s.begin + (uint32_t)*cursor);
+        uint32_t member = rank_tree_at(&e->draws, s.begin + (uint32_t)*cursor);
         ids[count++] = line_entry_at(e, member)->id;
     }
     *cursor = *cursor < s.count ? *cursor : 0;

@@ -40,15 +40,19 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
     }
 }
 
-/* Whether the free units of one of its parts are kept for the first entry of a waiting line. */
-static bool is_kept(const struct engine *e, uint32_t sku)
+/* How many of an offer's free units are kept for the first entry of a waiting line. */
+static int64_t units_kept(const struct engine *e, uint32_t sku, uint32_t allowance, int64_t free)
 {
-    bool kept = false;
-    for (uint32_t i = 0; format_in_force(e, 5) && !kept && i < sku_parts_count(e, sku); i++) {
-        uint32_t part = sku_part(e, sku, i).sku;
-        kept = sku_at(e, part)->waited != 0 && turns_find(e, part).kept_for != 0;
+    int64_t left = free;
+    for (uint32_t i = 0; format_in_force(e, 5) && left > 0 && i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        if (sku_at(e, p.sku)->waited != 0) {
+            int64_t units = sku_at(e, p.sku)->available - turns_find(e, p.sku).kept_units;
+            int64_t made = part_makes(p, units) + allowance;
+            left = made < left ? made : left;
+        }
     }
-    return kept;
+    return free > 0 ? free - (left > 0 ? left : 0) : 0;
 }
 
 static void view_offers(const struct engine *e, uint32_t slot, struct sale_view *out)
@@ -61,8 +65,8 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
         const struct sku *k = sku_at(e, s->offer_skus[i]);
         struct stock_figures f = stock_figures_of(e, s->offer_skus[i]);
         int64_t free = stock_free(e, s->offer_skus[i]) + o->oversell_allowance;
-        int64_t kept =
-            free > 0 && is_kept(e, s->offer_skus[i]) ? free : 0; /* to buyers they are reserved */
+        /* To buyers they are reserved. */
+        int64_t kept = units_kept(e, s->offer_skus[i], o->oversell_allowance, free);
         out->offers[i] = (struct offer_view){
             .sku = sku_id(k),
             .title = {k->title, k->title_size},

@@ -254,12 +254,90 @@ static void test_draw_can_be_computed_again(void **state)
     engine_destroy(engine);
 }
 
+/* ---- kits ---- */
+
+static void put_sku(const char *id, const char *first_part, const char *second_part)
+{
+    struct command c = {.kind = COMMAND_SKU_PUT, .sku_put = {.sku = str_from(id)}};
+    if (first_part != NULL) {
+        c.sku_put.parts =
+            (struct sku_parts){2, {{str_from(first_part), 1}, {str_from(second_part), 1}}};
+    }
+    assert_int_equal(apply(1, &c).result, RESULT_OK);
+}
+
+static void begin_with_kits(uint32_t people)
+{
+    struct command c = {.kind = COMMAND_INIT, .init.shards = 4};
+    c.init.limits =
+        (struct command_limits){8, 8, people, people, people, people, 4, 8 * people, 10, 1000};
+    engine = engine_create();
+    log_index = 0;
+    apply(1, &c);
+    apply(1, &(struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {6}});
+    put_sku("seat", NULL, NULL);
+    put_sku("quota", NULL, NULL);
+    put_sku("early", "seat", "quota");
+    c = (struct command){.kind = COMMAND_SALE_PUT};
+    c.sale_put = (struct command_sale){
+        .id = STR_LITERAL("s"),
+        .currency = "EUR",
+        .opens_ms = 1,
+        .closes_ms = 9000,
+        .payment_timeout_ms = 5000,
+        .orders_per_user_max = 1,
+        .line_hold_ms = 100,
+        .offers_count = 2,
+        .offers = {{STR_LITERAL("early"), 80, 1, 0}, {STR_LITERAL("seat"), 100, 1, 0}}};
+    assert_int_equal(apply(1, &c).result, RESULT_OK);
+}
+
+/* The nodes visited for each entry. The first half waits for a quota that never comes, and the others get single seats. */
+static double cost_with_kits(uint32_t people)
+{
+    begin_with_kits(people);
+    visited = 0;
+    for (uint32_t i = 0; i < people; i++) {
+        char user[16];
+        snprintf(user, sizeof user, "u%u", i);
+        struct command c = {.kind = COMMAND_LINE_ENTER};
+        c.line.sale = STR_LITERAL("s");
+        c.line.user = str_from(user);
+        c.line.wish = (struct command_line){str_from(i < people / 2 ? "early" : "seat"), 1};
+        assert_int_equal(apply(2, &c).result, RESULT_OK);
+    }
+    for (uint32_t i = 0; i < people / 2; i++) {
+        char key[16];
+        snprintf(key, sizeof key, "k%u", i);
+        const struct command c = {.kind = COMMAND_STOCK_ADJUST,
+                                  .key = str_from(key),
+                                  .stock_adjust = {.sku = STR_LITERAL("seat"), .delta = 1}};
+        assert_int_equal(apply(3, &c).result, RESULT_OK);
+    }
+    double cost = (double)visited / people;
+    struct sale_view sale;
+    assert_true(engine_get_sale(engine, STR_LITERAL("s"), &sale));
+    assert_int_equal(sale.orders_placed, people / 2);
+    engine_destroy(engine);
+    return cost;
+}
+
+static void test_kits_that_wait_do_not_slow_others(void **state)
+{
+    (void)state;
+    double few = cost_with_kits(10000);
+    double many = cost_with_kits(100000);
+    print_message("nodes for each of 10,000 entries: %.0f; of 100,000: %.0f\n", few, many);
+    assert_true(many < 1.5 * few);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tree_is_as_a_list),
         cmocka_unit_test(test_a_million_cost_as_much_each),
         cmocka_unit_test(test_draw_can_be_computed_again),
+        cmocka_unit_test(test_kits_that_wait_do_not_slow_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

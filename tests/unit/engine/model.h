@@ -36,14 +36,15 @@ struct model_sku {
     uint64_t version;
     int64_t received;
     uint32_t allowance;
-    int64_t available; /* when it was looked at last: model_watch_stock */
+    int64_t available, reserved; /* when it was looked at last: model_watch_stock */
     int64_t missing, low_units;
     int level;      /* that was reported last: 0 plenty, 1 low, 2 sold out */
     int turn;       /* to be reported: 1 worse, -1 better, 0 nothing */
     int64_t report; /* when */
     bool has_turns; /* those who wait for it may have theirs then: */
     int64_t turns;
-    bool has_parts; /* else it is its own only part */
+    int64_t on_sale, kept, kept_until; /* when it was last nobody's turn, since format 6 */
+    bool has_parts;                    /* else it is its own only part */
     uint32_t parts_count;
     int parts[SKU_PARTS_MAX];
     uint32_t takes[MODEL_SKUS_MAX]; /* units of each part in one unit of this SKU */
@@ -113,6 +114,7 @@ struct model_order {
     int sale, user;
     bool rehearsed, from_line;
     bool has_turn;                /* while it is being placed: nobody is served before */
+    bool yields;                  /* likewise: it leaves what any entry waits for */
     bool gone, keyless, was_free; /* keyless: it was recalled, or replaced another */
     enum order_status status;
     uint32_t slot, version;
@@ -330,9 +332,9 @@ struct model_figures {
     int64_t available, reserved, sold, received, missing;
 };
 struct model_figures model_figures(const struct model *m, int sku);
-/* Of an offer: the units that could be ordered, and whether they are kept for a waiting entry instead. */
+/* Of an offer: the units that could be ordered, and how many of them are kept for a waiting entry instead. */
 int64_t model_offer_free(const struct model *m, int sku, uint32_t allowance);
-bool model_is_kept(const struct model *m, int sku);
+int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance);
 uint64_t model_orders_placed(const struct model *m, int sale);
 uint32_t model_member_orders(const struct model *m, int sale, int user);
 uint32_t model_member_units(const struct model *m, int sale, int user);

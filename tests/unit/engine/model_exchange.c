@@ -120,6 +120,7 @@ static enum result describe_next(struct model *m, struct exchange *x, struct rep
     uint32_t count = c->order_exchange.lines_count;
     *o = (struct model_order){
         .sale = old->sale, .user = old->user, .from_line = old->from_line, .pay_by = old->pay_by};
+    o->yields = x->by_buyer && m->format >= 6;
     memcpy(o->currency, old->currency, 4);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t units = model_line_units(c->order_exchange.lines, count, i);
@@ -172,39 +173,82 @@ static enum result check_user(struct model *m, const struct exchange *x, struct 
     return gets_more ? model_check_limits(m, o, old, r) : RESULT_OK;
 }
 
+/* The two orders without the units that stay, which since format 6 are those of order lines that do not grow. */
+static void find_changes(const struct model *m, const struct exchange *x,
+                         struct model_order both[static 2])
+{
+    struct model_order *old = &both[0], *next = &both[1];
+    *old = m->orders[x->old];
+    *next = x->next;
+    for (uint32_t i = 0; m->format >= 6 && i < next->lines_count; i++) {
+        for (uint32_t k = 0; k < old->lines_count; k++) {
+            if (old->lines[k].sku == next->lines[i].sku &&
+                next->lines[i].quantity <= old->lines[k].quantity - old->lines[k].refunded) {
+                old->lines[k].refunded += next->lines[i].quantity;
+                next->lines[i].refunded = next->lines[i].quantity;
+            }
+        }
+    }
+}
+
+/* Of the units that are left; -1: one of them has no price today. */
+static int64_t price_of(const struct model *m, const struct model_order *o, bool today)
+{
+    int64_t price = 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        int offer = model_offer_of(m, o->sale, o->lines[i].sku);
+        uint32_t units = o->lines[i].quantity - o->lines[i].refunded;
+        if (units > 0 && today && offer < 0) {
+            return -1;
+        }
+        if (units > 0) {
+            price += units *
+                     (today ? m->sales[o->sale].now.offers[offer].unit_price : o->lines[i].price);
+        }
+    }
+    return price;
+}
+
+static int64_t count_parts(const struct model *m, const struct model_order *o)
+{
+    struct model_units units = {0};
+    int64_t count = 0;
+    model_units_add_order(m, &units, o);
+    for (int i = 0; i < units.count; i++) {
+        count += units.of[units.skus[i]];
+    }
+    return count;
+}
+
 /* Whether a paid order's units and the new ones are all on offer, and cost the same today. */
 static bool is_even(const struct model *m, const struct exchange *x)
 {
-    const struct model_order *both[2] = {&m->orders[x->old], &x->next};
-    int64_t price[2] = {0, 0};
-    for (int n = 0; n < 2; n++) {
-        const struct model_order *o = both[n];
-        for (uint32_t i = 0; i < o->lines_count; i++) {
-            int offer = model_offer_of(m, o->sale, o->lines[i].sku);
-            uint32_t units = o->lines[i].quantity - o->lines[i].refunded;
-            if (units > 0 && offer < 0) {
-                return false;
-            }
-            price[n] += units > 0 ? m->sales[o->sale].now.offers[offer].unit_price * units : 0;
-        }
+    struct model_order both[2];
+    find_changes(m, x, both);
+    int64_t today = price_of(m, &both[1], true);
+    if (m->format >= 6 && x->by_buyer && count_parts(m, &both[1]) > count_parts(m, &both[0]) &&
+        today > price_of(m, &both[0], false)) {
+        return false;
     }
-    return x->paid && price[0] == price[1];
+    return x->paid && model_order_units(&both[1]) > 0 && today >= 0 &&
+           today == price_of(m, &both[0], true);
 }
 
 static void take_over_prices(const struct model *m, struct exchange *x)
 {
     const struct command_offer *offers = m->sales[x->next.sale].now.offers;
-    struct model_order today = x->next;
-    for (uint32_t i = 0; i < today.lines_count; i++) {
-        today.lines[i].price = offers[model_offer_of(m, today.sale, today.lines[i].sku)].unit_price;
-    }
-    int64_t sum = model_goods(&today);
-    if (sum == 0 || model_goods(&x->next) == x->held_price) {
+    struct model_order both[2];
+    find_changes(m, x, both);
+    int64_t sum = price_of(m, &both[1], true), paid = price_of(m, &both[0], false);
+    if (sum == 0 || price_of(m, &both[1], false) == paid) {
         return;
     }
-    for (uint32_t i = 0; i < today.lines_count; i++) {
-        __extension__ __int128 price = (__int128)today.lines[i].price * x->held_price / sum;
-        x->next.lines[i].price = price > UNIT_PRICE_MAX ? UNIT_PRICE_MAX : (int64_t)price;
+    for (uint32_t i = 0; i < x->next.lines_count; i++) {
+        if (both[1].lines[i].refunded == 0) {
+            int offer = model_offer_of(m, x->next.sale, x->next.lines[i].sku);
+            __extension__ __int128 price = (__int128)offers[offer].unit_price * paid / sum;
+            x->next.lines[i].price = price > UNIT_PRICE_MAX ? UNIT_PRICE_MAX : (int64_t)price;
+        }
     }
 }
 

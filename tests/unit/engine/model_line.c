@@ -28,14 +28,14 @@ int model_entry_part(const struct model *m, const struct model_entry *x)
     return m->skus[x->sku].parts[0];
 }
 
-int64_t model_entry_units(const struct model *m, const struct model_entry *x)
+static int64_t entry_units(const struct model *m, const struct model_entry *x)
 {
     return (int64_t)x->quantity * m->skus[x->sku].takes[model_entry_part(m, x)];
 }
 
 static bool waits_for(const struct model *m, int member, int sku)
 {
-    return has_rank(&m->members[member]) && model_entry_part(m, &m->members[member].entry) == sku;
+    return has_rank(&m->members[member]) && m->skus[m->members[member].entry.sku].takes[sku] > 0;
 }
 
 static bool is_waited_for(const struct model *m, int sku)
@@ -82,12 +82,26 @@ static int count_draw(const struct model *m, int sale)
     return count;
 }
 
-/* Somebody waits for it whose sale goes on, or may. */
+static void note_on_sale(struct model *m, int part, struct model_turn t)
+{
+    m->skus[part].on_sale = model_available(m, part);
+    m->skus[part].kept = t.units;
+    m->skus[part].kept_until = t.until;
+}
+
+/* Somebody waits for its parts whose sale goes on, or may. Older formats know only the first part. */
 static void wake(struct model *m, int sku)
 {
-    if (is_waited_for(m, sku)) {
-        m->skus[sku].has_turns = true;
-        m->skus[sku].turns = m->time;
+    for (uint32_t i = 0; i < (m->format >= 6 ? m->skus[sku].parts_count : 1); i++) {
+        int part = m->skus[sku].parts[i];
+        if (!is_waited_for(m, part)) {
+            continue;
+        }
+        if (!m->skus[part].has_turns) {
+            note_on_sale(m, part, (struct model_turn){-1, -1, 0, 0});
+        }
+        m->skus[part].has_turns = true;
+        m->skus[part].turns = m->time;
     }
 }
 
@@ -95,6 +109,16 @@ void model_look(struct model *m, int sku)
 {
     if (m->skus[sku].has_turns) { /* else only sales that are over have entries for it */
         m->skus[sku].turns = m->time;
+    }
+}
+
+void model_units_moved(struct model *m, int part)
+{
+    for (int i = 0; i < m->members_count && m->skus[part].has_turns; i++) {
+        const struct model_sku *s = &m->skus[m->members[i].entry.sku];
+        for (uint32_t p = 0; waits_for(m, i, part) && p < s->parts_count; p++) {
+            model_look(m, s->parts[p]);
+        }
     }
 }
 
@@ -112,22 +136,24 @@ void model_units_returned(struct model *m, int sku)
 void model_look_at_sale(struct model *m, int sale)
 {
     for (int i = 0; i < m->sales[sale].now.offers_count; i++) {
-        wake(m, m->skus[model_find_sku(m, m->sales[sale].now.offers[i].sku)].parts[0]);
+        wake(m, model_find_sku(m, m->sales[sale].now.offers[i].sku));
     }
 }
 
 static void end_entry(struct model *m, int member, enum entry_state state)
 {
     struct model_member *x = &m->members[member];
-    int part = model_entry_part(m, &x->entry);
+    const struct model_sku *s = &m->skus[x->entry.sku];
     bool ranked = x->entry.ranked;
     x->entry.state = state;
     x->entry.ranked = false;
     x->entry.in_draw = x->entry.in_draw && is_closed_draw(m, x->sale);
-    if (!is_waited_for(m, part)) {
-        m->skus[part].has_turns = false;
-    } else if (ranked && m->sales[x->sale].now.line_hold_ms != 0) {
-        model_look(m, part); /* another entry may be the first now */
+    for (uint32_t i = 0; i < s->parts_count; i++) {
+        if (!is_waited_for(m, s->parts[i])) {
+            m->skus[s->parts[i]].has_turns = false;
+        } else if (ranked && m->sales[x->sale].now.line_hold_ms != 0) {
+            model_look(m, s->parts[i]); /* another entry may be the first now */
+        }
     }
 }
 
@@ -177,7 +203,7 @@ enum result model_enter(struct model *m, const struct model_order *o, const uint
         r->expires_ms = d->draws_ms;
         return RESULT_LINE_CLOSED;
     }
-    if (m->skus[o->lines[0].sku].parts_count > 1) {
+    if (m->skus[o->lines[0].sku].parts_count > 1 && m->format < 6) {
         r->detail = HAS_PARTS_NO_LINE;
         return RESULT_SKU_HAS_PARTS;
     }
@@ -204,7 +230,7 @@ enum result model_enter(struct model *m, const struct model_order *o, const uint
                                                     .ranked = !draws,
                                                     .in_draw = draws};
     if (!draws) {
-        wake(m, model_entry_part(m, &m->members[member].entry));
+        wake(m, m->members[member].entry.sku);
     }
     r->token = m->members[member].entry.id;
     r->created_ms = m->time;
@@ -313,10 +339,16 @@ static void rank(struct model *m, int sale)
         }
         m->reached[PATH_DRAW_CONTESTED] += is_waited_for(m, model_entry_part(m, &x->entry));
         x->entry.ranked = true;
-        wake(m, model_entry_part(m, &x->entry));
+        wake(m, x->entry.sku);
     }
     s->stage = DRAW_DONE;
     model_look_at_sale(m, sale);
+    for (int i = 0; i < s->now.offers_count && s->now.line_hold_ms != 0; i++) {
+        const struct model_sku *offered = &m->skus[model_find_sku(m, s->now.offers[i].sku)];
+        for (uint32_t p = 0; p < offered->parts_count; p++) {
+            m->skus[offered->parts[p]].on_sale = INT64_MIN / 2; /* all its units are new */
+        }
+    }
 }
 
 /* The draw that goes on next; -1: none. */
@@ -342,7 +374,7 @@ static int first_entry(const struct model *m, int sale, int sku, int64_t units)
     int best = -1;
     for (int i = 0; i < m->members_count; i++) {
         const struct model_member *x = &m->members[i];
-        if (x->sale == sale && waits_for(m, i, sku) && model_entry_units(m, &x->entry) <= units &&
+        if (x->sale == sale && waits_for(m, i, sku) && entry_units(m, &x->entry) <= units &&
             (best < 0 || model_is_ahead(m, i, best))) {
             best = i;
         }
@@ -370,7 +402,7 @@ static int64_t kept_until(const struct model *m, int first, int64_t free)
 {
     const struct model_entry *x = &m->members[first].entry;
     const struct command_sale *d = &m->sales[m->members[first].sale].now;
-    int64_t lacking = model_entry_units(m, x) - free;
+    int64_t lacking = entry_units(m, x) - free;
     int64_t until = (x->keep == KEEP_RUNS ? x->kept_since : m->time) + (int64_t)d->line_hold_ms;
     bool worth_it = free > 0 && lacking > 0;
     return worth_it && x->keep != KEEP_LAPSED && m->time < until && until < d->closes_ms ? until
@@ -381,11 +413,12 @@ struct turn {
     int member,
         kept_for; /* whose turn it is, or else for whom the free units are kept; -1: nobody */
     int64_t next; /* if it is nobody's turn: when that may change */
+    int64_t until;
 };
 
-static struct turn find_turn(const struct model *m, int sku)
+static struct turn find_older_turn(const struct model *m, int sku)
 {
-    struct turn t = {-1, -1, INT64_MAX};
+    struct turn t = {-1, -1, INT64_MAX, 0};
     for (int sale = 0; sale < m->sales_count && t.member < 0 && t.kept_for < 0; sale++) {
         const struct command_sale *d = &m->sales[sale].now;
         enum sale_phase phase = model_phase(m, sale);
@@ -400,26 +433,66 @@ static struct turn find_turn(const struct model *m, int sku)
             t.kept_for = until != 0 ? first : -1;
             t.member = until != 0 ? -1 : first_entry(m, sale, sku, free);
             change = until != 0 ? until : change;
+            t.until = until;
         }
         t.next = change < t.next ? change : t.next;
     }
     return t;
 }
 
-bool model_others_first(const struct model *m, int sku)
+static struct model_turn find_turn(const struct model *m, int part)
 {
-    struct turn t = find_turn(m, sku);
-    return t.member >= 0 || t.kept_for >= 0;
+    if (m->format >= 6) {
+        return model_find_turn(m, part);
+    }
+    struct turn t = find_older_turn(m, part);
+    return (struct model_turn){t.member, t.kept_for, t.kept_for >= 0 ? INT64_MAX / 2 : 0, t.until};
 }
 
-bool model_is_kept(const struct model *m, int sku)
+/* When a sale with entries for the part opens or closes next, or units are no longer kept. */
+static int64_t next_look(const struct model *m, int part, struct model_turn t)
 {
-    bool kept = false;
-    for (uint32_t i = 0; i < m->skus[sku].parts_count; i++) {
-        int part = m->skus[sku].parts[i];
-        kept = kept || (m->skus[part].has_turns && find_turn(m, part).kept_for >= 0);
+    if (m->format < 6) {
+        return find_older_turn(m, part).next;
     }
-    return kept;
+    int64_t next = t.kept_for >= 0 ? t.until : INT64_MAX;
+    for (int i = 0; i < m->members_count; i++) {
+        const struct command_sale *d = &m->sales[m->members[i].sale].now;
+        int64_t change = m->time < d->opens_ms ? d->opens_ms : d->closes_ms;
+        if (waits_for(m, i, part) && model_phase(m, m->members[i].sale) != SALE_CLOSED &&
+            change < next) {
+            next = change;
+        }
+    }
+    return next;
+}
+
+int64_t model_left_by_entries(const struct model *m, int part, int64_t free)
+{
+    struct model_turn t = find_turn(m, part);
+    return t.member >= 0 ? 0 : free - t.units;
+}
+
+int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance)
+{
+    int64_t free = model_offer_free(m, sku, allowance), left = free;
+    for (uint32_t i = 0; free > 0 && i < m->skus[sku].parts_count; i++) {
+        int part = m->skus[sku].parts[i];
+        int64_t kept = m->skus[part].has_turns ? find_turn(m, part).units : 0;
+        int64_t made = model_makes(m, sku, part, model_available(m, part) - kept) + allowance;
+        left = made < left ? made : left;
+    }
+    return free <= 0 ? 0 : free - (left > 0 ? left : 0);
+}
+
+void model_turns_change_rules(struct model *m)
+{
+    for (int part = 0; part < m->skus_count; part++) {
+        if (m->skus[part].has_turns) {
+            note_on_sale(m, part, find_turn(m, part));
+            model_look(m, part);
+        }
+    }
 }
 
 /* It is nobody's turn: the time for which units are kept begins, or is over. */
@@ -463,6 +536,7 @@ static void take_turn(struct model *m, int member)
     end_entry(m, member, id != 0 ? ENTRY_ORDERED : ENTRY_OVER);
     x->entry.order = id;
     m->reached[PATH_PARTS_TURN] += id != 0 && m->skus[x->entry.sku].has_parts;
+    m->reached[PATH_KIT_TURN] += id != 0 && m->skus[x->entry.sku].parts_count > 1;
     m->reached[PATH_LINE_SERVED] += id != 0 && x->entry.keep == KEEP_RUNS;
 }
 
@@ -475,15 +549,19 @@ void model_end_batch(struct model *m, uint32_t commands)
     CHECK(commands <= BATCH_COMMANDS_MAX - TURNS_MAX);
     m->position = BATCH_COMMANDS_MAX - TURNS_MAX;
     for (int sku; (sku = first_sku(m)) >= 0 && m->skus[sku].turns <= m->time;) {
-        struct turn t = find_turn(m, sku);
+        struct model_turn t = find_turn(m, sku);
         if (t.member >= 0) {
             take_turn(m, t.member);
             m->position++;
             continue;
         }
-        m->skus[sku].has_turns = t.next != INT64_MAX;
-        m->skus[sku].turns = t.next;
-        if (m->skus[sku].has_turns) {
+        m->skus[sku].turns = next_look(m, sku, t);
+        m->skus[sku].has_turns = m->skus[sku].turns != INT64_MAX;
+        if (m->format >= 6) {
+            m->reached[PATH_LINE_KEPT_NEW] += t.kept_for >= 0;
+            m->reached[PATH_LINE_KEPT_SOME] += t.kept_for >= 0 && t.units < model_available(m, sku);
+            note_on_sale(m, sku, t);
+        } else if (m->skus[sku].has_turns) {
             note_keeping(m, sku, t.kept_for);
         }
     }

@@ -133,8 +133,12 @@ static enum result check_price(const struct model *m, const struct model_order *
 static int64_t free_for(const struct model *m, const struct model_order *o, int part,
                         int64_t allowance)
 {
-    int64_t free = model_available(m, part) + allowance;
-    return free < 0 || (!o->has_turn && model_others_first(m, part)) ? 0 : free;
+    int64_t all = model_available(m, part) + allowance;
+    int64_t free = o->has_turn ? all : model_left_by_entries(m, part, all);
+    if (o->yields && free > all - model_units_awaited(m, part)) {
+        free = all - model_units_awaited(m, part);
+    }
+    return free < 0 ? 0 : free;
 }
 
 /* How many units of the SKU of this order line could be ordered alone. */

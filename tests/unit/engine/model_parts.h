@@ -90,15 +90,28 @@ int64_t model_retire_due(const struct model *m);
 void model_look(struct model *m, int sku);
 /* Units of it came free: they may be kept again for an entry whose time was up. */
 void model_units_returned(struct model *m, int sku);
-/* The SKU with stock of its own that an entry waits for, and how many units of that. */
+/* Since format 6, its stock has changed in any way. */
+void model_units_moved(struct model *m, int part);
+/* The first part of an entry's SKU. */
 int model_entry_part(const struct model *m, const struct model_entry *x);
-int64_t model_entry_units(const struct model *m, const struct model_entry *x);
 void model_look_at_sale(struct model *m, int sale);
 void model_entry_forget(struct model *m, int member);
-/* A waiting entry wants no more of it than what is free, or the free units are kept for one. */
-bool model_others_first(const struct model *m, int sku);
+/* What is left of these free units for a direct order; it can be below zero. */
+int64_t model_left_by_entries(const struct model *m, int part, int64_t free);
+/* Format 6 is about to be in force. */
+void model_turns_change_rules(struct model *m);
 /* When draws and turns go on. */
 int64_t model_line_due(const struct model *m);
+
+/* ---- model_turns.c ---- */
+
+struct model_turn {
+    int member, kept_for; /* whose turn it is, or else for whom units are kept; -1: nobody */
+    int64_t units, until; /* that are kept */
+};
+struct model_turn model_find_turn(const struct model *m, int part);
+/* What a buyer's own exchange must leave. */
+int64_t model_units_awaited(const struct model *m, int part);
 
 /* ---- model_payments.c ---- */
 

@@ -42,6 +42,9 @@
     X(LINE_SERVED, "line: kept and served")                                                        \
     X(LINE_LAPSED, "line: hold lapsed")                                                            \
     X(LINE_KEPT_AGAIN, "line: may keep again")                                                     \
+    X(LINE_KEPT_NEW, "line: new units kept")                                                       \
+    X(LINE_KEPT_SOME, "line: some units kept")                                                     \
+    X(KIT_TURN, "line: turn of a kit")                                                             \
     X(DRAW_CONTESTED, "draw: contested")                                                           \
     X(FORMAT_REFUSED, "needs format 5")
 

@@ -179,8 +179,13 @@ void model_watch_stock(struct model *m)
         int64_t unsold = s->received - model_sold(m, i);
         int64_t available = unsold - model_reserved(m, i), more = available - s->available;
         int64_t beyond = -available - (int64_t)s->allowance;
-        if (more > 0) {
+        if (m->format >= 6 && (more != 0 || s->reserved != unsold - available)) {
+            model_units_moved(m, i);
+        } else if (more > 0) {
             model_units_returned(m, i);
+        }
+        s->reserved = unsold - available;
+        if (more > 0) {
             s->missing = s->missing > more ? s->missing - more : 0;
         }
         s->missing = s->missing < beyond ? beyond : s->missing;

@@ -30,11 +30,11 @@ static void compare_offer(struct run *r, const struct command_offer *d, const st
     int sku = model_find_sku(m, d->sku);
     const struct sku_view *f = &r->books.skus[sku]; /* as compare_sku has found it */
     int64_t free = model_offer_free(m, sku, d->oversell_allowance);
-    int64_t kept = free > 0 && model_is_kept(m, sku) ? free : 0;
+    int64_t kept = model_offer_kept(m, sku, d->oversell_allowance);
     EXPECT(r, str_equal(v->sku, d->sku) && v->has_parts == m->skus[sku].has_parts, "offer");
     EXPECT(r, v->available == f->available - kept && v->reserved == f->reserved + kept, "offer");
     EXPECT(r, v->sold == f->sold && v->missing == f->missing, "offer");
-    EXPECT(r, v->sold_out == (free <= 0 || kept > 0), "offer");
+    EXPECT(r, v->sold_out == (free <= kept), "offer");
 }
 
 static void compare_draw(struct run *r, int i, const struct sale_view *v)
@@ -99,17 +99,22 @@ static void compare_entry(struct run *r, int member)
     EXPECT(r, v.quantity == x->entry.quantity && v.entered_ms == x->entry.entered, "entry");
     EXPECT(r, v.order == x->entry.order, "entry");
     EXPECT(r, v.ranked == (v.state == ENTRY_WAITING && x->entry.ranked), "entry");
-    int part = model_entry_part(m, &x->entry);
-    uint64_t people = 0, units = 0, each = m->skus[x->entry.sku].takes[part];
-    for (int i = 0; i < m->members_count && v.ranked; i++) {
-        const struct model_member *y = &m->members[i];
-        bool ahead = !y->gone && y->sale == x->sale && y->entry.ranked && i != member &&
-                     model_entry_part(m, &y->entry) == part && model_is_ahead(m, i, member);
-        people += ahead ? 1 : 0;
-        units += ahead ? (uint64_t)model_entry_units(m, &y->entry) : 0;
+    uint64_t most_people = 0, most_units = 0;
+    for (uint32_t p = 0; p < m->skus[x->entry.sku].parts_count && v.ranked; p++) {
+        int part = m->skus[x->entry.sku].parts[p];
+        uint64_t people = 0, units = 0, each = m->skus[x->entry.sku].takes[part];
+        for (int i = 0; i < m->members_count; i++) {
+            const struct model_member *y = &m->members[i];
+            bool ahead = !y->gone && y->sale == x->sale && y->entry.ranked && i != member &&
+                         m->skus[y->entry.sku].takes[part] > 0 && model_is_ahead(m, i, member);
+            people += ahead ? 1 : 0;
+            units += ahead ? (uint64_t)y->entry.quantity * m->skus[y->entry.sku].takes[part] : 0;
+        }
+        units = (units + each - 1) / each;
+        most_people = people > most_people ? people : most_people;
+        most_units = units > most_units ? units : most_units;
     }
-    EXPECT(r, v.ahead_people == people && v.ahead_units == (units + each - 1) / each,
-           "place in line");
+    EXPECT(r, v.ahead_people == most_people && v.ahead_units == most_units, "place in line");
 }
 
 /* A member that had gone may have come back with a recalled order: as another one. */

@@ -1,0 +1,228 @@
+/* The rules of turns since data format 6. docs/internals/adr/0053.
+ *
+ * An entry fits if every part of its SKU has enough free units, counting the oversell allowance of its own offer. The earliest
+ * entry that fits has its turn; entries of older sales are earlier.
+ *
+ * A sale with line_hold_ms keeps free units for its first entry that does not fit, but that free and unpaid units together
+ * could fill. The time belongs to the units, not to the entry: it begins when they come back, or when the sale opens or is
+ * drawn. Units that have been on sale are not kept again, so nothing that buyers do to the waiting line renews it. */
+#include "engine/sales/turn.h"
+
+#include "engine/sales/parts.h"
+#include "engine/sales/sale.h"
+#include "engine/state/derived.h"
+#include "engine/state/waiting.h"
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- the stock of a queue ---- */
+
+enum stock_kind { STOCK_FREE, STOCK_FREE_OR_UNPAID };
+
+/* In units of the part. */
+static int64_t units_of_part(const struct engine *e, struct stock_part p, const struct offer *offer,
+                             enum stock_kind kind)
+{
+    const struct sku *s = sku_at(e, p.sku);
+    int64_t unpaid = kind == STOCK_FREE_OR_UNPAID ? s->reserved : 0;
+    return s->available + unpaid + part_allowance(p, offer->oversell_allowance);
+}
+
+/* How many units of a SKU its parts make for this sale; 0 if the sale does not offer it. */
+static int64_t units_on_offer(const struct engine *e, uint32_t sku, uint32_t sale,
+                              enum stock_kind kind)
+{
+    const struct offer *offer = sale_offer(e, sale, sku);
+    int64_t units = offer != NULL ? INT64_MAX : 0;
+    for (uint32_t i = 0; offer != NULL && i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        units = smaller(units, part_makes(p, units_of_part(e, p, offer, kind)));
+    }
+    return units;
+}
+
+/* The first member of a queue whose request free and unpaid units together could fill; 0: none. */
+static uint32_t first_fillable(const struct engine *e, uint32_t sku, uint32_t sale)
+{
+    return waiting_first(e, waiting_queue(sku, sale),
+                         units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID));
+}
+
+/* ---- keeping units ---- */
+
+/* The free units of a part that may be kept for an entry, and until when. Units that come back during a hold join it. */
+static struct turn find_new_units(const struct engine *e, uint32_t part, uint32_t member)
+{
+    uint32_t sale = member_at(e, member)->sale;
+    int64_t now_ms = e->root->time_ms;
+    int64_t opens_ms = sale_at(e, sale)->opens_ms;
+    int64_t hold_ms = (int64_t)sale_settings_at(e, sale)->line_hold_ms;
+    if (line_entry_at(e, member)->entered_ms < opens_ms && now_ms < opens_ms + hold_ms) {
+        return (struct turn){.kept_units = INT64_MAX, .kept_until_ms = opens_ms + hold_ms};
+    }
+    const struct sku_kept *last = sku_kept_at(e, part);
+    int64_t available = sku_at(e, part)->available;
+    struct turn t = {.kept_units = available > last->available ? available - last->available : 0,
+                     .kept_until_ms = now_ms + hold_ms};
+    if (now_ms < last->until_ms) {
+        t.kept_units += last->units;
+        t.kept_until_ms = smaller(t.kept_until_ms, last->until_ms);
+    }
+    return t;
+}
+
+/* What is kept of a part for the first entry of a sale: at most what it needs, and nothing if the sale would close meanwhile. */
+static struct turn keep_for(const struct engine *e, uint32_t part, uint32_t sale, uint32_t member)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    const struct stock_part p = {part, sku_part_quantity(e, x->sku, part)};
+    int64_t free = units_of_part(e, p, sale_offer(e, sale, x->sku), STOCK_FREE);
+    struct turn t = find_new_units(e, part, member);
+    t.kept_for = member;
+    t.kept_units = smaller(t.kept_units, smaller(free, entry_units(e, member, part)));
+    bool fits = x->quantity <= units_on_offer(e, x->sku, sale, STOCK_FREE);
+    if (fits || t.kept_units <= 0 || t.kept_until_ms >= sale_at(e, sale)->closes_ms) {
+        return (struct turn){.member = 0};
+    }
+    return t;
+}
+
+/* What the oldest sale that keeps units of a part keeps. Sales after last_sale do not count. */
+static struct turn find_kept(const struct engine *e, uint32_t part, uint32_t last_sale)
+{
+    struct turn t = {.member = 0};
+    for (uint32_t sale = waiting_next_sale(e, part, 0);
+         sale != 0 && sale <= last_sale && t.kept_for == 0;
+         sale = waiting_next_sale(e, part, sale)) {
+        if (sale_settings_at(e, sale)->line_hold_ms == 0 || !sale_gives_turns(e, sale)) {
+            continue;
+        }
+        uint32_t first = 0;
+        for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
+            first = waiting_earlier(e, first, first_fillable(e, sku, sale));
+        }
+        if (first != 0) {
+            t = keep_for(e, part, sale, first);
+        }
+    }
+    return t;
+}
+
+/* ---- whose turn it is ---- */
+
+/* The first member of a queue whose request fits the free units that are not kept; 0: none. */
+static uint32_t first_of_queue(const struct engine *e, uint32_t sku, uint32_t sale)
+{
+    int64_t units = units_on_offer(e, sku, sale, STOCK_FREE);
+    if (waiting_first(e, waiting_queue(sku, sale), units) == 0) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        int64_t free = units_of_part(e, p, sale_offer(e, sale, sku), STOCK_FREE);
+        units = smaller(units, part_makes(p, free - find_kept(e, p.sku, sale).kept_units));
+    }
+    return waiting_first(e, waiting_queue(sku, sale), units);
+}
+
+/* The same among all queues for a part. */
+static uint32_t first_of_part(const struct engine *e, uint32_t part)
+{
+    uint32_t first = 0;
+    for (uint32_t sale = waiting_next_sale(e, part, 0); sale != 0 && first == 0;
+         sale = waiting_next_sale(e, part, sale)) {
+        if (!sale_gives_turns(e, sale)) {
+            continue;
+        }
+        for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
+            first = waiting_earlier(e, first, first_of_queue(e, sku, sale));
+        }
+    }
+    return first;
+}
+
+/* An entry for a kit must be first for all its parts. Returns the earliest entry that it would otherwise pass, or itself. */
+static uint32_t first_of_rivals(const struct engine *e, uint32_t member)
+{
+    uint32_t sku = line_entry_at(e, member)->sku;
+    uint32_t first = member;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        first = waiting_earlier(e, first, first_of_part(e, sku_part(e, sku, i).sku));
+    }
+    return first;
+}
+
+struct turn turn_find(const struct engine *e, uint32_t part)
+{
+    uint32_t member = first_of_part(e, part);
+    if (member == 0) {
+        return find_kept(e, part, UINT32_MAX);
+    }
+    uint32_t settled = 0;
+    while (member != settled && sku_parts_count(e, line_entry_at(e, member)->sku) > 1) {
+        settled = member;
+        member = first_of_rivals(e, member);
+    }
+    return (struct turn){.member = member};
+}
+
+bool turn_is_owed(const struct engine *e, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        if (first_of_queue(e, s->offer_skus[i], sale) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- what entries wait for ---- */
+
+static bool has_ended(const struct engine *e, uint32_t sale)
+{
+    return sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED;
+}
+
+/* The entries of a draw are not indexed by SKU before they have ranks, so each is assumed to want the most of this part. */
+static int64_t units_in_draw(const struct engine *e, uint32_t part, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        uint32_t quantity = sku_part_quantity(e, s->offer_skus[i], part);
+        most = quantity > most ? quantity : most;
+    }
+    uint64_t units = rank_tree_before(&e->draws, (struct rank_key){.sale = sale + 1}).units -
+                     rank_tree_before(&e->draws, (struct rank_key){.sale = sale}).units;
+    return (int64_t)units * most;
+}
+
+static uint32_t next_draw(const struct engine *e, uint32_t sale)
+{
+    uint32_t member = rank_tree_first(&e->draws, (struct rank_key){.sale = sale + 1}, UINT32_MAX);
+    return e->draws.nodes[member].key.sale;
+}
+
+int64_t turn_units_awaited(const struct engine *e, uint32_t part)
+{
+    int64_t units = 0;
+    for (uint32_t sale = 0; (sale = next_draw(e, sale)) != 0;) {
+        units += draw_is_pending(e, sale) && !has_ended(e, sale) ? units_in_draw(e, part, sale) : 0;
+    }
+    for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0;) {
+        if (draw_is_pending(e, sale) || has_ended(e, sale)) {
+            continue;
+        }
+        for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
+            if (first_fillable(e, sku, sale) != 0) {
+                units += (int64_t)waiting_from(e, waiting_queue(sku, sale)).units *
+                         sku_part_quantity(e, sku, part);
+            }
+        }
+    }
+    return units;
+}

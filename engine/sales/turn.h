@@ -1,0 +1,20 @@
+/* turn: which waiting entry gets the free units of a part. These functions decide, and turns.h schedules them. */
+#ifndef ENGINE_TURN_H
+#define ENGINE_TURN_H
+
+#include "engine/state/state.h"
+
+struct turn {
+    uint32_t member; /* whose turn it is; 0: nobody's */
+    /* Otherwise, the member for whom free units are kept, how many, and until when. All are 0 if none are kept. */
+    uint32_t kept_for;
+    int64_t kept_units, kept_until_ms;
+};
+
+struct turn turn_find(const struct engine *e, uint32_t part);
+/* Whether an entry of this sale could have its turn if the sale were open. */
+bool turn_is_owed(const struct engine *e, uint32_t sale);
+/* The units of a part that entries wait for in sales that have not ended, including draws that are not drawn yet. */
+int64_t turn_units_awaited(const struct engine *e, uint32_t part);
+
+#endif

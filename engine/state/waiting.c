@@ -1,0 +1,108 @@
+/* Two trees. `turns` has a node for each entry, in its member's slot. `waited_skus` leads from a part to the SKUs that
+ * contain it: it has a node for each part of each SKU that has a queue. */
+#include "engine/state/waiting.h"
+
+#include "engine/state/derived.h"
+
+void waiting_place(struct engine *e, struct memory *memory)
+{
+    rank_tree_place(&e->turns, memory, e->layout.eligibilities_max);
+    rank_tree_place(&e->waited_skus, memory, e->layout.skus_max * SKU_PARTS_MAX);
+}
+
+static uint32_t part_slot(uint32_t sku, uint32_t i)
+{
+    return (sku - 1) * SKU_PARTS_MAX + i + 1;
+}
+
+/* The first sale after this one that has a queue for the SKU; 0: none. */
+static uint32_t next_sale_of_sku(const struct engine *e, uint32_t sku, uint32_t sale)
+{
+    uint32_t member = rank_tree_first(&e->turns, waiting_queue(sku, sale + 1), UINT32_MAX);
+    const struct rank_key *key = &e->turns.nodes[member].key;
+    return key->sku == sku ? key->sale : 0;
+}
+
+void waiting_insert(struct engine *e, uint32_t member)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    bool is_first = e->waited_skus.nodes[part_slot(x->sku, 0)].count == 0;
+    for (uint32_t i = 0; is_first && i < sku_parts_count(e, x->sku); i++) {
+        const struct rank_key key = {
+            .sku = sku_part(e, x->sku, i).sku, .rank = x->sku, .slot = part_slot(x->sku, i)};
+        rank_tree_insert(&e->waited_skus, key, 1);
+    }
+    rank_tree_insert(&e->turns, waiting_position(e, x->sku, member), x->quantity);
+}
+
+void waiting_remove(struct engine *e, uint32_t member)
+{
+    uint32_t sku = line_entry_at(e, member)->sku;
+    rank_tree_remove(&e->turns, member);
+    bool was_last = next_sale_of_sku(e, sku, 0) == 0;
+    for (uint32_t i = 0; was_last && i < sku_parts_count(e, sku); i++) {
+        rank_tree_remove(&e->waited_skus, part_slot(sku, i));
+    }
+}
+
+uint32_t waiting_next_sku(const struct engine *e, uint32_t part, uint32_t sku)
+{
+    const struct rank_key from = {.sku = part, .rank = (uint64_t)sku + 1};
+    uint32_t slot = rank_tree_first(&e->waited_skus, from, UINT32_MAX);
+    const struct rank_key *key = &e->waited_skus.nodes[slot].key;
+    return key->sku == part ? (uint32_t)key->rank : 0;
+}
+
+uint32_t waiting_next_sale(const struct engine *e, uint32_t part, uint32_t sale)
+{
+    uint32_t next = 0;
+    for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
+        uint32_t found = next_sale_of_sku(e, sku, sale);
+        next = found != 0 && (next == 0 || found < next) ? found : next;
+    }
+    return next;
+}
+
+struct rank_key waiting_position(const struct engine *e, uint32_t sku, uint32_t member)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    return (struct rank_key){sku, member_at(e, member)->sale, x->rank, x->id, member};
+}
+
+uint32_t waiting_first(const struct engine *e, struct rank_key from, int64_t units_max)
+{
+    if (units_max <= 0) {
+        return 0;
+    }
+    uint32_t member =
+        rank_tree_first(&e->turns, from, units_max < UINT32_MAX ? (uint32_t)units_max : UINT32_MAX);
+    const struct rank_key *key = &e->turns.nodes[member].key;
+    return key->sku == from.sku && key->sale == from.sale ? member : 0;
+}
+
+static struct rank_sum sum_between(const struct engine *e, struct rank_key from, struct rank_key to)
+{
+    struct rank_sum begin = rank_tree_before(&e->turns, from);
+    struct rank_sum end = rank_tree_before(&e->turns, to);
+    return (struct rank_sum){end.count - begin.count, end.units - begin.units};
+}
+
+struct rank_sum waiting_before(const struct engine *e, struct rank_key position)
+{
+    return sum_between(e, waiting_queue(position.sku, position.sale), position);
+}
+
+struct rank_sum waiting_from(const struct engine *e, struct rank_key position)
+{
+    return sum_between(e, position, waiting_queue(position.sku, position.sale + 1));
+}
+
+uint32_t waiting_earlier(const struct engine *e, uint32_t a, uint32_t b)
+{
+    if (a == 0 || b == 0) {
+        return a != 0 ? a : b;
+    }
+    const struct rank_key first = waiting_position(e, 0, a);
+    const struct rank_key second = waiting_position(e, 0, b);
+    return rank_key_is_before(&first, &second) ? a : b;
+}

@@ -1,0 +1,36 @@
+/* waiting: the index of the entries that have a rank.
+ *
+ * The entries for one SKU in one sale form a queue, ordered by rank. Several queues compete for the stock of a part if their
+ * SKUs contain it. A SKU without parts is its own only part. Every function takes O(log n) for each queue that it visits. */
+#ifndef ENGINE_WAITING_H
+#define ENGINE_WAITING_H
+
+#include "engine/state/state.h"
+
+void waiting_place(struct engine *e, struct memory *memory);
+void waiting_insert(struct engine *e, uint32_t member);
+void waiting_remove(struct engine *e, uint32_t member);
+
+/* The next SKU after this one that contains the part and has a queue in any sale. 0 begins and ends the sequence. */
+uint32_t waiting_next_sku(const struct engine *e, uint32_t part, uint32_t sku);
+/* Likewise, the next sale that has a queue for the part. Older sales come first. */
+uint32_t waiting_next_sale(const struct engine *e, uint32_t part, uint32_t sale);
+
+/* The position before all entries of a queue. */
+static inline struct rank_key waiting_queue(uint32_t sku, uint32_t sale)
+{
+    return (struct rank_key){.sku = sku, .sale = sale};
+}
+
+/* The position that a member's entry would have in the queue for this SKU. */
+struct rank_key waiting_position(const struct engine *e, uint32_t sku, uint32_t member);
+
+/* The first member of a queue, from this position on, that wants at most so many units of the queue's SKU; 0: none. */
+uint32_t waiting_first(const struct engine *e, struct rank_key from, int64_t units_max);
+/* The entries of a queue before this position, and from it on. */
+struct rank_sum waiting_before(const struct engine *e, struct rank_key position);
+struct rank_sum waiting_from(const struct engine *e, struct rank_key position);
+/* Of two members, the one that has its turn first. Either can be 0. */
+uint32_t waiting_earlier(const struct engine *e, uint32_t a, uint32_t b);
+
+#endif

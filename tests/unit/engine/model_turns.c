@@ -1,0 +1,170 @@
+/* Whose turn it is since format 6, by looking at every entry. */
+#include "tests/unit/engine/model_commands.h"
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static const struct command_sale *terms_of(const struct model *m, int member)
+{
+    return &m->sales[m->members[member].sale].now;
+}
+
+static int64_t wanted(const struct model *m, int member, int part)
+{
+    const struct model_member *x = &m->members[member];
+    bool waits = !x->gone && x->entry.state == ENTRY_WAITING && x->entry.ranked;
+    return waits ? (int64_t)x->entry.quantity * m->skus[x->entry.sku].takes[part] : 0;
+}
+
+static bool is_undrawn(const struct model *m, int sale)
+{
+    return m->sales[sale].now.allocation == ALLOCATION_DRAW && m->sales[sale].stage != DRAW_DONE;
+}
+
+static bool is_served(const struct model *m, int member)
+{
+    int sale = m->members[member].sale;
+    return model_phase(m, sale) == SALE_OPEN && !m->sales[sale].now.draft && !is_undrawn(m, sale);
+}
+
+static bool is_earlier(const struct model *m, int a, int b)
+{
+    if (b < 0) {
+        return true;
+    }
+    int sale = m->members[a].sale;
+    return sale != m->members[b].sale ? sale < m->members[b].sale : model_is_ahead(m, a, b);
+}
+
+/* The units of a part that the entry's offer may sell; -1 without an offer. */
+static int64_t free_for(const struct model *m, int member, int part)
+{
+    int sku = m->members[member].entry.sku;
+    int offer = model_offer_of(m, m->members[member].sale, sku);
+    if (offer < 0) {
+        return -1;
+    }
+    int64_t allowance = terms_of(m, member)->offers[offer].oversell_allowance;
+    return model_available(m, part) + allowance * m->skus[sku].takes[part];
+}
+
+static bool has_enough(const struct model *m, int member, bool with_unpaid)
+{
+    bool enough = model_offer_of(m, m->members[member].sale, m->members[member].entry.sku) >= 0;
+    for (int part = 0; enough && part < m->skus_count; part++) {
+        int64_t units = wanted(m, member, part);
+        enough = units == 0 ||
+                 units <= free_for(m, member, part) + (with_unpaid ? model_reserved(m, part) : 0);
+    }
+    return enough;
+}
+
+static struct model_turn keep_in_sale(const struct model *m, int sale, int part)
+{
+    const struct model_turn none = {-1, -1, 0, 0};
+    const struct command_sale *d = &m->sales[sale].now;
+    int first = -1;
+    for (int i = 0; d->line_hold_ms != 0 && i < m->members_count; i++) {
+        if (m->members[i].sale == sale && wanted(m, i, part) > 0 && is_served(m, i) &&
+            has_enough(m, i, true) && is_earlier(m, i, first)) {
+            first = i;
+        }
+    }
+    if (first < 0 || has_enough(m, first, false)) {
+        return none;
+    }
+    const struct model_sku *s = &m->skus[part];
+    int64_t hold = (int64_t)d->line_hold_ms;
+    int64_t units = smaller(wanted(m, first, part), free_for(m, first, part));
+    int64_t until = d->opens_ms + hold;
+    if (m->members[first].entry.entered >= d->opens_ms || m->time >= until) {
+        bool runs = m->time < s->kept_until;
+        int64_t returned = model_available(m, part) - s->on_sale;
+        units = smaller(units, (returned > 0 ? returned : 0) + (runs ? s->kept : 0));
+        until = runs ? smaller(s->kept_until, m->time + hold) : m->time + hold;
+    }
+    return units > 0 && until < d->closes_ms ? (struct model_turn){-1, first, units, until} : none;
+}
+
+static struct model_turn keep(const struct model *m, int part, int last_sale)
+{
+    struct model_turn t = {-1, -1, 0, 0};
+    for (int sale = 0; sale <= last_sale && t.kept_for < 0; sale++) {
+        t = keep_in_sale(m, sale, part);
+    }
+    return t;
+}
+
+static bool fits(const struct model *m, int member)
+{
+    bool enough = is_served(m, member) && has_enough(m, member, false);
+    for (int part = 0; enough && part < m->skus_count; part++) {
+        int64_t units = wanted(m, member, part);
+        enough = units == 0 ||
+                 units <= free_for(m, member, part) - keep(m, part, m->members[member].sale).units;
+    }
+    return enough;
+}
+
+/* The earliest entry that fits and wants one of this SKU's parts; -1: none. */
+static int first_rival(const struct model *m, int sku)
+{
+    int first = -1;
+    for (int i = 0; i < m->members_count; i++) {
+        for (uint32_t p = 0; p < m->skus[sku].parts_count; p++) {
+            if (wanted(m, i, m->skus[sku].parts[p]) > 0 && is_earlier(m, i, first) && fits(m, i)) {
+                first = i;
+            }
+        }
+    }
+    return first;
+}
+
+struct model_turn model_find_turn(const struct model *m, int part)
+{
+    int member = first_rival(m, part);
+    if (member < 0) {
+        return keep(m, part, m->sales_count - 1);
+    }
+    while (first_rival(m, m->members[member].entry.sku) != member) {
+        member = first_rival(m, m->members[member].entry.sku);
+    }
+    return (struct model_turn){member, -1, 0, 0};
+}
+
+/* Whether any entry for the same SKU in the same sale could be filled. */
+static bool queue_can_be_filled(const struct model *m, int member, int part)
+{
+    for (int i = 0; i < m->members_count; i++) {
+        if (wanted(m, i, part) > 0 && m->members[i].sale == m->members[member].sale &&
+            m->members[i].entry.sku == m->members[member].entry.sku && has_enough(m, i, true)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t model_units_awaited(const struct model *m, int part)
+{
+    int64_t units = 0;
+    for (int i = 0; i < m->members_count; i++) {
+        const struct model_member *x = &m->members[i];
+        if (x->gone || model_phase(m, x->sale) == SALE_CLOSED) {
+            continue;
+        }
+        if (!is_undrawn(m, x->sale)) {
+            units += queue_can_be_filled(m, i, part) ? wanted(m, i, part) : 0;
+            continue;
+        }
+        int64_t most = 0;
+        for (int sku = 0; x->entry.in_draw && sku < m->skus_count; sku++) {
+            bool is_larger =
+                model_offer_of(m, x->sale, sku) >= 0 && m->skus[sku].takes[part] > most;
+            most = is_larger ? m->skus[sku].takes[part] : most;
+        }
+        units += most * x->entry.quantity;
+    }
+    return units;
+}
