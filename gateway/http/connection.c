@@ -457,6 +457,9 @@ void connection_feed(struct connection *c, const char *data, size_t size)
         } else {
             struct http_exchange *x = c->reading;
             c->reading = NULL;
+            if (c->waiting == WAIT_HEAD || c->waiting == WAIT_BODY) {
+                connection_restart_wait(c); /* the next request may have begun in the same bytes */
+            }
             /* At the end of the process the requests that have come are still run, and none that comes later. */
             c->last = !x->request.keep_alive || (s->draining && (had_begun || size == 0));
             enqueue(c, x);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -25,6 +26,8 @@ static uv_loop_t loop; /* a name only */
 static struct http_server server;
 static struct listener listener;
 static const char content[ANSWER_SIZE];
+static size_t answer_size;
+static unsigned answers;
 
 /* ---- instead of gateway/http/socket_batch.c ---- */
 
@@ -64,7 +67,8 @@ static bool head_complete(struct http_exchange *x)
 
 static void message_complete(struct http_exchange *x)
 {
-    out_lend(&x->body, content, sizeof content);
+    answers++;
+    out_lend(&x->body, content, answer_size);
     http_answer_begin(x, 200, STR_LITERAL("text/plain"));
     http_answer_end(x);
 }
@@ -90,6 +94,7 @@ static int set_up(void **state)
 {
     (void)state;
     memory_uv_reset();
+    answer_size = sizeof content;
     server = (struct http_server){.loop = &loop, .callbacks = &callbacks};
     server.limits = (struct http_limits){.connections_max = 4,
                                          .requests_max = 4,
@@ -188,6 +193,34 @@ static void test_a_few_bytes_hold_no_place(void **state)
     assert_int_equal(server.ends[HTTP_END_UNREAD], 2);
 }
 
+/* Every read ends in the middle of a pipelined request, for much longer than one request may take. */
+static void test_each_request_has_its_own_time(void **state)
+{
+    (void)state;
+    static const char *const halves[][2] = {
+        {"GET / HTTP/1.1\r\nHo", "st: h\r\n\r\n"},
+        {"POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\n{", "}"}};
+    answer_size = 1; /* a write that has to wait would begin another time limit */
+    for (size_t i = 0; i < ARRAY_COUNT(halves); i++) {
+        answers = 0;
+        memory_uv_connect(&listener.tcp);
+        uv_tcp_t *caller = &server.connections->tcp;
+        for (int round = 0; round < 5; round++) {
+            char bytes[128];
+            int size =
+                snprintf(bytes, sizeof bytes, "%s%s", round > 0 ? halves[i][1] : "", halves[i][0]);
+            memory_uv_give(caller, bytes, (size_t)size);
+            (void)memory_uv_turn();
+            memory_uv_now_ms += server.limits.head_timeout_ms / 2;
+            (void)memory_uv_turn();
+        }
+        assert_int_equal(answers, 4);
+        connection_close(server.connections, HTTP_END_STOPPING);
+        while (memory_uv_turn() && server.connections_count > 0) {
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +228,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_pauses_are_no_fault, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_who_stops_is_cut_off, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_few_bytes_hold_no_place, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_each_request_has_its_own_time, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
