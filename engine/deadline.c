@@ -20,7 +20,7 @@
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale_retire.h"
 #include "engine/sales/stock_report.h"
-#include "engine/sales/turns.h"
+#include "engine/turns/turns.h"
 #include "engine/views.h"
 
 /* Thousands of rights may end at once, each with an event: they leave half of the backlog to orders, and wait

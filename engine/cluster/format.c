@@ -3,7 +3,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/payments/payment_part.h"
-#include "engine/sales/turns.h"
+#include "engine/turns/turns.h"
 #include "proto/format.h"
 
 /* One entry, whatever the size of the state: the tables of the new format are there, and empty. Format 3 tells of

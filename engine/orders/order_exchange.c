@@ -41,7 +41,8 @@ struct exchange {
     uint32_t old, money; /* slots: the order that is exchanged, and the one that has the payment */
     uint64_t user_hash;  /* of a hand-over */
     int64_t held_price;  /* of the units that the old order holds */
-    bool even;           /* at today's prices, the new units cost what the old ones do */
+    bool even;           /* the new units take over the price of the old ones */
+    bool keeps_units;    /* an order line stays */
     struct order_request q; /* the new order */
     struct demand gone;     /* without restocking: what leaves the stock */
 };
@@ -216,32 +217,37 @@ static bool gains_units(const struct engine *e, const struct order_request *q)
 }
 
 /* In an even exchange the new units take over the price of the old ones, in proportion to their own. */
-static void take_over_prices(const struct engine *e, struct order_request *q, struct side given)
+static void take_over_prices(const struct engine *e, struct order_request *q, struct side given,
+                             struct side taken)
 {
     __extension__ typedef __int128 wide;
     q->amount = 0;
     for (struct order_line *l = q->line; l < q->line + q->count; l++) {
         if (units_staying(e, q, l->sku) == 0) {
             wide price =
-                (wide)sale_offer(e, q->sale, l->sku)->unit_price * given.price / given.price_today;
+                (wide)sale_offer(e, q->sale, l->sku)->unit_price * given.price / taken.price_today;
             l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
         }
         q->amount += l->unit_price * (int64_t)l->quantity;
     }
 }
 
-/* A buyer must not turn a rise in price into more units. */
+/* A buyer must not turn a rise in price into more units. An order's waived difference lowers the refund of all its order lines
+ * alike, so beside one that stays, a waiver lowers the prices of the new ones instead. */
 static void compare_prices(const struct engine *e, struct exchange *x)
 {
     struct order_request *q = &x->q;
     const struct side given = sum_side(e, q, q->held, q->held_count);
     const struct side taken = sum_side(e, q, q->line, q->count);
+    bool costs_the_same = taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
+                          taken.price_today == given.price_today;
     bool profits = format_in_force(e, 6) && x->by_buyer && taken.price_today > given.price &&
                    gains_units(e, q);
-    x->even = x->paid && taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
-              taken.price_today == given.price_today && !profits;
-    if (x->even && given.price_today > 0 && taken.price != given.price) {
-        take_over_prices(e, q, given);
+    bool is_waived = x->command->order_exchange.waive_difference && taken.price > given.price;
+    x->keeps_units = taken.units < q->units;
+    x->even = x->paid && ((costs_the_same && !profits) || (is_waived && x->keeps_units));
+    if (x->even && taken.price_today > 0 && taken.price != given.price) {
+        take_over_prices(e, q, given, taken);
     }
 }
 
@@ -400,7 +406,9 @@ static uint32_t add_paid_order(struct engine *e, struct exchange *x, int64_t cre
 static void exchange_paid(struct engine *e, struct exchange *x, struct reply *r)
 {
     int64_t credit = order_credit_for(e, x->old, x->held_price);
-    int64_t surplus = credit > x->q.amount ? credit - x->q.amount : 0;
+    /* What was waived earlier stays with its units, and does not pay for those that stay. */
+    int64_t needed = x->keeps_units ? order_credit_for(e, x->old, x->q.amount) : x->q.amount;
+    int64_t surplus = credit > needed ? credit - needed : 0;
     move_units(e, x);
     empty_old_order(e, x, order_request_id(e, x->q.user));
     const struct order *o = order_at(e, add_paid_order(e, x, credit - surplus));

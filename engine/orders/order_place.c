@@ -19,9 +19,9 @@
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/turns.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
+#include "engine/turns/turns.h"
 #include "proto/record/order_id.h"
 
 #define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
@@ -256,8 +256,10 @@ static int64_t units_free(const struct engine *e, const struct order_request *q,
     if (sku_at(e, part)->waited != 0 && !q->from_line) {
         free = turns_leave(e, part, free);
     }
-    if (q->yields_to_entries) {
-        int64_t spare = sku_at(e, part)->available + allowance - turn_units_awaited(e, part);
+    int64_t awaited = q->yields_to_entries ? turn_units_awaited(e, part) : 0;
+    if (awaited > 0) {
+        /* The entries' offers may have no oversell allowance. */
+        int64_t spare = sku_at(e, part)->available - awaited;
         free = spare < free ? spare : free;
     }
     return free > 0 ? free : 0;

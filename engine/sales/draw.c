@@ -10,8 +10,8 @@
 #include <sodium.h>
 
 #include "engine/sales/entry.h"
-#include "engine/sales/turns.h"
 #include "engine/state/derived.h"
+#include "engine/turns/turns.h"
 
 #define DRAW_STEP 512 /* entries */
 #define ID_LINE   17  /* bytes of an id in the list: 16 hex digits and a line feed */

@@ -12,8 +12,8 @@
 #include "engine/sales/entry.h"
 
 #include "engine/sales/sale.h"
-#include "engine/sales/turns.h"
 #include "engine/state/waiting.h"
+#include "engine/turns/turns.h"
 
 static void turns_remove(struct engine *e, uint32_t member)
 {

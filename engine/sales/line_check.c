@@ -1,9 +1,9 @@
 /* What must be true of lines and draws, by a full scan: a part of engine_check. */
 #include "engine/sales/line_check.h"
 
-#include "engine/sales/turns.h"
 #include "engine/state/derived.h"
 #include "engine/state/waiting.h"
+#include "engine/turns/turns.h"
 
 /* A node sums up its subtrees, and is where its key belongs. */
 static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t quantity)
@@ -16,6 +16,15 @@ static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t qua
     return n->key.slot == slot && n->quantity == quantity && n->count == 1 + l->count + r->count &&
            n->units == n->quantity + l->units + r->units && n->least == least &&
            rank_tree_at(t, rank_tree_before(t, n->key).count) == slot;
+}
+
+static bool is_listed(const struct engine *e, uint32_t part, uint32_t sku)
+{
+    uint32_t found = waiting_next_sku(e, part, 0);
+    while (found != 0 && found != sku) {
+        found = waiting_next_sku(e, part, found);
+    }
+    return found != 0;
 }
 
 static const char *check_entry(const struct engine *e, uint32_t member)
@@ -40,7 +49,7 @@ static const char *check_entry(const struct engine *e, uint32_t member)
         return "the place of an entry in its line";
     }
     for (uint32_t i = 0; ranked && i < sku_parts_count(e, x->sku); i++) {
-        if (waiting_next_sku(e, sku_part(e, x->sku, i).sku, x->sku - 1) != x->sku) {
+        if (!is_listed(e, sku_part(e, x->sku, i).sku, x->sku)) {
             return "a part does not lead to an entry that waits for it";
         }
     }

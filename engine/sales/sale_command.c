@@ -11,7 +11,7 @@
 #include "engine/sales/sale_history.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
-#include "engine/sales/turns.h"
+#include "engine/turns/turns.h"
 
 /* A draw with another time or source begins anew. This must precede define_options, which sets the time. */
 static void define_draw(struct sale_terms *t, const struct command_sale *d)

@@ -10,8 +10,8 @@
 #include "engine/sales/stock.h"
 
 #include "engine/sales/stock_report.h"
-#include "engine/sales/turns.h"
 #include "engine/state/derived.h"
+#include "engine/turns/turns.h"
 
 uint32_t sku_find(const struct engine *e, struct str id, uint64_t hash)
 {

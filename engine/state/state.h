@@ -32,6 +32,12 @@ struct intent {
         archived; /* set at its turn: an order that must be recalled before it can run; 0: none */
 };
 
+/* The lists of waiting.c: the first SKU in this one's own list, and its successor in the list of each of its parts. */
+struct waited_sku {
+    uint32_t first;
+    uint32_t next[SKU_PARTS_MAX];
+};
+
 struct engine {
     struct root *root; /* read freely; written through the edit at the start of each apply */
     /* What memory is laid out for: the limits in force, or larger ones. Only its limits count. */
@@ -49,13 +55,13 @@ struct engine {
     struct map refund_notes, refund_totals;
     struct due_heap pending, retiring; /* orders: reservations; finished ones */
     struct due_heap lease_ends, denial_ends, answer_ends, sale_ends;
-    struct due_heap stock_reports; /* SKUs */
-    struct due_heap right_ends;    /* members whose right ends */
-    struct rank_tree turns, draws; /* members: entries by SKU, sale and rank; by sale and id */
-    struct rank_tree waited_skus;  /* by part: see waiting.c */
-    struct due_heap turns_due;     /* SKUs */
-    struct due_heap draws_due;     /* sales */
-    struct due_heap returned;      /* payments that were returned, the earliest first */
+    struct due_heap stock_reports;  /* SKUs */
+    struct due_heap right_ends;     /* members whose right ends */
+    struct rank_tree turns, draws;  /* members: entries by SKU, sale and rank; by sale and id */
+    struct waited_sku *waited_skus; /* by SKU */
+    struct due_heap turns_due;      /* SKUs */
+    struct due_heap draws_due;      /* sales */
+    struct due_heap returned;       /* payments that were returned, the earliest first */
 
     struct reply
         blank; /* what replies of this batch begin as: copied, which is faster than zeroing */

@@ -1,5 +1,5 @@
-/* Two trees. `turns` has a node for each entry, in its member's slot. `waited_skus` leads from a part to the SKUs that
- * contain it: it has a node for each part of each SKU that has a queue. */
+/* The tree `turns` has a node for each entry, in its member's slot. Each part also has a list of the SKUs that contain it and
+ * have a queue. The sequence of a list depends on how it was built, so no outcome may depend on it. */
 #include "engine/state/waiting.h"
 
 #include "engine/state/derived.h"
@@ -7,12 +7,20 @@
 void waiting_place(struct engine *e, struct memory *memory)
 {
     rank_tree_place(&e->turns, memory, e->layout.eligibilities_max);
-    rank_tree_place(&e->waited_skus, memory, e->layout.skus_max * SKU_PARTS_MAX);
+    e->waited_skus = memory_take(memory, (size_t)e->layout.skus_max + 1, sizeof *e->waited_skus);
 }
 
-static uint32_t part_slot(uint32_t sku, uint32_t i)
+/* Where the list of a part names the SKU after this one, or with SKU 0 the first. */
+static uint32_t *link_after(const struct engine *e, uint32_t part, uint32_t sku)
 {
-    return (sku - 1) * SKU_PARTS_MAX + i + 1;
+    if (sku == 0) {
+        return &e->waited_skus[part].first;
+    }
+    uint32_t i = 0;
+    while (sku_part(e, sku, i).sku != part) {
+        i++;
+    }
+    return &e->waited_skus[sku].next[i];
 }
 
 /* The first sale after this one that has a queue for the SKU; 0: none. */
@@ -26,11 +34,11 @@ static uint32_t next_sale_of_sku(const struct engine *e, uint32_t sku, uint32_t 
 void waiting_insert(struct engine *e, uint32_t member)
 {
     const struct line_entry *x = line_entry_at(e, member);
-    bool is_first = e->waited_skus.nodes[part_slot(x->sku, 0)].count == 0;
+    bool is_first = next_sale_of_sku(e, x->sku, 0) == 0;
     for (uint32_t i = 0; is_first && i < sku_parts_count(e, x->sku); i++) {
-        const struct rank_key key = {
-            .sku = sku_part(e, x->sku, i).sku, .rank = x->sku, .slot = part_slot(x->sku, i)};
-        rank_tree_insert(&e->waited_skus, key, 1);
+        uint32_t *first = link_after(e, sku_part(e, x->sku, i).sku, 0);
+        e->waited_skus[x->sku].next[i] = *first;
+        *first = x->sku;
     }
     rank_tree_insert(&e->turns, waiting_position(e, x->sku, member), x->quantity);
 }
@@ -41,16 +49,18 @@ void waiting_remove(struct engine *e, uint32_t member)
     rank_tree_remove(&e->turns, member);
     bool was_last = next_sale_of_sku(e, sku, 0) == 0;
     for (uint32_t i = 0; was_last && i < sku_parts_count(e, sku); i++) {
-        rank_tree_remove(&e->waited_skus, part_slot(sku, i));
+        uint32_t part = sku_part(e, sku, i).sku;
+        uint32_t *link = link_after(e, part, 0);
+        while (*link != sku) {
+            link = link_after(e, part, *link);
+        }
+        *link = e->waited_skus[sku].next[i];
     }
 }
 
 uint32_t waiting_next_sku(const struct engine *e, uint32_t part, uint32_t sku)
 {
-    const struct rank_key from = {.sku = part, .rank = (uint64_t)sku + 1};
-    uint32_t slot = rank_tree_first(&e->waited_skus, from, UINT32_MAX);
-    const struct rank_key *key = &e->waited_skus.nodes[slot].key;
-    return key->sku == part ? (uint32_t)key->rank : 0;
+    return *link_after(e, part, sku);
 }
 
 uint32_t waiting_next_sale(const struct engine *e, uint32_t part, uint32_t sale)

@@ -11,9 +11,10 @@ void waiting_place(struct engine *e, struct memory *memory);
 void waiting_insert(struct engine *e, uint32_t member);
 void waiting_remove(struct engine *e, uint32_t member);
 
-/* The next SKU after this one that contains the part and has a queue in any sale. 0 begins and ends the sequence. */
+/* The next SKU after this one that contains the part and has a queue in any sale, in no particular order. 0 begins and
+ * ends the sequence. */
 uint32_t waiting_next_sku(const struct engine *e, uint32_t part, uint32_t sku);
-/* Likewise, the next sale that has a queue for the part. Older sales come first. */
+/* Likewise, the next sale that has a queue for the part, from the oldest to the newest. */
 uint32_t waiting_next_sale(const struct engine *e, uint32_t part, uint32_t sale);
 
 /* The position before all entries of a queue. */

@@ -2,11 +2,11 @@
 #include "engine/sales/draw.h"
 #include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
-#include "engine/sales/turns.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
 #include "engine/state/waiting.h"
+#include "engine/turns/turns.h"
 #include "engine/views.h"
 
 #define SMALLER_COUNTED_MAX 16 /* entries */

@@ -10,10 +10,10 @@
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/sales/turns.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
+#include "engine/turns/turns.h"
 #include "engine/views.h"
 #include "proto/record/order_id.h"
 
@@ -41,18 +41,16 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
 }
 
 /* How many of an offer's free units are kept for the first entry of a waiting line. */
-static int64_t units_kept(const struct engine *e, uint32_t sku, uint32_t allowance, int64_t free)
+static int64_t units_kept(const struct engine *e, uint32_t sku, int64_t free)
 {
     int64_t left = free;
     for (uint32_t i = 0; format_in_force(e, 5) && left > 0 && i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
         if (sku_at(e, p.sku)->waited != 0) {
-            int64_t units = sku_at(e, p.sku)->available - turns_find(e, p.sku).kept_units;
-            int64_t made = part_makes(p, units) + allowance;
-            left = made < left ? made : left;
+            left = part_makes(p, turn_spare(turns_find(e, p.sku), left * p.quantity));
         }
     }
-    return free > 0 ? free - (left > 0 ? left : 0) : 0;
+    return free - left;
 }
 
 static void view_offers(const struct engine *e, uint32_t slot, struct sale_view *out)
@@ -66,7 +64,7 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
         struct stock_figures f = stock_figures_of(e, s->offer_skus[i]);
         int64_t free = stock_free(e, s->offer_skus[i]) + o->oversell_allowance;
         /* To buyers they are reserved. */
-        int64_t kept = units_kept(e, s->offer_skus[i], o->oversell_allowance, free);
+        int64_t kept = units_kept(e, s->offer_skus[i], free);
         out->offers[i] = (struct offer_view){
             .sku = sku_id(k),
             .title = {k->title, k->title_size},

@@ -93,6 +93,7 @@ static void check_order_command(struct fairness *f, const struct reply *reply)
     struct taken taken;
     holding_read(f->engine, reply->order, &after);
     taken.count = 0;
+    taken.is_unpaid = after.status == ORDER_PENDING_PAYMENT;
     taken_add(f->engine, &taken, &after, 1);
     taken_add(f->engine, &taken, &f->before, -1);
     entries_read(f);
@@ -158,6 +159,7 @@ static void check_turns(struct fairness *f)
 {
     struct taken taken;
     taken.count = 0;
+    taken.is_unpaid = false;
     for (const struct entry *x = turn_before(f, UINT64_MAX); x != NULL;
          x = turn_before(f, x->order)) {
         struct holding order;

@@ -38,6 +38,7 @@ struct holding {
 
 /* The units that left each pool, less those that came back. */
 struct taken {
+    bool is_unpaid; /* the units are among the reserved ones now */
     uint32_t count;
     struct {
         struct str pool;
@@ -151,6 +152,8 @@ void progress_check_entries(struct fairness *f);
 /* After each command and each turn. taken may be NULL. */
 void progress_note_taken(struct fairness *f, const struct taken *taken);
 /* Every hold may begin again. */
+/* Whether a line hold may have kept units from this entry before these were taken. */
+bool progress_may_delay(const struct fairness *f, const struct entry *x, const struct taken *taken);
 void progress_restart(struct fairness *f);
 
 /* after: the order in the reply of a command that has succeeded. */

@@ -7,7 +7,8 @@ fairness_script_lib = static_library('fairness_script', 'search/print.c', 'searc
   include_directories: root_inc, dependencies: [fairness_dep])
 fairness_search = executable('fairness-search', 'search/main.c', 'search/run.c', link_with: fairness_script_lib,
   dependencies: [fairness_dep, generator_dep])
-test('fairness-search', fairness_search, args: ['--format', '5'], suite: 'unit', timeout: 120)
+test('fairness-search', fairness_search, suite: 'unit', timeout: 120)
+test('fairness-search-format-5', fairness_search, args: ['--format', '5'], suite: 'unit', timeout: 120)
 test('fairness-cases',
   executable('fairness-cases', 'cases.c', link_with: fairness_script_lib, dependencies: [fairness_dep, cmocka]),
   suite: 'unit', timeout: 60)

@@ -17,12 +17,17 @@ static bool takes_from(const struct taken *taken, const struct request *r)
     return false;
 }
 
+static bool was_due(const struct fairness *f, const struct entry *x, const struct taken *taken)
+{
+    return request_fits(&x->request, taken) && !progress_may_delay(f, x, taken);
+}
+
 static void check_direct(struct fairness *f, const struct taken *taken)
 {
     for (size_t i = 0; i < f->entries_count; i++) {
         const struct entry *x = &f->entries[i];
         if (entry_is_active(x) && takes_from(taken, &x->request)) {
-            require(f, ORDER_DIRECT, !request_fits(&x->request, taken),
+            require(f, ORDER_DIRECT, !was_due(f, x, taken),
                     ENTRY ", which are free, and an order takes from them", ENTRY_ARGS(x));
         }
     }
@@ -80,7 +85,7 @@ void order_check_turn(struct fairness *f, const struct entry *served, const stru
         bool waited = entry_is_active(x) || (x->state == ENTRY_ORDERED && x->order > served->order);
         if (waited && entry_precedes(x, served) &&
             requests_compete(&x->request, &served->request)) {
-            require(f, ORDER_TURN, !request_fits(&x->request, taken),
+            require(f, ORDER_TURN, !was_due(f, x, taken),
                     ENTRY ", which are free, and the later entry of %.*s is served", ENTRY_ARGS(x),
                     STR_ARGS(served->request.user));
         }

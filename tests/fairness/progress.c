@@ -33,13 +33,13 @@ static struct pool_clock *clock_of(struct fairness *f, const struct need *need)
     return &f->clocks[f->clocks_count++];
 }
 
-/* Notes that the free units are withheld now. Returns for how long enough of them for this need have been. */
-static int64_t clock_withhold(struct fairness *f, const struct need *need)
+/* Notes that the free units are withheld now. Returns for how long enough of them for this need, with this allowance, have been. */
+static int64_t clock_withhold(struct fairness *f, const struct need *need, int64_t allowance)
 {
     struct pool_clock *clock = clock_of(f, need);
     int64_t now_ms = engine_time_ms(f->engine);
     for (const struct mark *m = clock->marks; m < clock->marks + clock->count; m++) {
-        if (need->units <= m->free + need->allowance) {
+        if (need->units <= m->free + allowance) {
             return now_ms - m->since_ms;
         }
     }
@@ -77,27 +77,42 @@ void progress_restart(struct fairness *f)
 
 /* The entries for which the units of one pool may be kept. */
 struct holds {
-    bool any;        /* one waits in a sale with a line hold, and does not fit */
-    int64_t hold_ms; /* the longest hold of those that could be filled; 0: there is none */
+    bool any;          /* one waits in a sale with a line hold, and does not fit */
+    int64_t hold_ms;   /* the longest hold of those that could be filled; 0: there is none */
+    int64_t allowance; /* the smallest oversell allowance of those */
 };
 
-/* entry: the one from which the units are withheld; NULL: an order. */
-static struct holds find_holds(const struct fairness *f, const struct entry *entry, struct str pool)
+/* entry: the one from which the units are withheld; NULL: an order. taken counts as free. */
+static struct holds find_holds(const struct fairness *f, const struct entry *entry, struct str pool,
+                               const struct taken *taken)
 {
-    struct holds holds = {.any = false};
+    struct holds holds = {.allowance = INT64_MAX};
     for (size_t i = 0; i < f->entries_count; i++) {
         const struct entry *x = &f->entries[i];
         const struct request *r = &x->request;
         if (!entry_is_active(x) || r->hold_ms == 0 || request_need(r, pool) == NULL ||
-            request_fits(r, NULL) || (entry != NULL && entry_precedes(entry, x))) {
+            request_fits(r, taken) || (entry != NULL && entry_precedes(entry, x))) {
             continue;
         }
         holds.any = true;
-        if (request_is_fillable(r, NULL) && r->hold_ms > holds.hold_ms) {
-            holds.hold_ms = r->hold_ms;
+        if (request_is_fillable(r, taken)) {
+            int64_t allowance = request_need(r, pool)->allowance;
+            holds.hold_ms = r->hold_ms > holds.hold_ms ? r->hold_ms : holds.hold_ms;
+            holds.allowance = allowance < holds.allowance ? allowance : holds.allowance;
         }
     }
     return holds;
+}
+
+bool progress_may_delay(const struct fairness *f, const struct entry *x, const struct taken *taken)
+{
+    const struct request *r = &x->request;
+    for (const struct need *n = r->needs; n < r->needs + r->count; n++) {
+        if (find_holds(f, x, n->pool, taken).hold_ms > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 #define WITHHELD         "%u x %.*s are free for %.*s in sale %.*s, and are withheld"
@@ -110,10 +125,11 @@ static void check_withheld(struct fairness *f, const struct request *r, const st
     bool fillable = false;
     bool in_time = false;
     for (const struct need *n = r->needs; n < r->needs + r->count; n++) {
-        struct holds holds = find_holds(f, entry, n->pool);
+        struct holds holds = find_holds(f, entry, n->pool, NULL);
         held = held || holds.any;
         fillable = fillable || holds.hold_ms > 0;
-        if (holds.hold_ms > 0 && clock_withhold(f, n) <= holds.hold_ms) {
+        int64_t allowance = n->allowance < holds.allowance ? n->allowance : holds.allowance;
+        if (holds.hold_ms > 0 && clock_withhold(f, n, allowance) <= holds.hold_ms) {
             in_time = true;
         }
     }

@@ -183,5 +183,5 @@ bool request_fits(const struct request *r, const struct taken *taken)
 
 bool request_is_fillable(const struct request *r, const struct taken *taken)
 {
-    return is_covered(r, taken, true);
+    return is_covered(r, taken != NULL && taken->is_unpaid ? NULL : taken, true);
 }

@@ -220,12 +220,24 @@ static int64_t count_parts(const struct model *m, const struct model_order *o)
     return count;
 }
 
-/* Whether a paid order's units and the new ones are all on offer, and cost the same today. */
+static bool keeps_units(const struct model *m, const struct exchange *x)
+{
+    struct model_order both[2];
+    find_changes(m, x, both);
+    return model_order_units(&both[1]) < model_order_units(&x->next);
+}
+
+/* Whether a paid order's units and the new ones are all on offer, and cost the same today; or a difference is waived beside
+ * units that stay. */
 static bool is_even(const struct model *m, const struct exchange *x)
 {
     struct model_order both[2];
     find_changes(m, x, both);
     int64_t today = price_of(m, &both[1], true);
+    if (x->paid && x->command->order_exchange.waive_difference && keeps_units(m, x) &&
+        today > price_of(m, &both[0], false)) {
+        return true;
+    }
     if (m->format >= 6 && x->by_buyer && count_parts(m, &both[1]) > count_parts(m, &both[0]) &&
         today > price_of(m, &both[0], false)) {
         return false;
@@ -311,7 +323,9 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     if (even) {
         take_over_prices(m, x);
     }
-    int order = add_paid_order(m, x, credit);
+    int64_t goods = model_goods(&x->next);
+    int64_t needed = keeps_units(m, x) ? model_credit_for(old, goods) : goods;
+    int order = add_paid_order(m, x, credit < needed ? credit : needed);
     const struct model_order *o = &m->orders[order];
     struct refund_view back = {.total_amount = old->refunded};
     for (uint32_t i = 0; i < old->lines_count; i++) {
@@ -335,10 +349,9 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     model_order_reply(o, r);
     r->created_ms = r->pay_by_ms = m->time;
     r->token = first->id;
-    if (credit > model_goods(o) && !even) {
-        r->refunded_amount =
-            model_refund_money(m, x->first, model_paid_for(first, credit - model_goods(o)), c,
-                               STR_LITERAL("exchange"));
+    if (credit > needed && !even) {
+        r->refunded_amount = model_refund_money(m, x->first, model_paid_for(first, credit - needed),
+                                                c, STR_LITERAL("exchange"));
     }
     m->reached[PATH_EXCHANGE_HANDED_OVER] += x->handed_over;
     m->reached[PATH_EXCHANGE_AGAIN] += first != old;

@@ -470,7 +470,7 @@ static int64_t next_look(const struct model *m, int part, struct model_turn t)
 int64_t model_left_by_entries(const struct model *m, int part, int64_t free)
 {
     struct model_turn t = find_turn(m, part);
-    return t.member >= 0 ? 0 : free - t.units;
+    return t.member >= 0 ? 0 : t.kept_for >= 0 && t.spare < free ? t.spare : free;
 }
 
 int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance)
@@ -478,11 +478,12 @@ int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance)
     int64_t free = model_offer_free(m, sku, allowance), left = free;
     for (uint32_t i = 0; free > 0 && i < m->skus[sku].parts_count; i++) {
         int part = m->skus[sku].parts[i];
-        int64_t kept = m->skus[part].has_turns ? find_turn(m, part).units : 0;
-        int64_t made = model_makes(m, sku, part, model_available(m, part) - kept) + allowance;
+        struct model_turn t = find_turn(m, part);
+        bool is_kept = m->skus[part].has_turns && t.kept_for >= 0;
+        int64_t made = is_kept ? model_makes(m, sku, part, t.spare) : free;
         left = made < left ? made : left;
     }
-    return free <= 0 ? 0 : free - (left > 0 ? left : 0);
+    return free - left;
 }
 
 void model_turns_change_rules(struct model *m)

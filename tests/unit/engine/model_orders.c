@@ -135,8 +135,9 @@ static int64_t free_for(const struct model *m, const struct model_order *o, int 
 {
     int64_t all = model_available(m, part) + allowance;
     int64_t free = o->has_turn ? all : model_left_by_entries(m, part, all);
-    if (o->yields && free > all - model_units_awaited(m, part)) {
-        free = all - model_units_awaited(m, part);
+    int64_t awaited = o->yields ? model_units_awaited(m, part) : 0;
+    if (awaited > 0 && free > model_available(m, part) - awaited) {
+        free = model_available(m, part) - awaited;
     }
     return free < 0 ? 0 : free;
 }

@@ -108,6 +108,7 @@ int64_t model_line_due(const struct model *m);
 struct model_turn {
     int member, kept_for; /* whose turn it is, or else for whom units are kept; -1: nobody */
     int64_t units, until; /* that are kept */
+    int64_t spare;        /* what others can take then */
 };
 struct model_turn model_find_turn(const struct model *m, int part);
 /* What a buyer's own exchange must leave. */

@@ -85,7 +85,8 @@ static struct model_turn keep_in_sale(const struct model *m, int sale, int part)
         units = smaller(units, (returned > 0 ? returned : 0) + (runs ? s->kept : 0));
         until = runs ? smaller(s->kept_until, m->time + hold) : m->time + hold;
     }
-    return units > 0 && until < d->closes_ms ? (struct model_turn){-1, first, units, until} : none;
+    const struct model_turn kept = {-1, first, units, until, free_for(m, first, part) - units};
+    return units > 0 && until < d->closes_ms ? kept : none;
 }
 
 static struct model_turn keep(const struct model *m, int part, int last_sale)
@@ -101,9 +102,10 @@ static bool fits(const struct model *m, int member)
 {
     bool enough = is_served(m, member) && has_enough(m, member, false);
     for (int part = 0; enough && part < m->skus_count; part++) {
-        int64_t units = wanted(m, member, part);
-        enough = units == 0 ||
-                 units <= free_for(m, member, part) - keep(m, part, m->members[member].sale).units;
+        if (wanted(m, member, part) > 0) {
+            struct model_turn t = keep(m, part, m->members[member].sale);
+            enough = t.kept_for < 0 || wanted(m, member, part) <= t.spare;
+        }
     }
     return enough;
 }

@@ -8,13 +8,13 @@
  *
  * Without room for the order and its events all turns wait: orders leave memory, and PostgreSQL catches
  * up, in batches that run turns again. */
-#include "engine/sales/turns.h"
+#include "engine/turns/turns.h"
 
 #include "engine/event_queue.h"
 #include "engine/sales/sale.h"
-#include "engine/sales/turn_older.h"
 #include "engine/state/derived.h"
 #include "engine/state/waiting.h"
+#include "engine/turns/turn_older.h"
 
 #define BELOW_ALL_STOCK (-(int64_t)UINT32_MAX) /* the largest oversell allowance */
 
@@ -197,5 +197,5 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
 int64_t turns_leave(const struct engine *e, uint32_t part, int64_t free)
 {
     struct turn t = turns_find(e, part);
-    return t.member == 0 && free > t.kept_units ? free - t.kept_units : 0;
+    return t.member == 0 ? turn_spare(t, free) : 0;
 }

@@ -2,7 +2,7 @@
 #ifndef ENGINE_TURN_OLDER_H
 #define ENGINE_TURN_OLDER_H
 
-#include "engine/sales/turn.h"
+#include "engine/turns/turn.h"
 
 struct turn turn_older_find(const struct engine *e, uint32_t part);
 bool turn_older_is_owed(const struct engine *e, uint32_t sale);

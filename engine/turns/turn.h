@@ -9,7 +9,14 @@ struct turn {
     /* Otherwise, the member for whom free units are kept, how many, and until when. All are 0 if none are kept. */
     uint32_t kept_for;
     int64_t kept_units, kept_until_ms;
+    int64_t spare_units; /* that others can take meanwhile, whatever their oversell allowance */
 };
+
+/* How many of these free units of a part are not kept. */
+static inline int64_t turn_spare(struct turn t, int64_t free)
+{
+    return t.kept_for != 0 && t.spare_units < free ? t.spare_units : free;
+}
 
 struct turn turn_find(const struct engine *e, uint32_t part);
 /* Whether an entry of this sale could have its turn if the sale were open. */

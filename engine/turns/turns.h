@@ -2,7 +2,7 @@
 #ifndef ENGINE_TURNS_H
 #define ENGINE_TURNS_H
 
-#include "engine/sales/turn.h"
+#include "engine/turns/turn.h"
 
 /* ---- what has changed ---- */
 

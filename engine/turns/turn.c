@@ -6,7 +6,7 @@
  * A sale with line_hold_ms keeps free units for its first entry that does not fit, but that free and unpaid units together
  * could fill. The time belongs to the units, not to the entry: it begins when they come back, or when the sale opens or is
  * drawn. Units that have been on sale are not kept again, so nothing that buyers do to the waiting line renews it. */
-#include "engine/sales/turn.h"
+#include "engine/turns/turn.h"
 
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
@@ -83,6 +83,7 @@ static struct turn keep_for(const struct engine *e, uint32_t part, uint32_t sale
     struct turn t = find_new_units(e, part, member);
     t.kept_for = member;
     t.kept_units = smaller(t.kept_units, smaller(free, entry_units(e, member, part)));
+    t.spare_units = free - t.kept_units;
     bool fits = x->quantity <= units_on_offer(e, x->sku, sale, STOCK_FREE);
     if (fits || t.kept_units <= 0 || t.kept_until_ms >= sale_at(e, sale)->closes_ms) {
         return (struct turn){.member = 0};
@@ -123,7 +124,7 @@ static uint32_t first_of_queue(const struct engine *e, uint32_t sku, uint32_t sa
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
         int64_t free = units_of_part(e, p, sale_offer(e, sale, sku), STOCK_FREE);
-        units = smaller(units, part_makes(p, free - find_kept(e, p.sku, sale).kept_units));
+        units = smaller(units, part_makes(p, turn_spare(find_kept(e, p.sku, sale), free)));
     }
     return waiting_first(e, waiting_queue(sku, sale), units);
 }

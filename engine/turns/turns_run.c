@@ -1,9 +1,9 @@
 /* Gives waiting entries their turns after the commands of a batch. turn.c describes the rules. */
-#include "engine/sales/turns_run.h"
+#include "engine/turns/turns_run.h"
 
 #include "engine/orders/order_place.h"
 #include "engine/sales/entry.h"
-#include "engine/sales/turns.h"
+#include "engine/turns/turns.h"
 
 #define TURNS_MAX 256 /* in one batch */
 

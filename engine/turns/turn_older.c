@@ -2,7 +2,7 @@
  *
  * In a sale with line_hold_ms, all free units are kept for the first entry while they are too few for it. The time belongs to
  * that entry (struct entry_hold). When it is up, the units pass, and those that come back later are kept again. */
-#include "engine/sales/turn_older.h"
+#include "engine/turns/turn_older.h"
 
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
