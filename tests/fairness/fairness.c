@@ -112,7 +112,7 @@ static void check_success(struct fairness *f, const struct reply *reply)
                               1ull << COMMAND_SALE_RESUME | 1ull << COMMAND_SALE_CLOSE |
                               1ull << COMMAND_SALE_CLEAR | 1ull << COMMAND_STOCK_ADJUST |
                               1ull << COMMAND_STOCK_COUNT | 1ull << COMMAND_STOCK_WRITE_OFF |
-                              1ull << COMMAND_FORMAT_RAISE;
+                              1ull << COMMAND_SALE_DRAW | 1ull << COMMAND_FORMAT_RAISE;
     if ((of_orders >> f->command.kind & 1) != 0) {
         check_order_command(f, reply);
     } else if ((of_staff >> f->command.kind & 1) != 0) {
