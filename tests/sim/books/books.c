@@ -190,6 +190,7 @@ void sim_books_applied(struct sim_books *b, const struct engine *e)
         return; /* another node was first */
     }
     b->index = engine_index(e);
+    b->is_raising = b->format != engine_format(e);
     while (engine_read_events(e, b->events + 1, &view, 1) == 1) {
         CHECK(count < CHANGED_MAX);
         changed[count] = take_event(b, &view);
@@ -198,7 +199,7 @@ void sim_books_applied(struct sim_books *b, const struct engine *e)
     for (size_t i = 0; i < count; i++) {
         books_check_chain(b, e, books_order(b, changed[i]));
     }
-    if (b->format != engine_format(e)) {
+    if (b->is_raising) {
         b->format = engine_format(e);
         books_read_offers(b, e);
     }

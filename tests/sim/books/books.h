@@ -53,6 +53,7 @@ struct sim_books {
     struct sim *sim;
     uint64_t events, index, looks;
     uint64_t format;
+    bool is_raising;           /* the batch whose events are being read has raised the format */
     struct book_order *orders; /* by id */
     size_t count, capacity;
     struct book_stock stock[SIM_PLAIN_SKUS];
@@ -60,7 +61,7 @@ struct sim_books {
     size_t sales_count;
     /* Of the exchange whose events are being read: */
     int64_t given_back; /* the value of the old units */
-    int64_t today;      /* what they cost now; -1: they are not on offer */
+    struct book_line given[BOOK_LINES_MAX];
     int64_t difference; /* the money that the next event must refund */
 };
 
@@ -94,8 +95,7 @@ void books_check_offers(struct sim_books *b, const struct engine *e);
 void books_take_offer(struct sim_books *b, const struct event_view *v);
 /* After a raise, because format 1 reports no changes of sales. */
 void books_read_offers(struct sim_books *b, const struct engine *e);
-/* Of the units that the order holds; -1: not all are on offer. */
-int64_t books_price_today(struct sim_books *b, const struct book_order *o,
-                          const struct order_view *v);
+/* -1: it is not on offer. */
+int64_t books_price_today(struct sim_books *b, struct str sale, const struct book_line *line);
 
 #endif

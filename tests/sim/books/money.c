@@ -1,6 +1,8 @@
 /* money: every cent of an order is explained by its order lines, its extras, its payment and its refunds. */
 #include "tests/sim/books/books.h"
 
+#define DIFFERENCE_UNKNOWN (-1)
+
 static int64_t smaller(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -43,17 +45,76 @@ static void check_refund(struct sim_books *b, struct book_order *o, const struct
                   "it is refunded, and money is left");
 }
 
-/* The old units pay for the new ones. A difference that was waived never becomes money. Nothing is refunded if both cost
- * the same now. */
+/* How many units of an order line stay in the exchange that created this order. Before format 6, none do. */
+static int64_t units_staying(const struct sim_books *b, const struct book_order *o,
+                             const struct book_line *line, uint64_t format)
+{
+    int64_t units[2] = {0, 0};
+    const struct book_line *sides[2] = {b->given, o->lines};
+    for (int side = 0; format >= 6 && side < 2; side++) {
+        for (const struct book_line *l = sides[side]; l < sides[side] + BOOK_LINES_MAX; l++) {
+            units[side] += l->kit == line->kit && l->plain == line->plain ? l->held : 0;
+        }
+    }
+    return units[1] <= units[0] ? units[1] : 0;
+}
+
+/* What the units that do not stay cost now; -1: they are not all on offer. */
+static int64_t price_changing(struct sim_books *b, const struct book_order *o, struct str sale,
+                              const struct book_line *lines, uint64_t format)
+{
+    int64_t sum = 0;
+    for (const struct book_line *l = lines; l < lines + BOOK_LINES_MAX; l++) {
+        int64_t units = l->held - units_staying(b, o, l, format);
+        if (units > 0 && books_price_today(b, sale, l) < 0) {
+            return -1;
+        }
+        sum += units > 0 ? units * books_price_today(b, sale, l) : 0;
+    }
+    return sum;
+}
+
+struct settlement {
+    int64_t credit, surplus;
+};
+
+/* The old units pay for the new ones. A difference that was waived never becomes money, and stays with its units. Nothing is
+ * refunded if both cost the same now, or if the new ones have taken over the price of the old ones. */
+static struct settlement settle(struct sim_books *b, const struct book_order *o,
+                                const struct order_view *v, uint64_t format)
+{
+    const struct book_order *old = books_order(b, o->replaces);
+    bool any_stays = false, any_is_new = false, takes_over = false;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        bool stays = units_staying(b, o, &o->lines[i], format) > 0;
+        any_stays = any_stays || stays;
+        any_is_new = any_is_new || !stays;
+        takes_over = takes_over || (!stays && v->lines[i].unit_price !=
+                                                  books_price_today(b, v->sale, &o->lines[i]));
+    }
+    int64_t needed =
+        any_stays && old->paid_with != 0 ? worth(o->goods, old->credit, old->goods) : o->goods;
+    int64_t credit = smaller(b->given_back, needed);
+    int64_t today = price_changing(b, o, v->sale, b->given, format);
+    bool even =
+        any_is_new && today >= 0 && today == price_changing(b, o, v->sale, o->lines, format);
+    return (struct settlement){credit,
+                               even || (format >= 6 && takes_over) ? 0 : b->given_back - credit};
+}
+
 static void check_credit(struct sim_books *b, struct book_order *o, const struct event_view *v)
 {
     const struct book_order *first = books_order(b, o->paid_with);
-    o->credit = smaller(b->given_back, o->goods);
-    BOOKS_REQUIRE(b, v->order.extras.count > 0 && v->order.extras.items[0].amount == -o->credit,
-                  o->id, "its credit is not what the old units were worth");
-    bool even = b->today >= 0 && b->today == books_price_today(b, o, &v->order);
-    int64_t surplus = even ? 0 : b->given_back - o->credit;
-    b->difference = smaller(worth(surplus, first->goods - first->discounts, first->goods),
+    const struct settlement expected = settle(b, o, &v->order, b->format);
+    BOOKS_REQUIRE(b, v->order.extras.count > 0, o->id, "it has no credit");
+    o->credit = -v->order.extras.items[0].amount;
+    if (b->is_raising) { /* the events do not show which format has decided */
+        b->difference = DIFFERENCE_UNKNOWN;
+        return;
+    }
+    BOOKS_REQUIRE(b, o->credit == expected.credit, o->id,
+                  "its credit is not what the old units were worth");
+    b->difference = smaller(worth(expected.surplus, first->goods - first->discounts, first->goods),
                             first->amount - first->refunded);
     books_count(b, REACHED_EXCHANGED_CHEAPER, b->difference > 0);
     books_count(b, REACHED_EXCHANGED_DEARER, o->credit < o->goods);
@@ -62,8 +123,9 @@ static void check_credit(struct sim_books *b, struct book_order *o, const struct
 static void check_difference(struct sim_books *b, const struct event_view *v)
 {
     bool is_it = books_is_refund(v->kind) && str_equal(v->reason, STR_LITERAL("exchange"));
-    BOOKS_REQUIRE(b, b->difference == (is_it ? v->refund.amount : 0), v->order.id,
-                  "the difference of the last exchange was not refunded to the cent");
+    BOOKS_REQUIRE(
+        b, b->difference == DIFFERENCE_UNKNOWN || b->difference == (is_it ? v->refund.amount : 0),
+        v->order.id, "the difference of the last exchange was not refunded to the cent");
     b->difference = 0;
 }
 
@@ -81,7 +143,7 @@ void books_take_money(struct sim_books *b, struct book_order *o, const struct ev
             price += o->lines[i].held * v->order.lines[i].unit_price;
         }
         BOOKS_REQUIRE(b, v->refund.amount == 0, o->id, "an exchange moves money");
-        b->today = books_price_today(b, o, &v->order);
+        memcpy(b->given, o->lines, sizeof b->given);
         b->given_back = o->paid_with != 0 ? worth(price, o->credit, o->goods) : price;
     }
 }

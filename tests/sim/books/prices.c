@@ -44,16 +44,8 @@ void books_read_offers(struct sim_books *b, const struct engine *e)
     } while (cursor != 0);
 }
 
-int64_t books_price_today(struct sim_books *b, const struct book_order *o,
-                          const struct order_view *v)
+int64_t books_price_today(struct sim_books *b, struct str sale, const struct book_line *line)
 {
-    int64_t sum = 0;
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        int64_t price = *price_of(b, v->sale, v->lines[i].sku);
-        if (price < 0 && o->lines[i].held > 0) {
-            return -1;
-        }
-        sum += price * o->lines[i].held;
-    }
-    return sum;
+    return *price_of(b, sale,
+                     str_from(line->kit != NULL ? line->kit->name : sim_plain_skus[line->plain]));
 }

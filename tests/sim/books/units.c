@@ -131,13 +131,13 @@ void books_check_stock(struct sim_books *b, const struct engine *e)
     }
 }
 
-/* Units that are kept for the waiting line are shown as reserved, and are not on sale. */
+/* Units that are kept for the waiting line are shown as reserved, and are not on sale. Before format 6, all are kept. */
 static void check_kept(struct sim_books *b, const struct engine *e, const struct offer_view *offer)
 {
     struct sku_view sku;
     if (!engine_get_sku(e, offer->sku, &sku) || offer->reserved < sku.reserved ||
         offer->available + offer->reserved != sku.available + sku.reserved ||
-        (offer->reserved > sku.reserved && !offer->sold_out)) {
+        (offer->reserved > sku.reserved && !offer->sold_out && b->format < 6)) {
         sim_violation(b->sim, "after event %llu, an offer of %.*s does not show the SKU's units",
                       (unsigned long long)b->events, (int)offer->sku.len, offer->sku.ptr);
     }

@@ -18,6 +18,7 @@
 
 bool sim_machine_engine_persisted;
 uint32_t sim_workload_greedy_from = UINT32_MAX;
+uint32_t sim_workload_last_format = FORMAT_NEWEST;
 
 static const uint8_t weights[GENERATOR_WEIGHTS] = {
     [COMMAND_SKU_PUT] = 30,
@@ -166,10 +167,10 @@ void sim_workload_add(struct prng *prng, const struct engine *e, uint64_t id, in
         make_init(&c);
         add(b, &c);
     } else if (id % FORMAT_RAISE_EVERY == FORMAT_RAISE_EVERY - 1) {
-        /* A run goes to the newest format directly, or through the one before it. */
+        /* A run goes to its last format directly, or through the one before it. */
         bool halfway = id < FORMAT_RAISE_EVERY && now_ms % 2 == 0;
         c = (struct command){.kind = COMMAND_FORMAT_RAISE,
-                             .format_raise = {halfway ? FORMAT_NEWEST - 1 : FORMAT_NEWEST}};
+                             .format_raise = {sim_workload_last_format - (halfway ? 1 : 0)}};
         add(b, &c);
     }
     struct generator g = {.prng = prng,

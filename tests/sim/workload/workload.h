@@ -15,6 +15,8 @@
 
 /* From this format on, some steps are those of greedy buyers. */
 extern uint32_t sim_workload_greedy_from;
+/* The format is raised no further. */
+extern uint32_t sim_workload_last_format;
 
 /* Adds some commands to the batch. id: different for each batch. */
 void sim_workload_add(struct prng *prng, const struct engine *e, uint64_t id, int64_t now_ms,

@@ -17,7 +17,7 @@ property = executable('property', 'property.c',
   dependencies: [engine_dep, engine_test_dep, engine_model_dep, fairness_dep, generator_dep])
 test('engine-property', property, suite: 'unit', timeout: 120)
 test('engine-property-greedy', property, suite: 'unit', timeout: 120,
-  args: ['--fair-from', '5', '--expect-unfair', '1', '--count', '60', '--steps', '300'])
+  args: ['--fair-from', '5', '--expect-unfair', '1', '--count', '150', '--steps', '300'])
 test('engine-structures',
   executable('structures', 'structures.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 120)
