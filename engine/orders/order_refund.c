@@ -6,7 +6,7 @@
  *
  * The order's own record stays what was ordered: repeated requests are answered from it. It stays
  * `paid` as long as something is left of it, and becomes `refunded` when its last unit or, with an
- * amount, its last money goes back. An order that is to be refunded as a whole (`refund_due`) can
+ * amount, its last money goes back; if a refund states both, when neither is left. An order that is to be refunded as a whole (`refund_due`) can
  * have given back a part at the payment platform: what is due then is the rest.
  *
  * Money can come again, too (order_regain): a refund failed at the payment platform, or a dispute was won. Its event
@@ -340,6 +340,9 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
     if (part && c->key.len == 0) {
         return RESULT_INVALID; /* refunding a unit twice is not refunding it once */
+    }
+    if (command_refund_states_both(c) && !format_in_force(e, 6)) {
+        return RESULT_INVALID;
     }
     uint32_t slot = order_settle(e, c->order_refund.order);
     if (slot == 0) {

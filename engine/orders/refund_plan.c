@@ -1,7 +1,7 @@
-/* A refund names order lines, an amount of money, or neither, which is everything.
+/* A refund names order lines, an amount of money, both, or neither, which is everything.
  *
- * An order line gives back its price, less its share of the order's discounts. Charges such as delivery go back with the last
- * unit, or as an amount. */
+ * Without an amount, an order line gives back its price, less its share of the order's discounts. Charges such as delivery go
+ * back with the last unit, or as an amount. */
 #include "engine/orders/refund_plan.h"
 
 #include "engine/orders/fingerprint.h"
@@ -101,6 +101,11 @@ static enum result plan_lines(const struct engine *e, const struct command *c,
         price += p->left[i].unit_price * (int64_t)p->units[i];
         p->whole = p->whole && p->units[i] == p->left[i].quantity;
     }
+    if (command_refund_states_both(c)) {
+        p->amount = c->order_refund.amount;
+        p->whole = p->whole && p->amount == p->amount_left;
+        return RESULT_OK;
+    }
     p->amount = order_paid_for(e, pair.money, order_credit_for(e, pair.units, price));
     /* With the last unit all money: also that of units whose refund had failed. */
     p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
@@ -112,13 +117,13 @@ enum result plan_refund(const struct engine *e, const struct command *c, struct 
 {
     plan_nothing(e, pair.units, p);
     p->amount_left = amount_left(e, pair.money);
-    if (c->order_refund.lines_count > 0) {
-        return plan_lines(e, c, pair, p, r);
-    }
     if (c->order_refund.amount > p->amount_left) {
         r->amount = p->amount_left;
         memcpy(r->currency, order_at(e, pair.money)->currency, sizeof r->currency);
         return RESULT_REFUND_TOO_LARGE;
+    }
+    if (c->order_refund.lines_count > 0) {
+        return plan_lines(e, c, pair, p, r);
     }
     if (c->order_refund.amount == 0 || c->order_refund.amount == p->amount_left) {
         take_rest(p);

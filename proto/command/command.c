@@ -312,6 +312,17 @@ static void code_page_set(struct codec *c, struct command *p)
     }
 }
 
+/* An amount of 0 has always meant that none is given, so no money is encoded as -1. */
+static void code_refund_amount(struct codec *c, struct command *p)
+{
+    int64_t amount = c->reading ? 0 : p->order_refund.no_money ? -1 : p->order_refund.amount;
+    code_i64(c, &amount, -1, INT64_MAX);
+    if (c->reading) {
+        p->order_refund.no_money = amount < 0;
+        p->order_refund.amount = amount < 0 ? 0 : amount;
+    }
+}
+
 static void code_order_refund(struct codec *c, struct command *p)
 {
     code_order(c, &p->order_refund.order);
@@ -319,16 +330,20 @@ static void code_order_refund(struct codec *c, struct command *p)
     code_prose(c, &p->order_refund.reason, REASON_SIZE_MAX);
     if (CODE_MORE(c, is_partial_refund(p) || p->order_refund.by.len > 0)) {
         code_lines(c, p->order_refund.lines, &p->order_refund.lines_count, 0);
-        code_i64(c, &p->order_refund.amount, 0, INT64_MAX);
+        code_refund_amount(c, p);
         code_later_prose(c, &p->order_refund.by, BY_SIZE_MAX);
         code_only_if(c, is_partial_refund(p) || p->order_refund.by.len > 0);
     } else if (c->reading) {
         p->order_refund.lines_count = 0;
         p->order_refund.amount = 0;
+        p->order_refund.no_money = false;
         p->order_refund.by = no_text;
     }
-    code_rule(c, p->order_refund.amount == 0 || /* money alone names no units to put on sale */
-                     (p->order_refund.lines_count == 0 && !p->order_refund.restock));
+    bool has_lines = p->order_refund.lines_count > 0;
+    code_rule(c, p->order_refund.no_money ? has_lines && p->order_refund.amount == 0
+                                          : p->order_refund.amount >= 0);
+    /* Money alone names no units to put on sale. */
+    code_rule(c, has_lines || p->order_refund.amount == 0 || !p->order_refund.restock);
 }
 
 static void code_payment(struct codec *c, struct command *p)

@@ -231,10 +231,11 @@ struct command {
             uint64_t order;
             bool restock;
             struct str reason;
-            /* A part of the order: lines, or an amount of money. Neither: all that is left. */
+            /* A part of the order: lines, an amount of money, or since format 6 both. Neither: all that is left. */
             uint8_t lines_count; /* 0..ORDER_LINES_MAX; a SKU may repeat: it is summed */
             struct command_line lines[ORDER_LINES_MAX];
             int64_t amount; /* 0: not given */
+            bool no_money;  /* the lines give back an amount of 0 */
             struct str by;  /* who refunds, for the ledger of stock; empty: the scope tells */
         } order_refund;
         struct {
@@ -330,6 +331,13 @@ void command_set_by(struct command *c, struct str by);
 struct str command_about(const struct command *c);
 struct str command_reason(const struct command *c);
 int64_t command_number(const struct command *c);
+
+/* Whether a refund names both its units and its money, which needs format 6. */
+static inline bool command_refund_states_both(const struct command *c)
+{
+    return c->order_refund.lines_count > 0 &&
+           (c->order_refund.amount > 0 || c->order_refund.no_money);
+}
 
 /* The format (proto/format.h) that must be in force before the command may be proposed: that of its
  * kind, or a later one when it uses a field that came later. Fields that are not used are encoded

@@ -60,6 +60,7 @@ uint32_t command_format(const struct command *c)
         c->if_version != 0 || regains_money(c) ? 3 : FORMAT_INITIAL,
         author_is_known(&c->author) ? 4 : FORMAT_INITIAL,
         has_format_5_field(c) ? 5 : FORMAT_INITIAL,
+        c->kind == COMMAND_ORDER_REFUND && command_refund_states_both(c) ? 6 : FORMAT_INITIAL,
     };
     uint32_t format = FORMAT_INITIAL;
     for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {

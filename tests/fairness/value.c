@@ -203,7 +203,7 @@ static void check_refund(struct fairness *f, const struct reply *reply)
     struct holding money;
     struct order_view units;
     holding_read(f->engine, named->paid_with != 0 ? named->paid_with : named->id, &money);
-    if (c->order_refund.lines_count == 0 || c->order_refund.amount != 0 || money.id == 0) {
+    if (c->order_refund.lines_count == 0 || command_refund_states_both(c) || money.id == 0) {
         return;
     }
     CHECK(engine_get_order(f->engine, named->replaced_by != 0 ? named->replaced_by : named->id,

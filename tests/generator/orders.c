@@ -197,7 +197,7 @@ void make_description(struct generator *g, struct command *c)
     }
 }
 
-/* It refunds money alone, some units, or all that is left. */
+/* It refunds money, some units, both, or all that is left. */
 void make_refund(struct generator *g, struct command *c)
 {
     struct order_view o = some_order(g, PAID);
@@ -211,6 +211,13 @@ void make_refund(struct generator *g, struct command *c)
     c->order_refund.restock = one_in(g, 2);
     if (g->format >= 2 && !one_in(g, 3)) {
         c->order_refund.lines_count = own_lines(g, &o, c->order_refund.lines);
+    }
+    if (c->order_refund.lines_count > 0 && uses(g, 6, 3)) {
+        c->order_refund.no_money = one_in(g, 3);
+        if (!c->order_refund.no_money) {
+            c->order_refund.amount =
+                o.amount > 0 && one_in(g, 4) ? o.amount : generator_number(g, 1, 60, INT64_MAX);
+        }
     }
 }
 

@@ -226,6 +226,8 @@ static void read_refund(struct scenario *s, struct command *c)
     c->order_refund.order = (uint64_t)word_number(s, word_at(s, 1));
     c->order_refund.lines_count = read_lines(s, 2, c->order_refund.lines);
     c->order_refund.amount = word_option_number(s, "amount", 0);
+    c->order_refund.no_money = word_option(s, "amount") != NULL && c->order_refund.amount == 0 &&
+                               c->order_refund.lines_count > 0;
     c->order_refund.restock = word_option_number(s, "restock", 0) != 0;
     c->order_refund.reason = text_option(s, "reason");
     c->order_refund.by = text_option(s, "by");

@@ -361,7 +361,8 @@ SCHEMAS: dict[str, Schema] = {
     }, "the new order"),
     "OrderRefund": body({
         "lines": field(LINES, "refund these units only"),
-        "amount": field(INT, "refund this much money only, in minor units; not together with lines or restock", minimum=1),
+        "amount": field(INT, "refund this much money, in minor units. Alone it refunds no units, and must not be 0. "
+                             "With lines, from data format 6 on, it replaces their price", minimum=0),
         "restock": field(FLAG, default=False),
         "reason": REASON,
     }),

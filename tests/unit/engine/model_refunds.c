@@ -80,17 +80,20 @@ static enum result make_plan(struct model *m, const struct command *c, struct mo
     const struct model_order *money = &m->orders[pair.money], *holder = &m->orders[pair.units];
     const struct plan rest = plan_rest(money, holder);
     *p = (struct plan){.amount = c->order_refund.amount};
-    enum result refusal = refund_lines(m, c, holder, p->units, r);
-    if (refusal != RESULT_OK) {
-        return refusal;
-    }
     if (p->amount > rest.amount) {
         r->amount = rest.amount;
         memcpy(r->currency, money->currency, 4);
         return RESULT_REFUND_TOO_LARGE;
     }
+    enum result refusal = refund_lines(m, c, holder, p->units, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
     bool by_line = c->order_refund.lines_count > 0;
-    if (by_line ? plan_units(p) == plan_units(&rest) : p->amount == 0 || p->amount == rest.amount) {
+    if (by_line && (p->amount > 0 || c->order_refund.no_money)) {
+        p->whole = plan_units(p) == plan_units(&rest) && p->amount == rest.amount;
+    } else if (by_line ? plan_units(p) == plan_units(&rest)
+                       : p->amount == 0 || p->amount == rest.amount) {
         *p = rest;
     } else if (by_line) {
         int64_t price = 0;

@@ -150,7 +150,8 @@ static void list_reports(struct losses *l, const char *order, const json_t *last
 
 /* ---- refunds that the shop recorded ---- */
 
-static void write_refund_options(struct text *t, const json_t *money, const json_t *units)
+static void write_refund_options(const struct losses *l, struct text *t, const json_t *money,
+                                 const json_t *units)
 {
     const json_t *lines = json_object_get(units, "lines");
     bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
@@ -162,7 +163,7 @@ static void write_refund_options(struct text *t, const json_t *money, const json
                          losses_number(line, "refunded_now"));
         }
     }
-    if (partial && !has_units) {
+    if (partial && (!has_units || l->format >= 6)) {
         text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
     }
     if (losses_text(money, "reason")[0] != '\0') {
@@ -193,7 +194,7 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
         struct text options = TEXT_INIT;
         char step[40];
         snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
-        write_refund_options(&options, money, units);
+        write_refund_options(l, &options, money, units);
         losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
                            text_cstring(&options), losses_key(l, step, order));
         losses_expect(l, row,

@@ -181,6 +181,7 @@ static const struct ctl_command rows[] = {
      "specify units with --line or an amount with --amount. The order keeps the status paid\n"
      "until it is fully refunded. Units are refunded less their share of any discounts.\n"
      "Delivery and other charges are refunded with the last unit.\n"
+     "From data format 6 on, --line with --amount refunds these units for that amount.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform.",
@@ -188,7 +189,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(0, "refund only this SKU and quantity (default: 1); repeatable"),
-       {"amount", CTL_U64, "AMOUNT", "refund only this amount (4.90, or 490 in minor units)", .min = 1,
+       {"amount", CTL_U64, "AMOUNT", "refund only this amount (4.90, or 490 in minor units)",
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"restock", CTL_FLAG, NULL, "make the refunded units available again"},
        REASON_OPTION),

@@ -502,8 +502,11 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
     command.order_refund.reason = ctl_str(ctl, "reason");
     if (ctl_given(ctl, "amount")) {
         command.order_refund.amount = (int64_t)ctl_value(ctl, "amount")->u64;
-        if (ctl_given(ctl, "line") || command.order_refund.restock) {
-            return ctl_usage(ctl, "--amount cannot be combined with --line or --restock");
+        command.order_refund.no_money = command.order_refund.amount == 0;
+        if (!ctl_given(ctl, "line") &&
+            (command.order_refund.restock || command.order_refund.no_money)) {
+            return ctl_usage(ctl,
+                             "--amount 0, and --amount with --restock, need the units as --line");
         }
     }
     enum ctl_exit rv =
