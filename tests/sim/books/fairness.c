@@ -28,7 +28,7 @@ void sim_fairness_create(struct sim *s)
                                              .report = check_fairness,
                                              .context = s};
     /* Format 5 has other rules for the same features. */
-    bool stays_in_5 = s->options.fair_in_format_5 || s->seed % 3 == 0;
+    bool stays_in_5 = s->options.fair_in_format_5 || s->options.seed % 3 == 0;
     sim_workload_greedy_from = options.from_format;
     sim_workload_last_format = stays_in_5 ? 5 : FORMAT_NEWEST;
     if (s->options.machine->engine == NULL || options.from_format > sim_workload_last_format) {

@@ -2222,7 +2222,7 @@ export interface components {
             }[];
             /**
              * Format: int64
-             * @description refund this much money only, in minor units; not together with lines or restock
+             * @description refund this much money, in minor units. Alone it refunds no units, and must not be 0. With lines, from data format 6 on, it replaces their price
              */
             amount?: number;
             /** @description default: false */
