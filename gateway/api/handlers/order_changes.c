@@ -222,22 +222,17 @@ static void refunded(struct exchange *x, const struct command *c, const struct r
     body_send(x, &w, 200);
 }
 
-static void read_refund(struct json_fields *f, uint32_t format, struct command *c)
+static void read_refund(struct json_fields *f, struct command *c)
 {
     json_read_lines_or_none(f, c->order_refund.lines, &c->order_refund.lines_count);
-    bool may_state_both = c->order_refund.lines_count > 0 && format >= 6;
-    bool has_amount = json_read_int(f, "amount", false, may_state_both ? 0 : 1, INT64_MAX,
-                                    &c->order_refund.amount);
+    bool has_lines = c->order_refund.lines_count > 0;
+    bool has_amount =
+        json_read_int(f, "amount", false, has_lines ? 0 : 1, INT64_MAX, &c->order_refund.amount);
     c->order_refund.no_money = has_amount && c->order_refund.amount == 0;
     json_read_bool(f, "restock", false, &c->order_refund.restock);
     json_read_text(f, "reason", false, REASON_SIZE_MAX, &c->order_refund.reason);
     json_read_end(f);
-    if (command_refund_states_both(c) && !may_state_both) {
-        json_fault_set(f->fault, "", "amount",
-                       "Send `lines` or `amount`, not both. With `lines`, the price of those units "
-                       "is refunded. Data format 6 allows both.");
-    } else if (c->order_refund.amount > 0 && c->order_refund.lines_count == 0 &&
-               c->order_refund.restock) {
+    if (has_amount && !has_lines && c->order_refund.restock) {
         json_fault_set(f->fault, "", "restock",
                        "`amount` alone refunds no units. Send `lines` to put units back on sale.");
     }
@@ -247,7 +242,7 @@ void orders_refund(struct exchange *x)
 {
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_REFUND, .order_refund = {.order = x->order_id}};
-    read_refund(&f, client_format(x->gateway->client), &c);
+    read_refund(&f, &c);
     if (!body_is_good(x, &f)) {
         return;
     }

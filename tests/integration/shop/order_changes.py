@@ -31,7 +31,6 @@ def test_refund():
     assert (too_many["code"], too_many["line"], too_many["quantity"]) == ("REFUND_TOO_LARGE", 1, 1), too_many
     too_much = http("POST", path + "/refund", {"amount": 1301}, key="back-3", status=409)
     assert (too_much["code"], too_much["amount"], too_much["currency"]) == ("REFUND_TOO_LARGE", 1300, "EUR"), too_much
-    assert http("POST", path + "/refund", {**shirt, "amount": 1}, key="back-4", status=400)["field"] == "/amount"
     assert http("POST", path + "/refund", {"amount": 1, "restock": True}, key="back-5", status=400)["field"] == "/restock"
     assert http("POST", path + "/refund", {"amount": 0}, key="back-6", status=400)["field"] == "/amount"
     # From the command line, a little money; then PostgreSQL has it all.

@@ -92,8 +92,10 @@ void books_check_chain(struct sim_books *b, const struct engine *e, const struct
     if (first->rehearsal || engine_may_have_pruned(e, newest->id)) {
         return;
     }
-    BOOKS_REQUIRE(b, (newest->status == ORDER_PAID) == (units_held(newest) > 0), newest->id,
-                  "it is paid, and no order of its chain holds units");
+    bool keeps_fee =
+        engine_format(e) >= 6 && newest->status == ORDER_PAID && first->refunded < first->amount;
+    BOOKS_REQUIRE(b, keeps_fee || (newest->status == ORDER_PAID) == (units_held(newest) > 0),
+                  newest->id, "it is paid, and no order of its chain holds units");
     BOOKS_REQUIRE(b, first->status == ORDER_PAID || newest->status != ORDER_PAID, newest->id,
                   "it holds units, and the money went back");
     for (uint32_t i = 0; first->status == ORDER_PAID && i < newest->lines_count; i++) {

@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""The rules of data format 6, over HTTP and from the command line, to PostgreSQL. The cluster is raised while buyers wait.
+
+Usage: fair_rules.py BUILD [NAME …]      Each test builds on what the earlier ones left.
+"""
+
+import harness
+from clients.demo_shop import audit, http, open_sale, place, report, sell
+from demo_cluster import ctl, demo, rows
+from processes import wait
+
+
+def stock(sku, units):
+    ctl("sku", "put", sku)
+    ctl("sku", "adjust", sku, f"+{units}")
+
+
+def enter(sale, user, sku, quantity=1, status=201):
+    return http("POST", f"/v1/sales/{sale}/entries", {"user_id": user, "sku": sku, "quantity": quantity}, status=status)
+
+
+def state(sale, user):
+    return http("GET", f"/v1/sales/{sale}/entries/{user}")["state"]
+
+
+def wait_for_turn(sale, user):
+    wait(f"{user} gets an order", lambda: state(sale, user) == "ordered")
+
+
+def test_format_5_refuses_a_refund_of_both():
+    order = place("spring", "ann")["order_id"]
+    ctl("order", "pay", order)
+    http("POST", f"/v1/orders/{order}/refund", {"lines": [{"sku": "shirt", "quantity": 1}], "amount": 1}, key="early", status=501)
+    ctl("order", "refund", order, "--line", "shirt=1", "--amount", "0", status=4)
+    assert ctl("order", "refund", order, "--restock")["amount"] == 1000
+
+
+def test_raise_ends_a_hold_for_more_than_exists():
+    stock("seat", 50)
+    open_sale("gig", "--offer", "seat=100,max=100", "--line-hold", "10m")
+    enter("gig", "greedy", "seat", 51)
+    enter("gig", "modest", "seat")
+    assert state("gig", "modest") == "waiting"
+    ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    wait_for_turn("gig", "modest")
+    assert state("gig", "greedy") == "waiting"
+
+
+def test_kit_waits_for_all_its_parts():
+    stock("cup", 1)
+    ctl("sku", "put", "saucer")
+    ctl("sku", "put", "set", "--part", "cup=1", "--part", "saucer=1")
+    open_sale("tea", "--offer", "set=900")
+    enter("tea", "ann", "set")
+    assert state("tea", "ann") == "waiting"
+    ctl("sku", "adjust", "saucer", "+1")
+    wait_for_turn("tea", "ann")
+    audit()
+
+
+def test_draw_of_kits():
+    for part in ("cup", "saucer"):
+        ctl("sku", "adjust", part, "+2")
+    open_sale("lots", "--offer", "set=900", "--allocation", "draw", "--draw-source", "a number", "--draws", "+30m")
+    users = [f"u{i}" for i in range(6)]
+    for user in users:
+        enter("lots", user, "set")
+    ctl("sale", "put", "lots", "--draws", "+1s")
+    wait("the list is sealed", lambda: http("GET", "/v1/sales/lots/draw")["state"] == "sealed")
+    ctl("sale", "draw", "lots", "4711", "--yes")
+    wait("two buyers win", lambda: [state("lots", user) for user in users].count("ordered") == 2)
+    assert http("GET", "/v1/skus/cup")["available"] == 0
+    audit()
+
+
+def test_refund_states_units_and_money():
+    order = place("spring", "bob", 2)["order_id"]
+    path = f"/v1/orders/{order}/refund"
+    shirt = {"lines": [{"sku": "shirt", "quantity": 1}], "restock": True}
+    report("paid", order, "p-bob", 2000)
+    report("refunded", order, "p-bob", 2000, type="payment.refunded", refunded_amount=1000)
+    assert http("POST", path, {**shirt, "amount": 0}, key="unit")["refunded_now"] == 0
+    http("POST", path, shirt, key="unit", status=422)  # an amount of 0 is not the same as none
+    assert http("POST", path, {"amount": 0}, key="nothing", status=400)["field"] == "/amount"
+    assert http("POST", path, {**shirt, "amount": 1001}, key="more", status=409)["code"] == "REFUND_TOO_LARGE"
+    assert ctl("order", "refund", order, "--line", "shirt=1", "--amount", "700", "--restock")["amount"] == 700
+    assert http("GET", "/v1/skus/shirt")["available"] == 10
+    audit()
+    assert rows(f"SELECT status, refunded_amount FROM holdfast.orders WHERE id = holdfast.order_id('{order}')") == ["paid|1700"]
+    assert http("POST", path, {})["refunded_now"] == 300
+    audit()
+
+
+if __name__ == "__main__":
+    with demo():
+        sell()
+        harness.run_tests(globals())
