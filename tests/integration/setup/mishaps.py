@@ -227,6 +227,7 @@ def fill_disk_of_postgres(admin):
     admin.run(f"rm {folder}/filler")
     admin.wait_for("holdfastctl migrate status")
     admin.run("holdfastctl sku adjust a +1; holdfastctl audit --wait 120s")
+    admin.wait_for(f"systemctl is-active {unit}")  # a stop before that counts as a failed start
     admin.run("cd /; runuser -u postgres -- pg_ctlcluster $(ls /etc/postgresql) main stop")
     admin.wait_for(f"test $(systemctl show --value -p ActiveState {unit}) = inactive")
 
