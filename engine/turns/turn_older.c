@@ -33,7 +33,9 @@ static uint32_t first_of_sale(const struct engine *e, uint32_t part, uint32_t sa
 {
     uint32_t first = 0;
     for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
-        int64_t units_of_sku = units / sku_part_quantity(e, sku, part);
+        uint32_t quantity = sku_part_quantity(e, sku, part);
+        CHECK(quantity > 0);
+        int64_t units_of_sku = units / quantity;
         first = waiting_earlier(e, first, waiting_first(e, waiting_queue(sku, sale), units_of_sku));
     }
     return first;
