@@ -445,7 +445,8 @@ def test_a_member_of_another_format():
         newer.start()
         c.wait_ready()
         rows = c.ctl_json("endpoint", "status")
-        assert rows and all(r["format"] == r["format_newest"] for r in rows), rows
+        shown = c.ctl_json("cluster", "format")
+        assert shown["raise_to"] is None and {r["format"] for r in rows} == {shown["format"]}, (shown, rows)
 
 
 def hello(address, oldest, newest):

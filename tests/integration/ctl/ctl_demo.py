@@ -31,8 +31,9 @@ http.server.HTTPServer((own.hostname, own.port), http.server.BaseHTTPRequestHand
 class TheDemo(Case):
     def test_newest_released_format(self):
         shown = CLUSTER.ctl_json("cluster", "format")
-        self.assertEqual({m["format_newest"] for m in shown["members"]}, {shown["format"]})
-        self.assertEqual((shown["raise_to"], shown["not_released"]), (None, None))
+        self.assertEqual({m["format_newest"] for m in shown["members"]}, {shown["not_released"] or shown["format"]})
+        self.assertIsNone(shown["raise_to"])
+        self.assertIn(shown["not_released"], (None, shown["format"] + 1))
 
     def test_up_is_idempotent(self):
         before = CLUSTER.state()["processes"]

@@ -128,16 +128,17 @@ class Nodes(Case):
         e = self.expect
         before = CLUSTER.ctl_json("cluster", "format")
         newest = before["raise_to"]
+        readable = before["not_released"] or newest
         self.assertGreater(newest, 2)
-        self.assertEqual([m["format_newest"] for m in before["members"]], [newest] * 3)
+        self.assertEqual([m["format_newest"] for m in before["members"]], [readable] * 3)
         self.assertEqual((before["format"], before["raised_at"]), (1, None))
-        self.assertIsNone(before["not_released"])
+        self.assertIn(before["not_released"], (None, newest + 1))
         e(USAGE, "cluster", "format", "lower")
         e(USAGE, "cluster", "format", "--to", newest, says="nothing was changed")
         e(USAGE, "cluster", "format", "raise", "--yes", says="raise requires --to")
         e(USAGE, "cluster", "format", "raise", "--to", "1", "--yes")
         e(USAGE, "cluster", "format", "raise", "--to", newest, says=f"--confirm {newest}")
-        e(REFUSED, "cluster", "format", "raise", "--to", newest + 1, "--yes", says=f"reads formats 1 to {newest}")
+        e(REFUSED, "cluster", "format", "raise", "--to", readable + 1, "--yes", says=f"reads formats 1 to {readable}")
         e(OK, "member", "add", "4", "127.0.0.1:1", "[::1]:2", "--as", "spare")
         e(REFUSED, "cluster", "format", "raise", "--to", newest, "--yes",
           says="node 4 has not reported its version yet: upgrade and start it")
