@@ -27,10 +27,19 @@ uint64_t clock_monotonic_ms(void)
     return clock_monotonic_ns() / 1000000u;
 }
 
-uint64_t clock_suspended_ms(void)
+/* The result is too large by the time that passes between the two readings. */
+static uint64_t read_suspended_ns(void)
 {
     uint64_t monotonic_ns = read_ns(CLOCK_MONOTONIC); /* first, so that it is the smaller one */
-    return (read_ns(CLOCK_BOOTTIME) - monotonic_ns) / 1000000u;
+    return read_ns(CLOCK_BOOTTIME) - monotonic_ns;
+}
+
+uint64_t clock_suspended_ms(void)
+{
+    /* The process may be preempted or stopped during one measurement. */
+    uint64_t first_ns = read_suspended_ns();
+    uint64_t second_ns = read_suspended_ns();
+    return (first_ns < second_ns ? first_ns : second_ns) / 1000000u;
 }
 
 void clock_sleep_ms(uint64_t ms)

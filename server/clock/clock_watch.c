@@ -193,7 +193,7 @@ static void warn_suspended(struct clock_watch *w)
         uint64_t for_ms = seen_ms - w->suspended_seen_ms;
         log_warn("clock: this host was suspended for %llu s: if all hosts were, the cluster's time "
                  "is behind, and sales open late (check holdfastctl status)",
-                 (unsigned long long)for_ms / 1000);
+                 (unsigned long long)(for_ms + 500) / 1000);
         w->suspended_total_ms += for_ms;
         w->suspended_seen_ms = seen_ms;
     }
