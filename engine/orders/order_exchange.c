@@ -21,6 +21,7 @@
 #include "engine/orders/order_place.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_replace.h"
+#include "engine/orders/order_restock.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
 #include "engine/orders/refund_plan.h"
@@ -43,8 +44,9 @@ struct exchange {
     int64_t held_price;  /* of the units that the old order holds */
     bool even;           /* the new units take over the price of the old ones */
     bool keeps_units;    /* an order line stays */
-    struct order_request q; /* the new order */
-    struct demand gone;     /* without restocking: what leaves the stock */
+    struct order_request q;               /* the new order */
+    struct demand gone;                   /* without restocking: what leaves the stock */
+    uint32_t gone_units[ORDER_LINES_MAX]; /* the same, for each order line of the old order */
 };
 
 static enum result refuse_exchange(const struct engine *e, uint32_t slot, uint32_t why,
@@ -262,6 +264,7 @@ static void set_gone_aside(const struct engine *e, struct exchange *x)
         }
         if (kept < held->quantity) {
             demand_hold(e, &x->gone, (struct order_line){held->sku, held->quantity - kept, 0});
+            x->gone_units[held - q->held] = held->quantity - kept;
             held->quantity = kept;
         }
     }
@@ -346,6 +349,9 @@ static void move_units(struct engine *e, const struct exchange *x)
                                 .order = order_at(e, x->old)->id};
     struct demand d;
     order_request_demand(e, &x->q, &d);
+    if (x->gone.count > 0) {
+        order_note_write_off(e, x->old, x->gone_units, false);
+    }
     for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
         if (i->wanted > i->held) {
             stock_sell(e, i->sku, i->wanted - i->held);

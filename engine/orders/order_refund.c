@@ -19,6 +19,7 @@
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_restock.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/eligibility.h"
@@ -60,14 +61,23 @@ static uint32_t count_entries(const struct engine *e, const struct plan *p, bool
 static void move_units(struct engine *e, uint32_t slot, const struct command *c,
                        const struct plan *p)
 {
-    const struct stock_entry entry = {.kind = STOCK_REFUND,
-                                      .by = stock_changed_by(c, c->order_refund.by),
-                                      .reason = c->order_refund.reason,
-                                      .order = order_at(e, slot)->id};
+    struct stock_entry entry = {.kind = STOCK_REFUND,
+                                .by = stock_changed_by(c, c->order_refund.by),
+                                .reason = c->order_refund.reason,
+                                .order = order_at(e, slot)->id};
     struct demand d;
     plan_demand(e, p, &d);
+    if (!c->order_refund.restock && !p->were_gone) {
+        order_note_write_off(e, slot, p->units, p->whole);
+    }
     for (uint32_t i = 0; i < d.count; i++) {
-        order_return_units(e, d.item[i].sku, d.item[i].held, c->order_refund.restock, entry);
+        if (p->were_gone) {
+            entry.change = -d.item[i].held;
+            stock_restore(e, d.item[i].sku, entry.change);
+            stock_add_entry(e, d.item[i].sku, &entry);
+        } else {
+            order_return_units(e, d.item[i].sku, d.item[i].held, c->order_refund.restock, entry);
+        }
     }
     if (p->whole && d.count > 0 && !c->order_refund.restock && format_in_force(e, 5)) {
         order_edit(e, slot)->marks |= ORDER_UNITS_CONSUMED;
@@ -98,7 +108,8 @@ void event_describe_refund(struct engine *e, uint32_t slot, const struct plan *p
     }
 }
 
-static void refund(struct engine *e, uint32_t slot, const struct plan *p, const struct command *c)
+void order_apply_refund(struct engine *e, uint32_t slot, const struct plan *p,
+                        const struct command *c)
 {
     enum order_status before = (enum order_status)order_at(e, slot)->status;
     bool paid = before == ORDER_PAID;
@@ -137,7 +148,7 @@ void order_refund_late_part(struct engine *e, uint32_t slot, const struct comman
     struct plan p;
     plan_nothing(e, slot, &p);
     p.amount = c->order_refund.amount;
-    refund(e, slot, &p, c);
+    order_apply_refund(e, slot, &p, c);
 }
 
 int64_t order_refund_money(struct engine *e, uint32_t slot, int64_t amount, struct str scope,
@@ -149,7 +160,7 @@ int64_t order_refund_money(struct engine *e, uint32_t slot, int64_t amount, stru
     plan_nothing(e, slot, &p);
     p.amount = amount < p.amount_left ? amount : p.amount_left;
     if (p.amount > 0) {
-        refund(e, slot, &p, &c);
+        order_apply_refund(e, slot, &p, &c);
     }
     return p.amount;
 }
@@ -174,7 +185,7 @@ static void plan_restored(const struct engine *e, uint32_t slot, struct plan *p,
 }
 
 /* A refunded order counts again. restored: its units that do. */
-static void reopen(struct engine *e, uint32_t slot, struct str reason, bool late,
+static void reopen(struct engine *e, uint32_t slot, const struct command *c, bool late,
                    struct plan *restored)
 {
     struct demand d;
@@ -192,19 +203,20 @@ static void reopen(struct engine *e, uint32_t slot, struct str reason, bool late
     for (uint32_t i = 0; i < d.count; i++) {
         stock_restore(e, d.item[i].sku, d.item[i].held);
         stock_add_entry(e, d.item[i].sku,
-                        &(struct stock_entry){STOCK_REFUND, d.item[i].held, STR_LITERAL("platform"),
-                                              reason, order_at(e, slot)->id});
+                        &(struct stock_entry){STOCK_REFUND, d.item[i].held,
+                                              stock_changed_by(c, c->order_refund.by),
+                                              c->order_refund.reason, order_at(e, slot)->id});
     }
 }
 
-void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str reason, bool late)
+static void regain(struct engine *e, uint32_t slot, int64_t amount, const struct command *c,
+                   bool late)
 {
     const struct order *o = order_at(e, slot);
-    const struct command c = {.kind = COMMAND_ORDER_REFUND, .scope = STR_LITERAL("k:platform")};
     struct plan p, restored = {.count = 0};
     bool was_whole = o->status == ORDER_REFUNDED;
     if (was_whole) {
-        reopen(e, slot, reason, late, &restored);
+        reopen(e, slot, c, late, &restored);
     }
     plan_nothing(e, slot, &p);
     CHECK(amount >= 0 && amount <= o->amount - p.amount_left);
@@ -216,12 +228,33 @@ void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str re
                                 : ORDER_PAID);
     /* In this order: adding the event may free a text, and the slot of the new text is a part of the state. */
     struct event *v = event_add_order(e, EVENT_ORDER_PARTIALLY_REFUNDED, slot);
-    v->text = text_put(e, reason);
-    event_set_by(e, &c);
+    v->text = text_put(e, c->order_refund.reason);
+    event_set_by(e, c);
     event_describe_refund(e, slot, &p, false);
     for (uint32_t i = 0; i < restored.count; i++) {
         event_refund_edit(e, event_newest(e))->line[i].quantity = -(int32_t)restored.units[i];
     }
+}
+
+void order_regain(struct engine *e, uint32_t slot, int64_t amount, struct str reason, bool late)
+{
+    const struct command c = {.kind = COMMAND_ORDER_REFUND,
+                              .scope = STR_LITERAL("k:platform"),
+                              .order_refund = {.reason = reason, .by = STR_LITERAL("platform")}};
+    regain(e, slot, amount, &c, late);
+}
+
+uint32_t order_count_restorable(const struct engine *e, uint32_t slot)
+{
+    struct plan p;
+    struct demand d;
+    plan_restored(e, slot, &p, &d);
+    return d.count;
+}
+
+void order_reopen(struct engine *e, uint32_t slot, const struct command *c)
+{
+    regain(e, slot, 0, c, false);
 }
 
 /* holder: 0, or the other order whose units count as sold again. */
@@ -279,7 +312,7 @@ void order_refund_rest(struct engine *e, uint32_t slot, struct str scope, struct
         .scope = scope,
         .order_refund = {.order = order_at(e, slot)->id, .restock = true, .reason = reason}};
     plan_rest(e, slot, &p);
-    refund(e, slot, &p, &c);
+    order_apply_refund(e, slot, &p, &c);
     payment_refunded(e, returnable, stock_changed_by(&c, (struct str){"", 0}));
 }
 
@@ -327,11 +360,11 @@ static void refund_pair(struct engine *e, struct order_pair pair, const struct p
     struct plan part;
     if (p->whole || p->amount > 0) {
         plan_part(e, p, pair, pair.money, &part);
-        refund(e, pair.money, &part, c);
+        order_apply_refund(e, pair.money, &part, c);
     }
     if (p->whole || plan_units(p) > 0) {
         plan_part(e, p, pair, pair.units, &part);
-        refund(e, pair.units, &part, c);
+        order_apply_refund(e, pair.units, &part, c);
     }
 }
 
@@ -347,6 +380,9 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     uint32_t slot = order_settle(e, c->order_refund.order);
     if (slot == 0) {
         return refuse_order(e, c->order_refund.order, r);
+    }
+    if (order_restock_is_meant(e, c, slot)) {
+        return order_restock(e, c, slot, r);
     }
     const struct order *o = order_at(e, slot);
     bool paid = o->status == ORDER_PAID;
@@ -372,7 +408,7 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
 
     /* Must succeed from here. */
     if (pair.money == pair.units) {
-        refund(e, slot, &p, c);
+        order_apply_refund(e, slot, &p, c);
     } else {
         refund_pair(e, pair, &p, c);
     }

@@ -7,6 +7,13 @@
 #include "engine/state/state.h"
 
 enum result order_refund(struct engine *e, const struct command *c, struct reply *r);
+/* Carries out a plan for one order. The caller has made sure of room for its event and its entries in the ledger. */
+void order_apply_refund(struct engine *e, uint32_t slot, const struct plan *p,
+                        const struct command *c);
+/* How many SKUs with stock the refund that ended the order wrote off. 0 also if a limit has no room for these units. */
+uint32_t order_count_restorable(const struct engine *e, uint32_t slot);
+/* These units count as sold again, and the order is paid, but no money comes back: one event, and one for each of the SKUs. */
+void order_reopen(struct engine *e, uint32_t slot, const struct command *c);
 /* So much of what the order gave back is here again; at most all of that. The caller has made sure of room for an event.
  * An order that was refunded is paid then. Units that went on sale stay there. late: its payment came
  * too late, so it waits for its refund again. */

@@ -20,8 +20,9 @@ struct plan {
     struct order_line left[ORDER_LINES_MAX]; /* of the order, before */
     uint32_t units[ORDER_LINES_MAX];
     int64_t amount, amount_left;
-    bool first; /* nothing went back before */
-    bool whole; /* nothing is left afterwards */
+    bool first;     /* nothing went back before */
+    bool whole;     /* nothing is left afterwards */
+    bool were_gone; /* the units have left the stock before, so they make up for no missing ones */
 };
 
 void plan_nothing(const struct engine *e, uint32_t slot, struct plan *p);

@@ -8,6 +8,8 @@
  * asked repeats it. The first one pauses the sale, so that nobody orders meanwhile. `cleared` in sale_more
  * is the member to go on with.
  *
+ * Since format 6, units that its refunds and exchanges wrote off go back on sale as well (order_restock.c).
+ *
  * Expired orders are cancelled, too: a payment that comes now must not make one of them paid.
  *
  * Since format 4 its keys are free again, for shops rehearse with those that they will use. Orders give theirs up here. Other
@@ -17,6 +19,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/order_refund.h"
+#include "engine/orders/order_restock.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment.h"
 #include "engine/sales/draw.h"
@@ -27,6 +30,7 @@
 #include "engine/state/derived.h"
 
 #define CLEAR_STEP 512 /* orders and members that one command looks at */
+#define REASON     STR_LITERAL("rehearsal")
 
 static void free_key(struct engine *e, uint32_t slot)
 {
@@ -43,6 +47,9 @@ static bool clear_order(struct engine *e, uint32_t slot, const struct command *c
 {
     enum order_status status = (enum order_status)order_at(e, slot)->status;
     payment_forgive(e, slot);
+    if (!order_restock_rehearsed(e, slot, c->scope, REASON)) {
+        return false;
+    }
     if (status == ORDER_CANCELLED || status == ORDER_REFUNDED) {
         return true;
     }
@@ -56,7 +63,7 @@ static bool clear_order(struct engine *e, uint32_t slot, const struct command *c
         event_add_order(e, EVENT_ORDER_CANCELLED, slot);
         event_set_by(e, c);
     } else {
-        order_refund_rest(e, slot, c->scope, STR_LITERAL("rehearsal"));
+        order_refund_rest(e, slot, c->scope, REASON);
     }
     return true;
 }

@@ -22,7 +22,7 @@ void stock_retire(struct engine *e, uint32_t sku, int64_t units);
 void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t missing);
 /* sold → gone. Those that are missing are gone already: returns how many are gone by this. */
 int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units);
-/* gone → sold. */
+/* gone → sold; negative units undo that. */
 void stock_restore(struct engine *e, uint32_t sku, int64_t units);
 /* Units come in; negative: they are gone, and those that orders hold are missing. */
 void stock_receive(struct engine *e, uint32_t sku, int64_t units);

@@ -410,6 +410,14 @@ struct order_more {
 };
 _Static_assert(sizeof(struct order_more) == 16, "no padding");
 
+/* Of an order in a rehearsal, see order_restock.c. Since format 6. */
+struct order_written_off {
+    uint32_t units[ORDER_LINES_MAX]; /* by partial refunds and by an exchange */
+    uint32_t were_missing; /* some were missing from the stock already, so none is restocked */
+    uint32_t unused;
+};
+_Static_assert(sizeof(struct order_written_off) == 8 + 4 * ORDER_LINES_MAX, "no padding");
+
 /* What few orders have, see order_details.c. */
 struct order_details {
     int64_t placed_pay_by_ms;       /* the deadline that it began with; 0: it was never extended */

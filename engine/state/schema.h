@@ -83,6 +83,7 @@
     SIDE(55, SKU_MAKEUP,    sku_makeup,    16, SKU, 5) \
     SIDE(56, ENTRY_HOLD,    entry_hold,    64, MEMBER, 5) \
     SIDE(57, SKU_KEPT,      sku_kept,      32, SKU, 6) \
+    SIDE(58, ORDER_WRITTEN_OFF, order_written_off, 8, ORDER, 6) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

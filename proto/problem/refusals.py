@@ -244,7 +244,11 @@ STATE = (
             fields=(ORDER_STATUS, REPLACED_BY),
             cases=BY_STATUS | {
                 "r->order_status == ORDER_REFUND_DUE":
-                    Says("The order's payment arrived too late. Refund it in full, without `lines` or `amount`.")}, result=19),
+                    Says("The order's payment arrived too late. Refund it in full, without `lines` or `amount`."),
+                "r->order_status == ORDER_REFUNDED":
+                    Says("The order has already been refunded in full.",
+                         "From data format 6 on, `lines` with `restock` and an `amount` of 0 restock the units that its last "
+                         "refund wrote off.", SHOW_ORDER)}, result=19),
     Problem("REFUND_TOO_LARGE", 409, "The refund exceeds what remains of the order",
             Says("", "Nothing was refunded. Get the order to see how much can still be refunded.", SHOW_ORDER),
             fields=(*UNITS_OF_LINE, *(f._replace(when="r->line == 0") for f in MONEY)),

@@ -200,10 +200,16 @@ void make_description(struct generator *g, struct command *c)
 /* It refunds money, some units, both, or all that is left. */
 void make_refund(struct generator *g, struct command *c)
 {
-    struct order_view o = some_order(g, PAID);
+    bool only_restocks = uses(g, 6, 6);
+    struct order_view o = some_order(g, only_restocks ? 1u << ORDER_REFUNDED : PAID);
     c->order_refund.order = o.id;
     c->order_refund.reason = some_prose(g, REASON_SIZE_MAX);
     c->order_refund.by = some_by(g);
+    if (only_restocks) {
+        c->order_refund.lines_count = own_lines(g, &o, c->order_refund.lines);
+        c->order_refund.restock = c->order_refund.no_money = true;
+        return;
+    }
     if (uses(g, 2, 4)) {
         c->order_refund.amount = generator_number(g, 1, 60, INT64_MAX);
         return;

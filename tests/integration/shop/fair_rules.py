@@ -91,6 +91,21 @@ def test_refund_states_units_and_money():
     audit()
 
 
+def test_restock_after_a_full_refund_at_the_platform():
+    order = place("spring", "cy", 2)["order_id"]
+    path = f"/v1/orders/{order}/refund"
+    shirt = {"lines": [{"sku": "shirt", "quantity": 1}], "amount": 0, "restock": True}
+    report("paid", order, "p-cy", 2000)
+    report("refunded", order, "p-cy", 2000, type="payment.refunded", refunded_amount=2000)
+    for key, available in ("first", 9), ("first", 9), ("second", 10):
+        answer = http("POST", path, shirt, key=key)
+        assert (answer["status"], answer["refunded_now"], answer["refunded_amount"]) == ("refunded", 0, 2000), answer
+        assert http("GET", "/v1/skus/shirt")["available"] == available
+        audit()
+    assert http("POST", path, shirt, key="third", status=409)["code"] == "ORDER_NOT_REFUNDABLE"
+    assert rows(f"SELECT sum(amount) FROM holdfast.refunds WHERE order_id = holdfast.order_id('{order}')") == ["2000"]
+
+
 if __name__ == "__main__":
     with demo():
         sell()

@@ -122,9 +122,11 @@ struct model_order {
     struct {
         int sku;
         uint32_t quantity, refunded;
-        uint32_t consumed; /* left the stock with the refund that ended the order */
+        uint32_t consumed;    /* left the stock with the refund that ended the order */
+        uint32_t written_off; /* in a rehearsal, by other refunds and by an exchange */
         int64_t price;
     } lines[ORDER_LINES_MAX];
+    bool were_missing; /* in a rehearsal, it wrote off units while some were missing */
     int64_t amount, refunded, created, pay_by, changed, due;
     ORDER_TEXT_MEMBERS; /* constants of the generator's */
     struct command_price price;

@@ -329,6 +329,8 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     const struct model_order *o = &m->orders[order];
     struct refund_view back = {.total_amount = old->refunded};
     for (uint32_t i = 0; i < old->lines_count; i++) {
+        model_note_write_off(m, x->old, i, x->kept.lines[i].refunded - old->lines[i].refunded,
+                             false);
         back.quantity[i] = (int32_t)(old->lines[i].quantity - old->lines[i].refunded);
         back.total_quantity[i] = old->lines[i].refunded = old->lines[i].quantity;
     }

@@ -33,6 +33,9 @@
     X(RESTORED, "sold again")                                                                      \
     X(RESTORED_EXCHANGED, "sold again: exchanged")                                                 \
     X(RESTORED_RECALLED, "sold again: recalled")                                                   \
+    X(RESTOCKED, "restocked after its refund")                                                     \
+    X(RESTOCKED_SOME, "restocked after its refund: some")                                          \
+    X(CLEARED_WRITE_OFF, "rehearsal: written off and restocked")                                   \
     X(PARTS_SHARED, "parts: shared")                                                               \
     X(PARTS_OVERSOLD, "parts: oversold")                                                           \
     X(PARTS_MISSING, "parts: missing")                                                             \

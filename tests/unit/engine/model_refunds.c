@@ -53,7 +53,8 @@ void model_consume(struct model *m, const struct command *c, const struct model_
 struct plan {
     int64_t amount;
     uint32_t units[ORDER_LINES_MAX];
-    bool whole; /* nothing is left afterwards */
+    bool whole;     /* nothing is left afterwards */
+    bool were_gone; /* the units were written off before */
 };
 
 static struct plan plan_rest(const struct model_order *money, const struct model_order *holder)
@@ -119,6 +120,21 @@ static struct model_units units_gone(const struct model *m, const struct model_o
     return gone;
 }
 
+void model_note_write_off(struct model *m, int order, uint32_t line, uint32_t units,
+                          bool ends_order)
+{
+    struct model_order *o = &m->orders[order];
+    if (m->format < 6 || !o->rehearsed) {
+        return;
+    }
+    struct model_units parts = {0};
+    model_units_add(m, &parts, o->lines[line].sku, units);
+    for (int i = 0; i < parts.count; i++) {
+        o->were_missing = o->were_missing || m->skus[parts.skus[i]].missing > 0;
+    }
+    o->lines[line].written_off += ends_order ? 0 : units;
+}
+
 static void give_back(struct model *m, int order, const struct plan *p, const struct command *c)
 {
     struct model_order *o = &m->orders[order];
@@ -131,9 +147,20 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
             paid || m->format < 2 ? (int32_t)p->units[i] : 0; /* else they are on sale already */
         refund.total_quantity[i] = o->lines[i].refunded += p->units[i];
         o->lines[i].consumed = p->whole && gone.count > 0 ? p->units[i] : 0;
+        model_note_write_off(m, order, i, gone.count > 0 && !p->were_gone ? p->units[i] : 0,
+                             p->whole);
     }
     o->restorable = m->format >= 5;
-    if (gone.count > 0) {
+    for (int i = 0; p->were_gone && i < gone.count; i++) {
+        m->skus[gone.skus[i]].received -= gone.of[gone.skus[i]];
+    }
+    for (int i = 0; p->were_gone && i < gone.count; i++) {
+        int part = gone.skus[i];
+        model_add_entry(m, c, part, STOCK_REFUND, -gone.of[part], c->order_refund.by,
+                        c->order_refund.reason)
+            ->stock.order = o->id;
+    }
+    if (gone.count > 0 && !p->were_gone) {
         model_consume(m, c, &gone, o->id, c->order_refund.by, c->order_refund.reason);
     }
     model_set_status(m, order, p->whole ? ORDER_REFUNDED : ORDER_PAID);
@@ -178,6 +205,8 @@ static void settle_return(struct model *m, int payment, const struct command *c)
     }
 }
 
+static enum result restock(struct model *m, int order, const struct command *c, struct reply *r);
+
 enum result model_order_refund(struct model *m, const struct command *c, struct reply *r)
 {
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
@@ -189,6 +218,9 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         return model_unknown_order(m, c->order_refund.order, r);
     }
     const struct model_order *o = &m->orders[order];
+    if (o->status == ORDER_REFUNDED && c->order_refund.restock && c->order_refund.no_money) {
+        return restock(m, order, c, r);
+    }
     bool in_the_middle = o->paid_with != 0 && o->replaced_by != 0;
     if (in_the_middle || (o->status != ORDER_PAID && (o->status != ORDER_REFUND_DUE || part))) {
         model_order_reply(o, r);
@@ -272,7 +304,9 @@ enum result model_plan_regain(struct model *m, int order, int *holder, int *even
     return RESULT_OK;
 }
 
-void model_regain(struct model *m, int order, int64_t amount, const struct command *c)
+/* Returns the order's event. */
+static struct model_event *regain(struct model *m, int order, int64_t amount,
+                                  const struct command *c, struct str by, struct str reason)
 {
     struct model_order *o = &m->orders[order];
     const struct model_units units = units_restored(m, o);
@@ -288,9 +322,7 @@ void model_regain(struct model *m, int order, int64_t amount, const struct comma
     for (int i = 0; i < units.count; i++) {
         int part = units.skus[i];
         m->skus[part].received += units.of[part];
-        model_add_entry(m, c, part, STOCK_REFUND, units.of[part], STR_LITERAL("platform"),
-                        c->payment_refunded.reason)
-            ->stock.order = o->id;
+        model_add_entry(m, c, part, STOCK_REFUND, units.of[part], by, reason)->stock.order = o->id;
     }
     if (units.count > 0) {
         m->reached[o->paid_with != 0 ? PATH_RESTORED_EXCHANGED : PATH_RESTORED]++;
@@ -298,6 +330,97 @@ void model_regain(struct model *m, int order, int64_t amount, const struct comma
     }
     struct model_event *v = model_add_order_event(m, EVENT_ORDER_PARTIALLY_REFUNDED, order);
     v->refund = refund;
-    v->by_platform = true;
-    str_copy(v->reason, sizeof v->reason, c->payment_refunded.reason);
+    str_copy(v->reason, sizeof v->reason, reason);
+    return v;
+}
+
+void model_regain(struct model *m, int order, int64_t amount, const struct command *c)
+{
+    regain(m, order, amount, c, STR_LITERAL("platform"), c->payment_refunded.reason)->by_platform =
+        true;
+}
+
+/* ---- units that come back after their refund ---- */
+
+static enum result restock(struct model *m, int order, const struct command *c, struct reply *r)
+{
+    struct model_pair pair;
+    enum result refusal = model_find_pair(m, order, &pair, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    struct model_order *holder = &m->orders[pair.units];
+    int entries = units_restored(m, holder).count;
+    if (entries == 0) {
+        model_order_reply(&m->orders[order], r);
+        r->token = m->orders[order].replaced_by;
+        return RESULT_ORDER_NOT_REFUNDABLE;
+    }
+    struct model_order reopened = *holder;
+    for (uint32_t i = 0; i < holder->lines_count; i++) {
+        reopened.lines[i].refunded -= holder->lines[i].consumed;
+    }
+    struct plan named = {0};
+    if ((refusal = refund_lines(m, c, &reopened, named.units, r)) != RESULT_OK) {
+        return refusal;
+    }
+    if (!model_room_beside_margin(m, 3 + 2 * entries)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    regain(m, pair.units, 0, c, c->order_refund.by, c->order_refund.reason)->by_key =
+        model_by_key(m, c);
+    named.whole = plan_units(&named) == model_order_units(holder);
+    give_back(m, pair.units, &named, c);
+    model_watch_stock(m);
+    if (!named.whole) {
+        struct command write_off = *c;
+        struct plan rest = plan_rest(holder, holder);
+        rest.were_gone = true;
+        write_off.order_refund.restock = false;
+        give_back(m, pair.units, &rest, &write_off);
+    }
+    m->reached[named.whole ? PATH_RESTOCKED : PATH_RESTOCKED_SOME]++;
+    model_order_reply(&m->orders[order], r);
+    r->amount = 0;
+    r->refunded_amount = m->orders[pair.money].amount;
+    return RESULT_OK;
+}
+
+bool model_restock_rehearsed(struct model *m, int order, const struct command *c, struct str reason)
+{
+    struct model_order *o = &m->orders[order];
+    const struct str nobody = STR_LITERAL("");
+    if (m->format < 6 || o->were_missing) {
+        return true;
+    }
+    struct model_units parts = {0};
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        model_units_add(m, &parts, o->lines[i].sku, o->lines[i].written_off);
+    }
+    if (parts.count > 0 && !model_room_beside_margin(m, parts.count)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        o->lines[i].written_off = 0;
+    }
+    for (int i = 0; i < parts.count; i++) {
+        int part = parts.skus[i];
+        m->skus[part].received += parts.of[part];
+        model_watch_stock(m);
+        model_add_entry(m, c, part, STOCK_REFUND, parts.of[part], nobody, reason)->stock.order =
+            o->id;
+        m->reached[PATH_CLEARED_WRITE_OFF]++;
+    }
+    int entries = units_restored(m, o).count;
+    if (entries == 0) {
+        return true;
+    }
+    if (!model_room_beside_margin(m, 2 + entries)) {
+        return false;
+    }
+    model_watch_stock(m); /* the orders before this one have made up for missing units */
+    regain(m, order, 0, c, nobody, reason)->by_key = model_by_key(m, c);
+    model_refund_rest(m, order, c, reason);
+    m->reached[PATH_CLEARED_WRITE_OFF]++;
+    return true;
 }

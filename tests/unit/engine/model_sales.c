@@ -276,6 +276,9 @@ static bool clear_order(struct model *m, int order, const struct command *c)
 {
     enum order_status status = m->orders[order].status;
     model_forgive(m, order);
+    if (!model_restock_rehearsed(m, order, c, STR_LITERAL("rehearsal"))) {
+        return false;
+    }
     if (status == ORDER_CANCELLED || status == ORDER_REFUNDED) {
         return true;
     }

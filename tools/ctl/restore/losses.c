@@ -28,6 +28,7 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .expected = json_array(),
                          .lost_parts = json_object(),
                          .absent = json_object(),
+                         .restocking = json_object(),
                          .units = json_object(),
                          .returned = json_object(),
                          .held_back = json_object(),
@@ -37,10 +38,10 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
 
 void losses_close(struct losses *l)
 {
-    json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
-                           l->eligibilities, l->entries,    l->units,         l->held_back,
-                           l->short_skus,    l->rows,       l->lost_parts,    l->absent,
-                           l->payments,      l->allowances, l->expected,      l->returned};
+    json_t *const all[] = {
+        l->orders,   l->returnable, l->stock_changes, l->sale_changes, l->eligibilities, l->entries,
+        l->units,    l->held_back,  l->short_skus,    l->rows,         l->lost_parts,    l->absent,
+        l->payments, l->allowances, l->expected,      l->returned,     l->restocking};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

@@ -49,6 +49,8 @@ struct losses {
     json_t *lost_parts;
     bool needs_parts; /* lost orders name such a SKU, so nothing can be settled yet */
     json_t *absent;   /* order id: true, if the cluster does not have it in its last state */
+    json_t
+        *restocking; /* order id: true, while the events of a restock after its refund are read */
 
     /* These name no SKU with parts, except short_skus. */
     json_t *units;      /* SKU: by how much the losses changed its available units */

@@ -171,11 +171,37 @@ static void write_refund_options(const struct losses *l, struct text *t, const j
     }
 }
 
+/* A restock after the order's last refund makes its units count as sold again, and refunds them anew without money
+ * (engine/orders/order_restock.c). These events become one row. Returns whether this event is one of them. */
+static bool list_restock(struct losses *l, const char *order, const json_t *event, bool in_cluster)
+{
+    if (restores_units(event)) {
+        json_object_set_new(l->restocking, order, json_true());
+        losses_add(l, "refund", order, LOSS_NONE, "units were restocked after the refund%s",
+                   in_cluster
+                       ? "; they are included in the stock rows, so do not restock them again"
+                       : "");
+    }
+    if (json_object_get(l->restocking, order) == NULL) {
+        return false;
+    }
+    if (in_cluster && json_is_true(json_object_get(event, "restocked"))) {
+        losses_count_refunded(l, l->returned, event, 1);
+    }
+    if (losses_is_type(event, "order.refunded")) {
+        json_object_del(l->restocking, order);
+    }
+    return true;
+}
+
 void losses_list_refund(struct losses *l, const char *order, const json_t *money,
                         const json_t *units, bool in_cluster)
 {
     if (is_report(money)) {
         list_reports(l, order, money, units, in_cluster);
+        return;
+    }
+    if (list_restock(l, order, units, in_cluster)) {
         return;
     }
     const json_t *amount = json_object_get(money, "refunded_now");

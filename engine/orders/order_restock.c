@@ -1,0 +1,144 @@
+/* Units that come back after their refund.
+ *
+ * The payment platform knows nothing about units, so its refund of all the money writes off those that the order still held
+ * (ORDER_UNITS_CONSUMED). Staff restock them later with a refund of order lines and no money. That takes three steps whose events
+ * every reader already knows, so all sums stay right and PostgreSQL can tell a recall what is still written off:
+ *
+ *     the units count as sold again ──▶ the named ones are restocked ──▶ the others are written off again
+ *
+ * Clearing a rehearsal restocks all of them, and also those of partial refunds and exchanges. Only orders of a rehearsal keep
+ * count of the latter. They stay in memory for as long as their sale can be cleared, so a recall need not know the count. */
+#include "engine/orders/order_restock.h"
+
+#include "engine/event_queue.h"
+#include "engine/orders/demand.h"
+#include "engine/orders/order_details.h"
+#include "engine/orders/order_refund.h"
+#include "engine/orders/order_settle.h"
+#include "engine/sales/stock.h"
+#include "engine/state/derived.h"
+
+bool order_restock_is_meant(const struct engine *e, const struct command *c, uint32_t slot)
+{
+    return c->order_refund.no_money && c->order_refund.restock &&
+           order_at(e, slot)->status == ORDER_REFUNDED;
+}
+
+enum result order_restock(struct engine *e, const struct command *c, uint32_t slot, struct reply *r)
+{
+    struct order_pair pair;
+    enum result refusal = order_pair_find(e, slot, &pair, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
+    }
+    const struct order_pair holder = {pair.units, pair.units};
+    uint32_t entries = order_count_restorable(e, pair.units);
+    if (entries == 0) {
+        order_reply(order_at(e, slot), r);
+        r->token = order_replaced_by(e, slot);
+        return RESULT_ORDER_NOT_REFUNDABLE;
+    }
+    struct plan p;
+    if ((refusal = plan_refund(e, c, holder, &p, r)) != RESULT_OK) {
+        return refusal;
+    }
+    if (!event_room_for(e, 3 + 2 * (int64_t)entries)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    order_reopen(e, pair.units, c);
+    refusal = plan_refund(e, c, holder, &p, r); /* now that no money is left */
+    CHECK(refusal == RESULT_OK);
+    order_apply_refund(e, pair.units, &p, c);
+    if (!p.whole) {
+        struct command write_off = *c;
+        write_off.order_refund.restock = false;
+        plan_rest(e, pair.units, &p);
+        p.were_gone = true;
+        order_apply_refund(e, pair.units, &p, &write_off);
+    }
+    order_reply(order_at(e, slot), r);
+    r->amount = 0;
+    r->refunded_amount = order_at(e, pair.money)->amount;
+    return RESULT_OK;
+}
+
+/* ---- rehearsals ---- */
+
+static void demand_of_units(const struct engine *e, uint32_t slot, const uint32_t *units,
+                            struct demand *out)
+{
+    struct order_line lines[ORDER_LINES_MAX];
+    out->count = 0;
+    for (uint32_t i = 0, count = order_lines(e, order_at(e, slot), lines); i < count; i++) {
+        if (units[i] > 0) {
+            demand_hold(e, out, (struct order_line){lines[i].sku, units[i], 0});
+        }
+    }
+}
+
+void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units, bool ends_order)
+{
+    const struct order *o = order_at(e, slot);
+    if ((o->marks & ORDER_REHEARSED) == 0 || !format_in_force(e, 6)) {
+        return;
+    }
+    struct demand d;
+    demand_of_units(e, slot, units, &d);
+    for (uint32_t i = 0; i < d.count; i++) {
+        if (sku_more_at(e, d.item[i].sku)->missing > 0) {
+            order_written_off_edit(e, slot)->were_missing = 1;
+        }
+    }
+    for (uint32_t i = 0; i < o->lines_count && !ends_order; i++) {
+        order_written_off_edit(e, slot)->units[i] += units[i];
+    }
+}
+
+static bool restock_counted(struct engine *e, uint32_t slot, const struct command *c)
+{
+    struct demand d;
+    demand_of_units(e, slot, order_written_off_at(e, slot)->units, &d);
+    if (d.count == 0) {
+        return true;
+    }
+    if (!event_room_for(e, d.count)) {
+        return false;
+    }
+    for (const struct demand_item *item = d.item; item < d.item + d.count; item++) {
+        if (sku_at(e, item->sku)->received <= STOCK_MAX - item->held) {
+            stock_receive(e, item->sku, item->held);
+            stock_add_entry(e, item->sku,
+                            &(struct stock_entry){.kind = STOCK_REFUND,
+                                                  .change = item->held,
+                                                  .by = stock_changed_by(c, c->order_refund.by),
+                                                  .reason = c->order_refund.reason,
+                                                  .order = order_at(e, slot)->id});
+        }
+    }
+    *order_written_off_edit(e, slot) = (struct order_written_off){0};
+    return true;
+}
+
+bool order_restock_rehearsed(struct engine *e, uint32_t slot, struct str scope, struct str reason)
+{
+    if (!format_in_force(e, 6) || order_written_off_at(e, slot)->were_missing != 0) {
+        return true;
+    }
+    const struct command c = {
+        .kind = COMMAND_ORDER_REFUND, .scope = scope, .order_refund = {.reason = reason}};
+    if (!restock_counted(e, slot, &c)) {
+        return false;
+    }
+    uint32_t entries = order_count_restorable(e, slot);
+    if (entries == 0) {
+        return true;
+    }
+    if (!event_room_for(e, 2 + (int64_t)entries)) {
+        return false;
+    }
+    order_reopen(e, slot, &c);
+    order_refund_rest(e, slot, scope, reason);
+    return true;
+}
