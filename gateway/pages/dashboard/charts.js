@@ -124,6 +124,8 @@ function look(step) {
     draw()
 }
 
+addEventListener("resize", draw) /* the room for the words of a mark depends on the width */
+
 const section = $(".charts")
 section.onpointermove = event => {
     const plot = $(".plot")?.getBoundingClientRect()

@@ -23,6 +23,12 @@ def overflow(driver):
     }).map(e => e.outerHTML.slice(0, 200))""")
 
 
+def check_fits(driver, what):
+    """The charts follow a new width with the next frame."""
+    driver.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
+    assert not overflow(driver), (what, overflow(driver))
+
+
 def test_sizes(driver):
     """In every state nothing sticks out, and axe-core finds nothing; nor in a question."""
     look = axe.findings if axe.is_there() else lambda _: []
@@ -34,7 +40,7 @@ def test_sizes(driver):
             gateway.cluster, _, headline = STATES[name]
             resize(driver, width, theme)
             eventually(driver, lambda: text_of(driver, "h1") == headline, headline)
-            assert not overflow(driver), (name, width, overflow(driver))
+            check_fits(driver, (name, width))
             assert not (found := look(driver)), (name, width, theme, found)
         driver.find_element(By.CSS_SELECTOR, ".found article:last-child button").click()
         assert not (found := look(driver)), found
@@ -47,7 +53,7 @@ def test_large_text(driver):
         find(large, "ann.berg")
         for width in WIDTHS:
             resize(large, width, "light")
-            assert not overflow(large), (width, overflow(large))
+            check_fits(large, width)
 
 
 if __name__ == "__main__":
