@@ -32,5 +32,5 @@ foreach data_format : ['1', '2', '3', '4', '5']
 endforeach
 # What holdfastctl of each release in cli_script.py printed for programs.
 test('golden-cli', find_program('python3'), args: [files('cli.py'), meson.project_build_root()],
-  suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
+  suite: 'main', priority: 1, timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
 test('golden-columns', find_program('python3'), args: files('columns.py'), suite: 'tidy')

@@ -11,7 +11,7 @@ test('stages', python, args: [files('../runner/test_runner.py'), meson.project_b
 test('install-targets', python, args: [files('install_targets.py'), meson.project_source_root(), meson.project_build_root()],
   suite: 'tidy', timeout: 120)
 # New Python is typed, and passes a linter.
-test('python', python, suite: 'tidy', timeout: 300,
+test('python', python, suite: 'tidy', priority: 1, timeout: 300,
   args: [files('python_source.py'), meson.project_source_root(), '--cache', meson.current_build_dir() / 'mypy'])
 test('python-finds', python, args: [files('test_python_source.py')], suite: 'tidy', timeout: 300)
 # What the pages for operators name must exist.

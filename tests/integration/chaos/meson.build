@@ -29,6 +29,6 @@ test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', timeout:
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
 
 # The restore drill, with and without the archived log and PostgreSQL. More seeds: restore_drill.py build --seed 6 --count 40
-test('restore-drill', find_program('/usr/bin/python3'), suite: 'faults', timeout: 600,
+test('restore-drill', find_program('/usr/bin/python3'), suite: 'faults', priority: 1, timeout: 600,
   args: [files('restore_drill.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])

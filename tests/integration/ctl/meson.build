@@ -37,7 +37,7 @@ test('ctl-memory', find_program('python3'), args: [files('ctl_memory.py'), meson
 
 # holdfastctl setup --dir, which starts no service.
 test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.project_build_root()],
-  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', priority: 1, timeout: 300)
 
 # holdfastctl recover --dir, with the real services.
 test('ctl-recover', find_program('python3'), args: [files('recover.py'), meson.project_build_root()],

@@ -45,7 +45,7 @@ test('upgrade-3e526ac3', find_program('python3'),
 
 # From 6223a82 on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 3, suite: 'upgrade', timeout: 900)
 
 # The package, installed on three hosts as docs/operations/manual-setup.md says. Quick where the build is configured for /usr:
 # then it is packed as it is. With another package: tests/integration/upgrade/deploy_page.py PACKAGE.deb
