@@ -5,7 +5,7 @@ engine_sources = files(
   'sales/denial.c', 'sales/draw.c', 'sales/eligibility.c', 'sales/entry.c', 'sales/line.c', 'sales/line_check.c',
   'sales/parts.c', 'sales/rehearsal.c', 'sales/sale.c', 'sales/sale_command.c', 'sales/sale_history.c', 'sales/sale_page.c',
   'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/user.c',
-  'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
+  'turns/hold_guard.c', 'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
   'orders/fingerprint.c', 'orders/idempotency.c', 'orders/order.c', 'orders/order_archive.c', 'orders/order_details.c',
   'orders/order_place.c', 'orders/order_recall.c', 'orders/order_refund.c', 'orders/order_replace.c', 'orders/order_restock.c',
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',

@@ -213,7 +213,11 @@ STATE = (
                    for limit, text in USER_LIMITS.items()},
                 **{limit: Says(text) for limit, text in USER_LIMITS.items()}}, result=13),
     Problem("SOLD_OUT", 409, "Not enough units are left",
-            SOLD_OUT, cases={"r->order != 0": SOLD_OUT._replace(ctl=SHOW_UNPAID)},
+            SOLD_OUT, cases={
+                "r->detail != 0": Says(  # from engine/turns/hold_guard.c, in data format 5
+                    "The request exceeds all available and unpaid units together, so it cannot wait for them.",
+                    "Request fewer units.", "the same command with a smaller quantity"),
+                "r->order != 0": SOLD_OUT._replace(ctl=SHOW_UNPAID)},
             fields=(Field("available", "integer", "r->available",
                           about="units that can still be ordered; not for users if the sale hides its figures"),
                     LINE, *UNPAID), result=14),
@@ -293,7 +297,8 @@ STATE = (
     Problem("SKU_HAS_PARTS", 409, "The SKU is made of parts",
             Says("It has no stock of its own. Make the change for its parts.", ctl="holdfastctl sku get SKU"),
             cases={"r->detail == HAS_PARTS_NO_LINE":
-                   Says("Waiting lines and draws do not support a SKU that has several different parts.")}, result=44),
+                   Says("Waiting lines and draws need data format 6 for a SKU that has several different parts.",
+                        ctl="holdfastctl cluster format")}, result=44),
     Problem("LEASE_HELD", 409, "Another owner holds the lease",
             Says("", "Try again at `expires_at`, with a new Idempotency-Key if you send one.", "holdfastctl lease list"),
             fields=(Field("expires_at", "date-time", "r->expires_ms"),), result=20),

@@ -20,6 +20,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "engine/state/status.h"
+#include "engine/turns/hold_guard.h"
 #include "engine/views.h"
 #include "net/client/client.h"
 #include "proto/command/command.h"
@@ -190,6 +191,13 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
     }
     if (!hold_admits(n->group, &c, !by_program && author_is_staff(author))) {
         return HOLDFAST__STATUS__STATUS_ON_HOLD;
+    }
+    struct reply reply;
+    if (hold_guard_answer(n->group->engine, &c, &reply)) {
+        work->outcomes[position].status = HOLDFAST__STATUS__STATUS_OK;
+        reply_encode(&reply, work->outcomes[position].reply);
+        work->remaining--;
+        return HOLDFAST__STATUS__STATUS_OK;
     }
     if (!disk_guard_admits(n->disk, &c)) {
         return HOLDFAST__STATUS__STATUS_LOW_SPACE;

@@ -232,6 +232,10 @@ def test_hidden_figures(stage):
     stage.put_sku("secret", 0)
     stage.put_sale("hidden", ["secret"], figures_hidden=True)
     assert "available" not in press_refused_early(stage, "hidden", "SOLD_OUT", "secret").json
+    stage.put_sku("few", 2)
+    stage.put_sale("kept", ["few"], figures_hidden=True, line_hold_ms=60000)  # The leader refuses this entry in format 5.
+    refusal = stage.expect(409, "POST", "/v1/sales/kept/entries", {"sku": "few", "quantity": 3}, who="user:ann")
+    assert "available" not in refusal.json and "holdfast-stock" not in refusal.headers, (refusal.headers, refusal.body)
 
 
 def check_opening(stage, sale, meanwhile=lambda: None):

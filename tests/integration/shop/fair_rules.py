@@ -3,10 +3,13 @@
 
 Usage: fair_rules.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """
+import re
+import subprocess
+import sys
 
 import harness
 from clients.demo_shop import audit, http, open_sale, place, report, sell
-from demo_cluster import ctl, demo, rows
+from demo_cluster import DEMO, ENVIRONMENT, ctl, demo, rows
 from processes import wait
 
 
@@ -35,15 +38,55 @@ def test_format_5_refuses_a_refund_of_both():
     assert ctl("order", "refund", order, "--restock")["amount"] == 1000
 
 
+def order_or_wait(sale, user, sku, quantity, status):
+    body = {"sale_id": sale, "user_id": user, "lines": [{"sku": sku, "quantity": quantity}], "if_sold_out": "line"}
+    return http("POST", "/v1/orders", body, key=f"{user}-{quantity}", status=status)
+
+
+def test_format_5_refuses_a_request_that_would_freeze_the_sale():
+    stock("mug", 5)
+    ctl("sku", "put", "mugs", "--part", "mug=6")
+    open_sale("mugs", "--offer", "mug=100,max=10", "--offer", "mugs=500", "--line-hold", "10m")
+    for refusal in (enter("mugs", "greedy", "mug", 6, 409), order_or_wait("mugs", "greedy", "mug", 6, 409)):
+        assert (refusal["code"], refusal["available"]) == ("SOLD_OUT", 5) and "cannot wait" in refusal["detail"], refusal
+    assert enter("mugs", "greedy", "mugs", 1, 409)["available"] == 0
+    assert "cannot wait" in ctl("line", "enter", "mugs", "greedy", "mug", "--quantity", 6, status=4)
+    assert enter("mugs", "greedy", "mug", 11, 409)["code"] == "QUANTITY_LIMIT"
+
+    # Unpaid units count. Once they are paid, the entry stays and can be repeated, but leaving cannot renew its hold.
+    order = order_or_wait("mugs", "ann", "mug", 1, 201)["order_id"]
+    entry = order_or_wait("mugs", "greedy", "mug", 5, 202)["entry_id"]
+    ctl("order", "pay", order)
+    assert enter("mugs", "greedy", "mug", 5, 200)["entry_id"] == entry
+    http("DELETE", "/v1/sales/mugs/entries/greedy", status=204)
+    assert order_or_wait("mugs", "greedy", "mug", 5, 202)["entry_id"] == entry  # the stored answer
+    enter("mugs", "greedy", "mug", 5, 409)
+    order_or_wait("mugs", "bob", "mug", 1, 201)
+
+    ctl("sale", "put", "mugs", "--reset", "line-hold")
+    enter("mugs", "greedy", "mug", 6)
+
+
+def test_format_5_warns_of_a_draw_of_kits():
+    ctl("sku", "put", "outfit", "--part", "shirt", "--part", "cap")
+    open_sale("outfits", "--offer", "outfit=900", "--offer", "mugs=500")
+    said = DEMO.ctl("sale", "put", "outfits", "--allocation", "draw", "--draw-source", "dice", "--draws", "+30m").stderr
+    assert "warning: outfit has several parts" in said and "mugs" not in said, said
+
+
 def test_raise_ends_a_hold_for_more_than_exists():
-    stock("seat", 50)
+    """Buyers can wait for any quantity of stock that has not arrived."""
+    ctl("sku", "put", "seat")
     open_sale("gig", "--offer", "seat=100,max=100", "--line-hold", "10m")
     enter("gig", "greedy", "seat", 51)
+    ctl("sku", "adjust", "seat", "+50")
     enter("gig", "modest", "seat")
     assert state("gig", "modest") == "waiting"
     ctl("cluster", "format", "raise", "--to", "6", "--yes")
     wait_for_turn("gig", "modest")
     assert state("gig", "greedy") == "waiting"
+    enter("gig", "hopeful", "seat", 60)
+    assert "warning" not in DEMO.ctl("sale", "put", "outfits", "--title", "Outfits").stderr
 
 
 def test_kit_waits_for_all_its_parts():
@@ -58,6 +101,14 @@ def test_kit_waits_for_all_its_parts():
     audit()
 
 
+def verify_draw(sale):
+    """Returns the entries by place, as the program of the guide prints them."""
+    guide = (harness.ROOT / "docs/guides/waiting-line.md").read_text()
+    program = re.search(r"```python\n(# verify_draw.py.*?)```", guide, re.DOTALL)[1]
+    printed = subprocess.check_output([sys.executable, "-c", program, ENVIRONMENT["HOLDFAST_URL"], sale], text=True)
+    return [line.split()[1] for line in printed.splitlines()]
+
+
 def test_draw_of_kits():
     for part in ("cup", "saucer"):
         ctl("sku", "adjust", part, "+2")
@@ -70,6 +121,8 @@ def test_draw_of_kits():
     ctl("sale", "draw", "lots", "4711", "--yes")
     wait("two buyers win", lambda: [state("lots", user) for user in users].count("ordered") == 2)
     assert http("GET", "/v1/skus/cup")["available"] == 0
+    entries = [http("GET", f"/v1/sales/lots/entries/{user}") for user in users]
+    assert set(verify_draw("lots")[:2]) == {entry["entry_id"] for entry in entries if entry["state"] == "ordered"}
     audit()
 
 

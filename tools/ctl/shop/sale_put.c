@@ -313,6 +313,32 @@ static enum ctl_exit refuse_incomplete(struct ctl *ctl)
     return CTL_REFUSED;
 }
 
+/* Before data format 6, nobody can wait for a SKU with several different parts, so the fastest order gets it. */
+static void warn_of_kits(struct ctl *ctl, const struct command_sale *sale)
+{
+    Holdfast__Response *response = NULL;
+    const char *wrong;
+    bool is_older = ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response,
+                                            &wrong) == CTL_OK &&
+                    response->node_status->format == 5; /* which introduced parts */
+    ctl_free(response);
+    for (uint32_t i = 0; is_older && i < sale->offers_count; i++) {
+        char id[ID_SIZE_MAX + 1];
+        Holdfast__GetSku get = HOLDFAST__GET_SKU__INIT;
+        CHECK(str_copy(id, sizeof id, sale->offers[i].sku));
+        get.id = id;
+        response = NULL;
+        enum ctl_exit rv =
+            ctl_ask_quietly(ctl, ASK(GET_SKU, &get, CLIENT_TARGET_LEADER), &response, &wrong);
+        if (rv == CTL_OK && response->skus->items[0]->n_parts > 1) {
+            ctl_say("warning: %s has several parts, so in data format 5 nobody can enter the "
+                    "waiting line or draw for it, and the fastest orders get it",
+                    id);
+        }
+        ctl_free(response);
+    }
+}
+
 /* The attempt `number`, from 1. *again: somebody was faster. */
 static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
 {
@@ -361,6 +387,9 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
                         &reply);
     } else if (rv == CTL_OK) {
         sale_print_changed(ctl, id, &reply);
+    }
+    if (rv == CTL_OK && sale->allocation != ALLOCATION_FIRST_COME) {
+        warn_of_kits(ctl, sale);
     }
     json_decref(document);
     ctl_free(response);
