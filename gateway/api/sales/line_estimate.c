@@ -141,7 +141,8 @@ struct line_estimate line_estimate_at(const Holdfast__Sale *s, const Holdfast__E
         estimate.from_ms = until(s->opens_ms, now_ms);
         estimate.to_ms = estimate.from_ms + 1000 + e->ahead_people * TURN_MS;
     } else {
-        estimate.can_be_passed = e->smaller_units > 0 && s->line_hold_ms == 0;
+        bool keeps_units = s->line_hold_ms != 0 && e->quantity <= estimate.units_left;
+        estimate.can_be_passed = e->smaller_units > 0 && !keeps_units;
         needed += estimate.can_be_passed && !units_return_together(s, e) ? e->smaller_units : 0;
         expect_return(s, e, now_ms, (double)(needed - free), &estimate);
     }

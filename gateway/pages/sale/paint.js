@@ -183,7 +183,8 @@ function paintReceipt(element, { order, sale }, state, f) {
 function noteOf({ run, words }, state) {
     if (!run.note) return ""
     if (run.wantedIn === "paid") return state === "paid" && (words.exchange.notes[run.note] ?? words.exchange.notes.other)
-    return CHOOSING.includes(state) && !run.lost && run.note !== "SKU_HAS_PARTS" && (words.notes[run.note] ?? words.notes.other)
+    const canRetry = CHOOSING.includes(state) || state === "sold_out" && run.wantedIn === state
+    return canRetry && !run.lost && run.note !== "SKU_HAS_PARTS" && (words.notes[run.note] ?? words.notes.other)
 }
 
 /* On a wide screen the button stands below the text. It must not jump up when the countdown goes. */
@@ -223,7 +224,7 @@ export function paint(element) {
     /* What became of the last press is said until the state changes. */
     if (run.note && !run.over && (run.notedIn ??= state) !== state) run.note = null
     const view = viewOf(state, d, words, f)
-    /* A SKU with several parts cannot be waited for, which the page learns from a refusal. */
+    /* In data format 5, a SKU with several parts cannot be waited for, which the page learns from a refusal. */
     view.noLine = (enters || choice.gone) && !!run.noLine?.includes(choice.offer?.sku)
     if (!ask[0]) $("dialog").close()
     const waits = view.off || d.waits || toPay && d.checkout_url === undefined, main = $(".main"), mustPick = !view.off && mustChoose(element)

@@ -58,6 +58,7 @@ function finish(element, { index, code, body }, wanted = {}) {
         if (mayShareUnits(element, lines)) run.note = "TOO_FEW"
         else element.refused = lines[(body.line ?? 1) - 1]?.sku /* also where the shop hides what is left */
     }
+    if (code === "SOLD_OUT" && sku) run.note = "TOO_FEW" /* to wait for, in data format 5 */
     if (code === "SKU_HAS_PARTS") run.noLine = [...run.noLine ?? [], sku]
     run.intent.end(index, clock.now(), body.retry_same_key)
     run.busy = false

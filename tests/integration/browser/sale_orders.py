@@ -305,5 +305,85 @@ def test_kept_units_are_not_for_sale(cluster, driver, shop):
     assert buyer.text(".act .main") == "Join the waiting list", shown(buyer)
 
 
+def test_too_many_to_wait_for(cluster, driver, shop):
+    """Data format 5 refuses an entry for which it would keep units that cannot be enough."""
+    cluster.stage.put_sku("egg", 5)
+    put_kit(cluster, "eggs", egg=6)
+    cluster.stage.put_sale("eggs", ["eggs"], line_hold_ms=600000)
+    buyer = opened(cluster, driver, "eggs", "ann", "sold_out")
+    press(buyer)
+    wait_for(cluster, buyer, "There are not enough left")
+
+
+# ---- Data format 6. These tests come last, because the format cannot be lowered again. ----
+
+def raise_format(cluster):
+    if cluster.ctl_json("cluster", "format")["format"] < 6:
+        cluster.ctl("cluster", "format", "raise", "--to", 6, "--yes")
+
+
+def test_quota_in_a_waiting_line(cluster, driver, shop):
+    """The second early bird waits for the quota although seats are left, and gets it when the first one cancels."""
+    raise_format(cluster)
+    cluster.stage.put_sku("stall", 5)
+    cluster.stage.put_sku("quota", 1)
+    put_kit(cluster, "early", stall=1, quota=1)
+    cluster.stage.put_sale("opera", ["early", "stall"], allocation="line", opens_at=at(3600))
+    cluster.stage.expect(201, "POST", "/v1/sales/opera/entries", {"sku": "early", "quantity": 1}, who="user:bob")
+    buyer = opened(cluster, driver, "opera", "ann", "enter_line")
+    buyer.choose("early")
+    press(buyer)
+    buyer.wait("line")
+    assert buyer.text(".number b") == "1" and "There may be one for you" in shown(buyer), shown(buyer)
+    change_sale(cluster, "opera", opens_at=at(-1))
+    first = cluster.wait("the first has an order", lambda: status_of(cluster, "opera", "bob").get("order"))
+    assert status_of(cluster, "opera", "ann")["state"] == "line"
+    cluster.stage.expect(200, "POST", f"/v1/orders/{first['order_id']}/cancel", who="user:bob")
+    come_back(buyer, "turn")
+    buyer.pay()
+    assert held_by(cluster, "opera", "ann") == {"early": 1}
+    check_log(driver)
+
+
+def test_element_waits_for_a_kit(cluster, driver, shop):
+    """On the shop's own page, which shows only the SKU B of the sale."""
+    raise_format(cluster)
+    cluster.stage.put_sku("battery", 0)
+    put_kit(cluster, "B", A=1, battery=2)
+    cluster.stage.put_sale("element", ["A", "B"])
+    driver.get(shop.url + "/product")
+    buyer = Buyer(driver, cluster.stage)
+    for state in ("signin", "sold_out"):
+        buyer.wait(state)
+        press(buyer)
+    buyer.wait("line")
+    cluster.stage.expect(201, "POST", "/v1/skus/battery/adjustments", {"delta": 2}, who="admin", listener="admin", key="cells")
+    come_back(buyer, "turn")
+    assert held_by(cluster, "element", "mia") == {"B": 1}
+    check_log(driver)
+
+
+def test_draw_of_kits(cluster, driver, shop):
+    """Two buyers and one kit. The place that the browser computes agrees with what each buyer is told."""
+    raise_format(cluster)
+    cluster.stage.put_sku("board", 1)
+    put_kit(cluster, "game", board=1, A=2)
+    cluster.stage.put_sale("games", ["game"], allocation="draw", draws_at=at(3600), draw_source="dice")
+    for user in ("ann", "bob"):
+        buyer = opened(cluster, driver, "games", user, "enter_draw")
+        press(buyer)
+        buyer.wait("draw")
+    cluster.ctl("sale", "put", "games", "--draws", "now")
+    cluster.wait("the list is sealed", lambda: cluster.stage.call("GET", "/v1/sales/games/draw").json["state"] == "sealed")
+    cluster.ctl("sale", "draw", "games", "4711", "--yes")
+    winner = cluster.wait("a winner", lambda: [u for u in ("ann", "bob") if status_of(cluster, "games", u)["state"] == "turn"])
+    for user in ("ann", "bob"):
+        state, rank = ("turn", 1) if [user] == winner else ("not_drawn", 2)
+        buyer = opened(cluster, driver, "games", user, state)
+        buyer.run("$('summary').click()")
+        wait_for(cluster, buyer, f"your entry is number {rank} of 2")
+    check_log(driver)
+
+
 if __name__ == "__main__":
     run(globals())

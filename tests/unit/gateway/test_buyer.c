@@ -384,6 +384,8 @@ static void test_smaller_requests_can_pass(void **state)
     p->sale.allocation = ALLOCATION_FIRST_COME;
     p->sale.line_hold_ms = MINUTE_MS;
     assert_false(expect_outlook(p, 100, OUTLOOK_POSSIBLE).can_be_passed);
+    p->offer.reserved = 1; /* nothing is kept for a request that cannot be filled */
+    assert_true(expect_outlook(p, 100, OUTLOOK_UNLIKELY).can_be_passed);
 }
 
 /* Units were written off that orders hold: what comes back serves those orders first. */
