@@ -38,7 +38,7 @@ test('upgrade-orders', find_program('python3'),
   args: [files('upgrade_orders.py'), 'feda2b08', meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
-# From release 0.3.0 and back, with credentials and all that data format 5 has.
+# From release 0.3.0 and back, with credentials and all that data format 5 has; then the format is raised to 6.
 test('upgrade-3e526ac3', find_program('python3'),
   args: [files('upgrade_format_5.py'), '3e526ac3', meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
