@@ -35,7 +35,7 @@ class Request(typing.NamedTuple):
     method: str
     path: str
     body: bytes       # JSON; None: none
-    who: str          # whose API key it has; an admin's goes to the admin listener. None: a payment event, signed instead
+    who: str          # whose API key it has, or user:ID; an admin's goes to the admin listener. None: a signed payment event
     key: str          # Idempotency-Key; None: none. Of a payment event: its id
 
 
@@ -73,6 +73,8 @@ def request(call):
     """The HTTP request of a call's fields."""
     op = call["op"]
     who, method, path, fields = ROUTES[op]
+    if "buyer" in call:
+        who = "user:" + call["buyer"]
     path = path.format(**call) + (f"&min_index={call['min_index']}" if call.get("min_index") else "")
     body = None if fields is None else {
         MEMBERS.get(name, name): [dict(zip(PAIRS[name], pair)) for pair in call[name]] if name in PAIRS else call[name]
@@ -202,7 +204,7 @@ class Caller:
         headers = {"Content-Type": "application/json"} if r.body is not None else {}
         if r.who is None:
             return {**headers, **stage.signature(r.key, r.body)}
-        headers["Authorization"] = "Bearer " + stage.keys[r.who]
+        headers.update(stage.authorization(r.who))
         if r.key is not None:
             headers["Idempotency-Key"] = f'"{r.key}"'
         if r.method == "PUT":

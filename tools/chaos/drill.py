@@ -62,7 +62,7 @@ class Drill(Conductor):
         self.snapshot = self.stand.path("shop.snapshot")
         self.service = self.stand.helper("backup")
         self.seen: dict[str, Any] = {"survives": self.plan.survives}  # becomes final.json
-        load = Rush(self.stand.stage, self.plan.seed, self.history, workload_shop.is_possible(self.stand))
+        load = Rush(self.stand.stage, self.plan.seed, self.history, workload_shop.read_format(self.stand))
         self.seen["parts"] = load.parts
         return load
 

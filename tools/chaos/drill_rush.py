@@ -21,6 +21,7 @@ is gone or on hold. Only payments are sent again, as a payment platform does. Th
     deny      user
 
 Extras, exchanges, SKUs with parts and the hold of the waiting line need data format 5, and are left out without it.
+From format 6 on, buyers also wait for a kit.
 """
 import collections
 import dataclasses
@@ -39,6 +40,7 @@ from gateway_harness import Answer, Stage
 RUSH, QUEUE, REST = "rush", "queue", "rest"  # the sales; the crowd buys what is left in REST
 UNITS = {"plenty": 1_000_000, "scarce": 60, "queued": 10, "spare": 1_000_000}
 PARTS = {"kit": [["spare", 1], ["plenty", 2]], "reduced": [["scarce", 1]]}
+QUEUED_KITS = {"bundle": [["spare", 2], ["queued", 1]]}
 PRICE = 250
 FIXED_PRICES = {"spare": PRICE, "kit": 700, "reduced": 150}  # of what orders are exchanged for
 LINE_HOLD_MS = 300
@@ -84,10 +86,13 @@ def take(queue: collections.deque[Any]) -> Any:
 class Rush:
     """Has the methods of workload.Workload that the conductor calls."""
 
-    def __init__(self, stage: Stage, seed: int, past: history.Writer, has_format_5: bool) -> None:
-        self.stage, self.seed, self.history, self.has_format_5 = stage, seed, past, has_format_5
-        self.ops = OPS + NEWER_OPS if has_format_5 else OPS
-        self.parts = PARTS if has_format_5 else {}
+    def __init__(self, stage: Stage, seed: int, past: history.Writer, data_format: int) -> None:
+        self.stage, self.seed, self.history, self.has_format_5 = stage, seed, past, data_format >= 5
+        self.ops = OPS + NEWER_OPS if self.has_format_5 else OPS
+        self.rush_parts = PARTS if self.has_format_5 else {}
+        queued_kits = QUEUED_KITS if data_format >= 6 else {}
+        self.parts = {**self.rush_parts, **queued_kits}
+        self.queued = ["queued", *queued_kits]  # what buyers wait for
         self.stopping, self.staff_stopping = threading.Event(), threading.Event()
         self.threads: list[threading.Thread] = []
         self.broken: list[str] = []
@@ -98,7 +103,7 @@ class Rush:
         self.unpaid: collections.deque[Order] = collections.deque()
         self.late: collections.deque[tuple[float, Order]] = collections.deque()
         self.refundable: collections.deque[Order] = collections.deque()
-        self.waiting: collections.deque[tuple[str, int]] = collections.deque()
+        self.waiting: collections.deque[tuple[str, list[list[Any]]]] = collections.deque()
         self.last_order: Order | None = None
 
     # ---- life ----
@@ -116,9 +121,9 @@ class Rush:
         def offers(*skus: str) -> list[dict[str, Any]]:
             return [{"sku": sku, "unit_price": FIXED_PRICES.get(sku, PRICE), "units_per_order_max": 1_000_000} for sku in skus]
         short = {"payment_timeout_ms": PAYMENT_TIMEOUT_S * 1000, "late_payment": "accept_if_available"}
-        self.stage.put_sale(RUSH, [], offers=offers("plenty", "scarce", "spare", *self.parts), **short)
+        self.stage.put_sale(RUSH, [], offers=offers("plenty", "scarce", "spare", *self.rush_parts), **short)
         hold = {"line_hold_ms": LINE_HOLD_MS} if self.has_format_5 else {}
-        self.stage.put_sale(QUEUE, [], offers=offers("queued"), allocation="line", **short, **hold)
+        self.stage.put_sale(QUEUE, [], offers=offers(*self.queued), allocation="line", **short, **hold)
         self.stage.put_sale(REST, [], offers=offers(*UNITS), payment_timeout_ms=86_400_000)
 
     def start(self) -> None:
@@ -271,17 +276,17 @@ class Rush:
         """A buyer enters the waiting line, and the one who has waited longest asks for a turn."""
         path = f"/v1/sales/{QUEUE}/entries"
         if len(self.waiting) < WAITING_MAX:
-            user, units = self.name("waiting"), chance.choice((1, 1, 1, 2))
-            request = self.as_backend("POST", path, {"user_id": user, "sku": "queued", "quantity": units})
-            if self.record("enter", {"user": user, "lines": [["queued", units]]}, request) is not None:
-                self.waiting.append((user, units))
+            user = self.name("waiting")
+            lines: list[list[Any]] = [[chance.choice(self.queued), chance.choice((1, 1, 1, 2))]]
+            request = self.as_backend("POST", path, {"user_id": user, **as_lines(lines)[0]})
+            if self.record("enter", {"user": user, "lines": lines}, request) is not None:
+                self.waiting.append((user, lines))
         if first := take(self.waiting):
-            user, units = first
-            lines = [["queued", units]]
+            user, lines = first
             entry = self.record("read_turn", {"user": user, "lines": lines}, self.as_backend("GET", f"{path}/{user}"),
                                 order="order_id") or {}
             if entry.get("order_id"):
-                self.decide(chance, Order(entry["order_id"], lines, PRICE * units, user))
+                self.decide(chance, Order(entry["order_id"], lines, PRICE * lines[0][1], user))
             elif entry.get("state") == "waiting":
                 self.waiting.appendleft(first)
 
@@ -326,7 +331,7 @@ class Rush:
         if order is None:
             return
         holder, restock = order.holder or order.id, chance.random() < 0.6
-        keeps_lines = order.lines[0][0] == "queued" or chance.random() < 0.3
+        keeps_lines = order.lines[0][0] in self.queued or chance.random() < 0.3
         lines = order.lines if keeps_lines else [[chance.choice(list(FIXED_PRICES)), chance.randint(1, 2)]]
         user = self.name("friend") if lines == order.lines or chance.random() < 0.2 else order.user
         request = {"user_id": user, "restock": restock, "waive_difference": True}

@@ -7,7 +7,7 @@
     w.stop()               # no new calls; those in doubt go on being asked again
     left = w.settle(60)    # after the heal: until every call has its answer; how many have none
 
-cluster: needs .stage.ports {"public", "admin"} or several .gateways with .ports, .stage.keys,
+cluster: needs .stage.ports {"public", "admin"} or several .gateways with .ports, .stage.authorization(who),
 .stage.tls, .stage.signature(event, body), .ctl(…), .postgres.
 Ports are read anew at each connection, so that a gateway may be replaced;
 a client whose attempt got no answer goes to the next gateway.
@@ -111,8 +111,8 @@ class Workload:
                 (SALE_LIMITS, {"orders_per_user_max": 3, "units_per_user_max": 5, "payment_timeout_ms": 86_400_000,
                                "offers": offers(units_per_order_max=3, oversell_allowance=2)})):
             client.must("sale_put", sale=sale, definition={**far, "title": sale, **more})
-        if "shop" in MIXES[self.options.kind] and workload_shop.is_possible(self.cluster):
-            self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms)
+        if "shop" in MIXES[self.options.kind] and (data_format := workload_shop.read_format(self.cluster)) >= 5:
+            self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms, data_format)
             self.shop.prepare(client.must, {**far, **short})
         client.caller.close()
 

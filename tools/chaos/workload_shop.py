@@ -1,14 +1,17 @@
 """The calls of a shop that uses data format 5: extras, payments under way, exchanges, disputes, and SKUs made of parts.
 
 All clients act on the newest orders of one sale, whose stock is scarce. So extras change while the payment arrives, exchanges
-compete for the last unit or meet a chargeback, and a kit competes with its own part. workload.py sends and records the calls.
+of staff and of buyers compete for the last unit or meet a chargeback, and a kit competes with its own part. workload.py sends
+and records the calls.
 
-Two rules keep every history decidable:
+Three rules keep every history decidable:
 
 - No order returns to an earlier total, and wrong payments are odd. A rejected payment that fits later would be accepted when
   it is repeated, and one key would have two answers. For the same reason only paid orders are handed over.
 - Only one client reports the progress or the disputes of a payment. These events have no idempotency key, so only the outbox
   tells which attempt took effect (check/effects.py). Without PostgreSQL they are not sent.
+- Every order line has the sale's price. From data format 6 on, a waiver beside an order line that stays would lower the
+  prices of the others, so such an exchange waives nothing.
 """
 import collections
 import contextlib
@@ -26,7 +29,9 @@ CURRENCY = "EUR"
 UNITS = {"cup": 12, "saucer": 24, "seat": 16}
 PARTS = {"set": [["cup", 1], ["saucer", 2]], "adult": [["seat", 1]], "child": [["seat", 1]]}
 PRICES = {"cup": 400, "saucer": 400, "set": 1000, "adult": 1000, "child": 600}
-WEIGHTS = {"place": 8, "extras": 3, "pay": 8, "progress": 3, "exchange": 6, "dispute": 4, "refund": 2, "deliver": 2, "read": 1}
+SAME_PRICE = {"cup": "saucer", "saucer": "cup", "set": "adult", "adult": "set"}
+WEIGHTS = {"place": 8, "extras": 3, "pay": 8, "progress": 3, "exchange": 6, "own_exchange": 3, "dispute": 4, "refund": 2,
+           "deliver": 2, "read": 1}
 REPORTS = ("progress", "dispute")
 RECENT = 12  # orders that the clients compete for
 FIRST_AS_OF = 1_700_000_000
@@ -34,18 +39,19 @@ FIRST_AS_OF = 1_700_000_000
 Call = tuple[str, dict[str, Any]]
 
 
-def is_possible(cluster: Any) -> bool:
-    """Whether the cluster has data format 5. A holdfastctl that does not know the command is of an earlier release."""
+def read_format(cluster: Any) -> int:
+    """Returns the data format in force. A holdfastctl that does not know the command is of the first release."""
     done = cluster.ctl("cluster", "format", "-o", "json", "--timeout", "30s", status=None)
     if done.returncode not in (0, 2):
         raise RuntimeError(f"the data format could not be read: {done.stderr.strip()}")
-    return done.returncode == 0 and bool(json.loads(done.stdout)["format"] >= 5)
+    return int(json.loads(done.stdout)["format"]) if done.returncode == 0 else 1
 
 
 @dataclasses.dataclass
 class Order:
     """What the shop has heard of an order. It may be out of date."""
     id: str
+    user: str
     lines: list[list[Any]]
     amount: int
     has_reporter: bool = False  # a client reports the progress or the disputes of its payment
@@ -59,8 +65,9 @@ class Order:
 class Shop:
     """What all clients share."""
 
-    def __init__(self, reports: bool, longest_ms: int) -> None:
+    def __init__(self, reports: bool, longest_ms: int, data_format: int) -> None:
         """longest_ms: how long a payment under way holds an order. Otherwise it is held for half as long."""
+        self.data_format = data_format
         self.longest_ms = max(longest_ms, 1000)  # the shortest that a sale accepts
         self.timeout_ms = self.longest_ms // 2
         self.weights = {name: weight for name, weight in WEIGHTS.items() if reports or name not in REPORTS}
@@ -78,6 +85,7 @@ class Shop:
             must("sku_put", sku=sku, title=sku, parts=parts)
         must("sale_put", sale=SALE, definition={
             **sale, "title": SALE, "payment_timeout_ms": self.timeout_ms, "pending_payment_timeout_ms": self.longest_ms,
+            "buyer_exchange_until": sale["closes_at"],
             "offers": [{"sku": sku, "unit_price": price} for sku, price in PRICES.items()]})
 
 
@@ -105,12 +113,13 @@ class Clerk:
             order = shop.orders.get(call.get("order", ""))
             if (call.get("sale") == SALE and op == "place" or op == "exchange") and said["order"] not in shop.orders:
                 lines = call.get("lines") or shop.orders[call["order"]].lines
-                shop.orders[said["order"]] = order = Order(said["order"], lines, said["amount"])
+                user = call.get("user") or shop.orders[call["order"]].user
+                shop.orders[said["order"]] = order = Order(said["order"], user, lines, said["amount"])
                 (shop.paid if said["state"] == "paid" else shop.unpaid).append(order)
             elif order and op == "extras":
                 order.amount = said["amount"]
             elif order and op == "pay" and said["state"] == "paid" and not order.payment:
-                shop.paid.append(Order(order.id, order.lines, call["amount"], payment=call["key"]))
+                shop.paid.append(Order(order.id, order.user, order.lines, call["amount"], payment=call["key"]))
                 order.payment = call["key"]
 
     # ---- ingredients ----
@@ -179,8 +188,22 @@ class Clerk:
         if order is None:
             return None
         names = self.chance.choice((["lines"], ["lines"], ["user"], ["lines", "user"])) if is_paid else ["lines"]
-        new = {name: self.user() if name == "user" else self.lines() for name in names}
-        return "exchange", {"order": order.id, **new, "waive": self.chance.random() < 0.7, "restock": self.chance.random() < 0.7}
+        new: dict[str, Any] = {name: self.user() if name == "user" else self.lines() for name in names}
+        may_stay = dict(new.get("lines", ())).keys() & dict(order.lines).keys()
+        waive = self.chance.random() < 0.7 and not (may_stay and self.shop.data_format >= 6)
+        return "exchange", {"order": order.id, **new, "waive": waive, "restock": self.chance.random() < 0.7,
+                            "format": self.shop.data_format}
+
+    def own_exchange(self) -> Call | None:
+        """The buyer sends it with a user token, and mostly chooses units of the same price."""
+        order = self.recent(self.shop.paid if self.chance.random() < 0.75 else self.shop.unpaid)
+        if order is None:
+            return None
+        lines = [[SAME_PRICE.get(sku, sku), quantity] for sku, quantity in order.lines]
+        if self.chance.random() < 0.3:
+            lines = self.lines()
+        return "exchange", {"order": order.id, "buyer": order.user, "lines": lines, "waive": False, "restock": True,
+                            "format": self.shop.data_format}
 
     def dispute(self) -> Call | None:
         """The bank takes back all of a payment or a third. Later the shop wins most disputes."""

@@ -67,6 +67,10 @@ def is_won(call, ret):
     return call["total"] == 0
 
 
+def as_buyer(run, call, _):
+    call["buyer"] = run.final["orders"][call["order"]]["user_id"]
+
+
 def first_of_exchange(order):
     return order["status"] == "paid" and "replaced_by" in order and "paid_with" not in order
 
@@ -108,6 +112,8 @@ CORRUPTIONS = [
     ("witness", ANSWER, lambda r: add(r.answer("exchange", lambda _, a: a.get("refunded_now")), "refunded_now")),
     ("witness", ANSWER, lambda r: add(r.answer("exchange", state="pending_payment"), "pay_by_ms")),
     ("witness", ANSWER, lambda r: r.pair("exchange", code="PRICE_DIFFERS")[0].update(waive=True)),
+    ("witness", ANSWER, lambda r: as_buyer(r, *r.pair("exchange", lambda c, a: a.get("refunded_now") and "user" not in c))),
+    ("witness", ANSWER, lambda r: r.pair("exchange", state="paid")[0].update(buyer="a stranger")),
     ("witness", ANSWER, lambda r: r.answer("exchange", code="SOLD_OUT").update(code="ORDER_NOT_EXCHANGEABLE")),
     ("witness", ANSWER, lambda r: add(r.answer("refund", state="paid"), "refunded_now")),
     ("witness", ANSWER, lambda r: add(r.answer("dispute", state="refunded"), "refunded", -1)),

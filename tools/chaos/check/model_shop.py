@@ -1,7 +1,7 @@
 """The model's calls of data format 5: extras, payments under way, exchanges, and chargebacks and won disputes.
 
-Left out: buyers as callers, free orders, prices that change, several payments under way for one order, payments for an
-unpaid order that was handed over, and disputes of payments that paid no order.
+Left out: free orders, prices that change, several payments under way for one order, payments for an unpaid order that was
+handed over, disputes of payments that paid no order, and in data format 6 a waiver beside an order line that stays.
 """
 from collections.abc import Iterator
 from typing import Any
@@ -69,6 +69,8 @@ class Shop(Model):
         old, refusal = self._known(call, earliest)
         if old is None:
             return refusal
+        if call.get("buyer", old.user) != old.user:
+            return self._answer("FORBIDDEN")
         wanted, user = summed(call.get("lines") or old.left), call.get("user", old.user)
         items = tuple((sku, n) for sku, n, _ in wanted)
         if refusal := self._refuse_exchange(call, old, wanted, user):
@@ -77,19 +79,23 @@ class Shop(Model):
         if number in self.orders:
             return self._answer("OK", order="a new ID, not an existing one")
         goods, held = sale.price(items), sale.price(old.left)
+        needs_waiver = goods > held and old.status == PAID and not call["waive"]
+        if needs_waiver or ("buyer" in call and goods != held):
+            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=goods - held)
         new = Order(old.sale, user, items, 0, old.status, old.pay_by, 1, index, old.pay_by, items, replaces=call["order"])
         if old.status == PENDING:
             extras = tuple(extra for extra in old.extras if goods == held or extra[1] >= 0)
             new = new._replace(extras=extras, amount=goods + total(extras))
             return self._answer("OK", self._in_turn(self._exchange_unpaid(number, new, index)), items[0][0], order=number,
                                 amount=new.amount, state=PENDING, pay_by_ms=new.pay_by)
-        if goods > held and not call["waive"]:
-            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=goods - held)
         credit, money = self._credit_for(old, held), old.paid_with or call["order"]
-        waived = (("Difference waived", credit - goods),) if credit < goods else ()
-        new = new._replace(extras=(("Exchange credit", -min(credit, goods)), *waived), paid_with=money, pay_by=None)
+        # From data format 6 on, an order line that stays keeps its share of an earlier waiver.
+        stays = call.get("format", 5) >= 6 and any(n <= dict(old.left).get(sku, 0) for sku, n in items)
+        used = min(credit, self._credit_for(old, goods) if stays else goods)
+        waived = (("Difference waived", used - goods),) if used < goods else ()
+        new = new._replace(extras=(("Exchange credit", -used), *waived), paid_with=money, pay_by=None)
         first = self.orders[money]
-        back = min(self._paid_for(first, max(credit - goods, 0)), first.amount - first.refunded)
+        back = min(self._paid_for(first, credit - used), first.amount - first.refunded)
         return self._answer("OK", self._in_turn(self._exchange_paid(number, new, back, call["restock"], index)), items[0][0],
                             order=number, amount=0, state=PAID, paid_with=money, refunded_now=back)
 
