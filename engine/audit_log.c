@@ -91,6 +91,9 @@ void audit_log_add(struct engine *e, const struct command *c, const struct reply
         .outcome = note ? c->note.outcome : r->result,
     };
     set_amount(entry, c, r);
+    if (c->kind == COMMAND_DENY_PUT && format_in_force(e, 6)) {
+        entry->amount = c->deny.until_ms; /* so that a restore can repeat it with its end */
+    }
     write_texts(entry, &texts);
     if (c->kind == COMMAND_AUTHOR_ERASE) { /* people may erase themselves */
         (void)erase_in_entry(e, slot_of(number), c);

@@ -84,6 +84,37 @@ void order_extras_set(struct engine *e, uint32_t slot, const struct extras *x)
     chain_release(e, old);
 }
 
+static bool has_amounts(const struct engine *e, uint32_t slot, const struct extras *x)
+{
+    struct extras present;
+    order_extras_get(e, slot, &present);
+    bool same = present.count == x->count;
+    for (uint32_t i = 0; same && i < x->count; i++) {
+        same = present.items[i].amount == x->items[i].amount;
+    }
+    return same;
+}
+
+void order_extras_change(struct engine *e, uint32_t slot, const struct extras *x, uint64_t version)
+{
+    if (format_in_force(e, 6) && !has_amounts(e, slot, x)) {
+        order_extras_set_version(e, slot, version);
+    }
+    order_extras_set(e, slot, x);
+}
+
+uint64_t order_extras_version(const struct engine *e, uint32_t slot)
+{
+    bool had_extras = (order_at(e, slot)->marks & ORDER_HAS_EXTRAS) != 0;
+    return had_extras ? order_total_at(e, slot)->version : 0;
+}
+
+void order_extras_set_version(struct engine *e, uint32_t slot, uint64_t version)
+{
+    order_edit(e, slot)->marks |= ORDER_HAS_EXTRAS;
+    order_total_edit(e, slot)->version = version < UINT32_MAX ? (uint32_t)version : UINT32_MAX;
+}
+
 void order_extras_drop(struct engine *e, uint32_t slot)
 {
     chain_release(e, chain_of(e, slot));
@@ -92,7 +123,7 @@ void order_extras_drop(struct engine *e, uint32_t slot)
 bool payment_adds_up(const struct engine *e, uint32_t slot, const struct command *c)
 {
     /* A free order was paid, and announced as such, when it was placed. */
-    return c->payment.has_extras && format_in_force(e, 5) &&
+    return c->payment.has_extras && !c->payment.is_outdated && format_in_force(e, 5) &&
            (order_at(e, slot)->marks & ORDER_WAS_FREE) == 0 &&
            order_goods_amount(e, slot) + extras_sum(&c->payment.extras) == c->payment.amount;
 }
@@ -106,6 +137,9 @@ void event_extras_keep(struct engine *e, struct event *v, uint32_t event, uint32
     if (first != 0) {
         event_extras_edit(e, event)->extras = first;
         extra_record_edit(e, first)->holders++;
+    }
+    if (order_extras_version(e, order) != 0) {
+        event_extras_edit(e, event)->version = order_total_at(e, order)->version;
     }
 }
 

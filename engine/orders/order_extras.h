@@ -9,9 +9,14 @@ void order_extras_get(const struct engine *e, uint32_t slot, struct extras *out)
 bool order_extras_are(const struct engine *e, uint32_t slot, const struct extras *x);
 /* Replaces the extras, and changes the order's amount by the difference. The labels may borrow from the state. */
 void order_extras_set(struct engine *e, uint32_t slot, const struct extras *x);
+/* The same for a change by the shop, which gives the order this version. If an amount differs, earlier checkouts are outdated. */
+void order_extras_change(struct engine *e, uint32_t slot, const struct extras *x, uint64_t version);
+/* The version of the last such change; 0: there was none. */
+uint64_t order_extras_version(const struct engine *e, uint32_t slot);
+void order_extras_set_version(struct engine *e, uint32_t slot, uint64_t version);
 /* The order leaves memory. */
 void order_extras_drop(struct engine *e, uint32_t slot);
-/* Whether a payment brings extras that add up to its amount with the order lines. */
+/* Whether a payment brings extras that are not outdated, and that add up to its amount with the order lines. */
 bool payment_adds_up(const struct engine *e, uint32_t slot, const struct command *c);
 
 /* The event in this slot of the ring keeps the extras that the order has now; it shows them; it leaves memory. */

@@ -426,6 +426,16 @@ uint32_t order_request_store(struct engine *e, const struct order_request *q)
     return slot;
 }
 
+/* Whether an order that costs nothing is paid when it is placed. An unpaid order whose extras cancel its price waits for the
+ * shop's confirmation, and so does its replacement. */
+static bool needs_no_payment(const struct engine *e, const struct order_request *q,
+                             const struct order *o)
+{
+    bool confirmed = q->replaced == 0 || (o->marks & ORDER_HAS_EXTRAS) == 0;
+    return confirmed && format_in_force(e, 2) &&
+           sale_settings_at(e, q->sale)->free_orders_wait == 0;
+}
+
 void order_request_place(struct engine *e, const struct order_request *q, struct reply *r)
 {
     for (uint32_t i = 0; q->replaced == 0 && i < q->count; i++) {
@@ -436,9 +446,7 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     due_heap_put(&e->pending, slot, o->due_ms);
     e->root->orders_pending++;
     event_add_order(e, EVENT_ORDER_PLACED, slot);
-    /* An unpaid order whose extras cancel its price waits for the shop's confirmation, and so does its replacement. */
-    bool confirmed = q->replaced == 0 || (o->marks & ORDER_HAS_EXTRAS) == 0;
-    if (o->amount == 0 && confirmed && format_in_force(e, 2)) {
+    if (o->amount == 0 && needs_no_payment(e, q, o)) {
         order_pay_free(e, slot);
     }
     order_placed_reply(e, slot, r);

@@ -117,6 +117,9 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     o->marks |= q->from_line ? ORDER_FROM_LINE : 0;
     order_store_lines(e, o, lines, q->lines_count);
     order_extras_set(e, slot, &q->extras);
+    if (q->extras_version != 0) {
+        order_extras_set_version(e, slot, q->extras_version);
+    }
     if (q->paid_with != 0) {
         order_total_edit(e, slot)->paid_with = q->paid_with;
     }
@@ -159,7 +162,8 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     struct order_line lines[ORDER_LINES_MAX];
     r->order = q->id;
     if (!format_in_force(e, 2) || !format_in_force(e, order_texts_format(q->texts)) ||
-        (command_recall_has_format_5(q) && !format_in_force(e, 5)) || !can_exist(e, q->id)) {
+        (command_recall_has_format_5(q) && !format_in_force(e, 5)) ||
+        (q->extras_version != 0 && !format_in_force(e, 6)) || !can_exist(e, q->id)) {
         return RESULT_INVALID;
     }
     if (order_find(e, q->id) != 0) {

@@ -128,7 +128,7 @@ static enum result describe(struct engine *e, const struct command *c, uint64_t 
 
     /* Must succeed from here. */
     if (extras != NULL) {
-        order_extras_set(e, slot, extras);
+        order_extras_change(e, slot, extras, order_version(e, slot) + 1);
     }
     if (changes) {
         order_texts_set(e, slot, texts);

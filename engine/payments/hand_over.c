@@ -6,6 +6,7 @@
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_extras.h"
 
 #define HAND_OVERS_MAX 16 /* of one unpaid order, that are followed */
 
@@ -31,6 +32,20 @@ uint64_t hand_over_follow(const struct engine *e, uint64_t id, uint64_t *archive
     return id;
 }
 
+/* Whether the shop has changed extras since this version of the named order. The orders that it became were created later, so
+ * each of their changes counts. */
+static bool extras_have_changed(const struct engine *e, uint64_t named, uint64_t version,
+                                uint64_t last)
+{
+    uint32_t slot = order_find(e, named);
+    bool changed = order_extras_version(e, slot) > version;
+    while (!changed && slot != 0 && order_at(e, slot)->id != last) {
+        slot = order_find(e, order_replaced_by(e, slot));
+        changed = order_extras_version(e, slot) != 0;
+    }
+    return changed;
+}
+
 void hand_over_redirect(const struct engine *e, struct intent *in)
 {
     struct command *c = &in->command;
@@ -41,6 +56,9 @@ void hand_over_redirect(const struct engine *e, struct intent *in)
     } else if (c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT) {
         uint64_t named = c->payment.order;
         c->payment.order = hand_over_follow(e, named, &in->archived);
+        c->payment.is_outdated =
+            c->payment.order_version != 0 &&
+            extras_have_changed(e, named, c->payment.order_version, c->payment.order);
         if (c->payment.order != named) {
             fingerprint_take_payment(e, in);
         }

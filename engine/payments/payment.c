@@ -331,5 +331,8 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
     if (refunded > 0 && j.result == RESULT_OK) {
         CHECK(payment_refund_paid(e, slot, refunded, r) == RESULT_OK); /* a part: see judge */
     }
+    if (j.result == RESULT_AMOUNT_MISMATCH && c->payment.is_outdated) {
+        r->detail = MISMATCH_OUTDATED;
+    }
     return pay_reply(e, slot, j.result, r);
 }

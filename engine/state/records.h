@@ -361,7 +361,7 @@ struct order_total {
     int64_t placed_extras_amount; /* when it was placed: a repeated request gets its first answer */
     uint64_t paid_with; /* id of the order that has the payment, if an exchange created this one */
     uint32_t extras;    /* the first record; 0: none */
-    uint32_t unused;
+    uint32_t version;   /* of the order when the shop last changed their amounts; since format 6 */
 };
 _Static_assert(sizeof(struct order_total) == 32, "no padding");
 
@@ -381,8 +381,8 @@ _Static_assert(sizeof(struct extra_record) == 64, "no padding");
 
 /* Of an event with EVENT_HAS_EXTRAS. */
 struct event_extras {
-    uint32_t extras; /* the first record; 0: none */
-    uint32_t unused;
+    uint32_t extras;  /* the first record; 0: none */
+    uint32_t version; /* as in struct order_total */
 };
 
 /* Of an order for which payments were under way, in the slot of its record: see payment_progress.c. Since format 5. */

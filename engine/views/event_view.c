@@ -141,6 +141,7 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
     if ((order_at(e, v->order)->marks & ORDER_HAS_EXTRAS) != 0) {
         event_extras_get(e, event_slot(e, sequence), &out->order.extras);
         out->order.amount = order_goods_amount(e, v->order) + extras_sum(&out->order.extras);
+        out->order.extras_version = event_extras_at(e, event_slot(e, sequence))->version;
     }
     out->has_extras = (v->marks & EVENT_HAS_EXTRAS) != 0;
     out->order.payment_pending = (v->marks & EVENT_PAYMENT_PENDING) != 0;

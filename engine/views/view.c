@@ -148,6 +148,7 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     out->paid_with = order_paid_with(e, slot);
     out->payment_pending = order_has_payment_pending(o);
     order_extras_get(e, slot, &out->extras);
+    out->extras_version = order_extras_version(e, slot);
     out->status = (enum order_status)o->status;
     out->rehearsal = (o->marks & ORDER_REHEARSED) != 0;
     out->from_line = (o->marks & ORDER_FROM_LINE) != 0;

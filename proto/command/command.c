@@ -365,9 +365,14 @@ static void code_payment(struct codec *c, struct command *p)
     if (c->reading) {
         p->payment.has_extras = has_extras;
         p->payment.extras.count = 0;
+        p->payment.order_version = 0;
+        p->payment.is_outdated = false;
     }
     if (has_extras) {
         command_code_extras(c, &p->payment.extras, 0, EXTRA_AMOUNT_MAX);
+    }
+    if (has_extras && CODE_MORE(c, p->payment.order_version != 0)) {
+        code_u64(c, &p->payment.order_version, 1, ORDER_VERSION_MAX);
     }
 }
 

@@ -209,6 +209,10 @@ struct command {
              * its order lines, and are ignored otherwise. */
             bool has_extras;
             struct extras extras;
+            /* Since format 6, only with extras: the order's version when the checkout began; 0: not told. */
+            uint64_t order_version;
+            /* Not encoded, but set by the engine: the shop has changed the order's extras since that version. */
+            bool is_outdated;
         } payment; /* key: the payment's id, scope "pay" */
         struct {
             uint64_t order;

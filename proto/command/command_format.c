@@ -31,6 +31,13 @@ static bool has_format_5_field(const struct command *c)
            (c->kind == COMMAND_ORDER_RECALL && command_recall_has_format_5(&c->order_recall.order));
 }
 
+static bool has_version_of_extras(const struct command *c)
+{
+    return (c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras &&
+            c->payment.order_version != 0) ||
+           (c->kind == COMMAND_ORDER_RECALL && c->order_recall.order.extras_version != 0);
+}
+
 /* Of the texts of an order that the command carries or changes. */
 static uint32_t texts_format(const struct command *c)
 {
@@ -60,6 +67,7 @@ uint32_t command_format(const struct command *c)
         c->if_version != 0 || regains_money(c) ? 3 : FORMAT_INITIAL,
         author_is_known(&c->author) ? 4 : FORMAT_INITIAL,
         has_format_5_field(c) ? 5 : FORMAT_INITIAL,
+        has_version_of_extras(c) ? 6 : FORMAT_INITIAL,
         c->kind == COMMAND_ORDER_REFUND && command_refund_states_both(c) ? 6 : FORMAT_INITIAL,
     };
     uint32_t format = FORMAT_INITIAL;

@@ -42,6 +42,9 @@ static void code_recalled_rest(struct codec *c, struct order_view *q)
         code_u32(c, &q->lines[i].consumed, 0,
                  q->status == ORDER_REFUNDED ? q->lines[i].quantity : 0);
     }
+    if (CODE_MORE(c, q->extras_version != 0)) {
+        code_u64(c, &q->extras_version, 1, q->version);
+    }
 }
 
 /* Texts, and what format 5 adds, are only there if they are used. A 0 takes the place of texts that are not. Returns whether a
@@ -110,7 +113,8 @@ bool command_recall_has_format_5(const struct order_view *q)
     for (uint32_t i = 0; i < q->lines_count; i++) {
         consumed = consumed || q->lines[i].consumed > 0;
     }
-    return q->status != ORDER_NONE && (consumed || q->extras.count > 0 || q->paid_with != 0);
+    bool had_extras = q->extras.count > 0 || q->extras_version != 0;
+    return q->status != ORDER_NONE && (consumed || had_extras || q->paid_with != 0);
 }
 
 bool command_recall_is_newer(const struct order_view *q)

@@ -33,6 +33,9 @@ const char *reply_subject_name(uint32_t subject); /* "sku"; NULL: it has no name
 /* The detail of RESULT_ORDER_NOT_EXCHANGEABLE; 0: the order's status says why. */
 enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
 
+/* The detail of RESULT_AMOUNT_MISMATCH: the payment's extras are older than those of the order. */
+enum mismatch_refusal { MISMATCH_OUTDATED = 1 };
+
 /* The detail of RESULT_INVALID_PARTS. `line` is the position of the part, from 1. */
 enum parts_refusal {
     PARTS_FIXED = 1,

@@ -9,6 +9,7 @@ const struct order_field_rule order_field_rules[ORDER_FIELD_COUNT] = {ORDER_FIEL
 #define IS_SET_FLAG(value)    (value)
 #define IS_SET_BOOLEAN(value) (value)
 #define IS_SET_ORDER(value)   ((value) != 0)
+#define IS_SET_NUMBER(value)  ((value) != 0)
 #define IS_SET_TEXT(value)    ((value).len > 0)
 #define IS_SET_EXTRAS(value)  ((value).count > 0)
 #define ADD_IF_SET(ID, name, kind, migration)                                                      \

@@ -25,7 +25,8 @@
     FIELD(NOTE,            note,            TEXT,    30) \
     FIELD(EXTRAS,          extras,          EXTRAS,  32) \
     FIELD(PAID_WITH,       paid_with,       ORDER,   32) \
-    FIELD(PAYMENT_PENDING, payment_pending, FLAG,    32)
+    FIELD(PAYMENT_PENDING, payment_pending, FLAG,    32) \
+    FIELD(EXTRAS_VERSION,  extras_version,  NUMBER,  33)
 /* clang-format on */
 
 enum order_field_kind {
@@ -34,6 +35,7 @@ enum order_field_kind {
     ORDER_KIND_ORDER,   /* uint64_t; an order ID, which is a string in JSON and a number in SQL */
     ORDER_KIND_TEXT,    /* struct str; it also has a row in order_text.h */
     ORDER_KIND_EXTRAS,  /* struct extras */
+    ORDER_KIND_NUMBER,  /* uint64_t; the column is a bigint */
 };
 
 #define ORDER_FIELD_ID(ID, name, kind, migration) ORDER_FIELD_##ID,

@@ -174,6 +174,7 @@ static int64_t goods_amount(const void *message)
 #define OPTIONAL_FLAG(name)                 ORDER(#name, name, SHOW_FILLED)
 #define OPTIONAL_BOOLEAN(name)              ORDER(#name, name, SHOW_FILLED)
 #define OPTIONAL_TEXT(name)                 ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_NUMBER(name)               ORDER(#name, name, SHOW_FILLED)
 #define OPTIONAL_ORDER(name)                ORDER(#name, name, SHOW_ORDER | SHOW_FILLED)
 #define OPTIONAL_EXTRAS(name)                                                                      \
     RECORD_FIELD_LIST(struct order_view, Holdfast__Order, #name, name.items, name.count, name,     \

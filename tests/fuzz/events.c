@@ -48,6 +48,7 @@ static void make_total(struct reader *r, struct event_view *e)
     e->has_extras = reader_u8(r) % 4 != 0;
     o->payment_pending = o->status == ORDER_PENDING_PAYMENT && reader_u8(r) % 2 == 0;
     o->paid_with = e->has_extras && o->status == ORDER_PAID ? reader_u8(r) % 4 : 0;
+    o->extras_version = e->has_extras && o->version % 2 == 0 ? o->version : 0;
     o->extras.count = e->has_extras ? reader_u8(r) % (EXTRAS_MAX + 1) : 0;
     for (uint32_t i = 0; i < o->extras.count; i++) {
         o->extras.items[i].label = prose(r, EXTRA_LABEL_SIZE_MAX);

@@ -70,6 +70,7 @@ static uint32_t column_type(enum persister_copy table, struct str column)
         {"currency", TYPE_TEXT},
         {"event_id", TYPE_TEXT},
         {"extras", TYPE_JSONB},
+        {"extras_version", 8},
         {"from_line", 1},
         {"id", 8},
         {"kind", TYPE_TEXT},
@@ -315,7 +316,10 @@ static void check_optional_field(const json_t *root, const struct persister_even
         break;
     case ORDER_KIND_ORDER:
         CHECK(order_id_parse(str_from(json_string_value(value)), &id) == 0);
-        CHECK(id == e->values[field].order);
+        CHECK(id == e->values[field].number);
+        break;
+    case ORDER_KIND_NUMBER:
+        CHECK((uint64_t)json_integer_value(value) == e->values[field].number);
         break;
     case ORDER_KIND_TEXT:
         CHECK(says(root, key, e->values[field].text));

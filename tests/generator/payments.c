@@ -39,6 +39,8 @@ static void pay_extras(struct generator *g, const struct order_view *o, struct c
     c->payment.has_extras = !one_in(g, 4);
     if (!c->payment.has_extras) {
         x->count = 0;
+    } else if (g->format >= 6 && o->version > 0 && !one_in(g, 4)) {
+        c->payment.order_version = one_in(g, 3) ? o->version : 1;
     }
 }
 
@@ -80,9 +82,17 @@ static void make_report(struct generator *g, const struct order_view *o, struct 
     }
 }
 
+static bool has_changed_extras(const struct order_view *o)
+{
+    return o->extras_version != 0;
+}
+
 void make_payment(struct generator *g, struct command *c)
 {
-    struct order_view o = some_order(g, one_in(g, 5) ? UNPAID | EXPIRED : UNPAID);
+    struct order_view o;
+    if (!uses(g, 6, 2) || !find_order(g, UNPAID | EXPIRED, false, has_changed_extras, &o)) {
+        o = some_order(g, one_in(g, 5) ? UNPAID | EXPIRED : UNPAID);
+    }
     use_payment_scope(g, c);
     pay_order(g, &o, c);
     if (one_in(g, o.status == ORDER_PENDING_PAYMENT ? 8 : 2)) {

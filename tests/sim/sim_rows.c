@@ -334,6 +334,7 @@ static void write_total(struct sim_total *t, const struct order_view *v)
     memset(t, 0, sizeof *t);
     t->paid_with = v->paid_with;
     t->payment_pending = v->payment_pending;
+    t->extras_version = v->extras_version;
     t->extras_count = v->extras.count;
     for (uint32_t i = 0; i < v->extras.count; i++) {
         SET(t->extras[i].label, v->extras.items[i].label);

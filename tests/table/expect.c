@@ -264,6 +264,7 @@ static bool order_field(const struct scenario *s, char *const *of, const char *n
         {"replaces", (int64_t)v.replaces},
         {"replaced_by", (int64_t)v.replaced_by},
         {"paid_with", (int64_t)v.paid_with},
+        {"extras_version", (int64_t)v.extras_version},
         {"under_way", v.payment_pending},
         {"created", v.created_ms},
         {"changed", v.changed_ms},

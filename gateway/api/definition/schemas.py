@@ -120,6 +120,7 @@ ORDER_FIELDS: Fields = {
     "extras": field(list_of("Extra"), "absent if there are none"),
     "paid_with": field("OrderId", "the order that has the payment, if the exchange of a paid order created this one"),
     "payment_pending": field(FLAG, "true while a payment for the unpaid order is under way; absent otherwise"),
+    "extras_version": field(INT, "the version in which the shop last changed the amounts of the extras; absent if it has not"),
 }
 EXTRA: Fields = {
     "label!": field(TEXT, "such as Delivery: 1 to 47 bytes of UTF-8", minLength=1, maxLength=47),
@@ -172,6 +173,8 @@ PAGE_OWN: Fields = {"own": field(list_of(TEXT), "with an API key: the fields tha
 # ---- payments ----
 
 TEXT_OR_INT: Schema = {"type": ["string", "integer", "null"]}
+ORDER_VERSION = field(INT, "the order's version when the checkout began; the payment's extras do not count if the order's "
+                      "extras_version is higher. Ignored before data format 6", minimum=1)
 PAYMENT_EVENT: Fields = {
     "payment_id": field(TEXT_OR_INT, "the platform's id of this payment; default: the event's webhook-id"),
     "order_id": "OrderId",
@@ -182,6 +185,7 @@ PAYMENT_EVENT: Fields = {
                      "on time even if it is reported late", format="date-time"),
     "extras": field(list_of("ExtraPut"), "for payment.succeeded: they replace the order's extras if they add up to amount "
                     "with its order lines. Anything else is ignored", type=["array", "null"], maxItems=8),
+    "order_version": {**ORDER_VERSION, **TEXT_OR_INT},
     "refunded_amount": field(INT, "for payment.refunded: the total refunded from this payment so far, in minor units",
                              minimum=0),
     "as_of": field(TEXT_OR_INT, "for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in "
@@ -409,6 +413,7 @@ SCHEMAS: dict[str, Schema] = {
         "amount!": field(INT, "what the buyer paid", minimum=0),
         "currency!": "Currency",
         "extras": EXTRAS,
+        "order_version": ORDER_VERSION,
         "paid_at": field(TIME, "when the money was sent"),
     }),
     "OrderPaid": record({"order_id!": "OrderId", "status!": "OrderStatus", "payment_id!": TEXT, "amount!": INT,

@@ -56,11 +56,13 @@ static const char *cause_of(const struct reply *r)
 
 static void refuse(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    char detail[320];
+    char detail[PAYMENT_DETAIL_SIZE];
     struct payment_state state = state_of_refused(c, r);
     enum problem p = r->result == RESULT_OK ? PROBLEM_ORDER_NOT_PAYABLE
                                             : problem_of_result((enum result)r->result);
-    snprintf(detail, sizeof detail, "%s %s", cause_of(r), state.advice);
+    const char *more = p == PROBLEM_AMOUNT_MISMATCH ? payment_explain_mismatch(r) : NULL;
+    snprintf(detail, sizeof detail, "%s %s%s%s", cause_of(r), more != NULL ? more : "",
+             more != NULL ? " " : "", state.advice);
     struct json_writer w = problem_begin(x, p, detail);
     if (p == PROBLEM_NOT_FOUND) {
         json_put(&w, "subject", text, STR_LITERAL("order"));
@@ -112,6 +114,9 @@ static enum payment_outcome outcome_of(const struct reply *r)
 
 static void paid(struct exchange *x, const struct command *c, const struct reply *r)
 {
+    if (payment_retry_without_version(x, c, r)) {
+        return;
+    }
     enum payment_outcome outcome = r != NULL ? outcome_of(r) : PAYMENT_OUTCOMES;
     if (outcome == PAYMENT_OUTCOMES) {
         (void)upstream_succeeded(x, c, r);
@@ -131,6 +136,7 @@ void orders_pay(struct exchange *x)
 {
     char key[PAYMENT_ID_SIZE];
     struct str id = {"", 0};
+    int64_t version = 0;
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_PAYMENT_REPORT,
                         .scope = STR_LITERAL("pay"),
@@ -144,8 +150,11 @@ void orders_pay(struct exchange *x)
     json_read_time(&f, "paid_at", false, &c.payment.paid_ms);
     c.payment.has_extras = json_read_extras(&f, &c.payment.extras) &&
                            !json_is_null(json_object_get(f.object, "extras"));
+    json_read_int(&f, "order_version", false, 1, (int64_t)ORDER_VERSION_MAX, &version);
+    c.payment.order_version = (uint64_t)version;
     if (body_is_good(x, &f)) {
         c.key = json_payment_keep_id(id, key);
+        payment_fit_version(x, &c);
         upstream_submit_how(x, &c, UPSTREAM_ALL, paid);
     }
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "gateway/api/response.h"
+#include "gateway/api/upstream/upstream.h"
 
 const char *payment_outcome_name(enum payment_outcome o)
 {
@@ -49,6 +50,39 @@ bool payment_format_is_before_5(const struct exchange *x)
 {
     uint32_t format = client_format(x->gateway->client);
     return format != 0 && format < 5;
+}
+
+void payment_fit_version(const struct exchange *x, struct command *c)
+{
+    uint32_t format = client_format(x->gateway->client);
+    if (format != 0 && format < 6) {
+        c->payment.order_version = 0;
+    }
+}
+
+bool payment_retry_without_version(struct exchange *x, const struct command *c,
+                                   const struct reply *r)
+{
+    if (r != NULL || c->payment.order_version == 0 || !payment_is_too_new(x)) {
+        return false;
+    }
+    struct command plain = *c;
+    plain.payment.order_version = 0;
+    upstream_submit_how(x, &plain, UPSTREAM_ALL, x->command.done);
+    return true;
+}
+
+const char *payment_explain_mismatch(const struct reply *r)
+{
+    if (r->order_status == ORDER_PAID) {
+        return "The order cost nothing, so it was paid when it was placed and cannot get extras. "
+               "To charge delivery for such orders, set the sale's free_orders_wait.";
+    }
+    if (r->detail == MISMATCH_OUTDATED) {
+        return "The payment's extras were ignored, because the order's extras have changed since "
+               "order_version.";
+    }
+    return NULL;
 }
 
 void payment_ignore_type(struct exchange *x)

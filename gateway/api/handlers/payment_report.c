@@ -46,11 +46,14 @@ static bool is_replaced(const struct reply *r)
 }
 
 /* What became of the extras of a payment whose amount is not that of the order. x->fault: why they cannot be read. */
-static void explain_extras(const struct exchange *x, const struct command *c, char *out,
-                           size_t size)
+static void explain_extras(const struct exchange *x, const struct command *c, const struct reply *r,
+                           char *out, size_t size)
 {
     char sum[MONEY_TEXT_SIZE];
-    if (x->fault.set && client_format(x->gateway->client) >= 5) {
+    const char *cause = payment_explain_mismatch(r);
+    if (cause != NULL) {
+        snprintf(out, size, " %s", cause);
+    } else if (x->fault.set && client_format(x->gateway->client) >= 5) {
         snprintf(out, size, " Its extras were ignored because of %s: %s", x->fault.field,
                  x->fault.detail);
     } else if (c->payment.has_extras) {
@@ -94,7 +97,7 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
                  money_format(c->payment.amount, c->payment.currency, paid),
                  money_format(r->amount, r->currency, owed));
         if (strcmp(c->payment.currency, r->currency) == 0) {
-            explain_extras(x, c, out + strlen(out), PAYMENT_DETAIL_SIZE - strlen(out));
+            explain_extras(x, c, r, out + strlen(out), PAYMENT_DETAIL_SIZE - strlen(out));
         }
     }
 }
@@ -163,6 +166,9 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
 /* Only what a repetition gives again: see response.h. */
 void payment_applied(struct exchange *x, const struct command *c, const struct reply *r)
 {
+    if (payment_retry_without_version(x, c, r)) {
+        return;
+    }
     if (r == NULL && c->payment.has_extras && payment_is_too_new(x)) {
         struct command plain = *c;
         plain.payment.has_extras = false;
@@ -214,6 +220,7 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done)
 {
     c->payment.has_extras = c->payment.has_extras && !payment_format_is_before_5(x);
+    payment_fit_version(x, c);
     if (uv_now(x->gateway->http.loop) < x->gateway->reports_unsupported_ms) {
         submit_old(x, c, done);
     } else {

@@ -69,6 +69,7 @@ static void make_report(struct command *c, const struct payment_body *body, stru
     c->payment.unreadable = str_from(body->unreadable);
     c->payment.has_extras = body->has_extras;
     c->payment.extras = body->extras;
+    c->payment.order_version = body->order_version;
     if (body->unreadable[0] != '\0') {
         log_warn("payment %.*s has fields that cannot be parsed: %s", (int)c->key.len, c->key.ptr,
                  body->unreadable);

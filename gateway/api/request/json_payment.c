@@ -177,6 +177,23 @@ static int64_t read_time(const json_t *fields, const char *name, uint16_t fault,
     return 0;
 }
 
+/* It may be a string, as the metadata of a platform is. */
+static void read_order_version(const json_t *fields, struct payment_body *out)
+{
+    const json_t *value = json_object_get(fields, "order_version");
+    int64_t version = 0;
+    if (!out->has_extras || value == NULL || json_is_null(value)) {
+        return;
+    }
+    bool is_number =
+        read_whole(value, &version) || str_to_u64(text_of(value), (uint64_t *)&version);
+    if (is_number && version >= 1 && (uint64_t)version <= ORDER_VERSION_MAX) {
+        out->order_version = (uint64_t)version;
+    } else {
+        out->faults |= PAYMENT_VERSION_UNREADABLE;
+    }
+}
+
 void json_payment_explain(uint16_t faults, char out[static PAYMENT_FAULTS_SIZE])
 {
     static const char *const sentences[] = {
@@ -196,6 +213,7 @@ void json_payment_explain(uint16_t faults, char out[static PAYMENT_FAULTS_SIZE])
         "Without it, refunded_amount can only increase.",
         "No order has this reference.",
         "Several orders have this reference.",
+        "order_version is not the version of an order, and was ignored.",
     };
     size_t size = 0;
     out[0] = '\0';
@@ -284,6 +302,7 @@ bool json_payment_read(struct str body, json_t **root, struct payment_body *out,
         return true;
     }
     out->has_extras = json_read_reported_extras(fields, &out->extras, &out->extras_fault);
+    read_order_version(fields, out);
     read_money(fields, "amount", PAYMENT_AMOUNT_UNREADABLE, out);
     read_id(fields, out);
     out->paid_ms = read_time(fields, "paid_at", PAYMENT_TIME_UNREADABLE, out);

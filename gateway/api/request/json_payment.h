@@ -26,6 +26,7 @@ enum payment_fault {
     PAYMENT_REFERENCE_UNKNOWN =
         512, /* no order has it, or several: json_payment_read does not know */
     PAYMENT_REFERENCE_SHARED = 1024,
+    PAYMENT_VERSION_UNREADABLE = 2048,
 };
 #define PAYMENT_FAULTS_SIZE 1400 /* of all sentences */
 #define PAYMENT_ID_SIZE     (KEY_SIZE_MAX + 4)
@@ -45,6 +46,7 @@ struct payment_body {
     struct str reason; /* of a refund; empty: none that can be kept */
     bool has_extras;   /* of money that came: it names extras that can be used */
     struct extras extras;
+    uint64_t order_version;         /* from which the checkout of these extras began; 0: not told */
     struct json_fault extras_fault; /* why those that it names cannot */
     uint16_t faults;                /* enum payment_fault, several */
     /* The fields that nobody can read, as the platform wrote them: "amount 19.99, currency EUR". */
@@ -56,8 +58,8 @@ struct payment_body {
  * ~ and two hexadecimal digits, and so are . and .. as a whole. What is too long then ends with a hash of the whole. */
 struct str json_payment_keep_id(struct str id, char out[static PAYMENT_ID_SIZE]);
 
-/* Reads {"type", "payment_id"?, "order_id" or "reference", "amount", "currency", "paid_at"?, "extras"?}, flat or within
- * "data" as Standard Webhooks recommends. Returns false with a fault when the body is not one JSON
+/* Reads {"type", "payment_id"?, "order_id" or "reference", "amount", "currency", "paid_at"?, "extras"?, "order_version"?},
+ * flat or within "data" as Standard Webhooks recommends. Returns false with a fault when the body is not one JSON
  * object. Texts borrow from *root, which is the caller's: json_decref, also after a fault. */
 bool json_payment_read(struct str body, json_t **root, struct payment_body *out,
                        struct json_fault *fault);

@@ -12,9 +12,12 @@ import { readCertificate } from "./web/listen.js"
 export interface Finding {
     option: string
     /** A setting is wrong if the other side has refused it. If it is unavailable, waiting may help. */
-    result: "ok" | "wrong" | "unavailable"
+    result: "ok" | "warning" | "wrong" | "unavailable"
     detail: string
 }
+
+/** The setting works, but probably not as intended. */
+class Warning extends Error {}
 
 function isRefusal(error: unknown): boolean {
     return error instanceof ConfigError || error instanceof HoldfastError && [401, 403].includes(error.status)
@@ -42,6 +45,19 @@ async function checkStripe({ stripe, live }: Service): Promise<string> {
     return live ? "live mode" : "test mode: payments are not real"
 }
 
+/** A free order that is paid at once never reaches Stripe, which adds the delivery. */
+async function checkFreeOffers({ holdfast, config }: Service): Promise<void> {
+    const ids: string[] = []
+    for await (const sale of holdfast.list("listSales", {})) {
+        const hasCharge = config.stripe.delivery.some(({ amounts }) => (amounts[sale.currency] ?? 0) > 0)
+        const isPaidAtOnce = !sale.free_orders_wait && sale.offers.some(offer => offer.unit_price === 0)
+        if (hasCharge && isPaidAtOnce && sale.phase !== "closed") ids.push(sale.id)
+    }
+    if (ids.length === 0) return
+    throw new Warning(`Free orders get no delivery charge and no address in these sales: ${ids.join(", ")}. `
+        + "Run holdfastctl sale put SALE --free-orders-wait, which needs data format 6.")
+}
+
 export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
     const { config, holdfast, db, members } = service
     const { tls_file } = config
@@ -54,6 +70,7 @@ export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
         "holdfast.payment_secret_file": () =>
             holdfast.reportPayment({ type: "check" }, config.holdfast.payment_secret_file.newest),
         "stripe.key_file": () => checkStripe(service),
+        "stripe.delivery": config.stripe.delivery.length > 0 ? () => checkFreeOffers(service) : undefined,
         "mail.smtp_url": () => mailer.verify(),
         "sign_in.members_file": members.required ? async () => `${await members.load()} members` : undefined,
     }
@@ -62,6 +79,7 @@ export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
             const detail = await run?.()
             return { option, result: "ok", detail: typeof detail === "string" ? detail : "" }
         } catch (error) {
+            if (error instanceof Warning) return { option, result: "warning", detail: error.message }
             const detail = messageOf(error).replace(/^Peer authentication.*/, "$&. Run the command as that user, with runuser.")
             return { option, result: isRefusal(error) ? "wrong" : "unavailable", detail }
         }

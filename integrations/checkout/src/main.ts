@@ -32,7 +32,7 @@ async function printFindings(service: Service): Promise<void> {
     const findings = await Promise.all(check(service, new Mailer(service)))
     for (const { result, option, detail } of findings) await print(`${result.padEnd(12)}${option}${detail && `: ${detail}`}\n`)
     if (findings.some(finding => finding.result === "wrong")) throw new ConfigError("Correct the options that are marked wrong.")
-    if (findings.some(finding => finding.result !== "ok")) throw new Error("Not all options could be checked.")
+    if (findings.some(finding => finding.result === "unavailable")) throw new Error("Not all options could be checked.")
 }
 
 async function printWarehouseList(service: Service, id: string): Promise<void> {

@@ -19,7 +19,7 @@ const STOP_MS = 20_000
 /** The start does not wait longer for a system that is unavailable. */
 const CHECK_MS = 3000
 const HOUSEKEEPING_MS = 300_000
-const LOG_LEVELS = { ok: "info", unavailable: "warn", wrong: "error" } as const
+const LOG_LEVELS = { ok: "info", warning: "warn", unavailable: "warn", wrong: "error" } as const
 
 /** Throws if a setting is wrong. `refusal` fails if that turns out only after the start has stopped waiting. */
 async function checkAtStart(service: Service, mailer: Mailer): Promise<{ refusal: Promise<never> }> {

@@ -1,6 +1,6 @@
 // From the "Pay" button to a paid order: totals, sessions, delayed methods, late and double payments, and events.
 import assert from "node:assert/strict"
-import { after, describe, test } from "node:test"
+import { after, before, describe, test } from "node:test"
 import Stripe from "stripe"
 import { type Choices, locationOf, type Purchase, Shop, until } from "./support/index.js"
 import { assertOutcome, beforeExpiry, cancel, comeBack, nearDeadline, recordRefund, untilLate } from "./support/purchases.js"
@@ -319,3 +319,48 @@ describe("payments", { concurrency: true }, () => {
 })
 
 test("afterwards Stripe's balance equals the audit in every currency", () => shop.assertBalanced())
+
+describe("data format 6", { concurrency: true }, () => {
+    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes"))
+    const setExtras = (order: string, ...amounts: number[]) => untaxed.admin.call("patchOrder",
+        { path: { order }, body: { extras: amounts.map(amount => ({ label: "Voucher", amount })) } })
+
+    async function withVoucher(): Promise<Purchase> {
+        const buyer = await untaxed.signIn(sale), order = await untaxed.order(buyer)
+        await setExtras(order, -900)
+        const checkout = await untaxed.startPayment(buyer)
+        await untaxed.idle()
+        return { buyer, email: buyer.email, order, checkout }
+    }
+
+    test("a free order pays for its delivery, and check warns of a sale in which it would not", async () => {
+        const free = await untaxed.createSale({ prices: { 42: 0 } })
+        const warned = await untaxed.service.run("check")
+        assert.equal(warned.status, 0)
+        assert.match(warned.stdout, new RegExp(`^warning +stripe.delivery: .* sales: ${free}\\. `, "m"))
+        await untaxed.cluster.ctl("sale", "put", free, "--free-orders-wait")
+        assert.match((await untaxed.service.run("check")).stdout, /^ok +stripe.delivery$/m)
+        const purchase = await untaxed.buy(free)
+        await assertOutcome(untaxed, purchase, { ...PAID, kept: 490 })
+        assert.deepEqual(await extrasOf(untaxed, purchase.order), { Delivery: 490 })
+    })
+
+    test("a payment with a voucher that the shop has removed is refunded", async () => {
+        const purchase = await withVoucher()
+        const paid = beforeExpiry(untaxed, purchase, () => void purchase.checkout.pay())
+        await setExtras(purchase.order)
+        await paid
+        await assertOutcome(untaxed, purchase,
+            { status: "pending_payment", kept: 0, refunds: [11_590], mails: ["refunded"], alerts: 1 })
+    })
+
+    test("a note leaves the session valid, and other extras with the same total end it", async () => {
+        const [noted, changed] = await Promise.all([withVoucher(), withVoucher()])
+        await untaxed.admin.call("patchOrder", { path: { order: noted.order }, body: { note: "A gift" } })
+        await setExtras(changed.order, -500, -400)
+        noted.checkout.pay()
+        const second = await untaxed.startPayment(changed.buyer)
+        second.pay()
+        for (const purchase of [noted, changed]) await assertOutcome(untaxed, purchase, { ...PAID, kept: 11_590 })
+    })
+})

@@ -32,6 +32,7 @@ export class HoldfastGates {
         const payment = {
             payment_id: paymentId(order), amount: money(order, ["Authorized", "Settled"]).taken, currency: order.currencyCode,
             extras: extras(order), paid_at: new Date().toISOString(),
+            ...link?.reservation && { order_version: link.reservation.version },
         }
         await links.save({
             id: link?.id, orderId: order.id, channelToken: ctx.channel.token, state: refusal ? "refused" : "paying", refusal,

@@ -13,7 +13,8 @@ ALTER TABLE IF EXISTS holdfast.orders
     ADD COLUMN IF NOT EXISTS note text,
     ADD COLUMN IF NOT EXISTS extras jsonb,
     ADD COLUMN IF NOT EXISTS paid_with bigint,
-    ADD COLUMN IF NOT EXISTS payment_pending boolean;
+    ADD COLUMN IF NOT EXISTS payment_pending boolean,
+    ADD COLUMN IF NOT EXISTS extras_version bigint;
 ALTER TABLE IF EXISTS holdfast.order_lines
     ADD COLUMN IF NOT EXISTS refunded integer NOT NULL DEFAULT 0;
 ALTER TABLE IF EXISTS holdfast.payments

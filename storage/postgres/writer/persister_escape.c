@@ -117,6 +117,7 @@ static const union persister_value *escape_values(struct escape *x, const struct
         case ORDER_KIND_FLAG:
         case ORDER_KIND_BOOLEAN:
         case ORDER_KIND_ORDER:
+        case ORDER_KIND_NUMBER:
             break;
         case ORDER_KIND_TEXT:
             escape(x, &v->text);

@@ -105,7 +105,8 @@ static void keep_fields(char **at, const struct order_view *o, struct persister_
         case ORDER_KIND_BOOLEAN:
             break; /* it is true */
         case ORDER_KIND_ORDER:
-            values[i].order = *(const uint64_t *)member;
+        case ORDER_KIND_NUMBER:
+            values[i].number = *(const uint64_t *)member;
             break;
         case ORDER_KIND_TEXT:
             values[i].text = *(const struct str *)member;

@@ -24,7 +24,7 @@ struct persister_line {
 
 /* The value of an optional field of an order. Its enum order_field_kind selects the member. */
 union persister_value {
-    uint64_t order;
+    uint64_t number; /* also the ID of an order */
     struct str text;
     struct {
         const struct extra *items;

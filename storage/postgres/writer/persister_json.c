@@ -214,6 +214,7 @@ static size_t fields_size(const struct persister_event *e)
         case ORDER_KIND_FLAG:
         case ORDER_KIND_BOOLEAN:
         case ORDER_KIND_ORDER:
+        case ORDER_KIND_NUMBER:
             break;
         case ORDER_KIND_TEXT:
             size += 6 * (size_t)e->values[i].text.len;
@@ -243,8 +244,11 @@ static char *put_fields(char *at, const struct persister_event *e, uint32_t fiel
             at = PUT(at, "true");
             break;
         case ORDER_KIND_ORDER:
-            at =
-                ids == IDS_AS_TEXT ? put_order_id(at, v->order) : put_number(at, (int64_t)v->order);
+            at = ids == IDS_AS_TEXT ? put_order_id(at, v->number)
+                                    : put_number(at, (int64_t)v->number);
+            break;
+        case ORDER_KIND_NUMBER:
+            at = put_number(at, (int64_t)v->number);
             break;
         case ORDER_KIND_TEXT:
             at = put_id(at, v->text);

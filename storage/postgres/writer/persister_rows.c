@@ -282,7 +282,8 @@ static void put_optional_column(struct text *t, const struct persister_event *e,
         append_bool(t, is_set);
         break;
     case ORDER_KIND_ORDER:
-        append_i64(t, e->values[field].order);
+    case ORDER_KIND_NUMBER:
+        append_i64(t, e->values[field].number);
         break;
     case ORDER_KIND_TEXT:
         append_str(t, e->values[field].text);
@@ -597,7 +598,7 @@ static void put_details(struct persister_rows *r, const struct merged *m)
     text_appendf(&r->later, "SELECT holdfast.put_details(%" PRIu64 ", %u, %" PRId64 ", ", e->order,
                  e->shard, e->pay_by_ms);
     sql_put_literal(&r->later, e->values[ORDER_FIELD_REFERENCE].text);
-    text_appendf(&r->later, ", %" PRIu64 ");", e->values[ORDER_FIELD_REPLACED_BY].order);
+    text_appendf(&r->later, ", %" PRIu64 ");", e->values[ORDER_FIELD_REPLACED_BY].number);
     if (e->has_texts) {
         need_migration(r, SCHEMA_TEXTS);
         text_appendf(&r->later, "SELECT holdfast.put_texts(%" PRIu64 ", %u, '{note}', ", e->order,

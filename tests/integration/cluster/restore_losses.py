@@ -589,6 +589,21 @@ class Losses(unittest.TestCase):
         draw = re.search("holdfastctl sale draw.*", said)[0]
         self.cluster.wait("the draw", lambda: self.run_shell(draw).returncode == OK)
 
+    def test_a_temporary_denial_keeps_its_end(self):
+        until = "2099-01-01T00:00:00.000Z"
+        self.cluster.ctl_json("cluster", "format", "raise", "--to", "6", "--yes")
+        self.cluster.shop("S", "A", units=5)
+        self.save()
+        self.cluster.ctl_json("denylist", "add", "bot", "--yes")
+        self.cluster.ctl_json("denylist", "add", "late", "--until", until, "--yes")
+        self.order("ann")
+        self.wait_persisted()
+        self.wait_audit_log()
+        self.restore()
+        self.cluster.ctl_json("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+        self.assertEqual({entry["user_id"]: entry["until"] for entry in self.cluster.ctl_json("denylist", "list")},
+                         {"bot": None, "late": until})
+
     def test_a_rebuilt_database_lacks_the_webhooks_and_erasures_since_its_dump(self):
         def webhook(verb, name, *more):
             self.cluster.ctl_json("webhook", verb, name, *more, *self.postgres)

@@ -12,6 +12,9 @@ from clients.demo_shop import audit, http, open_sale, place, report, sell
 from demo_cluster import DEMO, ENVIRONMENT, ctl, demo, rows
 from processes import wait
 
+VOUCHER = {"label": "Voucher", "amount": -200}
+DELIVERY = {"label": "Delivery", "amount": 490}
+
 
 def stock(sku, units):
     ctl("sku", "put", sku)
@@ -72,6 +75,35 @@ def test_format_5_warns_of_a_draw_of_kits():
     open_sale("outfits", "--offer", "outfit=900", "--offer", "mugs=500")
     said = DEMO.ctl("sale", "put", "outfits", "--allocation", "draw", "--draw-source", "dice", "--draws", "+30m").stderr
     assert "warning: outfit has several parts" in said and "mugs" not in said, said
+
+
+def order_with(sale, user, sku, *extras):
+    body = {"sale_id": sale, "user_id": user, "lines": [{"sku": sku, "quantity": 1}], "extras": list(extras)}
+    return http("POST", "/v1/orders", body, key=f"{sale}-{user}", status=201)["order_id"]
+
+
+def order_without_its_voucher(user):
+    order = order_with("spring", user, "cap", VOUCHER)
+    http("PATCH", f"/v1/orders/{order}", {"extras": []})
+    return order
+
+
+def confirm(order, amount, extra, status=200, **more):
+    body = {"payment_id": f"{order}-{amount}", "amount": amount, "currency": "EUR", "extras": [extra], **more}
+    return http("POST", f"/v1/orders/{order}/pay", body, status=status)
+
+
+def test_format_5_ignores_the_version_of_a_checkout():
+    assert report("old", order_without_its_voucher("hal"), "p-hal", 100, extras=[VOUCHER], order_version=1)["outcome"] == "paid"
+    assert confirm(order_without_its_voucher("di"), 100, VOUCHER, order_version=1)["status"] == "paid"
+
+
+def test_format_5_explains_why_a_free_order_takes_no_delivery():
+    http("PATCH", "/v1/sales/spring", {"free_orders_wait": True}, status=501)
+    order = order_with("spring", "ed", "sticker")
+    rejected = report("gift", order, "p-ed", 490, extras=[DELIVERY])
+    assert rejected["reason"] == "AMOUNT_MISMATCH" and "paid when it was placed" in rejected["detail"], rejected
+    assert "paid when it was placed" in confirm(order, 490, DELIVERY, status=422)["detail"]
 
 
 def test_raise_ends_a_hold_for_more_than_exists():
@@ -157,6 +189,38 @@ def test_restock_after_a_full_refund_at_the_platform():
         audit()
     assert http("POST", path, shirt, key="third", status=409)["code"] == "ORDER_NOT_REFUNDABLE"
     assert rows(f"SELECT sum(amount) FROM holdfast.refunds WHERE order_id = holdfast.order_id('{order}')") == ["2000"]
+
+
+def test_free_order_waits_for_its_delivery():
+    open_sale("samples", "--offer", "sticker=0", "--free-orders-wait")
+    ctl("sale", "put", "samples", "--title", "Other changes keep the option")
+    assert http("GET", "/v1/sales/samples")["free_orders_wait"] is True
+    order = order_with("samples", "ann", "sticker")
+    assert http("GET", f"/v1/orders/{order}")["status"] == "pending_payment"
+    assert report("sample", order, "p-sample", 490, extras=[DELIVERY])["outcome"] == "paid"
+    assert http("GET", f"/v1/orders/{order}")["amount"] == 490
+    http("PATCH", "/v1/sales/samples", {"free_orders_wait": False})
+    assert http("GET", f"/v1/orders/{order_with('samples', 'bob', 'sticker')}")["status"] == "paid"
+    audit()
+    assert ctl("sale", "changes", "samples")[0]["fields"] == {"free_orders_wait": {"old": True, "new": False}}
+
+
+def test_old_checkout_does_not_bring_back_a_voucher():
+    order = order_with("spring", "fay", "cap", VOUCHER)
+    audit()  # its row exists before the change
+    http("PATCH", f"/v1/orders/{order}", {"extras": []})
+    rejected = report("stale", order, "p-fay", 100, extras=[VOUCHER], order_version="1")
+    assert rejected["reason"] == "AMOUNT_MISMATCH" and "changed since order_version" in rejected["detail"], rejected
+    assert "changed since order_version" in confirm(order, 100, VOUCHER, status=422, order_version=1)["detail"]
+    assert confirm(order, 790, DELIVERY, status=400, order_version=0)["field"] == "/order_version"
+    http("PATCH", f"/v1/orders/{order}", {"note": "A gift"})
+    assert confirm(order, 790, DELIVERY, order_version=2)["status"] == "paid"
+    assert http("GET", f"/v1/orders/{order}")["extras_version"] == 2
+    other = order_without_its_voucher("gus")
+    unreadable = report("odd", other, "p-gus", 790, extras=[DELIVERY], order_version="v2")
+    assert unreadable["outcome"] == "paid" and "order_version" in unreadable["detail"], unreadable
+    audit()
+    assert rows("SELECT user_id, extras_version FROM holdfast.orders WHERE extras_version > 0 ORDER BY 1") == ["fay|2", "gus|2"]
 
 
 if __name__ == "__main__":

@@ -25,6 +25,9 @@ static void check_total(struct sim_books *b, struct book_order *o, const struct 
                   "its amount is not the sum of its order lines and extras");
     BOOKS_REQUIRE(b, !changed || pays || v->status == ORDER_PENDING_PAYMENT, o->id,
                   "its amount changed when it was no longer unpaid");
+    bool has_version = changed && !pays && b->format >= 6 && !b->is_raising;
+    BOOKS_REQUIRE(b, !has_version || v->order.extras_version == v->version, o->id,
+                  "its extras changed, and earlier checkouts are not outdated");
     BOOKS_REQUIRE(b, !pays || v->amount == o->amount, o->id, "its payment has another amount");
     BOOKS_REQUIRE(b, o->paid_with == 0 || o->amount == 0, o->id, "an exchange has an amount");
     o->discounts = 0;

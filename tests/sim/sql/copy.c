@@ -45,7 +45,7 @@ static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fie
         char note[ORDER_TEXTS_SIZE_MAX + 1];
         TEXT(c, note);
     }
-    if (fields == 24) {
+    if (fields >= 24) {
         char extras[1024];
         TEXT(c, extras);
         c->failed =
@@ -53,6 +53,9 @@ static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fie
                           (extras[0] != 1 || *sim_json_read_extras(extras + 1, &o->total) != '\0'));
         o->total.paid_with = field_number(c, &null);
         o->total.payment_pending = field_number(c, &null);
+    }
+    if (fields >= 25) {
+        o->total.extras_version = field_number(c, &null);
     }
 }
 
@@ -186,6 +189,8 @@ static const struct {
     {ROW_ORDER, 20, COPY_ORDERS_SQL(DETAILS)},
     {ROW_ORDER, 21, COPY_ORDERS_SQL(DETAILS ", note")},
     {ROW_ORDER, 24, COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending")},
+    {ROW_ORDER, 25,
+     COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending, extras_version")},
     {ROW_LINE, 6,
      "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) FROM STDIN "
      "(FORMAT binary)"},

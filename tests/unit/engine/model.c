@@ -333,6 +333,7 @@ struct model_event *model_add_order_event(struct model *m, enum event_kind kind,
     v->replaced_by = o->replaced_by;
     v->total = o->amount;
     v->had_extras = o->had_extras;
+    v->extras_version = o->extras_version;
     v->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
     if (o->extras.count > 0) {
         m->extras[m->extras_count++] = o->extras;

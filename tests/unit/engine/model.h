@@ -136,6 +136,7 @@ struct model_order {
     struct str payment;   /* its id, since format 2; ptr NULL: none */
     struct extras extras; /* labels are constants of the generator's */
     bool had_extras;
+    uint64_t extras_version;
     uint64_t paid_with;
     bool restorable;    /* its consumed units count as sold again if the money comes back */
     bool spared;        /* a payment was rejected for its amount */
@@ -246,6 +247,7 @@ struct model_event {
     int64_t total; /* of the order, then; likewise: */
     int extras;    /* 1 + the index in model.extras; 0: none */
     bool had_extras, payment_pending;
+    uint64_t extras_version;
 };
 
 /* An entry of the audit log. */

@@ -81,7 +81,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     o->keyless = true;
     o->was_free = false; /* PostgreSQL does not tell */
     o->held = o->spared = o->restorable = o->were_missing = false;
-    o->had_extras = o->extras.count > 0;
+    o->had_extras = o->extras.count > 0 || o->extras_version != 0;
     for (uint32_t i = 0; i < q->lines_count; i++) {
         o->restorable = o->restorable || q->lines[i].consumed > 0;
         o->lines[i].written_off = 0;

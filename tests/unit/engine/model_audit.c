@@ -82,6 +82,9 @@ void model_audit_add(struct model *m, const struct command *c, const struct repl
     CHECK(str_copy(x->credential, sizeof x->credential, c->author.credential));
     CHECK(str_copy(x->about, sizeof x->about, command_about(c)));
     add_details(x, c, r);
+    if (m->format >= 6 && c->kind == COMMAND_DENY_PUT) {
+        x->amount = c->deny.until_ms;
+    }
     if (c->kind == COMMAND_AUTHOR_ERASE) {
         (void)erase_in_entry(m, x, c);
     }

@@ -442,7 +442,11 @@ static uint64_t follow_hand_over(struct model *m, struct command *c)
                                                                       : NULL;
     struct reply unused = {0};
     if (id != NULL) {
-        *id = model_follow_hand_over(m, *id, &unknown);
+        uint64_t followed = model_follow_hand_over(m, *id, &unknown);
+        if (pays) {
+            c->payment.is_outdated = model_is_outdated(m, c, followed);
+        }
+        *id = followed;
     }
     return unknown != 0 && model_unknown_order(m, unknown, &unused) == RESULT_ARCHIVED ? unknown
                                                                                        : 0;

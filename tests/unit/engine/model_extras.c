@@ -36,11 +36,23 @@ void model_set_extras(struct model_order *o, const struct extras *x)
     o->amount = model_goods(o) + model_extras_sum(x);
 }
 
+bool model_is_outdated(const struct model *m, const struct command *c, uint64_t paid)
+{
+    uint64_t id = c->payment.order, since = c->payment.order_version;
+    for (int at; since != 0 && (at = model_find_order(m, id)) >= 0; since = 1) {
+        if (m->orders[at].extras_version > since) {
+            return true;
+        }
+        id = id != paid ? m->orders[at].replaced_by : 0;
+    }
+    return false;
+}
+
 bool model_brings_extras(const struct model *m, const struct model_order *o,
                          const struct command *c)
 {
     return m->format >= 5 && c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras &&
-           !o->was_free &&
+           !o->was_free && !c->payment.is_outdated &&
            model_goods(o) + model_extras_sum(&c->payment.extras) == c->payment.amount;
 }
 

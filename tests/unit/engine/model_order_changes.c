@@ -225,6 +225,15 @@ enum result model_order_extend(struct model *m, const struct command *c, struct 
     return RESULT_OK;
 }
 
+static bool same_amounts(const struct extras *a, const struct extras *b)
+{
+    uint32_t i = 0;
+    while (i < a->count && i < b->count && a->items[i].amount == b->items[i].amount) {
+        i++;
+    }
+    return i == a->count && i == b->count;
+}
+
 static enum result check_extras(const struct model_order *o, const struct extras *x,
                                 struct reply *r)
 {
@@ -272,6 +281,9 @@ enum result model_order_describe(struct model *m, const struct command *c, struc
     if (changes) {
         memcpy(o->texts, texts, sizeof texts);
         m->reached[PATH_EXTRAS_CHANGED] += other_extras;
+        if (m->format >= 6 && !same_amounts(extras, &o->extras)) {
+            o->extras_version = o->version + 1;
+        }
         model_set_extras(o, extras);
         model_update(m, order, c);
     }

@@ -278,7 +278,9 @@ void model_place(struct model *m, struct model_order *next, struct reply *r)
 {
     int order = model_store_order(m, next);
     struct model_order *o = &m->orders[order];
-    o->was_free = o->amount == 0 && m->format >= 2 && (o->replaces == 0 || o->extras.count == 0);
+    bool is_free = o->amount == 0 && m->format >= 2 && (o->replaces == 0 || o->extras.count == 0);
+    o->was_free = is_free && !m->sales[o->sale].now.free_orders_wait;
+    m->reached[PATH_FREE_ORDER_WAITS] += is_free && !o->was_free;
     model_add_order_event(m, EVENT_ORDER_PLACED, order);
     if (o->was_free) {
         model_set_status(m, order, ORDER_PAID);

@@ -10,6 +10,8 @@
     X(EXTRAS_KEPT, "extras: kept")                                                                 \
     X(EXTRAS_DROPPED, "extras: dropped")                                                           \
     X(EXTRAS_FIT_NOW, "extras: fit now")                                                           \
+    X(EXTRAS_OUTDATED, "extras: outdated")                                                         \
+    X(FREE_ORDER_WAITS, "free order waits")                                                        \
     X(DISCOUNT_SHARED, "discount shared")                                                          \
     X(STRIKE_SPARED, "strike spared")                                                              \
     X(HOLD_BEGUN, "payment: under way")                                                            \

@@ -530,6 +530,10 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         m->reached[PATH_EXTRAS_FIT_NOW] += !timed_anew && same_report(m, &m->returns[known], c);
         return_correct(m, known, accepted ? o->id : 0);
     }
+    if (refusal == RESULT_AMOUNT_MISMATCH && c->payment.is_outdated) {
+        m->reached[PATH_EXTRAS_OUTDATED]++;
+        r->detail = MISMATCH_OUTDATED;
+    }
     if (nothing) {
         return pay_reply(m, o, refusal, r);
     }

@@ -190,6 +190,11 @@ static void test_extras_of_a_payment(void **state)
         assert_int_equal(command_format(&c), 5);
     }
     check_bad_extras(&c, &c.payment.extras);
+    c.payment.extras = two;
+    c.payment.order_version = ORDER_VERSION_MAX;
+    assert_int_equal(round_trip(&c)->payment.order_version, ORDER_VERSION_MAX);
+    assert_int_equal(command_format(&c), 6);
+    REFUSED(c, x.payment.order_version++);
 }
 
 static void test_parts(void **state)
@@ -287,6 +292,10 @@ static void test_recalled_extras(void **state)
     }
     REFUSED(c, x.order_recall.order.refunded_amount = o->amount + 1);
     REFUSED(c, x.order_recall.order.paid_with = 70); /* such an order costs nothing */
+    o->extras_version = o->version;
+    assert_int_equal(round_trip(&c)->order_recall.order.extras_version, o->version);
+    assert_int_equal(command_format(&c), 6);
+    REFUSED(c, x.order_recall.order.extras_version++);
 }
 
 static void test_recalled_exchange(void **state)

@@ -124,17 +124,27 @@ static void list_api_key(struct losses *l, const json_t *entry)
 
 /* ---- the denylist ---- */
 
+#define DENIAL_END_FORMAT 6 /* the first in which an audit entry's amount is the end of a denial */
+
 static enum ctl_exit deny(struct losses *l, const char *user, const json_t *entry)
 {
     struct str reason = str_utf8_prefix(str_from(losses_text(entry, "reason")), REASON_SIZE_MAX);
     struct command c = {.kind = COMMAND_DENY_PUT,
-                        .deny = {.user = str_from(user), .reason = reason}};
+                        .deny = {.user = str_from(user),
+                                 .reason = reason,
+                                 .until_ms = losses_number(entry, "amount")}};
     bool done;
     enum ctl_exit rv = submit(l, entry, &c, &done);
+    const char *outcome = "the denial is permanent";
+    if (!done) {
+        outcome = "the cluster has refused to repeat it";
+    } else if (c.deny.until_ms != 0) {
+        outcome = "the denial keeps its end";
+    } else if (l->format < DENIAL_END_FORMAT) {
+        outcome = "the denial is now permanent: if it was temporary, run denylist add --until";
+    }
     losses_add(l, "staff_change", user, done ? LOSS_REPLAYED : LOSS_MANUAL,
-               "denylist.put by %s; %s", losses_text(entry, "by"),
-               done ? "the denial is now permanent: if it was temporary, run denylist add --until"
-                    : "the cluster has refused to repeat it");
+               "denylist.put by %s; %s", losses_text(entry, "by"), outcome);
     return rv;
 }
 

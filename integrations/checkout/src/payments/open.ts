@@ -8,7 +8,7 @@ import { articleName, titleOf, type Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { WORDS } from "../words/index.js"
 import { toStripe } from "./currency.js"
-import { findSessions, insertSession, isLeftFromTestMode, metadataOf, type NewSession } from "./sessions.js"
+import { findSessions, hasTermsOf, insertSession, isLeftFromTestMode, metadataOf, type NewSession } from "./sessions.js"
 
 type Order = Schemas["Order"]
 type Params = Stripe.Checkout.SessionCreateParams
@@ -69,8 +69,8 @@ async function create(service: Service, sale: Sale, order: Order, buyer: Buyer):
     const row = {
         order_id: order.order_id, sale_id: order.sale_id, user_id: order.user_id,
         terms: {
-            amount: order.amount, extras: order.extras ?? [], taxAdded: service.config.stripe.tax === "added",
-            labels: { delivery, tax, discount },
+            version: order.version, amount: order.amount, extras: order.extras ?? [],
+            taxAdded: service.config.stripe.tax === "added", labels: { delivery, tax, discount },
         },
     }
     const now = Math.floor(Date.now() / 1000)
@@ -106,7 +106,7 @@ export function openSession(service: Service, sale: Sale, order: Order, buyer: B
             }
             if (row.state !== "open") continue
             let session = await service.stripe.checkout.sessions.retrieve(row.id) as Stripe.Checkout.Session
-            if (session.status === "open" && row.terms.amount === order.amount) return session.url ?? undefined
+            if (session.status === "open" && hasTermsOf(row, order)) return session.url ?? undefined
             if (session.status === "open") session = await expireSession(service.stripe, row.id)
             await service.jobs.request(db, "payment", row.id)
             if (session.status === "complete") return undefined

@@ -12,7 +12,9 @@ import type { Service } from "../service.js"
 import { fromStripe } from "./currency.js"
 import { expireSession, isPayable } from "./open.js"
 import { Refunds } from "./refunds.js"
-import { findSessions, isLeftFromTestMode, storeAddress, updateSession, type Extra, type SessionRow } from "./sessions.js"
+import {
+    findSessions, hasTermsOf, isLeftFromTestMode, storeAddress, updateSession, type Extra, type SessionRow,
+} from "./sessions.js"
 
 type Session = Stripe.Checkout.Session
 
@@ -55,7 +57,7 @@ function extrasOf(row: SessionRow, session: Session, currency: string): Extra[] 
 /** Returns when to look at the session again, or nothing if it must end now. */
 async function nextLookAt(service: Service, row: SessionRow, session: Session): Promise<Date | undefined> {
     const order = await service.order(row.order_id)
-    if (!order || !isPayable(order) || order.amount !== row.terms.amount) return undefined
+    if (!order || !isPayable(order) || !hasTermsOf(row, order)) return undefined
     const deadline = Math.min(Date.parse(order.pay_by ?? ""), session.expires_at * 1000)
     return [deadline - BEFORE_DEADLINE_MS, deadline].filter(time => time > Date.now()).map(time => new Date(time))[0]
 }
@@ -102,7 +104,7 @@ async function settle(service: Service, db: Queryable, row: SessionRow, session:
     }
     const outcome = await report(service, row, {
         type: "payment.succeeded", amount: payment.amount, currency, extras: extrasOf(row, session, currency),
-        ...charge && { paid_at: charge.created },
+        order_version: row.terms.version ?? null, ...charge && { paid_at: charge.created },
     })
     const paid = outcome.outcome === "paid"
         || outcome.reason === "IDEMPOTENCY_KEY_REUSED" && await hasPaid(service, row, payment.id)

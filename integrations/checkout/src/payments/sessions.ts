@@ -1,4 +1,5 @@
 /** The table of the Checkout Sessions that this service began. It never touches any other payment of the Stripe account. */
+import type { Schemas } from "@holdfast/client"
 import type Stripe from "stripe"
 import type { Queryable } from "../database.js"
 import type { Service } from "../service.js"
@@ -10,6 +11,8 @@ export interface Extra {
 
 /** What the session was made for. The configuration and the order can change before the buyer pays. */
 export interface Terms {
+    /** Of the order. The sessions of earlier releases lack it. */
+    version?: number
     amount: number
     extras: Extra[]
     taxAdded: boolean
@@ -47,6 +50,11 @@ export interface SessionRow {
 }
 
 export type NewSession = Pick<SessionRow, "id" | "order_id" | "sale_id" | "user_id" | "terms">
+
+/** Whether holdfast would still accept what the session charges. */
+export function hasTermsOf({ terms }: SessionRow, order: Schemas["Order"]): boolean {
+    return terms.amount === order.amount && (order.extras_version ?? 0) <= (terms.version ?? Infinity)
+}
 
 /** Stripe keeps a copy of the row, from which `adoptSession` restores it after the database has lost data. */
 export function metadataOf(service: Service, row: Omit<NewSession, "id">): Stripe.MetadataParam {

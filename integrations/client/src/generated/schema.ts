@@ -1545,6 +1545,8 @@ export interface components {
              * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
              */
             buyer_exchange_until?: string;
+            /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off) */
+            free_orders_wait?: boolean;
             /**
              * Format: int64
              * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
@@ -1688,6 +1690,8 @@ export interface components {
              * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
              */
             buyer_exchange_until?: string;
+            /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off); default: false */
+            free_orders_wait?: boolean;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaimPut"][];
             offers: components["schemas"]["OfferPut"][];
@@ -1812,6 +1816,8 @@ export interface components {
              * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
              */
             buyer_exchange_until?: string | null;
+            /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off) */
+            free_orders_wait?: boolean | null;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaimPut"][] | null;
             offers?: components["schemas"]["OfferPut"][];
@@ -2136,6 +2142,11 @@ export interface components {
             paid_with?: components["schemas"]["OrderId"];
             /** @description true while a payment for the unpaid order is under way; absent otherwise */
             payment_pending?: boolean;
+            /**
+             * Format: int64
+             * @description the version in which the shop last changed the amounts of the extras; absent if it has not
+             */
+            extras_version?: number;
         };
         OrderChanged: {
             order_id: components["schemas"]["OrderId"];
@@ -2347,6 +2358,11 @@ export interface components {
             extras?: components["schemas"]["ExtraPut"][] | null;
             /**
              * Format: int64
+             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher. Ignored before data format 6
+             */
+            order_version?: string | number | null;
+            /**
+             * Format: int64
              * @description for payment.refunded: the total refunded from this payment so far, in minor units
              */
             refunded_amount?: number;
@@ -2379,6 +2395,11 @@ export interface components {
                 extras?: components["schemas"]["ExtraPut"][] | null;
                 /**
                  * Format: int64
+                 * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher. Ignored before data format 6
+                 */
+                order_version?: string | number | null;
+                /**
+                 * Format: int64
                  * @description for payment.refunded: the total refunded from this payment so far, in minor units
                  */
                 refunded_amount?: number;
@@ -2406,6 +2427,11 @@ export interface components {
             currency: components["schemas"]["Currency"];
             /** @description delivery, tax, fees and discounts; only the shop sets them */
             extras?: components["schemas"]["ExtraPut"][];
+            /**
+             * Format: int64
+             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher. Ignored before data format 6
+             */
+            order_version?: number;
             /**
              * Format: date-time
              * @description when the money was sent
@@ -3011,6 +3037,11 @@ export interface components {
             paid_with?: components["schemas"]["OrderId"];
             /** @description true while a payment for the unpaid order is under way; absent otherwise */
             payment_pending?: boolean;
+            /**
+             * Format: int64
+             * @description the version in which the shop last changed the amounts of the extras; absent if it has not
+             */
+            extras_version?: number;
             /** Format: date-time */
             occurred_at: string;
             /** Format: int64 */
@@ -3076,6 +3107,11 @@ export interface components {
             paid_with?: components["schemas"]["OrderId"];
             /** @description true while a payment for the unpaid order is under way; absent otherwise */
             payment_pending?: boolean;
+            /**
+             * Format: int64
+             * @description the version in which the shop last changed the amounts of the extras; absent if it has not
+             */
+            extras_version?: number;
             /**
              * Format: int64
              * @description the amount of this refund; negative after a failed refund or a won dispute

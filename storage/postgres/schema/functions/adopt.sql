@@ -69,6 +69,7 @@ BEGIN
             version = (r.payload ->> 'version')::bigint, changed_at = r.created_at,
             changed_index = r.log_index, amount = coalesce((r.payload ->> 'amount')::bigint, o.amount),
             extras = r.payload -> 'extras', payment_pending = (r.payload ->> 'payment_pending')::boolean,
+            extras_version = (r.payload ->> 'extras_version')::bigint,
             restocked = CASE WHEN r.type <> 'order.exchanged' THEN (r.payload ->> 'restocked')::boolean END,
             reason = CASE WHEN r.type = 'order.refunded' THEN r.payload ->> 'reason' END
         FROM rewound r WHERE r.id = o.id AND r.shard = o.shard;

@@ -74,12 +74,14 @@ LANGUAGE plpgsql SET enable_hashjoin = off SET enable_mergejoin = off SET enable
 BEGIN
     UPDATE holdfast.orders o
         SET amount = c.amount, extras = c.extras, paid_with = c.paid_with, payment_pending = c.payment_pending,
+            extras_version = c.extras_version,
             refunded_amount = CASE WHEN o.status = 'refunded' THEN c.amount ELSE o.refunded_amount END
         FROM jsonb_to_recordset(totals)
-            AS c(id bigint, shard integer, amount bigint, extras jsonb, paid_with bigint, payment_pending boolean)
+            AS c(id bigint, shard integer, amount bigint, extras jsonb, paid_with bigint, payment_pending boolean,
+                 extras_version bigint)
         WHERE o.id = c.id AND o.shard = c.shard
-          AND (o.amount, o.extras, o.paid_with, o.payment_pending)
-              IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending);
+          AND (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version)
+              IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version);
 END $$;
 
 -- Eligibilities as they are now, one per sale and user, only ever forward.

@@ -38,6 +38,7 @@ static void compare_totals(struct run *r, const struct event_view *v, const stru
            model_same_extras(&v->order.extras, x->extras > 0 ? &m->extras[x->extras - 1] : &none),
            "event");
     EXPECT(r, v->order.payment_pending == x->payment_pending, "event");
+    EXPECT(r, v->order.extras_version == x->extras_version, "event");
     EXPECT(r, v->order.paid_with == m->orders[x->order].paid_with, "event");
     check_event_books(r, v);
 }

@@ -24,6 +24,7 @@ void compare_order(struct run *r, int i)
     }
     EXPECT(r, v.replaces == o->replaces && v.replaced_by == o->replaced_by, "order");
     EXPECT(r, v.paid_with == o->paid_with && model_same_extras(&v.extras, &o->extras), "order");
+    EXPECT(r, v.extras_version == o->extras_version, "order");
     EXPECT(r, v.payment_pending == (o->held && o->status == ORDER_PENDING_PAYMENT), "order");
     check_order_books(r, &v);
     EXPECT(r, v.lines_count == o->lines_count, "order");

@@ -49,6 +49,7 @@ static bool read_order(void *context, uint64_t id, struct order_view *q)
     q->paid_with = o->paid_with;
     q->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
     q->extras = o->extras;
+    q->extras_version = o->extras_version;
     q->lines_count = o->lines_count;
     bool tells_consumed = m->format >= 5 || prng_one_in(&r->prng, 10);
     for (uint32_t i = 0; i < o->lines_count; i++) {
