@@ -33,9 +33,9 @@ static void append_units(struct audit_details *d, struct str sku, uint32_t quant
 }
 
 /* "difference waived; for shirt-l=1" */
-static void describe_exchange(const struct command *c, struct audit_details *d)
+static void describe_exchange(const struct command *c, bool waived, struct audit_details *d)
 {
-    append_clause(d, str_from(c->order_exchange.waive_difference ? "difference waived" : ""));
+    append_clause(d, str_from(waived ? "difference waived" : ""));
     append_clause(d, str_from(c->order_exchange.restock ? "" : "not restocked"));
     append_clause(d, str_from(c->order_exchange.lines_count > 0 ? "for" : "hand-over"));
     for (uint32_t i = 0; i < c->order_exchange.lines_count; i++) {
@@ -66,18 +66,23 @@ static const struct extras *extras_of(const struct command *c)
     return c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras ? &c->payment.extras : NULL;
 }
 
-void audit_details_describe(const struct command *c, const struct reply *r,
+void audit_details_describe(const struct command *c, const struct reply *r, bool waived,
                             struct audit_details *memory, struct audit_texts *texts)
 {
     const struct extras *extras = extras_of(c);
     memory->reason_size = 0;
     if (c->kind == COMMAND_ORDER_EXCHANGE) {
-        describe_exchange(c, memory);
+        describe_exchange(c, waived, memory);
     } else if (c->kind == COMMAND_SKU_PUT && c->sku_put.parts.count > 0) {
         describe_parts(c, memory);
     } else if (extras != NULL) {
         append(memory, str_from(extras->count > 0 ? "extras set" : "extras removed"));
-    } else {
+    }
+    if (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_exchanges) {
+        bool closes = c->order_describe.exchanges_closed;
+        append_clause(memory, str_from(closes ? "exchanges closed" : "exchanges opened"));
+    }
+    if (memory->reason_size == 0) {
         return;
     }
     texts->reason = (struct str){memory->reason, memory->reason_size};

@@ -1,5 +1,5 @@
-/* audit_details: what an audit entry says about an exchange, extras or parts, which no single field of the command tells.
- * All of these commands need format 5. The texts name no buyer and no label, so an erasure has nothing to remove from them. */
+/* audit_details: what an audit entry says about exchanges, extras or parts, which no single field of the command tells.
+ * All of these commands need format 5 or 6. The texts name no buyer and no label, so an erasure has nothing to remove from them. */
 #ifndef ENGINE_AUDIT_DETAILS_H
 #define ENGINE_AUDIT_DETAILS_H
 
@@ -13,8 +13,9 @@ struct audit_details {
     uint32_t reason_size;
 };
 
-/* Sets texts->about and texts->reason for such a command, and leaves them for any other. They borrow from *memory. */
-void audit_details_describe(const struct command *c, const struct reply *r,
+/* Sets texts->about and texts->reason for such a command, and leaves them for any other. They borrow from *memory.
+ * waived: the command is an exchange whose entry reports a waived difference. */
+void audit_details_describe(const struct command *c, const struct reply *r, bool waived,
                             struct audit_details *memory, struct audit_texts *texts);
 
 #endif

@@ -77,7 +77,10 @@ void audit_log_add(struct engine *e, const struct command *c, const struct reply
                                 .user = command_user(c),
                                 .reason = command_reason(c)};
     struct audit_details details;
-    audit_details_describe(c, r, &details, &texts);
+    /* Since format 6, an exchange that succeeded reports what it waived, and not what it was allowed to. */
+    bool may_waive = c->kind == COMMAND_ORDER_EXCHANGE && c->order_exchange.waive_difference;
+    bool knows_sum = may_waive && r->result == RESULT_OK && format_in_force(e, 6);
+    audit_details_describe(c, r, knows_sum ? e->waived > 0 : may_waive, &details, &texts);
     uint64_t number = ++scalars_edit(e, 0)->audit_entries;
     struct audit_entry *entry = audit_entry_edit(e, slot_of(number));
     *entry = (struct audit_entry){
@@ -93,6 +96,9 @@ void audit_log_add(struct engine *e, const struct command *c, const struct reply
     set_amount(entry, c, r);
     if (c->kind == COMMAND_DENY_PUT && format_in_force(e, 6)) {
         entry->amount = c->deny.until_ms; /* so that a restore can repeat it with its end */
+    }
+    if (knows_sum && e->waived > 0) { /* such an exchange gives nothing back */
+        entry->amount = e->waived;
     }
     write_texts(entry, &texts);
     if (c->kind == COMMAND_AUTHOR_ERASE) { /* people may erase themselves */

@@ -155,6 +155,7 @@ static void put_details(struct engine *e, struct event *v, uint32_t order)
     d->pay_by_ms = order_at(e, order)->pay_by_ms;
     d->replaces = order_details_at(e, order)->replaces;
     d->replaced_by = order_details_at(e, order)->replaced_by;
+    d->exchanges_closed = order_details_at(e, order)->exchanges_closed;
     d->reference_size = (uint8_t)reference.len;
     memcpy(d->reference, reference.ptr, reference.len);
 }

@@ -1,5 +1,6 @@
 /* What an order may have besides its lines: a later deadline than its sale gave it, a reference (the
- * shop's own name for it), and the ids of the order that it replaced and of the one that replaced it.
+ * shop's own name for it), the ids of the order that it replaced and of the one that replaced it, and
+ * whether it is closed to its buyer's exchanges.
  *
  * All stand beside the order's record and cost nothing until somebody uses them; a mark in the record
  * says that there is something. The record keeps the deadline that is in force, and the details the one

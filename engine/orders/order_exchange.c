@@ -42,6 +42,7 @@ struct exchange {
     uint32_t old, money; /* slots: the order that is exchanged, and the one that has the payment */
     uint64_t user_hash;  /* of a hand-over */
     int64_t held_price;  /* of the units that the old order holds */
+    int64_t waived;      /* the difference that the shop does not collect */
     bool even;           /* the new units take over the price of the old ones */
     bool keeps_units;    /* an order line stays */
     struct order_request q;               /* the new order */
@@ -68,6 +69,10 @@ static enum result check_buyer(const struct engine *e, const struct exchange *x,
     if (e->root->time_ms >= (int64_t)sale_settings_at(e, m->sale)->buyer_exchange_until ||
         sale_is_draft(e, m->sale) || c->order_exchange.user.len > 0 ||
         c->order_exchange.waive_difference || !c->order_exchange.restock) {
+        return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
+    if (order_details_at(e, x->old)->exchanges_closed != 0) {
+        r->detail = EXCHANGE_ORDER_CLOSED;
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
     if (sale_phase_at(sale_at(e, m->sale), e->root->time_ms) == SALE_PAUSED) {
@@ -251,6 +256,7 @@ static void compare_prices(const struct engine *e, struct exchange *x)
     if (x->even && taken.price_today > 0 && taken.price != given.price) {
         take_over_prices(e, q, given, taken);
     }
+    x->waived = x->paid && is_waived && !costs_the_same ? taken.price - given.price : 0;
 }
 
 /* Without restocking, only the units of SKUs that both orders have serve the new one. A kit that is gone has taken its parts. */
@@ -447,6 +453,7 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
     }
 
     /* Must succeed from here. */
+    e->waived = x.waived;
     if (x.q.member == 0) {
         x.q.member = member_add(e, x.q.sale, &x.q.user, c->order_exchange.user, x.user_hash);
     }

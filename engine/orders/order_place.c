@@ -400,6 +400,21 @@ static void write_order(struct engine *e, const struct order_request *q, uint32_
     m->units += q->units;
 }
 
+/* The new order continues the purchase of the one that it replaces. */
+static void succeed_order(struct engine *e, const struct order_request *q, uint32_t slot)
+{
+    order_set_links(e, slot, order_at(e, q->replaced)->id, 0);
+    if (!format_in_force(e, 6)) {
+        return;
+    }
+    edit_details(e, slot)->exchanges_closed = order_details_at(e, q->replaced)->exchanges_closed;
+    if (order_at(e, q->replaced)->status == ORDER_PAID) {
+        sale_successions_edit(e, q->sale)->exchanged++;
+    } else {
+        sale_successions_edit(e, q->sale)->replaced++;
+    }
+}
+
 uint32_t order_request_store(struct engine *e, const struct order_request *q)
 {
     uint32_t slot = slab_take(e, TABLE_ORDER);
@@ -417,12 +432,13 @@ uint32_t order_request_store(struct engine *e, const struct order_request *q)
         order_texts_set(e, slot, q->texts);
     }
     if (q->replaced != 0) {
-        order_set_links(e, slot, order_at(e, q->replaced)->id, 0);
+        succeed_order(e, q, slot);
+    } else {
+        e->stats.orders_placed++;
     }
     struct sale *s = sale_edit(e, q->sale);
     s->orders_in_memory++;
     s->orders_placed++;
-    e->stats.orders_placed++;
     return slot;
 }
 

@@ -126,6 +126,9 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     write_refunded(e, q, slot);
     order_texts_set(e, slot, q->texts);
     order_set_links(e, slot, q->replaces, q->replaced_by);
+    if (q->exchanges_closed) {
+        edit_details(e, slot)->exchanges_closed = 1;
+    }
     order_link_to_member(e, slot, member);
 }
 
@@ -163,7 +166,8 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     r->order = q->id;
     if (!format_in_force(e, 2) || !format_in_force(e, order_texts_format(q->texts)) ||
         (command_recall_has_format_5(q) && !format_in_force(e, 5)) ||
-        (q->extras_version != 0 && !format_in_force(e, 6)) || !can_exist(e, q->id)) {
+        ((q->extras_version != 0 || q->exchanges_closed) && !format_in_force(e, 6)) ||
+        !can_exist(e, q->id)) {
         return RESULT_INVALID;
     }
     if (order_find(e, q->id) != 0) {

@@ -1,4 +1,5 @@
-/* The commands that change the deadline, the reference, the texts or the extras of an order. Its status stays. */
+/* The commands that change the deadline, the reference, the texts or the extras of an order, or close it to its buyer's exchanges.
+ * Its status stays. */
 #include "engine/orders/order_update.h"
 
 #include "engine/event_queue.h"
@@ -99,26 +100,49 @@ static enum result check_extras(const struct engine *e, uint32_t slot, const str
     return RESULT_TOTAL_BELOW_ZERO;
 }
 
-/* given: which of the texts, a bit each. The others stay; one that is empty is taken away. extras NULL: they stay. */
-static enum result describe(struct engine *e, const struct command *c, uint64_t id, uint32_t given,
-                            const struct str new_texts[static ORDER_TEXT_COUNT],
-                            const struct extras *extras, struct reply *r)
+/* The shop closes an order before it ships it, and must learn if the units have moved to another order. */
+static enum result check_not_replaced(const struct engine *e, uint32_t slot, struct reply *r)
+{
+    if (order_replaced_by(e, slot) == 0) {
+        return RESULT_OK;
+    }
+    order_reply(order_at(e, slot), r);
+    r->token = order_replaced_by(e, slot);
+    return RESULT_ORDER_NOT_EXCHANGEABLE;
+}
+
+/* What a command sets. Everything else stays. */
+struct description {
+    uint64_t order;
+    uint32_t given;               /* which of the texts, a bit each */
+    const struct str *texts;      /* one that is empty is taken away */
+    const struct extras *extras;  /* NULL: not given */
+    const bool *exchanges_closed; /* NULL: not given */
+};
+
+static enum result describe(struct engine *e, const struct command *c, const struct description *d,
+                            struct reply *r)
 {
     struct str texts[ORDER_TEXT_COUNT];
-    uint32_t slot = order_settle(e, id);
+    uint32_t slot = order_settle(e, d->order);
     if (slot == 0) {
-        return refuse_order(e, id, r);
+        return refuse_order(e, d->order, r);
     }
-    extras = extras != NULL && !order_extras_are(e, slot, extras) ? extras : NULL;
-    enum result refusal = extras != NULL ? check_extras(e, slot, extras, r) : RESULT_OK;
+    bool new_extras = d->extras != NULL && !order_extras_are(e, slot, d->extras);
+    enum result refusal = new_extras ? check_extras(e, slot, d->extras, r) : RESULT_OK;
+    if (refusal == RESULT_OK && d->exchanges_closed != NULL) {
+        refusal = check_not_replaced(e, slot, r);
+    }
     if (refusal != RESULT_OK) {
         return refusal;
     }
-    bool changes = extras != NULL;
+    bool was_closed = order_details_at(e, slot)->exchanges_closed != 0;
+    bool closed = d->exchanges_closed != NULL ? *d->exchanges_closed : was_closed;
+    bool changes = new_extras || closed != was_closed;
     order_texts_get(e, slot, texts);
     for (uint32_t i = 0; i < ORDER_TEXT_COUNT; i++) {
-        if ((given >> i & 1) != 0 && !str_equal(texts[i], new_texts[i])) {
-            texts[i] = new_texts[i];
+        if ((d->given >> i & 1) != 0 && !str_equal(texts[i], d->texts[i])) {
+            texts[i] = d->texts[i];
             changes = true;
         }
     }
@@ -127,8 +151,11 @@ static enum result describe(struct engine *e, const struct command *c, uint64_t 
     }
 
     /* Must succeed from here. */
-    if (extras != NULL) {
-        order_extras_change(e, slot, extras, order_version(e, slot) + 1);
+    if (new_extras) {
+        order_extras_change(e, slot, d->extras, order_version(e, slot) + 1);
+    }
+    if (closed != was_closed) {
+        edit_details(e, slot)->exchanges_closed = closed ? 1 : 0;
     }
     if (changes) {
         order_texts_set(e, slot, texts);
@@ -142,16 +169,24 @@ enum result order_refer(struct engine *e, const struct command *c, struct reply 
 {
     const struct str texts[ORDER_TEXT_COUNT] = {[ORDER_TEXT_REFERENCE] =
                                                     c->order_reference.reference};
-    return format_in_force(e, 2) ? describe(e, c, c->order_reference.order,
-                                            1u << ORDER_TEXT_REFERENCE, texts, NULL, r)
-                                 : RESULT_INVALID;
+    const struct description d = {
+        .order = c->order_reference.order, .given = 1u << ORDER_TEXT_REFERENCE, .texts = texts};
+    return format_in_force(e, 2) ? describe(e, c, &d, r) : RESULT_INVALID;
 }
 
 enum result order_describe(struct engine *e, const struct command *c, struct reply *r)
 {
-    const struct extras *extras = c->order_describe.sets_extras ? &c->order_describe.extras : NULL;
-    return format_in_force(e, extras != NULL ? 5 : 3)
-               ? describe(e, c, c->order_describe.order, c->order_describe.given,
-                          c->order_describe.texts, extras, r)
-               : RESULT_INVALID;
+    struct description d = {.order = c->order_describe.order,
+                            .given = c->order_describe.given,
+                            .texts = c->order_describe.texts};
+    uint32_t format = 3;
+    if (c->order_describe.sets_extras) {
+        d.extras = &c->order_describe.extras;
+        format = 5;
+    }
+    if (c->order_describe.sets_exchanges) {
+        d.exchanges_closed = &c->order_describe.exchanges_closed;
+        format = 6;
+    }
+    return format_in_force(e, format) ? describe(e, c, &d, r) : RESULT_INVALID;
 }

@@ -97,6 +97,9 @@ static void begin_again(struct engine *e, uint32_t sale)
     e->orders_left -= sale_orders_left(e, sale);
     sale_more_edit(e, sale)->orders_cleared = s->orders_in_memory;
     s->orders_placed = s->orders_paid = s->orders_expired = s->orders_cancelled = 0;
+    if (format_in_force(e, 6)) {
+        *sale_successions_edit(e, sale) = (struct sale_successions){0};
+    }
     draw_begin_again(e, sale);
 }
 

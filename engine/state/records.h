@@ -423,7 +423,8 @@ struct order_details {
     int64_t placed_pay_by_ms;       /* the deadline that it began with; 0: it was never extended */
     uint64_t replaces, replaced_by; /* ids of the orders before and after it; 0: none */
     uint32_t newer, older;          /* orders in memory with the same reference */
-    uint8_t unused[7];
+    uint8_t exchanges_closed;       /* 1: its buyer cannot exchange it; since format 6 */
+    uint8_t unused[6];
     uint8_t reference_size;
     char reference[REFERENCE_SIZE_MAX];
 };
@@ -520,7 +521,8 @@ _Static_assert(sizeof(struct event_more) == 8, "no padding");
 struct event_details {
     int64_t pay_by_ms;
     uint64_t replaces, replaced_by;
-    uint8_t unused[7];
+    uint8_t exchanges_closed;
+    uint8_t unused[6];
     uint8_t reference_size;
     char reference[REFERENCE_SIZE_MAX];
 };
@@ -666,6 +668,13 @@ _Static_assert(sizeof(struct revoked) == 96, "no padding");
 struct sale_rehearsal {
     uint64_t clearings; /* commands that cleared it, or a part of it */
 };
+
+/* Orders of a sale that gave way to a new one, in the slot of its record. Since format 6. */
+struct sale_successions {
+    uint64_t replaced;  /* unpaid: each added one to orders_placed and orders_cancelled */
+    uint64_t exchanged; /* paid: each added one to orders_placed and orders_paid */
+};
+_Static_assert(sizeof(struct sale_successions) == 16, "no padding");
 
 /* Of an answer that was given in a rehearsal, in the slot of its record. Since format 4. */
 struct answer_rehearsal {

@@ -84,6 +84,7 @@
     SIDE(56, ENTRY_HOLD,    entry_hold,    64, MEMBER, 5) \
     SIDE(57, SKU_KEPT,      sku_kept,      32, SKU, 6) \
     SIDE(58, ORDER_WRITTEN_OFF, order_written_off, 8, ORDER, 6) \
+    SIDE(59, SALE_SUCCESSIONS, sale_successions, 64, SALE, 6) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

@@ -68,7 +68,8 @@ struct engine {
     uint32_t position; /* of the command being applied */
     struct {
         uint32_t sale, sku;
-    } about; /* what it turned out to be about: see idempotency.c */
+    } about;        /* what it turned out to be about: see idempotency.c */
+    int64_t waived; /* by the last exchange that succeeded, for its audit entry */
     bool digest_wanted;
     struct digest_mark {
         uint64_t index, digest;

@@ -12,8 +12,9 @@ struct engine_stats {
         denials, events;
     uint64_t commands[COMMAND_KIND_MAX + 1]; /* since the process started: not part of the state */
     uint64_t results[RESULT_MAX + 1];
-    uint64_t replays, expired_reservations, orders_placed;
-    int64_t expiry_lag_ms; /* how late the last reservation ended: 0 unless more was due at once */
+    uint64_t replays, expired_reservations;
+    uint64_t orders_placed; /* without those that took the place of another */
+    int64_t expiry_lag_ms;  /* how late the last reservation ended: 0 unless more was due at once */
 };
 
 #endif

@@ -82,6 +82,7 @@ static void view_details(const struct engine *e, uint64_t sequence, struct order
         out->pay_by_ms = d->pay_by_ms;
         out->replaces = d->replaces;
         out->replaced_by = d->replaced_by;
+        out->exchanges_closed = d->exchanges_closed != 0;
         out->reference = (struct str){d->reference, d->reference_size};
         return;
     }
@@ -89,6 +90,7 @@ static void view_details(const struct engine *e, uint64_t sequence, struct order
     out->pay_by_ms = placed_ms != 0 ? placed_ms : out->pay_by_ms;
     out->reference = (struct str){"", 0};
     out->replaces = out->replaced_by = 0;
+    out->exchanges_closed = false;
 }
 
 static void view_event(const struct engine *e, uint64_t sequence, struct event_view *out)

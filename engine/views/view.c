@@ -123,6 +123,8 @@ static void view_sale(const struct engine *e, uint32_t slot, struct sale_view *o
     out->orders_paid = s->orders_paid;
     out->orders_expired = s->orders_expired;
     out->orders_cancelled = s->orders_cancelled;
+    out->orders_replaced = sale_successions_at(e, slot)->replaced;
+    out->orders_exchanged = sale_successions_at(e, slot)->exchanged;
     const struct sale_more *more = sale_more_at(e, slot);
     out->granted_by_now = sale_granted_by(e, slot);
     out->changed_ms = more->changed_ms;
@@ -145,6 +147,7 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     order_texts_get(e, slot, out->texts);
     out->replaces = order_details_at(e, slot)->replaces;
     out->replaced_by = order_details_at(e, slot)->replaced_by;
+    out->exchanges_closed = order_details_at(e, slot)->exchanges_closed != 0;
     out->paid_with = order_paid_with(e, slot);
     out->payment_pending = order_has_payment_pending(o);
     order_extras_get(e, slot, &out->extras);

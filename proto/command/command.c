@@ -19,7 +19,8 @@ _Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for thes
  * PLACE_PRICE says whether the price is there; else it ends the body, or is not there. */
 enum { PLACE_OR_LINE = 1, PLACE_PRICE = 2, PLACE_TEXTS = 4, PLACE_EXTRAS = 8 };
 /* Among the bits that say which texts an ORDER_DESCRIBE changes. */
-#define DESCRIBE_EXTRAS (1u << 31)
+#define DESCRIBE_EXTRAS    (1u << 31)
+#define DESCRIBE_EXCHANGES (1u << 30)
 /* In place of the low_units of a SKU_PUT that has parts and does not set it. */
 #define LOW_UNITS_NOT_SET (-1)
 /* An ORDER_REPLACE has the price there, or, below zero, this and the mask. */
@@ -260,14 +261,20 @@ static void code_order_describe(struct codec *c, struct command *p)
 {
     uint32_t *given = &p->order_describe.given;
     code_order(c, &p->order_describe.order);
-    uint32_t mask = c->reading ? 0 : *given | (p->order_describe.sets_extras ? DESCRIBE_EXTRAS : 0);
+    uint32_t mask = 0;
+    if (!c->reading) {
+        mask = *given | (p->order_describe.sets_extras ? DESCRIBE_EXTRAS : 0) |
+               (p->order_describe.sets_exchanges ? DESCRIBE_EXCHANGES : 0);
+    }
     code_u32(c, &mask, 1, UINT32_MAX);
     if (c->reading) {
-        *given = mask & ~DESCRIBE_EXTRAS;
+        *given = mask & ~(DESCRIBE_EXTRAS | DESCRIBE_EXCHANGES);
         p->order_describe.sets_extras = (mask & DESCRIBE_EXTRAS) != 0;
         p->order_describe.extras.count = 0;
+        p->order_describe.sets_exchanges = (mask & DESCRIBE_EXCHANGES) != 0;
+        p->order_describe.exchanges_closed = false;
     }
-    code_only_if(c, (*given & DESCRIBE_EXTRAS) == 0);
+    code_only_if(c, (*given & (DESCRIBE_EXTRAS | DESCRIBE_EXCHANGES)) == 0);
     p->newer_bits |= *given >> ORDER_TEXT_COUNT;
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         struct str *text = &p->order_describe.texts[i];
@@ -280,6 +287,9 @@ static void code_order_describe(struct codec *c, struct command *p)
     }
     if (p->order_describe.sets_extras) {
         command_code_extras(c, &p->order_describe.extras, 0, EXTRA_AMOUNT_MAX);
+    }
+    if (p->order_describe.sets_exchanges) {
+        code_flag(c, &p->order_describe.exchanges_closed);
     }
 }
 

@@ -192,10 +192,12 @@ struct command {
         } order_reference;
         struct {
             uint64_t order;
-            uint32_t given;       /* bits by enum order_text: only these change */
-            ORDER_TEXT_MEMBERS;   /* empty: none any more */
-            bool sets_extras;     /* since format 5; it is true, or a text is given */
-            struct extras extras; /* they replace those of the order */
+            uint32_t given;        /* bits by enum order_text: only these change */
+            ORDER_TEXT_MEMBERS;    /* empty: none any more */
+            bool sets_extras;      /* since format 5 */
+            struct extras extras;  /* they replace those of the order */
+            bool sets_exchanges;   /* since format 6. The command sets at least one thing */
+            bool exchanges_closed; /* the buyer cannot exchange the order */
         } order_describe;
         struct {
             uint64_t order; /* PAYMENT_REPORT: 0 when the platform named none */

@@ -38,6 +38,15 @@ static bool has_version_of_extras(const struct command *c)
            (c->kind == COMMAND_ORDER_RECALL && c->order_recall.order.extras_version != 0);
 }
 
+/* Whether it closes an order to its buyer's exchanges, opens one, or recalls one that is closed. */
+static bool sets_exchanges(const struct command *c)
+{
+    const struct order_view *recalled = &c->order_recall.order;
+    return (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_exchanges) ||
+           (c->kind == COMMAND_ORDER_RECALL && recalled->status != ORDER_NONE &&
+            recalled->exchanges_closed);
+}
+
 /* Of the texts of an order that the command carries or changes. */
 static uint32_t texts_format(const struct command *c)
 {
@@ -68,6 +77,7 @@ uint32_t command_format(const struct command *c)
         author_is_known(&c->author) ? 4 : FORMAT_INITIAL,
         has_format_5_field(c) ? 5 : FORMAT_INITIAL,
         has_version_of_extras(c) ? 6 : FORMAT_INITIAL,
+        sets_exchanges(c) ? 6 : FORMAT_INITIAL,
         c->kind == COMMAND_ORDER_REFUND && command_refund_states_both(c) ? 6 : FORMAT_INITIAL,
     };
     uint32_t format = FORMAT_INITIAL;

@@ -25,7 +25,12 @@ static int64_t code_recalled_lines(struct codec *c, struct order_view *q)
     return amount;
 }
 
-/* What format 5 adds. */
+static bool has_rest(const struct order_view *q)
+{
+    return command_recall_has_format_5(q) || q->exchanges_closed;
+}
+
+/* What formats 5 and 6 add. */
 static void code_recalled_rest(struct codec *c, struct order_view *q)
 {
     code_u64(c, &q->paid_with, 0, UINT64_MAX);
@@ -42,16 +47,18 @@ static void code_recalled_rest(struct codec *c, struct order_view *q)
         code_u32(c, &q->lines[i].consumed, 0,
                  q->status == ORDER_REFUNDED ? q->lines[i].quantity : 0);
     }
-    if (CODE_MORE(c, q->extras_version != 0)) {
-        code_u64(c, &q->extras_version, 1, q->version);
+    if (CODE_MORE(c, q->extras_version != 0 || q->exchanges_closed)) {
+        code_u64(c, &q->extras_version, 0, q->version);
+        code_flag(c, &q->exchanges_closed);
+        code_only_if(c, q->extras_version != 0 || q->exchanges_closed);
     }
 }
 
-/* Texts, and what format 5 adds, are only there if they are used. A 0 takes the place of texts that are not. Returns whether a
+/* Texts, and what later formats add, are only there if they are used. A 0 takes the place of texts that are not. Returns whether a
  * newer program wrote it. */
 static bool code_recalled_tail(struct codec *c, struct order_view *q)
 {
-    if (!CODE_MORE(c, order_texts_more(q->texts) || command_recall_has_format_5(q))) {
+    if (!CODE_MORE(c, order_texts_more(q->texts) || has_rest(q))) {
         return false;
     }
     bool has_texts = c->reading ? *c->at != 0 : order_texts_more(q->texts);
@@ -61,9 +68,9 @@ static bool code_recalled_tail(struct codec *c, struct order_view *q)
     } else if (command_code_texts(c, q->texts)) {
         return true;
     }
-    if (!has_texts || CODE_MORE(c, command_recall_has_format_5(q))) {
+    if (!has_texts || CODE_MORE(c, has_rest(q))) {
         code_recalled_rest(c, q);
-        code_only_if(c, !c->failed && command_recall_has_format_5(q));
+        code_only_if(c, !c->failed && has_rest(q));
     }
     return false;
 }

@@ -33,6 +33,9 @@ const char *reply_subject_name(uint32_t subject); /* "sku"; NULL: it has no name
 /* The detail of RESULT_ORDER_NOT_EXCHANGEABLE; 0: the order's status says why. */
 enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
 
+/* The detail of RESULT_EXCHANGE_NOT_ALLOWED; 0: the sale does not allow it, or the request is for staff only. */
+enum { EXCHANGE_ORDER_CLOSED = 1 };
+
 /* The detail of RESULT_AMOUNT_MISMATCH: the payment's extras are older than those of the order. */
 enum mismatch_refusal { MISMATCH_OUTDATED = 1 };
 

@@ -26,7 +26,8 @@
     FIELD(EXTRAS,          extras,          EXTRAS,  32) \
     FIELD(PAID_WITH,       paid_with,       ORDER,   32) \
     FIELD(PAYMENT_PENDING, payment_pending, FLAG,    32) \
-    FIELD(EXTRAS_VERSION,  extras_version,  NUMBER,  33)
+    FIELD(EXTRAS_VERSION,  extras_version,  NUMBER,  33) \
+    FIELD(EXCHANGES_CLOSED, exchanges_closed, FLAG,  33)
 /* clang-format on */
 
 enum order_field_kind {

@@ -39,8 +39,9 @@ struct order_view {
     uint64_t replaces, replaced_by;
     uint64_t
         paid_with; /* of an order that an exchange created: the order that has the payment; else 0 */
-    bool payment_pending; /* it is unpaid, and a payment is under way */
-    struct extras extras; /* amount is the sum of the order lines and of these */
+    bool payment_pending;  /* it is unpaid, and a payment is under way */
+    bool exchanges_closed; /* its buyer cannot exchange it */
+    struct extras extras;  /* amount is the sum of the order lines and of these */
     /* The version in which the shop last changed the amounts of the extras; 0: it has not, since format 6. */
     uint64_t extras_version;
     uint64_t created_index, changed_index;

@@ -111,6 +111,8 @@ static const struct record_field sale[] = {
     {SALE("orders_paid", orders_paid, SHOW_FIGURE)},
     {SALE("orders_expired", orders_expired, SHOW_FIGURE)},
     {SALE("orders_cancelled", orders_cancelled, SHOW_FIGURE)},
+    {SALE("orders_replaced", orders_replaced, SHOW_FIGURE | SHOW_FILLED)},
+    {SALE("orders_exchanged", orders_exchanged, SHOW_FIGURE | SHOW_FILLED)},
     {SALE("waiting", waiting, SHOW_FIGURE)},
     {SALE("draft", draft, SHOW_IF_TRUE)},
     {SALE("figures_hidden", figures_hidden, SHOW_IF_TRUE)},
@@ -199,6 +201,14 @@ static const struct record_field order[] = {
     {.json = "goods_amount", .message_type = RECORD_I64, .derive = goods_amount},
     ORDER_FIELDS(OPTIONAL)};
 ROWS(record_order, holdfast__order__descriptor, order);
+
+struct sale_purchases record_sale_purchases(const Holdfast__Sale *s)
+{
+    return (struct sale_purchases){.placed =
+                                       s->orders_placed - s->orders_replaced - s->orders_exchanged,
+                                   .paid = s->orders_paid - s->orders_exchanged,
+                                   .cancelled = s->orders_cancelled - s->orders_replaced};
+}
 
 /* ---- people ---- */
 

@@ -30,6 +30,12 @@ extern const struct record record_stock_change, record_sale_change, record_missi
 /* The amount of an order without its extras. */
 int64_t record_goods_amount(const Holdfast__Order *o);
 
+/* A sale's orders as people count them: an order and those that took its place are one purchase. */
+struct sale_purchases {
+    uint64_t placed, paid, cancelled;
+};
+struct sale_purchases record_sale_purchases(const Holdfast__Sale *s);
+
 /* What a node's answer lists: its items, and their record. NULL: it lists nothing that has one. */
 const struct record *records_in(const Holdfast__Response *r, void *const **items, size_t *count);
 

@@ -38,11 +38,12 @@ struct sale_view {
     char currency[4];
     SALE_OPTION_MEMBERS
     uint64_t eligibilities_granted, orders_placed, orders_paid, orders_expired, orders_cancelled;
-    bool rights_exhausted;          /* nobody else can become eligible now */
-    enum granted_by granted_by_now; /* what holds, whether or not granted_by names it */
-    int64_t changed_ms;             /* 0: not known */
-    struct str changed_by;          /* scope of the command */
-    uint64_t waiting;               /* people in the line */
+    uint64_t orders_replaced, orders_exchanged; /* unpaid and paid ones that gave way to another */
+    bool rights_exhausted;                      /* nobody else can become eligible now */
+    enum granted_by granted_by_now;             /* what holds, whether or not granted_by names it */
+    int64_t changed_ms;                         /* 0: not known */
+    struct str changed_by;                      /* scope of the command */
+    uint64_t waiting;                           /* people in the line */
     struct str draw_source, draw_value;
     enum draw_stage draw_stage;
     uint64_t draw_entries;        /* of the sealed list */

@@ -101,13 +101,18 @@ bool rights_allow_encoded(uint32_t rights, const void *data, size_t size)
         return false;
     }
     bool for_buyers_only = kind == COMMAND_ORDER_EXCHANGE && rights == CREDENTIAL_GATEWAY;
-    bool texts_only = kind == COMMAND_ORDER_DESCRIBE && rights == CREDENTIAL_MANAGER;
-    if (!for_buyers_only && !texts_only) {
+    bool describes_in_part = kind == COMMAND_ORDER_DESCRIBE &&
+                             (rights == CREDENTIAL_MANAGER || rights == CREDENTIAL_GATEWAY);
+    if (!for_buyers_only && !describes_in_part) {
         return true;
     }
     struct command c;
     if (size > COMMAND_SIZE_MAX || command_decode(&c, data, size) != 0) {
         return true; /* the leader rejects it as malformed or unsupported */
     }
-    return for_buyers_only ? command_is_of_user(&c) : !c.order_describe.sets_extras;
+    if (for_buyers_only) {
+        return command_is_of_user(&c);
+    }
+    return !c.order_describe.sets_exchanges &&
+           (rights == CREDENTIAL_GATEWAY || !c.order_describe.sets_extras);
 }

@@ -41,7 +41,7 @@ static int64_t some_time(struct reader *r)
     return (int64_t)(reader_u64(r) % TIME_MS_MAX);
 }
 
-/* What format 5 adds. */
+/* What formats 5 and 6 add. */
 static void make_total(struct reader *r, struct event_view *e)
 {
     struct order_view *o = &e->order;
@@ -49,6 +49,7 @@ static void make_total(struct reader *r, struct event_view *e)
     o->payment_pending = o->status == ORDER_PENDING_PAYMENT && reader_u8(r) % 2 == 0;
     o->paid_with = e->has_extras && o->status == ORDER_PAID ? reader_u8(r) % 4 : 0;
     o->extras_version = e->has_extras && o->version % 2 == 0 ? o->version : 0;
+    o->exchanges_closed = reader_u8(r) % 4 == 1;
     o->extras.count = e->has_extras ? reader_u8(r) % (EXTRAS_MAX + 1) : 0;
     for (uint32_t i = 0; i < o->extras.count; i++) {
         o->extras.items[i].label = prose(r, EXTRA_LABEL_SIZE_MAX);
@@ -104,7 +105,7 @@ static bool make_order(struct reader *r, struct events *m, struct event_view *e,
         make_total(r, e);
     }
     if (e->kind != EVENT_PAYMENT_REJECTED) {
-        known->total = e->has_extras || o->payment_pending;
+        known->total = e->has_extras || o->payment_pending || o->exchanges_closed;
     }
     return true;
 }

@@ -69,6 +69,7 @@ static uint32_t column_type(enum persister_copy table, struct str column)
         {"created_index", 8},
         {"currency", TYPE_TEXT},
         {"event_id", TYPE_TEXT},
+        {"exchanges_closed", 1},
         {"extras", TYPE_JSONB},
         {"extras_version", 8},
         {"from_line", 1},

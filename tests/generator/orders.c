@@ -181,6 +181,12 @@ static void change_extras(struct generator *g, struct command *c)
 
 void make_description(struct generator *g, struct command *c)
 {
+    if (g->format >= 6 && one_in(g, 4)) {
+        c->order_describe.order = some_order(g, ANY_STATUS).id;
+        c->order_describe.sets_exchanges = true;
+        c->order_describe.exchanges_closed = !one_in(g, 3);
+        return;
+    }
     bool sets_extras = g->format >= 5 ? !one_in(g, 4) : uses_format_5(g, 1);
     c->order_describe.order = some_order(g, sets_extras ? UNPAID : ANY_STATUS).id;
     if (sets_extras) {

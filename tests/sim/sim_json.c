@@ -71,6 +71,7 @@ bool sim_json_put_totals(struct sim_ops *ops, const char *json)
         o->total.paid_with = (uint64_t)number(&json, ",\"paid_with\":");
         o->total.payment_pending = skip(&json, ",\"payment_pending\":true");
         o->total.extras_version = (uint64_t)number(&json, ",\"extras_version\":");
+        o->total.exchanges_closed = skip(&json, ",\"exchanges_closed\":true");
         CHECK(skip(&json, "}"));
     }
     return skip(&json, "]");

@@ -418,6 +418,11 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         c->kind = COMMAND_ORDER_DESCRIBE;
         c->order_describe.order = (uint64_t)word_number(s, word_at(s, 1));
         c->order_describe.sets_extras = read_extras(s, &c->order_describe.extras);
+    } else if (strcmp(verb, "exchanges") == 0) {
+        c->kind = COMMAND_ORDER_DESCRIBE;
+        c->order_describe.order = (uint64_t)word_number(s, word_at(s, 1));
+        c->order_describe.sets_exchanges = true;
+        c->order_describe.exchanges_closed = strcmp(word_at(s, 2), "closed") == 0;
     } else if (strcmp(verb, "pending") == 0 || strcmp(verb, "failed") == 0) {
         c->kind = COMMAND_PAYMENT_PROGRESS;
         c->payment_progress.order = (uint64_t)word_number(s, word_at(s, 1));

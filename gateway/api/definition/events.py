@@ -86,7 +86,7 @@ TYPES: dict[str, tuple[str, str, Fields]] = {
     "order.refund_due": ("A payment came too late and must be refunded", "Order", PAYMENT),
     "order.refunded": ("The order was refunded in full", "Refund", {}),
     "order.partially_refunded": ("Part of the order was refunded, or a refund was reversed", "Refund", {}),
-    "order.updated": ("pay_by, reference, note, extras, payment_pending or replaced_by changed", "Order", BY),
+    "order.updated": ("pay_by, reference, note, extras, payment_pending, exchanges_closed or replaced_by changed", "Order", BY),
     "order.exchanged": ("A paid order gave back all its units; replaced_by is the new order", "Refund", {}),
     "order.exchange_placed": ("An exchange created this order, which is already paid", "Order", BY),
     "payment.rejected": ("A payment could not pay its order", "Order", {**PAYMENT, **UNREADABLE, "reason": TEXT}),

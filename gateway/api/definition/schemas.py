@@ -92,6 +92,8 @@ SALE: Fields = {
     "orders_paid": field(INT, "orders paid, in time or late; an order refunded later still counts"),
     "orders_expired": field(INT, "orders not paid in time; one that is paid late and accepted counts in orders_paid, too"),
     "orders_cancelled": field(INT, "orders cancelled before they were paid"),
+    "orders_replaced": field(INT, "unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled"),
+    "orders_exchanged": field(INT, "exchanges and hand-overs of paid orders; each adds 1 to orders_placed and orders_paid"),
     "waiting": field(INT, "people in the waiting line"),
     "changed_at": TIME,
     "changed_by": field(TEXT, "name of an API key, or holdfastctl"),
@@ -121,7 +123,9 @@ ORDER_FIELDS: Fields = {
     "paid_with": field("OrderId", "the order that has the payment, if the exchange of a paid order created this one"),
     "payment_pending": field(FLAG, "true while a payment for the unpaid order is under way; absent otherwise"),
     "extras_version": field(INT, "the version in which the shop last changed the amounts of the extras; absent if it has not"),
+    "exchanges_closed": field(FLAG, "true if the shop has closed the order to its buyer's exchanges; absent otherwise"),
 }
+CLOSES_EXCHANGES = field(FLAG, "true closes the order to its buyer's exchanges, and false opens it")
 EXTRA: Fields = {
     "label!": field(TEXT, "such as Delivery: 1 to 47 bytes of UTF-8", minLength=1, maxLength=47),
     "amount!": field(INT, "minor units; a discount is negative", minimum=-PRICE_MAX, maximum=PRICE_MAX),
@@ -382,10 +386,12 @@ SCHEMAS: dict[str, Schema] = {
     }, "send exactly one of the two fields", minProperties=1, maxProperties=1),
     "OrderExtended": record({**ORDER_CHANGED, "pay_by!": TIME}),
     "OrderPatch": body({name: {"anyOf": [schema_of(kind), {"type": "null"}], "description": "null removes the value"}
-                        for name, kind in [*ORDER_TEXTS.items(), ("extras", EXTRAS)]}, minProperties=1),
+                        for name, kind in [*ORDER_TEXTS.items(), ("extras", EXTRAS), ("exchanges_closed", CLOSES_EXCHANGES)]},
+                       minProperties=1),
     "OrderPatched": record({"order_id!": "OrderId", "status": "OrderStatus", **ORDER_TEXTS,
                             **{name.rstrip("!"): kind for name, kind in TOTAL.items()}, "currency": "Currency",
-                            "checkout_url": CHECKOUT_URL}, "it has the amounts and checkout_url if the request set extras"),
+                            "checkout_url": CHECKOUT_URL, "exchanges_closed": field(FLAG, "true if the request set it to true")},
+                           "it has the amounts and checkout_url if the request set extras"),
     "OrderRequest": record({
         "key": TEXT,
         "state!": one_of("pending", "placed", "refused", "not_placed", "in_line"),

@@ -5,6 +5,7 @@
 #include "gateway/api/request/json_lists.h"
 #include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
+#include "gateway/api/secrets.h"
 #include "gateway/api/upstream/upstream.h"
 
 static void put_change(struct json_writer *w, uint64_t order, const struct reply *r)
@@ -168,6 +169,9 @@ static void patched(struct exchange *x, const struct command *c, const struct re
     struct json_writer w = body_begin(x);
     put_change(&w, x->order_id, r);
     orders_put_texts(&w, c->kind == COMMAND_ORDER_DESCRIBE ? c->order_describe.texts : texts);
+    if (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.exchanges_closed) {
+        json_put(&w, "exchanges_closed", bool, true);
+    }
     bool has_total = c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_extras;
     if (has_total) {
         json_put(&w, "amount", int, r->amount);
@@ -181,6 +185,23 @@ static void patched(struct exchange *x, const struct command *c, const struct re
     }
 }
 
+/* The callers who can exchange an order for its buyer. Otherwise it sends the refusal. */
+static bool may_set_exchanges(struct exchange *x)
+{
+    enum role role = x->caller.role;
+    const char *why = NULL;
+    if (role != ROLE_SHOP && role != ROLE_SUPPORT && role != ROLE_ADMIN) {
+        why = "Only a shop, support or admin key can close an order to exchanges, or open it.";
+    } else if (role == ROLE_SHOP && x->gateway->credential_kind == CREDENTIAL_GATEWAY) {
+        why = "This gateway has a credential gateway/NAME, which does not permit this "
+              "field. " SECRETS_SHOP_CURE ".";
+    }
+    if (why != NULL) {
+        problem_send(x, PROBLEM_FORBIDDEN, "/exchanges_closed", why);
+    }
+    return why == NULL;
+}
+
 void orders_patch(struct exchange *x)
 {
     struct json_fields f = body_read(x);
@@ -188,6 +209,9 @@ void orders_patch(struct exchange *x)
     c.order_describe.given = json_read_order_texts(&f, c.order_describe.texts);
     bool sets_extras = json_read_extras(&f, &c.order_describe.extras);
     c.order_describe.sets_extras = sets_extras;
+    json_read_bool(&f, "exchanges_closed", false, &c.order_describe.exchanges_closed);
+    bool sets_exchanges = json_object_get(f.object, "exchanges_closed") != NULL; /* null opens */
+    c.order_describe.sets_exchanges = sets_exchanges;
     if (json_object_get(f.object, "pay_by") != NULL) {
         json_fault_set(f.fault, "", "pay_by",
                        "To change the payment deadline, use POST /v1/orders/{order}/extend.");
@@ -198,13 +222,14 @@ void orders_patch(struct exchange *x)
             f.fault, "", "reference",
             "Send at least one field to change, such as this one. null removes a value.");
     }
-    if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE &&
-        !sets_extras) { /* every format has that */
+    if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE && !sets_extras &&
+        !sets_exchanges) { /* every format has that */
         struct str reference = c.order_describe.reference;
         c = (struct command){.kind = COMMAND_ORDER_REFERENCE,
                              .order_reference = {.order = x->order_id, .reference = reference}};
     }
-    if (body_is_good(x, &f) && (!sets_extras || orders_may_set_extras(x))) {
+    if (body_is_good(x, &f) && (!sets_extras || orders_may_set_extras(x)) &&
+        (!sets_exchanges || may_set_exchanges(x))) {
         upstream_submit(x, &c, patched);
     }
 }

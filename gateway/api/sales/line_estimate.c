@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/record/records.h"
 #include "proto/record/words.h"
 
 #define TURN_MS    1  /* a turn takes less; a thousand a second are certain */
@@ -47,7 +48,8 @@ static uint64_t until(int64_t time_ms, int64_t now_ms)
 /* The share of orders that nobody pays. Until the sale tells, it is taken to be three of ten. */
 static double unpaid_share(const Holdfast__Sale *s)
 {
-    uint64_t unpaid = s->orders_expired + s->orders_cancelled, ended = unpaid + s->orders_paid;
+    struct sale_purchases purchases = record_sale_purchases(s);
+    uint64_t unpaid = s->orders_expired + purchases.cancelled, ended = unpaid + purchases.paid;
     return ((double)unpaid + 3) / ((double)ended + 10);
 }
 

@@ -110,7 +110,8 @@ function factsOf(order, sale, sum) {
         "Refunded": order.refunded_amount > 0 && sum(order.refunded_amount), "Ordered": moment(Date.parse(order.created_at)),
         "Pay by": waits && `${moment(pay_by)}, in ${duration(pay_by - now())}`, "Buyer": order.user_id, "Order": nameOf(order) !== order.order_id && order.order_id,
         [order.paid_with ? "Exchanged from" : "Replaces"]: linkTo(order.replaces), "Paid with": linkTo(order.paid_with),
-        [order.status === "cancelled" ? "Replaced by" : "Exchanged for"]: linkTo(order.replaced_by), "Note": order.note, "Rehearsal": order.rehearsal && "do not ship" })]
+        [order.status === "cancelled" ? "Replaced by" : "Exchanged for"]: linkTo(order.replaced_by), "Exchanges": order.exchanges_closed && "closed to the buyer",
+        "Note": order.note, "Rehearsal": order.rehearsal && "do not ship" })]
     return make("dl", {}, ...facts.filter(([, value]) => value).flatMap(([name, value]) => [make("dt", { dir: "auto", textContent: name }), make("dd", { dir: "auto" }, value)]))
 }
 

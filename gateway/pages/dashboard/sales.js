@@ -86,9 +86,12 @@ function stockOf(sale) {
             ...kits.map(o => make("span", {}, make("bdi", { textContent: o.title || o.sku }), `: ${number(Math.max(0, o.available ?? 0))} left`))))
 }
 
+/* An order is paid once, however often it is exchanged or handed over. */
+const paidOrders = s => (s.orders_paid ?? 0) - (s.orders_exchanged ?? 0)
+
 function factsOf(s) {
     const facts = [s.waiting || s.allocation !== "first_come" ? ["in line", s.waiting] : s.eligibility_required ? ["eligible", s.eligibilities_granted] : null,
-        ["paid", s.orders_paid], ["expired", s.orders_expired]]
+        ["paid", paidOrders(s)], ["expired", s.orders_expired]]
     return make("dl", {}, ...facts.filter(Boolean).flatMap(([name, n]) => [make("dt", { textContent: name }), make("dd", { textContent: number(n ?? 0) })]))
 }
 
@@ -106,7 +109,7 @@ function saleRow(sale, renew) {
 /* Closed by hand, it was over when it was changed, not when it would have been. */
 const closedAt = s => Math.min(Date.parse(s.closes_at), Date.parse(s.closes_at) > now() ? Date.parse(s.changed_at ?? s.opens_at) : Infinity)
 
-const totalsOf = s => withParts(s).length ? ["made of parts", count(s.orders_paid ?? 0, "paid order")]
+const totalsOf = s => withParts(s).length ? ["made of parts", count(paidOrders(s), "paid order")]
     : [number(sum(s, "sold") + sum(s, "reserved") + sum(s, "available")), number(sum(s, "sold"))]
 
 function closedSales(sales) {

@@ -93,7 +93,7 @@ function paintDialog(element, held, returns, f) {
 export function paintExchange(element, { sale, order, denied, waits }, f) {
     const { $, state, words } = element, dialog = $(".exchange")
     const inTime = element.clock.now() < Date.parse(sale?.buyer_exchange_until)
-    const allowed = state === "paid" && inTime && sale.phase !== "paused" && !denied && !waits
+    const allowed = state === "paid" && inTime && !order.exchanges_closed && sale.phase !== "paused" && !denied && !waits
     const held = allowed ? heldBy(order) : [], returns = returnsOf(element, held)
     setText($(".change"), returns[0] && words.exchange?.open)
     if (!dialog.open) return

@@ -14,7 +14,8 @@ ALTER TABLE IF EXISTS holdfast.orders
     ADD COLUMN IF NOT EXISTS extras jsonb,
     ADD COLUMN IF NOT EXISTS paid_with bigint,
     ADD COLUMN IF NOT EXISTS payment_pending boolean,
-    ADD COLUMN IF NOT EXISTS extras_version bigint;
+    ADD COLUMN IF NOT EXISTS extras_version bigint,
+    ADD COLUMN IF NOT EXISTS exchanges_closed boolean;
 ALTER TABLE IF EXISTS holdfast.order_lines
     ADD COLUMN IF NOT EXISTS refunded integer NOT NULL DEFAULT 0;
 ALTER TABLE IF EXISTS holdfast.payments

@@ -73,6 +73,7 @@ CREATE TABLE IF NOT EXISTS holdfast.orders (
     paid_with       bigint,          -- of an order that an exchange created: id of the one that has the payment
     payment_pending boolean,         -- it is unpaid, and a payment is under way. NULL: as false
     extras_version  bigint,          -- the version in which the shop last changed the amounts of the extras
+    exchanges_closed boolean,        -- its buyer cannot exchange it. NULL: as false
     PRIMARY KEY (id, shard)
 ) PARTITION BY LIST (shard);
 CREATE INDEX IF NOT EXISTS orders_user ON holdfast.orders (user_id, id);

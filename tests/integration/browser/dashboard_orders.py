@@ -56,6 +56,7 @@ def check_exchanges(driver, c):
     first = c.ctl_json("order", "place", "show", "--user", "ann", "--line", "adult=2", "--extra", "Delivery=490",
                        "--extra", f"{LABEL}=-600")["id"]
     c.ctl("order", "pay", first)
+    c.ctl("order", "set", first, "--exchanges", "closed")
     look_up(driver, first, "paid")
     shown = facts(driver)
     assert [shown[name] for name in ("Goods", "Delivery", LABEL, "Total")] == ["€60.00", "€4.90", "-€6.00", "€58.90"], shown
@@ -66,6 +67,7 @@ def check_exchanges(driver, c):
     assert re.match(r"ann loses adult.* child\. bob gets", question, re.I), question
     shown = facts(driver)
     assert (shown["Buyer"], shown["Exchanged from"], shown["Paid with"]) == ("bob", second, first), shown
+    assert shown["Exchanges"] == "closed to the buyer", shown
 
     driver.find_element(By.LINK_TEXT, first).click()
     wait_for_card(driver, first, "exchanged")
@@ -79,6 +81,13 @@ def check_exchanges(driver, c):
     assert "Now refund €42.70" in text_of(driver, ".find p")
 
 
+def check_paid_orders(driver, c):
+    """One order was paid and exchanged twice. A sale that shows the second order's unit as sold is up to date."""
+    c.ctl("order", "pay", c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme")["id"])
+    eventually(driver, lambda: "6 left" in text_of(driver, ".sale .parts"), "the second order is not shown")
+    assert text_of(driver, ".sale dd") == "2"
+
+
 def check_payment_under_way(driver, c):
     order = c.ctl_json("order", "place", "show", "--user", "cat", "--line", "child")["id"]
     body = json.dumps({"type": "payment.pending", "payment_id": "debit-1", "order_id": order}).encode()
@@ -90,6 +99,7 @@ def check_payment_under_way(driver, c):
 def main(build):
     with Cluster(build, nodes=1) as c, browser() as driver:
         c.stage.wait_ready()
+        c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         c.stage.put_sku("seat", 100)
         c.stage.put_sku("programme", 7)
         for sku in ("adult", "child"):
@@ -104,6 +114,7 @@ def main(build):
         assert text_of(driver, ".sale .parts") == "7 left"
         check_exchanges(driver, c)
         check_payment_under_way(driver, c)
+        check_paid_orders(driver, c)
         check_log(driver, "DOM] Password forms")
     print("ok")
 

@@ -385,5 +385,16 @@ def test_draw_of_kits(cluster, driver, shop):
     check_log(driver)
 
 
+def test_closed_order_has_no_exchange(cluster, driver, shop):
+    raise_format(cluster)
+    put_sizes(cluster, "sent")
+    order = buy(cluster, "sent", "ann", {"sent-S": 1})["order_id"]
+    buyer = opened(cluster, driver, "sent", "ann", "paid")
+    for state in ("open", "closed", "open"):
+        cluster.ctl("order", "set", order, "--exchanges", state)
+        cluster.wait(f"the link shows that exchanges are {state}",
+                     lambda hidden=state == "closed": buyer.run("return $('.change').hidden") == hidden or buyer.ask())
+
+
 if __name__ == "__main__":
     run(globals())

@@ -413,6 +413,33 @@ class Losses(unittest.TestCase):
             self.resume()
         self.cluster.ctl("audit", *self.postgres)
 
+    def test_lost_closings_of_orders(self):
+        def set_exchanges(order, state):
+            self.cluster.ctl_json("order", "set", order, "--exchanges", state)
+
+        def closed():
+            found = [self.cluster.ctl_json("order", "get", first) for first in firsts]
+            return [bool(self.cluster.ctl_json("order", "get", o["replaced_by"] or o["id"])["exchanges_closed"]) for o in found]
+
+        self.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+        self.sale({"M": 9, "L": 9})
+        firsts = kept, opened, shipped, before, after = [self.bought(user, "M") for user in "abcde"]
+        for order in (kept, opened):
+            set_exchanges(order, "closed")
+        self.save()
+        set_exchanges(opened, "open")
+        for order in (shipped, before):
+            set_exchanges(order, "closed")
+        self.exchange(before, "--line", "L")
+        set_exchanges(self.exchange(after, "--line", "L"), "closed")
+        _, losses = self.lose()
+        self.assertEqual(closed(), [True, True, False, False, False])
+        self.assertEqual([row["kind"] for row in losses].count("order_change"), 4, losses)
+        self.repeat(losses)
+        self.assertEqual((closed(), self.unrepeated()), ([True, False, True, True, True], set()))
+        self.resume()
+        self.cluster.ctl("audit", *self.postgres)
+
     def test_a_refused_exchange_keeps_its_units_off_sale(self):
         self.sale({"M": 1, "L": 1, "A": 2, "cheap": 1})
         order, repriced, given = self.bought("a", "M"), self.bought("c", "A"), self.bought("d", "A")

@@ -6,6 +6,7 @@
 import harness  # noqa: F401
 from clients.shop_api import Shop, event, expect, lines
 from clusters.gateway import run_gateway_tests
+from processes import wait
 
 ROUNDS = 10  # of a race: each request is sent first in half of them
 
@@ -191,6 +192,38 @@ def test_a_kit_against_its_own_part(stage):
                                            for sku in (kit, part)))
         assert (whole.code, single.code, shop.stock(part), shop.stock(other)) in \
             ((None, "SOLD_OUT", (0, 2, 0), (0, 1, 0)), ("SOLD_OUT", None, (1, 1, 0), (1, 0, 0))), (whole.body, single.body)
+
+
+def test_who_may_close_an_order(stage):
+    """This test raises the data format, so it comes last."""
+    def patch(status, who, closed):
+        return shop.call(status, "PATCH", f"/v1/orders/{order}", {"exchanges_closed": closed}, who)
+
+    shop = stage.shop
+    shop.open_sale("coats", {"c1": 1000, "c2": 1000}, buyer_exchange_until="2099-01-01T00:00:00.000Z")
+    order = shop.buy("coats", "jo", "c1")
+    expect(patch(501, "shop", True), code="UNSUPPORTED")
+    stage.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    wait("the gateway knows the format",
+         lambda: stage.call("PATCH", f"/v1/orders/{order}", {"exchanges_closed": False}, who="shop").status == 200)
+    for closed in (True, False, True, None, True):
+        before = shop.order(order)
+        for who in ("user:jo", "backend", "manager", "finance", "viewer"):
+            expect(patch(403, who, closed), code="FORBIDDEN")
+        assert shop.order(order) == before
+        expect(patch(200, "shop" if closed else "support", closed), exchanges_closed=closed or None)
+    for value in ("yes", 1):
+        expect(patch(400, "shop", value), field="/exchanges_closed")
+    before = shop.call(200, "GET", f"/v1/orders/{order}?consistency=strong", who="user:jo")
+    expect(shop.call(403, *exchange(order, "user:jo", lines=lines(c2=1))), code="EXCHANGE_NOT_ALLOWED",
+           detail="The shop has closed this order to exchanges by its buyer.")
+    assert before["exchanges_closed"] and shop.order(order) == before
+    new = shop.call(201, *exchange(order, lines=lines(c2=1)))["order_id"]
+    expect(shop.order(new), exchanges_closed=True)
+    expect(patch(409, "shop", False), code="ORDER_NOT_EXCHANGEABLE", replaced_by=new)
+    sale = shop.call(200, "GET", "/v1/sales/coats?consistency=strong")
+    expect(sale, orders_placed=2, orders_paid=2, orders_exchanged=1, orders_replaced=None)
+    shop.call(200, "PUT", "/v1/sales/coats", sale, "admin", If_Match="*")
 
 
 if __name__ == "__main__":

@@ -3,12 +3,13 @@
 
 Usage: fair_rules.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """
+import csv
 import re
 import subprocess
 import sys
 
 import harness
-from clients.demo_shop import audit, http, open_sale, place, report, sell
+from clients.demo_shop import after_adoption, audit, http, open_sale, place, report, sell
 from demo_cluster import DEMO, ENVIRONMENT, ctl, demo, rows
 from processes import wait
 
@@ -221,6 +222,65 @@ def test_old_checkout_does_not_bring_back_a_voucher():
     assert unreadable["outcome"] == "paid" and "order_version" in unreadable["detail"], unreadable
     audit()
     assert rows("SELECT user_id, extras_version FROM holdfast.orders WHERE extras_version > 0 ORDER BY 1") == ["fay|2", "gus|2"]
+
+
+def buy(sale, user, sku):
+    order = ctl("order", "place", sale, "--user", user, "--line", sku)["id"]
+    ctl("order", "pay", order)
+    return order
+
+
+def test_one_payment_is_one_paid_order():
+    for sku in ("small", "large", "gold"):
+        stock(sku, 50)
+    open_sale("coats", "--offer", "small=100", "--offer", "large=100", "--offer", "gold=80000,max=40", "--units-per-user", "50")
+    order = ctl("order", "place", "coats", "--user", "cy", "--line", "large")["id"]
+    order = ctl("order", "replace", order, "--line", "small")["id"]
+    ctl("order", "pay", order)
+    for change in (("--line", "large"), ("--line", "small"), ("--user", "dee")):
+        order = ctl("order", "exchange", order, *change)["id"]
+    counters = ("placed", "paid", "cancelled", "replaced", "exchanged")
+    assert [ctl("sale", "get", "coats")[f"orders_{name}"] for name in counters] == [5, 4, 1, 1, 3]
+    table = DEMO.ctl("sale", "get", "coats", "-o", "table").stdout
+    assert re.findall(r"^ORDERS (?:PLACED|PAID|CANCELLED) +(\d+)", table, re.M) == ["1", "1", "0"], table
+    sheet = DEMO.ctl("sale", "list", "-o", "csv").stdout.lstrip("\ufeff")
+    listed = {row["SALE"]: row for row in csv.DictReader(sheet.splitlines())}
+    assert (listed["coats"]["PLACED"], listed["coats"]["PAID"]) == ("1", "1"), listed
+    assert "\t5\t4\t0\t1\t" in DEMO.ctl("sale", "get", "coats", "-o", "plain").stdout
+
+
+def test_audit_entry_has_the_waived_sum():
+    order = buy("coats", "eli", "small")
+    for lines, amount, reason in ((["gold=40"], 3199900, "difference waived; for gold=40"),
+                                  (["gold=39"], 3, "for gold=39"),  # its share of the 100 that were paid goes back
+                                  (["gold=39", "large"], 100, "difference waived; for gold=39 large=1")):
+        order = ctl("order", "exchange", order, *(f"--line={line}" for line in lines), "--waive-difference")["id"]
+        entry, = ctl("audit-log", "--limit", "1")
+        assert (entry["amount"], entry["currency"], entry["reason"]) == (amount, "EUR", reason), entry
+    wait("the entries reach PostgreSQL", lambda: rows(
+        "SELECT amount FROM holdfast.audit_log WHERE reason LIKE 'difference waived%' ORDER BY number") == ["3199900", "100"])
+
+
+def test_closed_order_in_postgresql():
+    def stored(order):
+        audit()
+        return rows(f"SELECT exchanges_closed IS TRUE FROM holdfast.orders WHERE id = holdfast.order_id('{order}')") == ["t"]
+
+    order = buy("coats", "fay", "small")
+    assert not stored(order)
+    before = rows("SELECT max(sequence) FROM holdfast.events")[0]
+    ctl("order", "set", order, "--exchanges", "closed")
+    assert ctl("audit-log", "--limit", "1")[0]["reason"] == "exchanges closed"
+    assert ctl("order", "get", order)["exchanges_closed"] and stored(order)
+    assert after_adoption(before, "changed_orders", "SELECT count(exchanges_closed) FROM holdfast.orders") == ["1", "0"]
+    ctl("order", "refund", order, "--amount", "1")
+    assert stored(order)
+    new = ctl("order", "exchange", order, "--user", "gil")["id"]
+    assert stored(new)
+    ctl("order", "set", new, "--exchanges", "open")
+    assert not stored(new)
+    events = f"SELECT type, payload -> 'exchanges_closed' FROM holdfast.events WHERE aggregateid = '{new}' ORDER BY sequence"
+    assert rows(events) == ["order.exchange_placed|true", "order.updated|"]
 
 
 if __name__ == "__main__":

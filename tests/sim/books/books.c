@@ -103,6 +103,16 @@ static void check_under_way(struct sim_books *b, const struct book_order *o,
     books_count(b, REACHED_UNDER_WAY_EXPIRED, was && v->kind == EVENT_ORDER_EXPIRED);
 }
 
+/* Only an update closes an order to exchanges or opens it, and the order that takes its place keeps that state. */
+static void check_closed(struct sim_books *b, const struct book_order *o,
+                         const struct event_view *v, bool creates)
+{
+    const struct book_order *before = creates && o->replaces != 0 ? books_order(b, o->replaces) : o;
+    BOOKS_REQUIRE(
+        b, v->kind == EVENT_ORDER_UPDATED || v->order.exchanges_closed == before->exchanges_closed,
+        o->id, "it was closed to exchanges, or opened, without an update");
+}
+
 static void count_links(struct sim_books *b, const struct book_order *o, const struct event_view *v)
 {
     if (o->replaces == 0) {
@@ -144,12 +154,14 @@ static uint64_t take_event(struct sim_books *b, const struct event_view *v)
     o->seen = b->looks;
     check_announced(b, o, v);
     check_under_way(b, o, v);
+    check_closed(b, o, v, creates);
     books_take_money(b, o, v);
     books_take_units(b, o, v);
     count_links(b, o, v);
     o->status = v->status;
     o->replaced_by = v->order.replaced_by;
     o->payment_pending = v->order.payment_pending;
+    o->exchanges_closed = v->order.exchanges_closed;
     return o->id;
 }
 

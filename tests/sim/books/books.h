@@ -30,7 +30,7 @@ struct book_order {
     uint64_t user;   /* a hash */
     uint64_t format; /* in which it was placed */
     enum order_status status;
-    bool payment_pending, rehearsal;
+    bool payment_pending, exchanges_closed, rehearsal;
     bool recalled, restocked;
     uint64_t seen; /* the last look at memory that found it, or that preceded an event of it */
     int64_t amount, goods, discounts, refunded;

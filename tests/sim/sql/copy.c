@@ -32,7 +32,7 @@ static void read_order(struct cursor *c, struct sim_row *row)
     row->key = o->id;
 }
 
-/* The further columns of an order: 20 in all, 21 or 24. */
+/* The further columns of an order: 20 in all, 21, 24 or 26. */
 static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fields)
 {
     bool null; /* 0 then */
@@ -54,8 +54,9 @@ static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fie
         o->total.paid_with = field_number(c, &null);
         o->total.payment_pending = field_number(c, &null);
     }
-    if (fields >= 25) {
+    if (fields >= 26) {
         o->total.extras_version = field_number(c, &null);
+        o->total.exchanges_closed = field_number(c, &null);
     }
 }
 
@@ -189,8 +190,9 @@ static const struct {
     {ROW_ORDER, 20, COPY_ORDERS_SQL(DETAILS)},
     {ROW_ORDER, 21, COPY_ORDERS_SQL(DETAILS ", note")},
     {ROW_ORDER, 24, COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending")},
-    {ROW_ORDER, 25,
-     COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending, extras_version")},
+    {ROW_ORDER, 26,
+     COPY_ORDERS_SQL(
+         DETAILS ", note, extras, paid_with, payment_pending, extras_version, exchanges_closed")},
     {ROW_LINE, 6,
      "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) FROM STDIN "
      "(FORMAT binary)"},

@@ -72,6 +72,7 @@ static void read_row(const struct engine *e, const struct sim_row_order *o, stru
     q->rehearsal = o->rehearsal != 0;
     q->paid_with = o->total.paid_with;
     q->extras_version = o->total.extras_version;
+    q->exchanges_closed = o->total.exchanges_closed != 0;
     q->extras.count = (uint32_t)o->total.extras_count;
     for (uint32_t i = 0; i < q->extras.count; i++) {
         q->extras.items[i] =

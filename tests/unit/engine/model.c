@@ -334,6 +334,8 @@ struct model_event *model_add_order_event(struct model *m, enum event_kind kind,
     v->total = o->amount;
     v->had_extras = o->had_extras;
     v->extras_version = o->extras_version;
+    v->format = m->format;
+    v->exchanges_closed = o->exchanges_closed;
     v->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
     if (o->extras.count > 0) {
         m->extras[m->extras_count++] = o->extras;

@@ -112,7 +112,7 @@ struct model_note {
 struct model_order {
     uint64_t id;
     int sale, user;
-    bool rehearsed, from_line;
+    bool rehearsed, from_line, exchanges_closed;
     bool has_turn;                /* while it is being placed: nobody is served before */
     bool yields;                  /* likewise: it leaves what any entry waits for */
     bool gone, keyless, was_free; /* keyless: it was recalled, or replaced another */
@@ -246,7 +246,8 @@ struct model_event {
     uint64_t payment_order, reported;
     int64_t total; /* of the order, then; likewise: */
     int extras;    /* 1 + the index in model.extras; 0: none */
-    bool had_extras, payment_pending;
+    bool had_extras, payment_pending, exchanges_closed;
+    uint32_t format; /* of an event about an order */
     uint64_t extras_version;
 };
 
@@ -307,6 +308,7 @@ struct model {
     uint64_t pruned_before;
     struct model_slots order_slots, user_slots, member_slots, answer_slots, lease_slots;
     int about_sale, about_sku; /* of the command being applied */
+    int64_t waived;            /* by it, if it is an exchange */
     uint32_t position;
     struct extras extras[MODEL_EVENTS_MAX]; /* of events */
     int extras_count;

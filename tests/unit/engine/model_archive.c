@@ -87,7 +87,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
         o->lines[i].written_off = 0;
     }
     m->reached[PATH_EXCHANGE_RECALLED] += o->paid_with != 0;
-    CHECK(o->from_line == q->from_line);
+    CHECK(o->from_line == q->from_line && o->exchanges_closed == q->exchanges_closed);
     model_strike_stays(m, order);
     model_payment_recalled(m, order, q->payment);
     o->last_event = 0;

@@ -10,11 +10,11 @@
 static bool erase_in_entry(const struct model *m, struct model_audit *x, const struct command *c);
 
 /* What the entry says about an exchange, parts or extras; nothing for other commands. */
-static void describe(const struct command *c, FILE *text)
+static void describe(const struct command *c, bool waived, FILE *text)
 {
     const struct extras *extras = NULL;
     if (c->kind == COMMAND_ORDER_EXCHANGE) {
-        fprintf(text, "%s%s%s", c->order_exchange.waive_difference ? "difference waived; " : "",
+        fprintf(text, "%s%s%s", waived ? "difference waived; " : "",
                 c->order_exchange.restock ? "" : "not restocked; ",
                 c->order_exchange.lines_count > 0 ? "for" : "hand-over");
         for (uint32_t i = 0; i < c->order_exchange.lines_count; i++) {
@@ -41,20 +41,28 @@ static void describe(const struct command *c, FILE *text)
     if (extras != NULL) {
         fputs(extras->count > 0 ? "extras set" : "extras removed", text);
     }
+    if (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_exchanges) {
+        fprintf(text, "%sexchanges %s", extras != NULL ? "; " : "",
+                c->order_describe.exchanges_closed ? "closed" : "opened");
+    }
 }
 
-static void add_details(struct model_audit *x, const struct command *c, const struct reply *r)
+static void add_details(const struct model *m, struct model_audit *x, const struct command *c,
+                        const struct reply *r)
 {
     char all[COMMAND_SIZE_MAX] = "";
     FILE *text = fmemopen(all, sizeof all, "w");
     CHECK(text != NULL);
-    describe(c, text);
+    bool is_exchange = c->kind == COMMAND_ORDER_EXCHANGE;
+    bool has_sum = is_exchange && r->result == RESULT_OK && m->format >= 6;
+    describe(c, has_sum ? m->waived > 0 : is_exchange && c->order_exchange.waive_difference, text);
     fclose(text);
     CHECK(str_copy(x->details, sizeof x->details, str_utf8_prefix(str_from(all), REASON_SIZE_MAX)));
     x->reason = all[0] != '\0' ? str_from(x->details) : x->reason;
     if (c->kind == COMMAND_ORDER_EXCHANGE && r->result == RESULT_OK) {
         order_id_format(r->order, x->about);
         x->amount = r->order_status == ORDER_PAID ? r->refunded_amount : r->amount;
+        x->amount += has_sum ? m->waived : 0;
     }
 }
 
@@ -81,7 +89,7 @@ void model_audit_add(struct model *m, const struct command *c, const struct repl
     }
     CHECK(str_copy(x->credential, sizeof x->credential, c->author.credential));
     CHECK(str_copy(x->about, sizeof x->about, command_about(c)));
-    add_details(x, c, r);
+    add_details(m, x, c, r);
     if (m->format >= 6 && c->kind == COMMAND_DENY_PUT) {
         x->amount = c->deny.until_ms;
     }

@@ -54,6 +54,10 @@ static enum result check_buyer(const struct model *m, const struct exchange *x, 
     if (m->time >= d->buyer_exchange_until || d->draft || !only_lines) {
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
+    if (o->exchanges_closed) {
+        r->detail = EXCHANGE_ORDER_CLOSED;
+        return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
     if (model_phase(m, o->sale) == SALE_PAUSED) {
         r->sale_phase = SALE_PAUSED;
         return RESULT_SALE_PAUSED;
@@ -276,6 +280,17 @@ static enum result check_price(const struct model *m, const struct exchange *x, 
     return RESULT_OK;
 }
 
+/* The difference for which the exchange would be refused if it were not waived. */
+static int64_t waived_sum(const struct model *m, const struct exchange *x)
+{
+    struct command strict = *x->command;
+    struct exchange without = *x;
+    struct reply refusal = {0};
+    strict.order_exchange.waive_difference = false;
+    without.command = &strict;
+    return check_price(m, &without, &refusal) == RESULT_OK ? 0 : refusal.amount;
+}
+
 /* Units that the old order holds and the new one does not, if they leave the stock. */
 static struct model_units units_gone(const struct model *m, struct exchange *x)
 {
@@ -307,6 +322,7 @@ static int add_paid_order(struct model *m, struct exchange *x, int64_t credit)
     x->next.replaces = m->orders[x->old].id;
     x->next.paid_with = m->orders[x->first].id;
     x->next.keyless = true;
+    x->next.exchanges_closed = m->orders[x->old].exchanges_closed;
     int order = model_store_order(m, &x->next);
     m->orders[order].status = ORDER_PAID;
     m->orders[order].due = model_retention_end(m, x->next.sale, m->time);
@@ -391,6 +407,7 @@ enum result model_order_exchange(struct model *m, const struct command *c, struc
     if (x.paid && !model_room_beside_margin(m, 4 + gone.count)) {
         return RESULT_BACKLOG_FULL;
     }
+    m->waived = waived_sum(m, &x);
     m->reached[PATH_EXCHANGE_BY_BUYER] += x.by_buyer;
     if (x.paid) {
         exchange_paid(m, &x, &gone, r);

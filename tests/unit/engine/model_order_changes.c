@@ -64,6 +64,7 @@ void model_place_instead(struct model *m, int old, struct model_order *o, const 
     was->replaced_by = model_next_id(m, o->user);
     model_give_up(m, old, c);
     o->replaces = was->id;
+    o->exchanges_closed = was->exchanges_closed;
     o->keyless = true;
     model_place(m, o, r);
     r->created_ms = m->format >= 3 ? r->created_ms : 0;
@@ -268,6 +269,16 @@ enum result model_order_describe(struct model *m, const struct command *c, struc
     if (refusal != RESULT_OK) {
         return refusal;
     }
+    bool closed = o->exchanges_closed;
+    if (all && c->order_describe.sets_exchanges) {
+        if (o->replaced_by != 0) {
+            model_order_reply(o, r);
+            r->token = o->replaced_by;
+            return RESULT_ORDER_NOT_EXCHANGEABLE;
+        }
+        closed = c->order_describe.exchanges_closed;
+        changes = changes || closed != o->exchanges_closed;
+    }
     struct str texts[ORDER_TEXT_COUNT];
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         texts[i] = (given >> i & 1) == 0 ? o->texts[i]
@@ -285,6 +296,7 @@ enum result model_order_describe(struct model *m, const struct command *c, struc
             o->extras_version = o->version + 1;
         }
         model_set_extras(o, extras);
+        o->exchanges_closed = closed;
         model_update(m, order, c);
     }
     model_order_reply(o, r);

@@ -315,6 +315,33 @@ static void test_recalled_exchange(void **state)
                 x.order_recall.order.extras.items[1].amount += 200));
 }
 
+static void test_closed_exchanges(void **state)
+{
+    (void)state;
+    struct command c = command_sample(COMMAND_ORDER_DESCRIBE);
+    assert_false(round_trip(&c)->order_describe.sets_exchanges);
+    c.order_describe.sets_exchanges = true;
+    for (unsigned with = 0; with < 4; with++) {
+        c.order_describe.exchanges_closed = (with & 1) != 0;
+        c.order_describe.sets_extras = (with & 2) != 0;
+        const struct command *got = round_trip(&c);
+        assert_true(got->order_describe.sets_exchanges);
+        assert_int_equal(got->order_describe.exchanges_closed, (with & 1) != 0);
+        assert_int_equal(got->order_describe.given, c.order_describe.given);
+        assert_int_equal(command_format(&c), 6);
+    }
+    REFUSED(c, x.order_describe.given |= 1u << 30);
+
+    c = command_sample(COMMAND_ORDER_RECALL);
+    assert_false(round_trip(&c)->order_recall.order.exchanges_closed);
+    c.order_recall.order.exchanges_closed = true;
+    for (int noted = 0; noted < 2; noted++) {
+        c.order_recall.order.note = str_from(noted != 0 ? "a gift" : "");
+        assert_true(round_trip(&c)->order_recall.order.exchanges_closed);
+        assert_int_equal(command_format(&c), 6);
+    }
+}
+
 static void test_recalled_consumed_units(void **state)
 {
     (void)state;
@@ -341,6 +368,7 @@ int main(void)
         cmocka_unit_test(test_payment_progress),
         cmocka_unit_test(test_recalled_extras),
         cmocka_unit_test(test_recalled_exchange),
+        cmocka_unit_test(test_closed_exchanges),
         cmocka_unit_test(test_recalled_consumed_units),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

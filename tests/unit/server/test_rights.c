@@ -217,6 +217,9 @@ static void test_permissions_that_depend_on_the_content(void **state)
     expect_encoded("nag.m.s..s", &c);
     c.order_describe.sets_extras = true;
     expect_encoded("nag...s..s", &c);
+    c.order_describe.sets_extras = false;
+    c.order_describe.sets_exchanges = true;
+    expect_encoded("na....s..s", &c);
 }
 
 /* Every request that protobuf knows. */

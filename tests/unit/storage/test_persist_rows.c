@@ -602,6 +602,8 @@ static struct event_view add_with_all_fields(enum event_kind kind)
     struct event_view v = add(kind, 1, ORDER_PENDING_PAYMENT, 1);
     v.order.reference = STR_LITERAL("cart 1");
     v.order.from_line = v.order.rehearsal = v.order.payment_pending = true;
+    v.order.extras_version = 1;
+    v.order.exchanges_closed = true;
     v.order.replaces = 2 << 22;
     v.order.replaced_by = 3 << 22;
     v.order.paid_with = 4 << 22;
@@ -678,19 +680,23 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
         "\"replaces\":\"0000000080000\",\"replaced_by\":\"00000000C0000\","
         "\"note\":\"\\\"fragile\\\"\",\"extras\":[{\"label\":\"Ben's van\",\"amount\":490}],"
         "\"goods_amount\":1500,\"paid_with\":\"00000000G0000\",\"payment_pending\":true,"
+        "\"extras_version\":1,\"exchanges_closed\":true,"
         "\"occurred_at\":\"2026-11-22T15:00:00.123Z\",\"log_index\":100,\"sequence\":1}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_TOTALS);
-    assert_non_null(strstr(persister_rows_copy_sql(&rows, COPY_ORDERS),
-                           "reason, reference, from_line, rehearsal, replaces, replaced_by, note, "
-                           "extras, paid_with, payment_pending)"));
+    assert_int_equal(rows.migration, 33);
+    assert_non_null(
+        strstr(persister_rows_copy_sql(&rows, COPY_ORDERS),
+               "reason, reference, from_line, rehearsal, replaces, replaced_by, note, "
+               "extras, paid_with, payment_pending, extras_version, exchanges_closed)"));
     struct copy c = copy_open(&rows.copies[COPY_ORDERS]);
-    assert_int_equal(copy_next(&c, f), 24);
+    assert_int_equal(copy_next(&c, f), 26);
     assert_int_equal(number(f[19]), 3 << 22);
     assert_true(str_equal(f[20], v.order.note));
     assert_true(str_equal(f[21], STR_LITERAL("\1[{\"label\":\"Ben's van\",\"amount\":490}]")));
     assert_int_equal(number(f[22]), 4 << 22);
     assert_int_equal(number(f[23]), 1);
+    assert_int_equal(number(f[24]), 1);
+    assert_int_equal(number(f[25]), 1);
 
     count = 0;
     v = add_with_all_fields(EVENT_ORDER_UPDATED);
@@ -700,7 +706,7 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
         text_cstring(&rows.later),
         "SELECT holdfast.put_totals(E'[{\"id\":4194304,\"shard\":1,\"amount\":1990,"
         "\"extras\":[{\"label\":\"Ben''s van\",\"amount\":490}],\"paid_with\":16777216,"
-        "\"payment_pending\":true}]');"
+        "\"payment_pending\":true,\"extras_version\":1,\"exchanges_closed\":true}]');"
         "SELECT holdfast.put_details(4194304, 1, 901000, E'cart 1', 12582912);"
         "SELECT holdfast.put_texts(4194304, 1, '{note}', E'\"fragile\"');");
     persister_rows_close(&rows);

@@ -18,7 +18,16 @@
 
 #define FOLDED_ROWS_MAX 20 /* of a table that is wider than the terminal: its parts fit on a page */
 
-enum cell { CELL_PLAIN, CELL_MONEY, CELL_TIME, CELL_LIST, CELL_PARTS, CELL_HELD, CELL_VERDICT };
+enum cell {
+    CELL_PLAIN,
+    CELL_MONEY,
+    CELL_TIME,
+    CELL_LIST,
+    CELL_PARTS,
+    CELL_HELD,
+    CELL_NET,
+    CELL_VERDICT
+};
 
 struct column {
     char key[32]; /* of the record */
@@ -30,8 +39,8 @@ struct column {
 /* "key:cell=TITLE" */
 static void parse_column(struct str text, struct column *c)
 {
-    static const char *const cells[] = {"",       ":money", ":time",   ":list",
-                                        ":parts", ":held",  ":verdict"};
+    static const char *const cells[] = {"",       ":money", ":time", ":list",
+                                        ":parts", ":held",  ":net",  ":verdict"};
     char copy[80];
     CHECK(str_copy(copy, sizeof copy, text));
     char *title = strchr(copy, '='), *colon;
@@ -272,6 +281,19 @@ static void append_array(struct text *t, const json_t *values, const char *curre
     }
 }
 
+/* A sale's orders_placed, orders_paid or orders_cancelled, as record_sale_purchases counts them. */
+static int64_t net_count(const json_t *sale, const char *key)
+{
+    int64_t count = json_integer_value(json_object_get(sale, key));
+    if (strcmp(key, "orders_paid") != 0) {
+        count -= json_integer_value(json_object_get(sale, "orders_replaced"));
+    }
+    if (strcmp(key, "orders_cancelled") != 0) {
+        count -= json_integer_value(json_object_get(sale, "orders_exchanged"));
+    }
+    return count;
+}
+
 static void append_cell(struct text *t, const struct column *column, const json_t *record,
                         enum output_format format)
 {
@@ -293,6 +315,8 @@ static void append_cell(struct text *t, const struct column *column, const json_
         append_changes(t, value, currency_of(record, format));
     } else if (json_is_string(value)) {
         output_append_harmless(t, json_string_value(value));
+    } else if (column->cell == CELL_NET && format != OUTPUT_PLAIN) {
+        append_money(t, net_count(record, column->key), NULL);
     } else if (column->cell == CELL_TIME) {
         append_duration(t, json_integer_value(value));
     } else {

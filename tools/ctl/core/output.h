@@ -31,6 +31,7 @@ struct output {
  *     list     a list that is often empty: "-" then
  *     parts    offers: the SKUs of those that are made of parts
  *     held     order lines: the units that the order still holds, "-" if none
+ *     net      a sale's count of orders, in which replaced and exchanged ones count once; for programs, the field itself
  *     verdict  true: ok, in green; false: WRONG, in red */
 #define OUTPUT_COLUMNS_MAX 48
 

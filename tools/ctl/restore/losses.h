@@ -149,6 +149,9 @@ enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const 
 void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid);
+/* Adds and returns the row that closes the event's order to its buyer's exchanges, or opens it, as the event has it.
+ * order_word: the shell's word for the order. */
+json_t *losses_list_closing(struct losses *l, const json_t *event, const char *order_word);
 /* Appends "2 x A, 1 x B", the order lines of an event. */
 void losses_write_lines(struct text *t, const json_t *event);
 /* Sets the row's member "order" from the order's last event. paid: its event order.paid, or NULL. */

@@ -170,6 +170,24 @@ static void list_texts(struct losses *l, const struct exchange *x)
     }
 }
 
+/* ---- closed to the buyer's exchanges ---- */
+
+/* Whether the new order was closed or opened after it had taken over the state of the old one. */
+static bool needs_closing(const struct losses *l, const struct exchange *x)
+{
+    return json_is_true(json_object_get(losses_last_event(l, x->new_id), "exchanges_closed")) !=
+           json_is_true(json_object_get(x->placed, "exchanges_closed"));
+}
+
+static void list_closing(struct losses *l, const struct exchange *x)
+{
+    struct text word = TEXT_INIT;
+    text_appendf(&word, NEW_ID, x->new_id);
+    json_t *row = losses_list_closing(l, losses_last_event(l, x->new_id), text_cstring(&word));
+    losses_expect(l, row, json_pack("{s:s, s:s}", "action", "order.describe", "order", x->new_id));
+    text_close(&word);
+}
+
 /* ---- the command ---- */
 
 /* Appends a command for each held-back SKU: one that releases its units, or one that takes them off sale again. */
@@ -196,8 +214,8 @@ static void write_exchange(struct text *t, const struct losses *l, const struct 
 {
     const json_t *lines = json_object_get(x->placed, "lines");
     const char *user = losses_text(x->placed, "user");
-    bool is_followed =
-        losses_find_event(l, x->new_id, "order.exchanged") != NULL || needs_texts(l, x);
+    bool is_followed = losses_find_event(l, x->new_id, "order.exchanged") != NULL ||
+                       needs_texts(l, x) || needs_closing(l, x);
     if (is_followed) {
         text_appendf(t, "order_%s=$(", x->new_id);
     }
@@ -269,6 +287,9 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
         }
         if (needs_texts(l, &x)) {
             list_texts(l, &x);
+        }
+        if (needs_closing(l, &x)) {
+            list_closing(l, &x);
         }
     }
     if (t.len > 0) {

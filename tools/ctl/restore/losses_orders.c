@@ -120,6 +120,9 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     if (json_object_get(h->last, "payment_pending") != NULL) {
         text_appendf(&t, "; a payment is pending");
     }
+    if (json_object_get(h->last, "exchanges_closed") != NULL) {
+        text_appendf(&t, "; closed to its buyer's exchanges");
+    }
     if (json_object_get(h->last, "paid_with") != NULL) {
         text_appendf(&t, "; paid with order %s", losses_text(h->last, "paid_with"));
     }

@@ -1,4 +1,4 @@
-/* The lost changes of orders that the backup has: deadlines, texts, extras and payments under way. See losses.h.
+/* The lost changes of orders that the backup has: deadlines, texts, extras, payments under way and closed exchanges. See losses.h.
  *
  * Only the deadline of a payment under way is repeated, because the order would expire while the buyer's money travels. The
  * event does not name that payment, so the order is extended. Everything else is listed. */
@@ -91,6 +91,17 @@ static void list_texts(struct losses *l, const char *id, const json_t *event,
     }
 }
 
+json_t *losses_list_closing(struct losses *l, const json_t *event, const char *order_word)
+{
+    bool closed = json_object_get(event, "exchanges_closed") != NULL;
+    json_t *row =
+        losses_add(l, "order_change", losses_text(event, "order"), LOSS_MANUAL,
+                   "the order was %s to its buyer's exchanges", closed ? "closed" : "opened");
+    losses_add_command(row, "command", "order set %s --exchanges %s", order_word,
+                       closed ? "closed" : "open");
+    return row;
+}
+
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid)
 {
     const char *id = losses_text(event, "order");
@@ -105,6 +116,9 @@ enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool i
         list_extras(l, id, event, order);
     }
     list_texts(l, id, event, order);
+    if ((json_object_get(event, "exchanges_closed") != NULL) != (order->exchanges_closed != 0)) {
+        (void)losses_list_closing(l, event, id);
+    }
     ctl_free(response);
     return rv;
 }

@@ -40,7 +40,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl order get 00000G0008041\n",
      OPERANDS(ORDER_OPERAND),
      READS(GET_ORDER, ORDER_COLUMNS ", replaces, replaced_by" ORDER_FURTHER_TEXTS(TEXT_COLUMN)
-                      TOTAL_COLUMNS HELD_COLUMN)},
+                      TOTAL_COLUMNS HELD_COLUMN ", exchanges_closed")},
     {"order payments", "show the payments and refunds of an order",
      "Lists the payments that were reported for an order and its refunds, with time, amount,\n"
      "reason and author. They are read from PostgreSQL.",
@@ -160,21 +160,27 @@ static const struct ctl_command rows[] = {
         .max = DURATION_MS_MAX},
        {"until", CTL_TIME, "TIME", "new deadline: RFC 3339, or relative to now, such as +2h"}),
      .role = CTL_WRITER, .run = order_extend_run},
-    {"order set", "change the reference, note or extras of an order",
+    {"order set", "change the details of an order, or close it to exchanges",
      "Changes the reference or the note of an order. The reference is the shop's own\n"
      "identifier for the order: 1 to 64 bytes of printable text. It does not have to be\n"
      "unique, and 'order list' can search for it. The note is free text that both the shop and\n"
      "the buyer can see.\n"
      "\n"
      "--extra replaces all extras of an unpaid order, such as delivery, tax and discounts, and\n"
-     "changes its total. A discount has a negative amount.",
+     "changes its total. A discount has a negative amount.\n"
+     "\n"
+     "--exchanges closed stops the buyer from exchanging the order, for example because you\n"
+     "are shipping it. Staff can still exchange it. This option needs data format 6.",
      "holdfastctl order set 00000G0008041 --reference R-4711\n"
      "holdfastctl order set 00000G0008041 --note 'leave it with the neighbours'\n"
-     "holdfastctl order set 00000G0008041 --extra Delivery=490 --extra 'Voucher=-500'\n",
+     "holdfastctl order set 00000G0008041 --extra Delivery=490 --extra 'Voucher=-500'\n"
+     "holdfastctl order set 00000G0008041 --exchanges closed\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        {"reference", CTL_TEXT, "TEXT", "the shop's own identifier for the order; '' removes it"},
        {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer; '' removes it"},
-       EXTRA_OPTION("an extra (4.90, or 490 in minor units); repeatable; replaces the current list; '' removes all")),
+       EXTRA_OPTION("an extra (4.90, or 490 in minor units); repeatable; replaces the current list; '' removes all"),
+       {"exchanges", CTL_CHOICE, "STATE", "whether the buyer can exchange the order",
+        .choices = "open|closed"}),
      .role = CTL_WRITER, .run = order_set_run},
     {"order refund", "refund an order in full or in part",
      "Records a refund of everything that has not been refunded yet. For a partial refund,\n"

@@ -21,8 +21,8 @@
 /* clang-format on */
 
 static const char list_columns[] =
-    "id=SALE, title, phase, sold_out, opens_at=OPENS, closes_at=CLOSES, orders_placed=PLACED, "
-    "orders_paid=PAID, orders_expired=EXPIRED, version";
+    "id=SALE, title, phase, sold_out, opens_at=OPENS, closes_at=CLOSES, orders_placed:net=PLACED, "
+    "orders_paid:net=PAID, orders_expired=EXPIRED, version";
 
 /* Programs read them by their place: a new one comes last. */
 static const char one_columns[] =
@@ -31,8 +31,9 @@ static const char one_columns[] =
     "payment_timeout_ms:time=PAYMENT TIMEOUT, late_payment, eligibility_required, "
     "eligibilities_granted, eligibility_limit, eligibility_ratio_permille, "
     "orders_per_user_max=ORDERS PER USER, units_per_user_max=UNITS PER USER, strikes_max=STRIKES, "
-    "denial_ms:time=DENIAL, currency, offers, orders_placed, orders_paid, orders_expired, "
-    "orders_cancelled, version, open_to_all_at=OPEN TO ALL, draft, rehearsal, figures_hidden, "
+    "denial_ms:time=DENIAL, currency, offers, orders_placed:net, orders_paid:net, "
+    "orders_expired, orders_cancelled:net, version, open_to_all_at=OPEN TO ALL, draft, rehearsal, "
+    "figures_hidden, "
     "allocation, line_payment_timeout_ms:time=LINE PAYMENT TIMEOUT, waiting=WAITING IN LINE, "
     "draws_at=DRAWS, draw_source, token_claims, changed_at=CHANGED, changed_by, "
     "eligibility_granted_by, offers:parts=MADE OF PARTS" SALE_LATER_OPTIONS(LATER_COLUMN);
@@ -135,7 +136,10 @@ static const struct ctl_command rows[] = {
        EXPECTED_VERSION),
      .role = CTL_WRITER, .run = sale_put_run},
     {"sale get", "show a sale",
-     "Prints the definition, the current phase and the statistics of a sale.",
+     "Prints the definition, the current phase and the statistics of a sale.\n"
+     "\n"
+     "From data format 6 on, the tables of sales count an order once, however often it was\n"
+     "replaced, exchanged or handed over. -o json and -o plain count each new order.",
      "holdfastctl sale get launch\n",
      OPERANDS(SALE_OPERAND), READS(GET_SALE, one_columns)},
     {"sale list", "list sales",

@@ -476,10 +476,14 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     enum ctl_exit rv = read_texts(ctl, command.order_describe.texts, &command.order_describe.given);
     bool sets_extras = command.order_describe.sets_extras = ctl_given(ctl, "extra");
     rv = rv == CTL_OK ? option_read_extras(ctl, &command.order_describe.extras) : rv;
-    if (rv == CTL_OK && command.order_describe.given == 0 && !sets_extras) {
+    command.order_describe.sets_exchanges = ctl_given(ctl, "exchanges");
+    command.order_describe.exchanges_closed =
+        str_equal(ctl_str(ctl, "exchanges"), STR_LITERAL("closed"));
+    bool texts_only = !sets_extras && !command.order_describe.sets_exchanges;
+    if (rv == CTL_OK && command.order_describe.given == 0 && texts_only) {
         return ctl_usage(ctl, "nothing to change: give at least one option, such as --note");
     }
-    if (!sets_extras &&
+    if (texts_only &&
         command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
         struct str reference = command.order_describe.reference;
         command = (struct command){.kind = COMMAND_ORDER_REFERENCE,

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "proto/record/records.h"
 #include "tools/ctl/cluster/survey.h"
 #include "tools/ctl/top/top.h"
 
@@ -162,6 +163,7 @@ static void put_nodes(struct top_sampler *s, json_t *sample, struct survey *surv
 static void follow(struct top_sampler *s, const Holdfast__Sale *sale)
 {
     struct sale_before *to = NULL;
+    struct sale_purchases now = record_sale_purchases(sale);
     for (size_t i = 0; i < s->sales_count; i++) {
         if (strcmp(s->sales[i].id, sale->id) == 0) {
             return;
@@ -170,10 +172,10 @@ static void follow(struct top_sampler *s, const Holdfast__Sale *sale)
     }
     if (s->sales_count < SALES_MAX) {
         to = &s->sales[s->sales_count++];
-    } else if (sale->orders_placed <= to->placed) {
+    } else if (now.placed <= to->placed) {
         return;
     }
-    *to = (struct sale_before){.placed = sale->orders_placed, .paid = sale->orders_paid};
+    *to = (struct sale_before){.placed = now.placed, .paid = now.paid};
     (void)str_copy(to->id, sizeof to->id, str_from(sale->id));
 }
 
@@ -202,8 +204,8 @@ static json_t *sale_record(const struct top_sampler *s, const Holdfast__Sale *sa
     json_t *record = ctl_fields(sale, "id, title, orders_placed, orders_paid, waiting");
     json_object_set_new(record, "closes_at", ctl_json_time(sale->closes_ms));
     top_put_units(s->ctl, target, sale, record);
-    json_object_set_new(record, "orders_per_second",
-                        rate(s, (double)sale->orders_placed - (double)before->placed));
+    double placed = (double)record_sale_purchases(sale).placed - (double)before->placed;
+    json_object_set_new(record, "orders_per_second", rate(s, placed));
     return record;
 }
 
@@ -248,10 +250,11 @@ static void put_sales(struct top_sampler *s, json_t *sample, uint64_t target)
         const Holdfast__Sale *sale = rv == CTL_OK ? response->sales->items[0] : NULL;
         if (sale != NULL && sale->phase == SALE_OPEN) {
             top_put_sale(sales, sale_record(s, sale, before, target));
-            placed += (double)sale->orders_placed - (double)before->placed;
-            paid += (double)sale->orders_paid - (double)before->paid;
-            before->placed = sale->orders_placed;
-            before->paid = sale->orders_paid;
+            struct sale_purchases now = record_sale_purchases(sale);
+            placed += (double)now.placed - (double)before->placed;
+            paid += (double)now.paid - (double)before->paid;
+            before->placed = now.placed;
+            before->paid = now.paid;
         }
         if (sale == NULL || sale->phase == SALE_OPEN) { /* else it is over */
             s->sales[kept++] = *before;

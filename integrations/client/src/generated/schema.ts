@@ -191,7 +191,7 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        /** Change the reference, note or extras of an order */
+        /** Change the reference, note or extras of an order, or close it to exchanges */
         patch: operations["patchOrder"];
         trace?: never;
     };
@@ -1578,6 +1578,16 @@ export interface components {
             orders_cancelled?: number;
             /**
              * Format: int64
+             * @description unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled
+             */
+            orders_replaced?: number;
+            /**
+             * Format: int64
+             * @description exchanges and hand-overs of paid orders; each adds 1 to orders_placed and orders_paid
+             */
+            orders_exchanged?: number;
+            /**
+             * Format: int64
              * @description people in the waiting line
              */
             waiting?: number;
@@ -1730,6 +1740,16 @@ export interface components {
             readonly orders_cancelled?: number;
             /**
              * Format: int64
+             * @description unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled
+             */
+            readonly orders_replaced?: number;
+            /**
+             * Format: int64
+             * @description exchanges and hand-overs of paid orders; each adds 1 to orders_placed and orders_paid
+             */
+            readonly orders_exchanged?: number;
+            /**
+             * Format: int64
              * @description people in the waiting line
              */
             readonly waiting?: number;
@@ -1854,6 +1874,16 @@ export interface components {
              * @description orders cancelled before they were paid
              */
             readonly orders_cancelled?: number;
+            /**
+             * Format: int64
+             * @description unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled
+             */
+            readonly orders_replaced?: number;
+            /**
+             * Format: int64
+             * @description exchanges and hand-overs of paid orders; each adds 1 to orders_placed and orders_paid
+             */
+            readonly orders_exchanged?: number;
             /**
              * Format: int64
              * @description people in the waiting line
@@ -2147,6 +2177,8 @@ export interface components {
              * @description the version in which the shop last changed the amounts of the extras; absent if it has not
              */
             extras_version?: number;
+            /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
+            exchanges_closed?: boolean;
         };
         OrderChanged: {
             order_id: components["schemas"]["OrderId"];
@@ -2281,6 +2313,8 @@ export interface components {
             note?: string | null;
             /** @description null removes the value */
             extras?: components["schemas"]["ExtraPut"][] | null;
+            /** @description null removes the value */
+            exchanges_closed?: boolean | null;
         };
         /** @description it has the amounts and checkout_url if the request set extras */
         OrderPatched: {
@@ -2304,6 +2338,8 @@ export interface components {
             currency?: components["schemas"]["Currency"];
             /** @description where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
+            /** @description true if the request set it to true */
+            exchanges_closed?: boolean;
         };
         OrderRequest: {
             key?: string;
@@ -3042,6 +3078,8 @@ export interface components {
              * @description the version in which the shop last changed the amounts of the extras; absent if it has not
              */
             extras_version?: number;
+            /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
+            exchanges_closed?: boolean;
             /** Format: date-time */
             occurred_at: string;
             /** Format: int64 */
@@ -3112,6 +3150,8 @@ export interface components {
              * @description the version in which the shop last changed the amounts of the extras; absent if it has not
              */
             extras_version?: number;
+            /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
+            exchanges_closed?: boolean;
             /**
              * Format: int64
              * @description the amount of this refund; negative after a failed refund or a won dispute
@@ -3306,7 +3346,7 @@ export interface components {
              */
             type: "order.partially_refunded";
         };
-        /** @description pay_by, reference, note, extras, payment_pending or replaced_by changed */
+        /** @description pay_by, reference, note, extras, payment_pending, exchanges_closed or replaced_by changed */
         OrderUpdatedEvent: components["schemas"]["OrderEventFields"] & {
             /** @enum {string} */
             type: "order.updated";

@@ -70,6 +70,7 @@ BEGIN
             changed_index = r.log_index, amount = coalesce((r.payload ->> 'amount')::bigint, o.amount),
             extras = r.payload -> 'extras', payment_pending = (r.payload ->> 'payment_pending')::boolean,
             extras_version = (r.payload ->> 'extras_version')::bigint,
+            exchanges_closed = (r.payload ->> 'exchanges_closed')::boolean,
             restocked = CASE WHEN r.type <> 'order.exchanged' THEN (r.payload ->> 'restocked')::boolean END,
             reason = CASE WHEN r.type = 'order.refunded' THEN r.payload ->> 'reason' END
         FROM rewound r WHERE r.id = o.id AND r.shard = o.shard;

@@ -40,7 +40,7 @@ BEGIN
 END $$;
 
 -- Changes of orders that are already there, one per order, only ever forward. Of an order that is refunded everything is. If a
--- payment is still under way, put_totals says so afterwards.
+-- payment is still under way, or exchanges are still closed, put_totals says so afterwards.
 CREATE OR REPLACE FUNCTION holdfast.change_orders(
     ids bigint[], shards integer[], statuses holdfast.order_status[], versions bigint[], times timestamptz[],
     indexes bigint[], restocks boolean[], reasons text[]) RETURNS void
@@ -50,7 +50,7 @@ DECLARE
 BEGIN
     UPDATE holdfast.orders o
         SET status = c.status, version = c.version, changed_at = c.time, changed_index = c.index, payment_pending = NULL,
-            restocked = coalesce(c.restocked, o.restocked),
+            exchanges_closed = NULL, restocked = coalesce(c.restocked, o.restocked),
             reason = CASE WHEN c.restocked IS NULL THEN o.reason ELSE c.reason END, -- of the last refund
             refunded_amount = CASE WHEN c.status = 'refunded' THEN o.amount ELSE o.refunded_amount END
         FROM unnest(ids, shards, statuses, versions, times, indexes, restocks, reasons)
@@ -74,14 +74,14 @@ LANGUAGE plpgsql SET enable_hashjoin = off SET enable_mergejoin = off SET enable
 BEGIN
     UPDATE holdfast.orders o
         SET amount = c.amount, extras = c.extras, paid_with = c.paid_with, payment_pending = c.payment_pending,
-            extras_version = c.extras_version,
+            extras_version = c.extras_version, exchanges_closed = c.exchanges_closed,
             refunded_amount = CASE WHEN o.status = 'refunded' THEN c.amount ELSE o.refunded_amount END
         FROM jsonb_to_recordset(totals)
             AS c(id bigint, shard integer, amount bigint, extras jsonb, paid_with bigint, payment_pending boolean,
-                 extras_version bigint)
+                 extras_version bigint, exchanges_closed boolean)
         WHERE o.id = c.id AND o.shard = c.shard
-          AND (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version)
-              IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version);
+          AND (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version, o.exchanges_closed)
+              IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version, c.exchanges_closed);
 END $$;
 
 -- Eligibilities as they are now, one per sale and user, only ever forward.

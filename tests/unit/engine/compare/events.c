@@ -39,6 +39,7 @@ static void compare_totals(struct run *r, const struct event_view *v, const stru
            "event");
     EXPECT(r, v->order.payment_pending == x->payment_pending, "event");
     EXPECT(r, v->order.extras_version == x->extras_version, "event");
+    EXPECT(r, v->order.exchanges_closed == x->exchanges_closed, "event");
     EXPECT(r, v->order.paid_with == m->orders[x->order].paid_with, "event");
     check_event_books(r, v);
 }

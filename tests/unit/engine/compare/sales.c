@@ -23,6 +23,17 @@ void compare_sku(struct run *r, int i)
     r->books.skus[i] = v;
 }
 
+/* Orders that took the place of another in format 6, and began with this event. */
+static uint64_t count_successors(const struct model *m, int sale, enum event_kind kind)
+{
+    uint64_t count = 0;
+    for (uint64_t i = m->sales[sale].cleared_events + 1; i < m->events_next; i++) {
+        const struct model_event *v = &m->events[i - 1];
+        count += v->sale == sale && v->kind == kind && v->replaces != 0 && v->format >= 6;
+    }
+    return count;
+}
+
 /* Units that are kept for a waiting entry are shown as reserved. */
 static void compare_offer(struct run *r, const struct command_offer *d, const struct offer_view *v)
 {
@@ -81,6 +92,8 @@ void compare_sale(struct run *r, int i)
     EXPECT(r, v.orders_paid == model_events_of(m, i, EVENT_ORDER_PAID) + exchanges, "sale");
     EXPECT(r, v.orders_expired == model_events_of(m, i, EVENT_ORDER_EXPIRED), "sale");
     EXPECT(r, v.orders_cancelled == model_cancelled(m, i), "sale");
+    EXPECT(r, v.orders_replaced == count_successors(m, i, EVENT_ORDER_PLACED), "sale");
+    EXPECT(r, v.orders_exchanged == count_successors(m, i, EVENT_ORDER_EXCHANGE_PLACED), "sale");
 }
 
 /* One entry, and who is ahead of it. */

@@ -47,6 +47,7 @@ static bool read_order(void *context, uint64_t id, struct order_view *q)
     q->replaced_by = o->replaced_by;
     q->rehearsal = o->rehearsed;
     q->paid_with = o->paid_with;
+    q->exchanges_closed = o->exchanges_closed;
     q->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
     q->extras = o->extras;
     q->extras_version = o->extras_version;
