@@ -169,11 +169,13 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     out->refunded_amount = refunded                ? o->amount
                            : format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount
                                                    : 0;
+    bool restockable = (o->marks & ORDER_UNITS_CONSUMED) != 0 && format_in_force(e, 6);
     for (uint32_t i = 0; i < out->lines_count; i++) {
         out->lines[i] = (struct line_view){
             .sku = sku_id(sku_at(e, lines[i].sku)),
             .quantity = lines[i].quantity,
             .refunded = lines[i].quantity - (refunded ? 0 : left[i].quantity),
+            .consumed = restockable ? left[i].quantity : 0,
             .unit_price = lines[i].unit_price,
         };
     }

@@ -18,8 +18,8 @@ struct line_view {
     int64_t unit_price;
     uint32_t
         refunded; /* of the quantity: units that the order gave back, in refunds or an exchange */
-    /* Of a refunded order that is recalled: units that left the stock with its last refund. They count as sold again if the
-     * money comes back. */
+    /* Of a refunded order: units that left the stock with its last refund. They count as sold again if the money comes
+     * back. Since format 6 they can be restocked; before that, only a recall has them. */
     uint32_t consumed;
 };
 

@@ -146,6 +146,7 @@ static const struct record_field order_line[] = {
     {ORDER_LINE(quantity)},
     {ORDER_LINE(unit_price)},
     {ORDER_LINE(refunded)},
+    {RECORD_FIELD(struct line_view, Holdfast__OrderLine, "restockable", consumed, SHOW_FILLED)},
 };
 ROWS(record_order_line, holdfast__order_line__descriptor, order_line);
 

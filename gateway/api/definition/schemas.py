@@ -336,6 +336,8 @@ SCHEMAS: dict[str, Schema] = {
             "quantity!": INT,
             "unit_price!": INT,
             "refunded!": field(INT, "the number of refunded or exchanged units"),
+            "restockable": field(INT, "from data format 6 on: the units that left the stock with the refund that ended the "
+                                      "order, and that can still be restocked; absent if there are none"),
         })),
         **TOTAL,
         "refunded_amount!": field(INT, "the total of all refunds"),

@@ -24,6 +24,12 @@
 #define TOO_MANY_LISTS         "too many order listings are in progress"
 #define STOPPING               "this node is stopping"
 
+/* An archived order reads as it did in memory. */
+static bool shows_restockable(const struct engine *e)
+{
+    return engine_format(e) >= 6;
+}
+
 /* ---- requests that wait ---- */
 
 struct order_read *order_read_create(struct order_reads *reads, struct requester *from,
@@ -137,7 +143,7 @@ static bool take_order(struct order_reads *reads, struct requester *from,
     }
     struct order_read *r = order_read_create(reads, from, request);
     r->order = id;
-    archive_get_order(g->archive, id, persisted, false, order_cb, r);
+    archive_get_order(g->archive, id, persisted, shows_restockable(g->engine), order_cb, r);
     return true;
 }
 
@@ -174,6 +180,7 @@ void order_read_gather(struct order_read *r)
         r->give_up(r, "this node has no postgres-url");
     } else {
         struct archive_list question = order_list_question(&r->list, g->engine);
+        question.with_consumed = shows_restockable(g->engine);
         archive_list_orders(g->archive, &question, page_cb, r);
     }
 }

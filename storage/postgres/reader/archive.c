@@ -252,6 +252,7 @@ void archive_list_orders(struct archive *a, const struct archive_list *list, arc
           list->filter->reference.len <= REFERENCE_SIZE_MAX);
     const struct archive_question question = {.filter = *list->filter,
                                               .limit = list->limit,
+                                              .with_consumed = list->with_consumed,
                                               .shard = list->user_shard,
                                               .persisted = list->persisted};
     if (list->filter->user.len > 0) {

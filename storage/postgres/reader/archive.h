@@ -122,6 +122,7 @@ struct archive_list {
     uint32_t shards;     /* of the cluster: a list lacks none */
     uint32_t user_shard; /* with filter->user */
     uint64_t persisted;
+    bool with_consumed; /* see archive_get_order */
 };
 void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,
                          void *ctx);

@@ -36,11 +36,16 @@ enum column {
     " FROM jsonb_array_elements(x.fields -> 'extras') WITH ORDINALITY AS y(e, n)) END"
 
 /* The units that left the stock with the last refund of a refunded order. One that was paid too late had none. */
-#define CONSUMED_SQL                                                                               \
-    "CASE WHEN o.status = 'refunded' AND p.outcome IS DISTINCT FROM 'refund_due' THEN"             \
+#define CONSUMED_SQL(outcome)                                                                      \
+    "CASE WHEN o.status = 'refunded' AND " outcome " IS DISTINCT FROM 'refund_due' THEN"           \
     " (SELECT u ->> 'quantity' FROM (SELECT * FROM holdfast.refunds WHERE order_id = o.id"         \
     " ORDER BY sequence DESC LIMIT 1) r, jsonb_array_elements(r.units) u"                          \
     " WHERE NOT r.restocked AND u ->> 'sku' = l.sku) END"
+
+/* A list does not join the payments. */
+#define OUTCOME_SQL                                                                                \
+    "(SELECT outcome FROM holdfast.payments WHERE order_id = o.id AND shard = o.shard"             \
+    " AND outcome IN ('paid', 'refund_due') ORDER BY sequence DESC LIMIT 1)"
 
 /* The fields come as JSON, in which what an older schema lacks is just not there. */
 static void put_fields(const char *payment, const char *consumed, struct text *sql)
@@ -69,7 +74,7 @@ static void put_order_query(const struct archive_question *q, struct text *sql)
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %u), 1, 0, 0,",
                  q->shard);
-    put_fields("p.payment_id", q->with_consumed ? CONSUMED_SQL : "0", sql);
+    put_fields("p.payment_id", q->with_consumed ? CONSUMED_SQL("p.outcome") : "0", sql);
     text_appendf(sql,
                  " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %" PRIu64
                  " AND shard = %u) o ON true" FIELDS_SQL
@@ -181,7 +186,7 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
         text_appendf(sql, ", (SELECT 0");
     }
     text_appendf(sql, "),");
-    put_fields("NULL", "0", sql);
+    put_fields("NULL", q->with_consumed ? CONSUMED_SQL(OUTCOME_SQL) : "0", sql);
     text_appendf(sql, " LEFT JOIN (SELECT * FROM w WHERE true");
     if (f->statuses != 0) {
         const char *before = " AND status IN (";

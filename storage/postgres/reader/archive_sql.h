@@ -24,7 +24,7 @@
 
 struct archive_question {
     uint64_t id;        /* 0: a list */
-    bool with_consumed; /* of one order: line_view.consumed, which not every schema can tell */
+    bool with_consumed; /* line_view.consumed, which not every schema can tell */
     struct order_filter filter;
     uint32_t limit;
     uint32_t shard;         /* of the order, or of filter.user */

@@ -128,6 +128,20 @@ class RecalledOrders(unittest.TestCase):
             self.assertEqual(self.stock(), (98, 0, 2 if status == "paid" else 0))
             self.audit()
 
+        def restockable():
+            """Of the order itself, and in a list."""
+            found = self.cluster.stage.expect(200, "GET", "/v1/orders?user_id=u&consistency=strong", who="backend").json["items"]
+            return [o["lines"][0].get("restockable") for o in (self.get(order_id), *found)]
+        went_back(amount, 7)
+        self.wait_until_forgotten()
+        self.assertEqual(restockable(), [None, None])
+        self.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+        self.assertEqual(restockable(), [2, 2])
+        self.cluster.ctl("order", "refund", order_id, "--line", "A=1", "--amount", "0", "--restock")
+        self.assertEqual(restockable(), [1, 1])
+        self.wait_until_forgotten()
+        self.assertEqual((restockable(), self.stock()), ([1, 1], (99, 0, 0)))
+
     def test_leader_killed_in_the_middle(self):
         self.start(nodes=3)
         self.short_sale(1000)

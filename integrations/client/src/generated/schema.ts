@@ -2128,6 +2128,11 @@ export interface components {
                  * @description the number of refunded or exchanged units
                  */
                 refunded: number;
+                /**
+                 * Format: int64
+                 * @description from data format 6 on: the units that left the stock with the refund that ended the order, and that can still be restocked; absent if there are none
+                 */
+                restockable?: number;
             }[];
             /**
              * Format: int64

@@ -33,6 +33,8 @@ void compare_order(struct run *r, int i)
         EXPECT(r, str_equal(v.lines[l].sku, m->skus[o->lines[l].sku].id), "order line");
         EXPECT(r, v.lines[l].quantity == o->lines[l].quantity, "order line");
         EXPECT(r, v.lines[l].refunded == o->lines[l].refunded, "order line");
+        bool restockable = m->format >= 6 && o->restorable;
+        EXPECT(r, v.lines[l].consumed == (restockable ? o->lines[l].consumed : 0), "order line");
         EXPECT(r, v.lines[l].unit_price == o->lines[l].price, "order line");
     }
 }
