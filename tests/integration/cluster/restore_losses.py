@@ -554,6 +554,56 @@ class Losses(unittest.TestCase):
             FROM holdfast.outbox o JOIN holdfast.set_aside a
                 ON a.kind = 'event' AND (a.content ->> 'sequence')::bigint = o.sequence"""), "t|t|t")
 
+    def test_refunds_that_state_units_and_money(self):
+        self.sale({"A": 20, "B": 5})
+        self.cluster.shop("launch", "R", units=5, rehearsal=True)
+        fee, free, exchanged, early, late = orders = [self.bought(user, "A", 3) for user in "abcde"]
+        holder = self.exchange(exchanged, "--line", "B=3")
+        rehearsed = self.order("tester", "launch", "R")
+        self.pay(rehearsed)
+        self.report("refunded", early, refunded_amount=750)
+
+        def refund(order, units, amount, *options):
+            self.cluster.ctl_json("order", "refund", order, "--line", units, "--amount", str(amount), *options)
+
+        def state():
+            found = [self.cluster.ctl_json("order", "get", order) for order in (*orders, holder)]
+            return self.stock(), [(o["status"], o["refunded_amount"], [line["refunded"] for line in o["lines"]]) for o in found]
+
+        def raise_format():
+            self.cluster.ctl_json("cluster", "format", "raise", "--to", "6", "--yes")
+        self.save()
+        raise_format()
+        refund(fee, "A=3", 700, "--restock")
+        before = state()
+        _, losses = self.lose()
+        self.assertIn("raise the data format", next(row["description"] for row in losses if row["id"] == fee))
+        raise_format()
+        self.repeat(losses)
+        self.resume()
+        self.assertEqual(state(), before)
+
+        self.save()
+        refund(free, "A=1", 0, "--restock")
+        refund(free, "A=1", 297)
+        refund(holder, "B=1", 0, "--restock")
+        refund(holder, "B=1", 200)
+        refund(early, "A=1", 0, "--restock")
+        self.report("refunded", late, refunded_amount=750)
+        refund(late, "A=2", 0, "--restock")
+        refund(late, "A=1", 0, "--restock")
+        self.cluster.ctl_json("sale", "clear", "launch", "--yes")
+        before = state()
+        self.assertEqual(before[0], {"A": 16, "B": 3, "R": 5})
+        _, losses = self.lose()
+        self.assertEqual([(row["amount"], row["action"]) for row in losses if row["id"] in (early, late)],
+                         [(None, "none"), (750, "manual"), (None, "none"), (None, "none")])
+        for rows in losses, [row for row in losses if row["id"] != rehearsed]:  # clearing frees the idempotency keys
+            self.repeat(rows)
+            self.assertEqual((state(), self.unrepeated()), (before, set()))
+        self.resume()
+        self.cluster.ctl("audit", *self.postgres)
+
     def test_access_is_taken_away_again_and_resume_names_the_rest(self):
         self.cluster.shop("S", "A", units=5)
         self.cluster.ctl_json("sale", "put", "lots", "--offer", "A=250", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",

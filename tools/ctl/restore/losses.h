@@ -135,6 +135,9 @@ enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *r
 enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Response **response);
 enum ctl_exit losses_find_order(struct losses *l, const char *id, Holdfast__Response **response);
 
+/* Whether the units that a refund or an exchange gave back count as a lost delivery. Those of a rehearsal do not since format
+ * 6: the listed commands write them off, and clearing the rehearsal restocks them. */
+bool losses_is_lost_delivery(const struct losses *l, const json_t *event);
 /* Adds the row of a refund. order: whose money it is. After an exchange, the money and the units are in the events of two
  * orders; otherwise both are one event. in_cluster: the cluster has the order as it was before the refund. */
 void losses_list_refund(struct losses *l, const char *order, const json_t *money,

@@ -47,7 +47,7 @@ static void count_units(struct losses *l, struct exchange *x)
             losses_count(l->units, sku, -units);
         }
     }
-    if (json_is_true(json_object_get(x->given, "restocked"))) {
+    if (losses_is_lost_delivery(l, x->given)) {
         losses_count_lines(l, l->returned, x->given, "refunded_now", 1);
         losses_count_passed_on(l, l->returned, x->given, x->placed, -1);
     }

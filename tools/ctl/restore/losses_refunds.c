@@ -7,13 +7,15 @@
  * and a dispute that is won later can still reverse it. Consecutive reports of one order become one row with their net result. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/clock.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
-#define PLATFORM           "platform" /* the author of the refunds that the payment platform reports */
-#define DATED_TOTAL_FORMAT 3          /* the first data format in which such a report has a time */
+#define PLATFORM             "platform" /* the author of the refunds that the payment platform reports */
+#define DATED_TOTAL_FORMAT   3 /* the first data format in which such a report has a time */
+#define STATED_AMOUNT_FORMAT 6 /* the first in which a refund of units can state its amount */
 
 void losses_count_refunded(const struct losses *l, json_t *counts, const json_t *event,
                            int64_t factor)
@@ -150,7 +152,21 @@ static void list_reports(struct losses *l, const char *order, const json_t *last
 
 /* ---- refunds that the shop recorded ---- */
 
-static void write_refund_options(const struct losses *l, struct text *t, const json_t *money,
+/* Whether the lost refunds may have stated their amounts. The backup can be older than the raise of the format. */
+static bool has_stated_amounts(const struct losses *l)
+{
+    bool has = l->format >= STATED_AMOUNT_FORMAT;
+    for (size_t i = 0; !has && i < json_array_size(l->entries); i++) {
+        const json_t *entry = json_array_get(l->entries, i);
+        const char *number = strchr(losses_text(entry, "about"), ' '); /* "format 6" */
+        has = losses_is_action(entry, "format.raise") && number != NULL &&
+              strtol(number, NULL, 10) >= STATED_AMOUNT_FORMAT;
+    }
+    return has;
+}
+
+/* Returns whether the options need STATED_AMOUNT_FORMAT. */
+static bool write_refund_options(const struct losses *l, struct text *t, const json_t *money,
                                  const json_t *units)
 {
     const json_t *lines = json_object_get(units, "lines");
@@ -163,12 +179,41 @@ static void write_refund_options(const struct losses *l, struct text *t, const j
                          losses_number(line, "refunded_now"));
         }
     }
-    if (partial && (!has_units || l->format >= 6)) {
+    bool states_both = has_units && has_stated_amounts(l);
+    if (states_both || (partial && !has_units)) {
         text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
     }
     if (losses_text(money, "reason")[0] != '\0') {
         text_appendf(t, " --reason=%s", shell_word(losses_text(money, "reason")));
     }
+    return states_both;
+}
+
+static void add_refund_command(struct losses *l, json_t *row, const char *order,
+                               const json_t *money, const json_t *units)
+{
+    struct text options = TEXT_INIT;
+    char step[40];
+    snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
+    if (write_refund_options(l, &options, money, units) && l->format < STATED_AMOUNT_FORMAT) {
+        losses_describe(row, "; raise the data format again before you run the command");
+    }
+    losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
+                       text_cstring(&options), losses_key(l, step, order));
+    losses_expect(l, row,
+                  json_pack("{s:s, s:s, s:O}", "action", "order.refund", "order", order, "amount",
+                            json_object_get(row, "amount")));
+    text_close(&options);
+}
+
+static bool is_restocked_by_clearing(const struct losses *l, const json_t *event)
+{
+    return l->format >= 6 && json_object_get(event, "rehearsal") != NULL;
+}
+
+bool losses_is_lost_delivery(const struct losses *l, const json_t *event)
+{
+    return json_is_true(json_object_get(event, "restocked")) && !is_restocked_by_clearing(l, event);
 }
 
 /* A restock after the order's last refund makes its units count as sold again, and refunds them anew without money
@@ -178,14 +223,14 @@ static bool list_restock(struct losses *l, const char *order, const json_t *even
     if (restores_units(event)) {
         json_object_set_new(l->restocking, order, json_true());
         losses_add(l, "refund", order, LOSS_NONE, "units were restocked after the refund%s",
-                   in_cluster
+                   in_cluster && !is_restocked_by_clearing(l, event)
                        ? "; they are included in the stock rows, so do not restock them again"
                        : "");
     }
     if (json_object_get(l->restocking, order) == NULL) {
         return false;
     }
-    if (in_cluster && json_is_true(json_object_get(event, "restocked"))) {
+    if (in_cluster && losses_is_lost_delivery(l, event)) {
         losses_count_refunded(l, l->returned, event, 1);
     }
     if (losses_is_type(event, "order.refunded")) {
@@ -206,7 +251,7 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
     }
     const json_t *amount = json_object_get(money, "refunded_now");
     const char *by = losses_text(money, "by");
-    bool restocked = in_cluster && json_is_true(json_object_get(units, "restocked"));
+    bool restocked = in_cluster && losses_is_lost_delivery(l, units);
     json_t *row =
         losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE,
                    "the order was refunded%s%s%s", by[0] != '\0' ? " by " : "", by,
@@ -217,16 +262,7 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
     losses_set_money(row, amount != NULL ? amount : json_object_get(money, "amount"),
                      json_object_get(money, "currency"));
     if (in_cluster) {
-        struct text options = TEXT_INIT;
-        char step[40];
-        snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
-        write_refund_options(l, &options, money, units);
-        losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
-                           text_cstring(&options), losses_key(l, step, order));
-        losses_expect(l, row,
-                      json_pack("{s:s, s:s, s:O}", "action", "order.refund", "order", order,
-                                "amount", json_object_get(row, "amount")));
-        text_close(&options);
+        add_refund_command(l, row, order, money, units);
     }
 }
 
