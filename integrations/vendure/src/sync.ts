@@ -1,13 +1,14 @@
 // Makes holdfast and Vendure agree about each order that has changed. Every step starts from the current state of both,
 // so it can be repeated after a failure, a lost answer or a restart.
-import { Holdfast, HoldfastError, type Schemas } from "@holdfast/client"
+import { Holdfast, HoldfastError } from "@holdfast/client"
 import { Injectable } from "@nestjs/common"
 import {
     Logger, type Order, OrderService, type RequestContext, RequestContextService, TransactionalConnection,
 } from "@vendure/core"
 import { LessThan, MoreThan } from "typeorm"
-import { money, paymentId, quantityOf } from "./cart.js"
+import { money, paymentId } from "./cart.js"
 import { HoldfastLink } from "./link.js"
+import { reportRefunds } from "./refunds.js"
 
 const RETRY_MS = 10_000
 const RELATIONS = ["lines.productVariant", "payments.refunds", "fulfillments"] as const
@@ -90,22 +91,10 @@ export class HoldfastSync {
             if (open || taken > refunded) return this.note(ctx, order, link, "Refused. Return its payment by hand.")
             await this.holdfast.call("paymentReturned", { path: { payment: paymentId(order) } }).catch(ignore("NOT_FOUND"))
         } else if (link.state === "sold") {
-            const read = () => this.holdfast.call("getOrder", { path, query: { consistency: "strong" } })
-            let sold = await read()
-            const refund = async (body: Schemas["OrderRefund"]) => {
-                await this.holdfast.call("refundOrder", { path, body, idempotencyKey: `${paymentId(order)}-${sold.version}` })
-                sold = await read()
-            }
-            const lines = sold.lines
-                .map(line => ({ sku: line.sku, quantity: line.quantity - (line.refunded ?? 0) - quantityOf(order, line.sku) }))
-                .filter(line => line.quantity > 0)
-            const restock = order.fulfillments!.every(fulfillment => fulfillment.state === "Cancelled")
-            if (sold.status === "paid" && lines.length > 0) await refund({ lines, restock, reason: "cancelled in Vendure" })
-            const expected = () => sold.amount - sold.refunded_amount
-            const amount = Math.min(refunded - sold.refunded_amount, expected() - (taken - refunded))
-            if (amount > 0) await refund({ amount, reason: "refunded in Vendure" })
-            if (expected() !== taken - refunded) {
-                await this.note(ctx, order, link, `The shop should keep ${expected()} of the payment and has `
+            const sold = await reportRefunds(this.holdfast, order, link.reservationId!)
+            const expected = sold.amount - sold.refunded_amount
+            if (expected !== taken - refunded) {
+                await this.note(ctx, order, link, `The shop should keep ${expected} of the payment and has `
                     + `${taken - refunded} (in minor units). Compare the payments and refunds with the order ${sold.order_id}.`)
             }
         }

@@ -3,8 +3,10 @@ import { HoldfastError } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
 import { after, afterEach, before, test } from "node:test"
-import { admin, Browser, ctl, holdfast, network, platform, start, stop } from "./shop.js"
-import { available, Buyer, change, createDrop, createVariant, includeTaxInPrices, lateBuyer, refund, ship } from "./steps.js"
+import { admin, Browser, ctl, holdfast, network, platform, start, stop, synchronized } from "./shop.js"
+import {
+    available, Buyer, cancelUnit, change, createDrop, createVariant, includeTaxInPrices, lateBuyer, refund, ship,
+} from "./steps.js"
 
 let socks: string
 
@@ -242,8 +244,7 @@ test("cancelling a cart releases its reservation", async () => {
 
 test("cancellations and refunds reach holdfast once, even if answers are lost", async () => {
     const { drop, buyer } = await paidBuyer(2)
-    await change(admin, `cancelOrder(input: {orderId: ${buyer.id},
-        lines: [{orderLineId: ${(await buyer.inVendure()).lines[0].id}, quantity: 1}]})`)
+    await cancelUnit(buyer)
     await buyer.noted(/should keep 12490 of the payment and has 24490/)
     assert.equal(await available(drop), 1)
     await refund(buyer, 12000)
@@ -278,6 +279,67 @@ test("units that holdfast has not sold, or has refunded, do not ship", async () 
     const second = (await paidBuyer()).buyer
     await ctl("order", "refund", second.reservation, "--restock")
     await assert.rejects(ship(second), /HOLDFAST_NOT_SOLD/)
+})
+
+/** What staff do: cancel one unit, ship both, or refund an amount. */
+type Deed = "cancel" | "ship" | number
+
+/** Two units and the delivery cost 24490. After each deed, holdfast must have exactly Vendure's units and money. */
+async function follow(deeds: Deed[], status: string): Promise<void> {
+    const { drop, buyer } = await paidBuyer(2)
+    const expected = { money: 0, sold: 2, available: 0 }
+    for (const deed of deeds) {
+        if (deed === "ship") {
+            await ship(buyer, 2)
+        } else if (deed === "cancel") {
+            await cancelUnit(buyer)
+            expected.sold = Math.max(expected.sold - 1, 0)
+            expected.available += deeds.includes("ship") ? 0 : 1
+        } else {
+            await refund(buyer, deed)
+            expected.money += deed
+            if (expected.money === 24490) expected.sold = 0
+        }
+        await synchronized(buyer.id)
+        const { sold, available } = await ctl("sku", "get", drop.sku)
+        assert.deepEqual({ money: (await buyer.inHoldfast()).refunded_amount, sold, available }, expected)
+    }
+    assert.equal((await buyer.inHoldfast()).status, status)
+    assert.doesNotMatch(JSON.stringify((await buyer.inVendure()).history), /holdfast: /)
+}
+
+test("from data format 6 on, cancellations and refunds can come in any order", { concurrency: true }, async t => {
+    await ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    const cases: [string, Deed[], string][] = [
+        ["a unit's money before its cancellation", [12000, "cancel", 12490, "cancel"], "refunded"],
+        ["cancellations before the money", ["cancel", "cancel", 24490], "refunded"],
+        ["all money before the cancellations", [24490, "cancel", "cancel"], "refunded"],
+        ["a kept fee", ["cancel", 11700, 11700, "cancel"], "paid"],
+        ["goodwill, and a unit with its delivery", [500, 12490, "cancel"], "paid"],
+        ["shipped units", ["ship", "cancel", 24490, "cancel"], "refunded"],
+    ]
+    await Promise.all(cases.map(([name, deeds, status]) => t.test(name, () => follow(deeds, status))))
+})
+
+test("in data format 6, a lost answer restocks no second unit, and an uncaptured payment counts as returned", async () => {
+    const [paid, repaid] = [await paidBuyer(2), await paidBuyer(2)]
+    const drop = await createDrop(1)
+    const uncaptured = await Buyer.atPayment(drop)
+    await uncaptured.pay("captureFails: true")
+    await refund(repaid.buyer, 24490)
+    await repaid.buyer.reaches("PaymentSettled", "refunded")
+    await uncaptured.noted(/should keep 12490 of the payment and has 0/)
+    network.loseAnswers = "/refund"
+    await refund(paid.buyer, 11000)
+    const buyers = [paid.buyer, repaid.buyer, uncaptured]
+    for (const buyer of buyers) await cancelUnit(buyer)
+    for (const buyer of buyers) await buyer.noted(/is retried/)
+    network.loseAnswers = ""
+    for (const buyer of buyers) await synchronized(buyer.id)
+    assert.deepEqual(await Promise.all([paid.drop, repaid.drop, drop].map(available)), [1, 1, 1])
+    const orders = await Promise.all(buyers.map(buyer => buyer.inHoldfast()))
+    assert.deepEqual(orders.map(order => [order.status, order.refunded_amount]),
+        [["paid", 11000], ["refunded", 24490], ["refunded", 12490]])
 })
 
 test("no payment is left to refund, and the audit is clean", async () => {

@@ -6,6 +6,7 @@ import { once } from "node:events"
 import http from "node:http"
 import type { AddressInfo } from "node:net"
 import { HoldfastPlugin } from "../src/index.js"
+import { HoldfastLink } from "../src/link.js"
 
 process.env.VENDURE_DISABLE_TELEMETRY = "true"
 /** Vendure's public address in the gateway's configuration. A Browser goes to Vendure's port instead. */
@@ -118,6 +119,12 @@ export async function start(): Promise<void> {
         paymentMethods: [{ name: "card", handler: { code: "card", arguments: [] } }],
     })
     await admin.ask(`mutation { login(username: "anna", password: "test") { __typename } }`)
+}
+
+/** Waits until the plug-in has handled every change of this order. */
+export async function synchronized(orderId: string): Promise<void> {
+    const links = app!.get(vendure.TransactionalConnection).rawConnection.getRepository(HoldfastLink)
+    await until(`the order ${orderId} to be synchronized`, () => links.existsBy({ orderId, due: 0 }))
 }
 
 export async function stop(): Promise<void> {

@@ -144,3 +144,8 @@ export async function ship(buyer: Buyer, quantity = 1): Promise<void> {
 export async function refund(buyer: Buyer, amount: number): Promise<void> {
     await change(admin, `refundOrder(input: {paymentId: ${(await buyer.inVendure()).payments[0].id}, amount: ${amount}})`)
 }
+
+export async function cancelUnit(buyer: Buyer): Promise<void> {
+    await change(admin, `cancelOrder(input: {orderId: ${buyer.id},
+        lines: [{orderLineId: ${(await buyer.inVendure()).lines[0].id}, quantity: 1}]})`)
+}
