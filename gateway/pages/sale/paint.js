@@ -165,7 +165,10 @@ function rowsOf(element, { lines = [], extras = [], paid_with }, sale, f) {
         if (!itemized) return [element.offers.length > 1 || paid_with ? name : ""]
         return paid_with ? [quantity > refunded && times(quantity - refunded)] : [times(quantity), f.money(quantity * unit_price, sale)]
     })
-    return [...rows.filter(([text]) => text), ...paid_with ? [] : extras.map(({ label, amount }) => [label, f.money(amount, sale)])]
+    const charges = extras.map(({ label, amount }) => [label, f.money(amount, sale)])
+    const takenBack = lines.filter(line => line.refunded)
+        .map(({ sku, refunded }) => [element.words.facts.back, `${f.number(refunded)} × ${nameOf(element, sku)}`])
+    return [...rows.filter(([text]) => text), ...paid_with ? [] : [...charges, ...takenBack]]
 }
 
 /* What was bought, for whoever keeps or prints the page; and before it is paid, if it is more than the heading says. */

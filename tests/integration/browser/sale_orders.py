@@ -125,6 +125,12 @@ def test_extras(cluster, driver, shop):
     assert rows(buyer, ".receipt p") == receipt and set(facts(buyer)) == {"Amount", "Order number", "Ordered"}, shown(buyer)
     report(cluster, "refunded", order, payment, refunded_amount=490, currency="EUR", as_of=at(-10))
     wait_for(cluster, buyer, "Refunded\n€4.90")
+
+    order = place(cluster, "extras", "partly", {"A": 2})
+    cluster.stage.pay(order["order_id"], "pay-partly", order["amount"])
+    cluster.ctl("order", "refund", order["order_id"], "--line", "A=1")
+    buyer = opened(cluster, driver, "extras", "partly", "paid")
+    assert rows(buyer, ".receipt p") == [["2 × A", "€5.00"], ["Refunded", "1 × A"]], shown(buyer)
     check_log(driver)
 
 
