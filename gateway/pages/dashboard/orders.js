@@ -3,7 +3,8 @@
 import { ask, askList, may, Refusal } from "./api.js"
 import { articleOf, exchange, heldLines, unitsOf } from "./exchange.js"
 import { $, count, duration, list, make, moment, money, now, put, sentence, show } from "./parts.js"
-import { change, confirm, tell } from "./question.js"
+import { change, confirm } from "./question.js"
+import { refund, restock, restockableLines } from "./refund.js"
 import { titleOf } from "./sales.js"
 
 const FOUND_MAX = 10, MORE_TIME_MS = 15 * 60000, ORDER_ID = /^[0-7][0-9A-HJKMNP-TV-Z]{12}$/i
@@ -58,19 +59,10 @@ async function cancel(order) {
     return sure && await change(`/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
 }
 
-/* After an exchange, the first order still has the payment. */
-async function refund(order, sum) {
-    const first = order.paid_with ? await ask(`/v1/orders/${order.paid_with}`).catch(() => null) : order
-    if (!first) return await tell("Nothing was changed", `Order ${order.paid_with}, which has the payment, cannot be read now. Try again.`) && ""
-    const holds = order.status === "paid", units = theUnits(heldUnits(order)).toLowerCase(), left = first.amount - first.refunded_amount
-    const restock = await confirm(`Refund ${nameOf(order)}?`, `The order ends, and the buyer gets ${sum(left)} back. holdfast moves no money: refund it through your payment platform.`
-        + (holds ? "" : " The order holds no units."), `Refund ${sum(left)}`,
-        holds ? { label: `What becomes of ${units}?`, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
-    const done = restock && await change(`/v1/orders/${order.order_id}/refund`, { restock: restock === "yes" })
-    return done && `${nameOf(order)} is refunded. Now refund ${sum(done.refunded_now)} through your payment platform.`
-}
-
-const DEEDS = { extend: ["15 more minutes…", extend], cancel: ["Cancel order…", cancel], refund: ["Refund…", refund],
+/* The button, what it does, and its route if that has another name. */
+const DEEDS = { extend: ["15 more minutes…", extend], cancel: ["Cancel order…", cancel],
+    refund: ["Refund…", (order, sum, sale) => refund(order, nameOf(order), sum, sale)],
+    restock: ["Restock…", (order, sum, sale) => restock(order, nameOf(order), sale), "refund"],
     exchange: ["Exchange…", (order, sum) => exchange(order, nameOf(order), sum)] }
 
 /* By status: in words, what can be done, and why not the rest. */
@@ -87,6 +79,8 @@ function stateOf(order) {
     if (wasExchanged(order)) return ["exchanged", [], "It no longer holds its units. Refund or exchange the order that took them."]
     if (order.replaced_by && order.status === "cancelled") return ["replaced", [], "Another order took its place."]
     if (order.payment_pending) return ["payment under way", ["extend", "cancel"], "The payment platform has announced a payment. Until it succeeds or fails, the order cannot be exchanged."]
+    if (restockableLines(order).length) return ["refunded", ["restock"], "It was refunded in full. Its units did not go back on sale."]
+    if (order.status === "paid" && heldUnits(order) === 0) return ["paid, without units", ["refund"], "Its units were taken back, but not all of its money was refunded."]
     /* One that costs nothing is paid at once, and can be taken back like an unpaid one. */
     const free = order.status === "paid" && order.amount === 0 && !order.paid_with && Date.parse(order.pay_by) > now()
     return free ? ["free of charge", ["cancel", "exchange"], "Nothing was paid, so there is nothing to refund."] : STATES[order.status] ?? [order.status, [], ""]
@@ -106,7 +100,9 @@ const linkTo = id => id && make("a", { href: "#", textContent: id, onclick: even
 function factsOf(order, sale, sum) {
     const pay_by = Date.parse(order.pay_by), waits = order.status === "pending_payment", extras = order.extras ?? []
     const amounts = extras.length ? [["Goods", sum(order.goods_amount)], ...extras.map(extra => [extra.label, sum(extra.amount)]), ["Total", sum(order.amount)]] : [["Amount", sum(order.amount)]]
+    const takenBack = order.status === "paid" && !order.replaced_by ? order.lines.filter(line => line.refunded > 0) : []
     const facts = [["Article", list(order.lines.map(line => articleOf(line, sale)))], ["Sale", sale ? titleOf(sale) : order.sale_id], ...amounts, ...Object.entries({
+        "Taken back": list(takenBack.map(line => articleOf({ sku: line.sku, quantity: line.refunded }, sale))),
         "Refunded": order.refunded_amount > 0 && sum(order.refunded_amount), "Ordered": moment(Date.parse(order.created_at)),
         "Pay by": waits && `${moment(pay_by)}, in ${duration(pay_by - now())}`, "Buyer": order.user_id, "Order": nameOf(order) !== order.order_id && order.order_id,
         [order.paid_with ? "Exchanged from" : "Replaces"]: linkTo(order.replaces), "Paid with": linkTo(order.paid_with),
@@ -117,13 +113,13 @@ function factsOf(order, sale, sum) {
 
 async function card(order) {
     const sale = await saleOf(order), sum = amount => money(amount, order.currency, sale?.currency_decimals), [state, deeds, why] = stateOf(order)
-    const allowed = deeds.filter(deed => may(`POST /v1/orders/{order}/${deed}`)), article = make("article")
+    const allowed = deeds.filter(deed => may(`POST /v1/orders/{order}/${DEEDS[deed][2] ?? deed}`)), article = make("article")
     article.dataset.key = order.order_id
     article.append(make("h2", {}, make("span", { dir: "auto", textContent: nameOf(order) }), " ", make("span", { textContent: state })), factsOf(order, sale, sum),
         make("div", { className: "do" }, ...allowed.map(deed => make("button", { type: "button", textContent: DEEDS[deed][0], ariaLabel: `${DEEDS[deed][0]} ${nameOf(order)}`,
             onclick: async event => {
                 const buttons = event.currentTarget.parentElement // not in `article`: show() may have kept an older card
-                const done = await DEEDS[deed][1](order, sum)
+                const done = await DEEDS[deed][1](order, sum, sale)
                 if (done === "") return
                 buttons.replaceChildren() // what could be done may not be any more
                 await (done?.order_id ? showOrder(done.order_id, done.text) : search(searched, done ?? ""))

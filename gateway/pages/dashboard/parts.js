@@ -63,6 +63,9 @@ export function list(words) {
     return words.length > 1 ? `${words.slice(0, -1).join(", ")} and ${words.at(-1)}` : words.join()
 }
 
+/* decimals: the sale's, if it is known. */
+export const decimalsOf = (currency, decimals) => decimals ?? new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits
+
 export function money(amount, currency, decimals) {
     const format = new Intl.NumberFormat("en", { style: "currency", currency, currencyDisplay: "narrowSymbol",
         ...decimals === undefined ? {} : { minimumFractionDigits: decimals, maximumFractionDigits: decimals } })

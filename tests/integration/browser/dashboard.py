@@ -473,7 +473,8 @@ def test_orders(driver):
         eventually(driver, lambda: text_of(driver, ".find p") == "H-1 is cancelled.", "nobody says that it is done")
         assert gateway.changed.pop() == ("/v1/orders/0C4M7A1C00R01/cancel", {})
 
-        press_with_keys(driver, "Refund…")
+        press_with_keys(driver, "Refund…", "Continue")
+        eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €129.00", "the refund is not confirmed")
         assert "the buyer gets €129.00 back. holdfast moves no money" in text_of(driver, ".ask p")
         assert text_of(driver, ".ask label").startswith("What becomes of the 2 units?")
         press_with_keys(driver, "Refund €129.00")

@@ -52,6 +52,90 @@ def exchange(driver, c, order, skus, user, button):
     return question, new
 
 
+def fill(driver, *values):
+    """Types into the fields of the refund's dialog, and presses Enter. Returns what the browser objects to."""
+    fields = [field for field in driver.find_elements(By.CSS_SELECTOR, ".refund input") if field.is_displayed()]
+    for field, value in zip(fields, values, strict=False):
+        field.send_keys(Keys.CONTROL + "a" + Keys.NULL + Keys.DELETE + value)
+    objection = "".join(field.get_property("validationMessage") for field in fields)
+    fields[-1].send_keys(Keys.ENTER)
+    return objection
+
+
+def choose(driver, deed, *values):
+    press_with_keys(driver, deed)
+    eventually(driver, lambda: driver.find_element(By.CLASS_NAME, "refund").is_displayed(), "nothing can be chosen")
+    return fill(driver, *values)
+
+
+def confirm(driver, button, restock=None):
+    """Returns the question that was confirmed."""
+    eventually(driver, lambda: driver.find_element(By.CLASS_NAME, "ask").is_displayed() and text_of(driver, ".ask .go") == button,
+               f"no button says {button}")
+    if restock:
+        Select(driver.find_element(By.CSS_SELECTOR, ".ask select")).select_by_value(restock)
+    question = text_of(driver, ".ask p")
+    press_with_keys(driver, button)
+    return question
+
+
+def wait_for_result(driver, text):
+    eventually(driver, lambda: text in text_of(driver, ".find p"), f"nobody says “{text}”")
+
+
+def check_refunds(driver, c):
+    def state():
+        found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "programme")
+        return found["status"], found["refunded_amount"], sku["sold"], sku["available"]
+    order = c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme=4")["id"]
+    c.ctl("order", "pay", order)
+    look_up(driver, order, "paid")
+    assert "decimal places" in choose(driver, "Refund…", "1", "1.234")
+    assert not (found := axe.findings(driver) if axe.is_there() else []), found
+    assert "At most €20.00" in fill(driver, "1", "20.01") and "Choose units" in fill(driver, "0", "0")
+    fill(driver, "1", "")
+    confirm(driver, "Refund", "yes")
+    wait_for_result(driver, "Now refund €5.00")
+    choose(driver, "Refund…", "1", "0")
+    confirm(driver, "Refund €0.00")
+    assert "newer data format" in confirm(driver, "OK")
+    assert state() == ("paid", 500, 3, 4)
+
+    c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    eventually(driver, lambda: driver.find_elements(By.CSS_SELECTOR, ".found button"), "the order is not shown again")
+    choose(driver, "Refund…", "1", "0")
+    assert "gets no money back" in confirm(driver, "Refund €0.00", "yes")
+    wait_for_result(driver, "No money goes back")
+    assert (state(), facts(driver)["Taken back"]) == (("paid", 500, 2, 5), "2 × programme")
+    choose(driver, "Refund…", "0", "1,1")
+    confirm(driver, "Refund €1.10")
+    wait_for_result(driver, "Now refund €1.10")
+    choose(driver, "Refund…", "2", "9")
+    confirm(driver, "Refund €9.00", "no")
+    wait_for_card(driver, order, "paid, without units")
+    assert state() == ("paid", 1510, 0, 5)
+    choose(driver, "Refund…")
+    confirm(driver, "Refund €4.90")
+    wait_for_card(driver, order, "refunded")
+    assert not driver.find_elements(By.CSS_SELECTOR, ".found button")
+
+
+def check_restock(driver, c):
+    order = c.ctl_json("order", "place", "show", "--user", "eve", "--line", "programme=2")["id"]
+    c.stage.pay(order, "card-1", 1000)
+    c.ctl("payment", "refunded", "card-1", "--total", "1000", "--currency", "EUR")
+    look_up(driver, order, "refunded")
+    assert choose(driver, "Restock…", "0") == "Choose units."
+    fill(driver, "1")
+    confirm(driver, "Restock")
+    wait_for_result(driver, "Back on sale")
+    assert c.ctl_json("sku", "get", "programme")["available"] == 4
+    choose(driver, "Restock…")
+    confirm(driver, "Restock")
+    eventually(driver, lambda: text_of(driver, ".found .soft") == "It was refunded in full.", "units can still be restocked")
+    assert c.ctl_json("sku", "get", "programme")["available"] == 5
+
+
 def check_exchanges(driver, c):
     first = c.ctl_json("order", "place", "show", "--user", "ann", "--line", "adult=2", "--extra", "Delivery=490",
                        "--extra", f"{LABEL}=-600")["id"]
@@ -74,9 +158,8 @@ def check_exchanges(driver, c):
     assert not driver.find_elements(By.CSS_SELECTOR, ".found button")
     driver.find_element(By.LINK_TEXT, third).click()
     wait_for_card(driver, third, "paid")
-    press_with_keys(driver, "Refund…")
-    eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €42.70", "the rest of the first payment is not named")
-    press_with_keys(driver, "Refund €42.70")
+    choose(driver, "Refund…")
+    confirm(driver, "Refund €42.70")  # the rest of the first payment
     wait_for_card(driver, third, "refunded")
     assert "Now refund €42.70" in text_of(driver, ".find p")
 
@@ -105,7 +188,7 @@ def main(build):
         for sku in ("adult", "child"):
             c.ctl("sku", "put", sku, "--title", sku.title(), "--part", "seat")
         c.ctl("sale", "put", "show", "--currency", "EUR", "--opens", "now", "--closes", "+2h", "--offer", "adult=3000",
-              "--offer", "child=1200", "--offer", "programme=500", "--pending-payment-timeout", "3d")
+              "--offer", "child=1200", "--offer", "programme=500,max=4", "--pending-payment-timeout", "3d")
         resize(driver, 1440, "light")
         driver.get(c.stage.url("admin") + "/dashboard")
         eventually(driver, lambda: driver.find_element(By.CSS_SELECTOR, ".key input").is_displayed(), "no key is asked for")
@@ -116,6 +199,9 @@ def main(build):
         check_payment_under_way(driver, c)
         check_paid_orders(driver, c)
         check_log(driver, "DOM] Password forms")
+        check_refunds(driver, c)
+        check_restock(driver, c)
+        check_log(driver, "status of 501")
     print("ok")
 
 

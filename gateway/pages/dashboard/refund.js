@@ -1,0 +1,89 @@
+/* Refund and restock: asks for the units and the money, then confirms what happens to both. */
+import { ask } from "./api.js"
+import { articleOf, heldLines, unitsOf } from "./exchange.js"
+import { $, decimalsOf, list, make, put } from "./parts.js"
+import { change, confirm, tell } from "./question.js"
+
+/* The units that left the stock with the order's last refund. */
+export const restockableLines = order => order.lines.filter(line => line.restockable > 0).map(line => ({ sku: line.sku, quantity: line.restockable }))
+
+const articlesOf = (lines, sale) => list(lines.map(line => articleOf(line, sale)))
+
+/* Minor units of a text such as "12.5" or "12,50". NaN if it is no amount, and undefined if it is empty. */
+function parseAmount(text, decimals) {
+    if (text.trim() === "") return undefined
+    const [, whole, fraction = ""] = /^\s*(\d+)(?:[.,](\d+))?\s*$/.exec(text) ?? []
+    return whole === undefined || fraction.length > decimals ? NaN : Number(whole + fraction.padEnd(decimals, "0"))
+}
+
+/* Gives {lines, amount}, or null after Go back. money: {left, decimals, sum}; without it, no amount is asked for. */
+async function choose(title, offered, sale, money) {
+    const d = $(".refund"), field = d.querySelector(".amount input")
+    const inputs = offered.map(line => make("input", { type: "number", required: true, min: 0, max: line.quantity, value: line.quantity }))
+    const chosenLines = () => offered.map((line, i) => ({ sku: line.sku, quantity: inputs[i].valueAsNumber })).filter(line => line.quantity > 0)
+    const chosenAmount = () => money && parseAmount(field.value, money.decimals)
+    function validate() {
+        const units = unitsOf(chosenLines()), amount = chosenAmount(), all = units === unitsOf(offered)
+        let problem = ""
+        if (Number.isNaN(amount)) problem = `Enter a number with at most ${money.decimals} decimal places.`
+        else if (amount > money?.left) problem = `At most ${money.sum(money.left)} can be refunded.`
+        else if (units === 0 && !amount && !(all && amount === undefined)) problem = money ? "Choose units, or enter an amount." : "Choose units."
+        field.setCustomValidity(money ? problem : "")
+        inputs[0]?.setCustomValidity(money ? "" : problem)
+        if (all) field.placeholder = money?.sum(money.left) ?? ""
+        else field.placeholder = units > 0 ? "Their price, less discounts" : ""
+    }
+    put(d.querySelector("h2"), title)
+    d.querySelector("p").replaceChildren(...offered.map((line, i) =>
+        make("label", {}, make("span", { textContent: `Units of ${articleOf({ sku: line.sku }, sale)} (up to ${line.quantity})` }), inputs[i])))
+    d.querySelector(".amount").hidden = !money
+    put(d.querySelector(".amount span"), money ? `Amount (optional, from 0 to ${money.sum(money.left)})` : "")
+    field.value = d.returnValue = ""
+    d.oninput = validate
+    validate()
+    d.querySelector("[type=button]").onclick = () => d.close() /* Enter in a field continues */
+    d.showModal()
+    await new Promise(done => d.addEventListener("close", done, { once: true }))
+    return d.returnValue ? { lines: chosenLines(), amount: chosenAmount() } : null
+}
+
+/* What a choice means: the request without `restock`, the amount if it is known, and the sentence for the question. */
+function plan({ lines, amount }, held, sale, { left, sum }) {
+    const all = unitsOf(lines) === unitsOf(held)
+    if (all && (amount ?? left) === left) return { body: {}, amount: left, text: `The order ends, and the buyer gets ${sum(left)} back.` }
+    if (lines.length === 0) {
+        const units = amount === left ? "The order ends, and its units do not go back on sale." : "The units do not change."
+        return { body: { amount }, amount, text: `The buyer gets ${sum(amount)} back. ${units}` }
+    }
+    let back = "their price back, less discounts"
+    if (amount !== undefined) back = `${amount > 0 ? sum(amount) : "no money"} back`
+    return { body: { lines, amount }, amount, text: `The buyer loses ${articlesOf(lines, sale)}, and gets ${back}.` }
+}
+
+/* Gives what was done, "" after Go back, or null if it was refused. After an exchange, the first order still has the payment. */
+export async function refund(order, name, sum, sale) {
+    const first = order.paid_with ? await ask(`/v1/orders/${order.paid_with}`).catch(() => null) : order
+    if (!first) return await tell("Nothing was changed", `Order ${order.paid_with}, which has the payment, cannot be read now. Try again.`) && ""
+    const money = { left: first.amount - first.refunded_amount, decimals: decimalsOf(order.currency, sale?.currency_decimals), sum }
+    const paid = order.status === "paid", held = paid ? heldLines(order) : []
+    const chosen = paid ? await choose(`Refund ${name}`, held, sale, money) : { lines: [] }
+    if (!chosen) return ""
+    const { body, amount, text } = plan(chosen, held, sale, money), units = unitsOf(chosen.lines)
+    const sentences = [text, amount !== 0 && "holdfast moves no money: refund it through your payment platform.", held.length === 0 && "The order holds no units."]
+    const label = `What becomes of the ${units === 1 ? "unit" : `${units} units`}?`
+    const answer = await confirm(`Refund ${name}?`, sentences.filter(Boolean).join(" "), amount === undefined ? "Refund" : `Refund ${sum(amount)}`,
+        units > 0 ? { label, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
+    const done = answer && await change(`/v1/orders/${order.order_id}/refund`, { ...body, restock: answer === "yes" })
+    return done && `${name} is ${done.status === "refunded" ? "refunded" : "partly refunded"}. `
+        + (done.refunded_now > 0 ? `Now refund ${sum(done.refunded_now)} through your payment platform.` : "No money goes back.")
+}
+
+/* The same for an order whose money has already gone back, for example at the payment platform. */
+export async function restock(order, name, sale) {
+    const chosen = await choose(`Restock ${name}`, restockableLines(order), sale)
+    if (!chosen) return ""
+    const articles = articlesOf(chosen.lines, sale)
+    const sure = await confirm(`Restock ${name}?`, `This puts ${articles} back on sale immediately. No money goes back.`, "Restock")
+    const done = sure && await change(`/v1/orders/${order.order_id}/refund`, { lines: chosen.lines, amount: 0, restock: true })
+    return done && `Back on sale: ${articles}.`
+}
