@@ -1,9 +1,11 @@
 // Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
 import assert from "node:assert/strict"
-import { after, describe, test } from "node:test"
+import { after, before, describe, test } from "node:test"
 import type Stripe from "stripe"
 import { type Payment, type Purchase, Shop } from "./support/index.js"
-import { alertsOf, assertOutcome, beforeExpiry, cancel, holdOf, type Outcome, recordRefund } from "./support/purchases.js"
+import {
+    alertsOf, assertOutcome, beforeExpiry, cancel, holdOf, type Outcome, recordRefund, warehouseRows,
+} from "./support/purchases.js"
 
 const shop = await Shop.start({ config: { stripe: { promotion_codes: true } } })
 after(() => shop.stop())
@@ -310,14 +312,64 @@ describe("money that goes back", { concurrency: true }, () => {
     })
 })
 
+describe("from data format 6 on, a refund that states units and money", { concurrency: true }, () => {
+    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes"))
+
+    async function takeBack(order: string, size: string, amount: number): Promise<void> {
+        await recordRefund(shop, order, { lines: [{ sku: `${sale}-${size}`, quantity: 1 }], amount, restock: true })
+    }
+    const toShip = async (paid: Paid) => (await warehouseRows(shop, paid)).map(row => row.sku)
+
+    test("is executed with its amount, and the kept fee can follow", async () => {
+        const paid = await buy()
+        await takeBack(paid.order, "42", 11_700)
+        await assertOutcome(shop, paid, afterRefunds(11_700))
+        assert.match(shop.mail.to(paid.email, "refunded")[0]!.text, /117\.00/)
+        assert.deepEqual(await toShip(paid), [])
+        await refund(paid)
+        await assertOutcome(shop, paid, afterRefunds(11_700, 300))
+    })
+
+    test("moves no money and sends no mail if the amount is 0", async () => {
+        const paid = await buy({ 42: 1, sandal: 1 })
+        await takeBack(paid.order, "sandal", 0)
+        await assertOutcome(shop, paid, { ...afterRefunds(), kept: 21_000 })
+        assert.deepEqual(await toShip(paid), [`${sale}-42`])
+    })
+
+    test("takes the money from the first order after an exchange", async () => {
+        const paid = await buy(), lines = [{ sku: `${sale}-43`, quantity: 1 }]
+        const { order_id } = await shop.admin.call("exchangeOrder", { path: { order: paid.order }, body: { lines } })
+        await takeBack(order_id, "43", 5000)
+        await assertOutcome(shop, paid, afterRefunds(5000))
+        assert.deepEqual(await toShip({ ...paid, order: order_id }), [])
+    })
+
+    test("restocks after refunds at Stripe, and returns no money twice", async () => {
+        const paid = await buy({ 42: 1, 43: 1, sandal: 1 })
+        paid.payment.refund(9000)
+        await shop.idle()
+        await takeBack(paid.order, "sandal", 0)
+        await assertOutcome(shop, paid, { ...afterRefunds(9000), kept: 24_000 })
+        assert.deepEqual(await toShip(paid), [`${sale}-42`, `${sale}-43`])
+        paid.payment.refund()
+        await shop.idle()
+        for (const size of ["42", "43"]) {
+            await takeBack(paid.order, size, 0)
+            await assertOutcome(shop, paid, { ...afterRefunds(9000, 24_000), kept: 0 })
+        }
+        assert.deepEqual(await toShip(paid), [])
+    })
+})
+
 test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced({ EUR: paidOtherwise }))
 
 test("holdfast's events, delivered once more, move no money and send no mail", async () => {
     const effects = () => [shop.stripe.payments.balance(), shop.mail.inbox.length]
-    const before = effects()
+    const earlier = effects()
     await shop.cluster.ctl("outbox", "replay", shop.name, "--from", "1", "--confirm", shop.name)
     shop.stripe.forgetIdempotencyKeys()
     shop.stripe.webhooks.send(shop.stripe.webhooks.history)
     await shop.assertBalanced({ EUR: paidOtherwise })
-    assert.deepEqual(effects(), before)
+    assert.deepEqual(effects(), earlier)
 })

@@ -46,11 +46,15 @@ export async function cancel(shop: Shop, order: string): Promise<void> {
     await shop.admin.call("cancelOrder", { path: { order }, body: {} })
 }
 
-/** The order's `hold` in the warehouse list, or undefined if it is not listed. */
-export async function holdOf(shop: Shop, { buyer, order }: Purchase): Promise<string | undefined> {
+export async function warehouseRows(shop: Shop, { buyer, order }: Purchase): Promise<Record<string, string>[]> {
     const { status, stdout, stderr } = await shop.service.run("warehouse", buyer.sale)
     assert.equal(status, 0, stderr)
-    return parse<Record<string, string>>(stdout, { columns: true, bom: true }).find(row => row.order_id === order)?.hold
+    return parse<Record<string, string>>(stdout, { columns: true, bom: true }).filter(row => row.order_id === order)
+}
+
+/** The order's `hold` in the warehouse list, or undefined if it is not listed. */
+export async function holdOf(shop: Shop, purchase: Purchase): Promise<string | undefined> {
+    return (await warehouseRows(shop, purchase))[0]?.hold
 }
 
 /** Does `act` when the service is about to expire the buyer's session, and makes the service wait for it. */
