@@ -45,6 +45,9 @@ int engine_load_finish(struct engine *e, uint64_t index, uint64_t digest);
 int engine_load_check(struct engine *e, uint64_t index, uint64_t digest);
 void engine_load_index(struct engine *e, unsigned part);
 
+/* Only a restore skips so many log indexes between two batches. */
+#define RESTORE_GAP_MIN (1ull << 32)
+
 /* Makes a loaded state that of another cluster (a restored backup, docs/internals/adr/0013): its cluster id
  * is this one from now on, it is on hold (engine_is_on_hold), and the next lease tokens are larger by
  * at least `tokens` than they would be, so that none is given twice. They are also larger than those of every cluster with a

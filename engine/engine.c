@@ -10,6 +10,7 @@
 
 #include "base/pages.h"
 #include "engine/audit_log.h"
+#include "engine/checkpoint.h"
 #include "engine/cluster/database.h"
 #include "engine/cluster/format.h"
 #include "engine/cluster/limits.h"
@@ -19,6 +20,7 @@
 #include "engine/lease.h"
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/idempotency.h"
+#include "engine/orders/order_archive.h"
 #include "engine/orders/order_exchange.h"
 #include "engine/orders/order_place.h"
 #include "engine/orders/order_recall.h"
@@ -515,6 +517,9 @@ void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t si
     CHECK(index > e->root->index);
     CHECK(b.leader_time_ms >= 0 && b.leader_time_ms <= TIME_MS_MAX);
     table_edit(&e->tables.table[TABLE_ROOT], 0); /* e->root may be written until the end */
+    if (index - e->root->index >= RESTORE_GAP_MIN && format_in_force(e, 6)) {
+        orders_note_restore(e, index);
+    }
     e->root->index = index;
     if (b.leader_time_ms > e->root->time_ms) {
         e->root->time_ms = b.leader_time_ms;

@@ -8,6 +8,7 @@
 
 #include "base/str.h"
 #include "engine/state/event_kind.h"
+#include "proto/command/reply.h"
 #include "proto/record/views.h"
 
 struct engine;
@@ -191,9 +192,10 @@ struct event_view {
     /* kinds 2, 5, 9, 12: id of the platform's event, if it is not that of the payment; 13: who
      * returned it */
     struct str note;
-    struct str unreadable;  /* kinds 9, 12, 13: what the platform wrote and nobody can read */
-    uint64_t payment_order; /* kinds 12, 13, 19: the order that the platform named; 0: none */
-    uint64_t reported;      /* kinds 13, 19: sequence of the event that told of the payment */
+    struct str unreadable;      /* kinds 9, 12, 13: what the platform wrote and nobody can read */
+    enum payment_review review; /* kinds 9, 12, 13, 19 */
+    uint64_t payment_order;     /* kinds 12, 13, 19: the order that the platform named; 0: none */
+    uint64_t reported;          /* kinds 13, 19: sequence of the event that told of the payment */
 };
 
 /* Not yet acknowledged by every shard they concern: [first, next). */

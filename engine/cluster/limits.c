@@ -60,6 +60,10 @@ static void lengthen_rings(struct engine *e, const struct root *before)
     struct scalars *s = scalars_edit(e, 0);
     s->refund_notes = ring_lengthen(e, TABLE_REFUND_NOTE, s->refund_notes, REFUND_NOTES(before),
                                     REFUND_NOTES(now));
+    if (format_in_force(e, 6)) {
+        ring_lengthen(e, TABLE_REFUND_CLAIM, s->refund_totals, REFUND_TOTALS(before),
+                      REFUND_TOTALS(now));
+    }
     s->refund_totals = ring_lengthen(e, TABLE_REFUND_TOTAL, s->refund_totals, REFUND_TOTALS(before),
                                      REFUND_TOTALS(now));
     map_clear(&e->refund_notes);

@@ -9,6 +9,13 @@ void recall_note_left(struct engine *e, uint64_t id)
     recall_note_edit(e, note_slot(id))->left_index = e->root->index;
 }
 
+void orders_note_restore(struct engine *e, uint64_t index)
+{
+    struct scalars *s = scalars_edit(e, 0);
+    s->lost_after = s->lost_before != 0 ? s->lost_after : e->root->index;
+    s->lost_before = index;
+}
+
 /* An order leaves memory only after its events have left the queue: as long as it has all events
  * there ever were, every order is in memory. */
 static bool may_be_archived(const struct engine *e, uint64_t id)

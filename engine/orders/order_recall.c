@@ -79,6 +79,14 @@ static bool is_exchange_consistent(const struct engine *e, const struct order_vi
     return true;
 }
 
+/* An order has a successor only if it was cancelled for it, or exchanged. */
+static bool is_successor_consistent(const struct engine *e, const struct order_view *q)
+{
+    bool can_have_one =
+        q->status == ORDER_CANCELLED || q->status == ORDER_PAID || q->status == ORDER_REFUNDED;
+    return q->replaced_by == 0 || can_have_one || !format_in_force(e, 6);
+}
+
 static void write_refunded(struct engine *e, const struct order_view *q, uint32_t slot)
 {
     uint32_t refunded[ORDER_LINES_MAX];
@@ -183,8 +191,13 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
         return RESULT_OK;
     }
     uint32_t sale = sale_find(e, q->sale);
-    if (sale == 0 || !resolve_lines(e, q, lines) || !is_exchange_consistent(e, q)) {
+    if (sale == 0 || !resolve_lines(e, q, lines) || !is_exchange_consistent(e, q) ||
+        !is_successor_consistent(e, q)) {
         return RESULT_INVALID;
+    }
+    enum result refusal = payment_check_recall(e, q);
+    if (refusal != RESULT_OK) {
+        return refusal;
     }
     uint64_t user_hash = hash_str(&e->secret, q->user);
     uint32_t user = user_find(e, q->user, user_hash);

@@ -17,6 +17,9 @@
  * as returned, and the payment is judged anew. So is one that came too late, when its report comes
  * again with another time at which it was sent; and, since format 5, one whose amount was wrong and is right now.
  *
+ * Since format 6 a listed payment has a reason for review (enum payment_review) if it may have paid its order after all, because
+ * the order, or the ID of the order's payment, is gone.
+ *
  * Under format 1 there is no list, no payment without an order, and no correction: events are all
  * that tells of money to return. */
 #include "engine/payments/payment.h"
@@ -28,6 +31,7 @@
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
+#include "engine/payments/payment_progress.h"
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/denial.h"
@@ -37,14 +41,13 @@
 #include "proto/record/shard.h"
 
 /* What a payment's event tells besides the order. */
-static void describe_event(struct engine *e, struct event *v, const struct command *c,
-                           enum result refusal)
+static void describe_event(struct engine *e, struct event *v, const struct command *c, uint8_t why)
 {
     v->amount = c->payment.amount;
     memset(v->currency, 0, sizeof v->currency);
     memcpy(v->currency, c->payment.currency, CURRENCY_SIZE);
     v->text = text_put(e, c->key);
-    v->result = (uint8_t)refusal;
+    v->result = why;
     if (c->payment.paid_ms != 0 || c->payment.event.len > 0 || c->payment.unreadable.len > 0) {
         struct event_payment *more = event_payment_edit(e, event_newest(e));
         more->paid_ms = c->payment.paid_ms;
@@ -57,7 +60,7 @@ static void describe_event(struct engine *e, struct event *v, const struct comma
 static void payment_event(struct engine *e, enum event_kind kind, uint32_t slot,
                           const struct command *c, enum result refusal)
 {
-    describe_event(e, event_add_order(e, kind, slot), c, refusal);
+    describe_event(e, event_add_order(e, kind, slot), c, returnable_why(e, slot, c, refusal));
 }
 
 /* Platforms tell times in whole seconds, by clocks of their own: as with signatures. */
@@ -160,9 +163,10 @@ static void list_unmatched(struct engine *e, const struct intent *in, int64_t re
 {
     const struct command *c = &in->command;
     struct event *v = event_add(e, EVENT_PAYMENT_UNMATCHED, shard_of_user(c->key, e->root->shards));
-    describe_event(e, v, c, RESULT_NOT_FOUND);
+    uint8_t why = returnable_why(e, 0, c, RESULT_NOT_FOUND);
+    describe_event(e, v, c, why);
     event_payment_edit(e, event_newest(e))->order = c->payment.order;
-    returnable_add(e, in, RESULT_NOT_FOUND, refunded);
+    returnable_add(e, in, why, refunded);
 }
 
 static enum result refuse_unknown(struct engine *e, const struct intent *in, uint32_t corrected,
@@ -269,12 +273,12 @@ static enum result pay_reply(const struct engine *e, uint32_t slot, enum result 
     return result;
 }
 
-enum result order_pay(struct engine *e, const struct intent *in, struct reply *r)
+/* listed: the record of this payment; 0: none. */
+static enum result pay(struct engine *e, const struct intent *in, uint32_t listed, struct reply *r)
 {
     const struct command *c = &in->command;
     r->flags |= payment_flags(e, in);
     uint32_t slot = c->payment.order != 0 ? order_settle(e, c->payment.order) : 0;
-    uint32_t listed = is_listed(e) ? record_find(e, in->key) : 0;
     bool spent = is_spent(e, listed);
     bool corrected = payment_is_corrected(e, in);
     bool anew = corrected && returnable_at(e, listed)->result == RESULT_OK; /* it was late */
@@ -296,7 +300,7 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
     }
     int64_t refunded = payment_refunded_before(e, in);
     if (again) {
-        return pay_reply(e, slot, (enum result)returnable_at(e, listed)->result, r);
+        return pay_reply(e, slot, returnable_result(returnable_at(e, listed)->result), r);
     }
     if (!anew && is_paid_by(e, slot, in)) { /* the platform may tell of refunds without the order */
         enum result result = refunded == 0          ? RESULT_OK
@@ -325,7 +329,7 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         settle(e, slot, in, j);
     }
     if (to_return) {
-        returnable_add(e, in, j.result, refunded);
+        returnable_add(e, in, returnable_why(e, slot, c, j.result), refunded);
         r->flags |= payment_flags(e, in);
     }
     if (refunded > 0 && j.result == RESULT_OK) {
@@ -335,4 +339,23 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         r->detail = MISMATCH_OUTDATED;
     }
     return pay_reply(e, slot, j.result, r);
+}
+
+enum result order_pay(struct engine *e, const struct intent *in, struct reply *r)
+{
+    const struct command *c = &in->command;
+    uint32_t listed = is_listed(e) ? record_find(e, in->key) : 0;
+    uint64_t first_order = listed != 0 ? returnable_at(e, listed)->order : 0;
+    enum result result = pay(e, in, listed, r);
+    if ((result == RESULT_OK && listed == 0) || !format_in_force(e, 6) ||
+        result_is_try_again(result) || result == RESULT_IDEMPOTENCY_KEY_REUSED) {
+        return result;
+    }
+    uint8_t why = returnable_at(e, returnable_find(e, in->key))->result;
+    r->flags |= (uint8_t)(returnable_review(why) << REPLY_REVIEW_SHIFT);
+    payment_end_hold(e, first_order, c->key);
+    if (payment_end_hold(e, c->payment.order, c->key)) {
+        r->order_status = order_at(e, order_find(e, c->payment.order))->status;
+    }
+    return result;
 }

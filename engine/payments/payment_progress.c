@@ -7,14 +7,21 @@
  * expires when the hold ends, so nobody keeps units by starting one payment after another.
  *
  * Platforms repeat events and send them in any order. The order therefore remembers its newest payments and which of them
- * failed: a payment that has failed is never under way again. */
+ * failed: a payment that has failed is never under way again.
+ *
+ * A payment that was rejected keeps the hold, because its report can be corrected. Since format 6 it counts as failed once its
+ * money is gone: it was returned, or it pays another order. */
 #include "engine/payments/payment_progress.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
+#include "engine/payments/payment_refund.h"
+#include "engine/payments/returnable.h"
+#include "engine/state/derived.h"
 
 #define KNOWN  2u /* in the hash of a payment's id, so that none is 0 */
 #define FAILED 1u
@@ -82,6 +89,45 @@ static void end_hold(struct engine *e, uint32_t slot, const struct command *c)
     }
 }
 
+static uint32_t hash_payment(const struct engine *e, struct str id)
+{
+    return (uint32_t)hash_str(&e->secret, id) << 2 | KNOWN;
+}
+
+/* The payment cannot pay the order any more. The platform may have refunded it without reporting its success first. */
+static bool is_gone(const struct engine *e, struct str id, const struct order *o)
+{
+    if (!format_in_force(e, 6)) {
+        return false;
+    }
+    struct hash128 key = payment_key(e, id);
+    uint32_t record = record_find(e, key);
+    if (record != 0) {
+        return returnable_at(e, record)->returned != 0;
+    }
+    const struct refund_note *n = refund_note_at(e, refund_note_find(e, key));
+    return n->amount >= o->amount && memcmp(n->currency, o->currency, CURRENCY_SIZE) == 0;
+}
+
+bool payment_end_hold(struct engine *e, uint64_t order, struct str id)
+{
+    static const struct command nobody = {.scope = {"", 0}};
+    uint32_t slot = order != 0 ? order_find(e, order) : 0;
+    const struct order *o = order_at(e, slot);
+    /* The event uses the margin that the queue keeps for payments. */
+    if (slot == 0 || !order_has_payment_pending(o) || o->pay_by_ms <= e->root->time_ms ||
+        !is_gone(e, id, o) || event_room(e) < 1) {
+        return false;
+    }
+    struct order_hold *h = order_hold_edit(e, slot);
+    note_payment(h, hash_payment(e, id) | FAILED);
+    if (has_payment_under_way(h)) {
+        return false;
+    }
+    end_hold(e, slot, &nobody);
+    return true;
+}
+
 enum result payment_progress(struct engine *e, const struct command *c, struct reply *r)
 {
     if (!format_in_force(e, 5)) {
@@ -104,8 +150,8 @@ enum result payment_progress(struct engine *e, const struct command *c, struct r
         return RESULT_ORDER_NOT_PAYABLE;
     }
     struct order_hold next = *order_hold_at(e, slot);
-    uint32_t payment = (uint32_t)hash_str(&e->secret, c->payment_progress.payment) << 2 | KNOWN;
-    note_payment(&next, payment | (c->payment_progress.failed ? FAILED : 0));
+    bool failed = c->payment_progress.failed || is_gone(e, c->payment_progress.payment, o);
+    note_payment(&next, hash_payment(e, c->payment_progress.payment) | (failed ? FAILED : 0));
     bool holds = has_payment_under_way(&next);
     if (holds != held && !event_room_for(e, 1)) {
         return RESULT_BACKLOG_FULL;

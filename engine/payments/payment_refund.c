@@ -27,6 +27,7 @@
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
+#include "engine/payments/payment_progress.h"
 #include "engine/payments/returnable.h"
 #include "engine/state/derived.h"
 
@@ -246,6 +247,7 @@ enum result payment_returned(struct engine *e, const struct command *c, struct r
         r->order_status = ORDER_REFUNDED;
     }
     returnable_settle(e, slot, c->payment_returned.by, p->amount);
+    payment_end_hold(e, p->order, id);
     return RESULT_OK;
 }
 

@@ -10,6 +10,10 @@
  *
  * What somebody returned another way stays returned: then the payment has given back more than the platform says.
  *
+ * A refund that the shop has recorded is the buyer's claim until the platform executes it. A higher total executes it, unless that
+ * total is a dispute: it exceeds what was recorded, or its reason is "chargeback". Since format 6 the claim is kept beside such a
+ * total, and is still recorded when the dispute is won.
+ *
  * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
  * payment that is not among them changes nothing, like one without a time: the shop may have recorded
  * refunds that the platform does not know. */
@@ -19,6 +23,7 @@
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
+#include "engine/payments/payment_progress.h"
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/returnable.h"
 
@@ -30,7 +35,7 @@ uint32_t refund_total_find(const struct engine *e, struct hash128 key)
 }
 
 /* Puts it in the place of the payment's last one, a free one, or that of the oldest. */
-static void total_put(struct engine *e, const struct refund_total *t)
+static void total_put(struct engine *e, const struct refund_total *t, int64_t claim)
 {
     uint32_t slot = refund_total_find(e, t->key);
     if (slot == 0) {
@@ -39,6 +44,15 @@ static void total_put(struct engine *e, const struct refund_total *t)
         map_insert(&e->refund_totals, t->key.low, slot);
     }
     *refund_total_edit(e, slot) = *t;
+    if (refund_claim_at(e, slot)->amount != claim) {
+        refund_claim_edit(e, slot)->amount = claim;
+    }
+}
+
+static int64_t claim_of(const struct engine *e, const struct command *c)
+{
+    uint32_t total = refund_total_find(e, payment_key(e, c->payment_refunded.payment));
+    return refund_claim_at(e, total)->amount;
 }
 
 /* What a total comes to for money of which `before` does not count. */
@@ -66,9 +80,9 @@ static enum result regain_of_order(struct engine *e, const struct command *c, ui
 {
     const struct order *o = order_at(e, slot);
     int64_t refunded = refunded_of(e, slot);
-    int64_t again =
-        part_of(was, before, o->amount) - part_of(c->payment_refunded.amount, before, o->amount);
-    again = again < refunded ? again : refunded;
+    int64_t stays = part_of(c->payment_refunded.amount, before, o->amount);
+    stays = stays > claim_of(e, c) ? stays : claim_of(e, c);
+    int64_t again = part_of(part_of(was, before, o->amount), stays, refunded);
     if (memcmp(o->currency, c->payment_refunded.currency, CURRENCY_SIZE) != 0) {
         order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
@@ -187,6 +201,35 @@ static void lower_note(struct engine *e, struct hash128 key, int64_t total)
     }
 }
 
+/* The buyer's claim once the total of c has replaced *t. It must be called before the order changes. */
+static int64_t next_claim(struct engine *e, const struct command *c, const struct refund_total *t)
+{
+    struct refunded_money money;
+    struct reply unused = e->blank;
+    int64_t claim = claim_of(e, c), was = known_total(t, t->amount);
+    enum order_status status = c->payment_refunded.amount < was ? ORDER_REFUNDED : ORDER_PAID;
+    (void)payment_find_refunded(e, c, status, &money, &unused);
+    uint32_t slot = money.anew != 0 ? money.anew : money.order;
+    if (slot == 0) {
+        return claim;
+    }
+    int64_t before = money.anew != 0 ? money.before : 0;
+    int64_t reported = part_of(was, before, order_at(e, slot)->amount);
+    int64_t total = part_of(c->payment_refunded.amount, before, order_at(e, slot)->amount);
+    if (total < reported) {
+        return total > claim ? claim : 0; /* the dispute is over when only the claim is left */
+    }
+    int64_t recorded = refunded_of(e, slot);
+    bool is_dispute =
+        total > recorded || str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
+    if (total == reported || recorded <= reported || !is_dispute) {
+        return claim;
+    }
+    /* What a dispute has taken already is not the shop's refund. */
+    int64_t disputed = claim > 0 && claim < reported ? reported - claim : 0;
+    return recorded - disputed;
+}
+
 enum result payment_refund_dated(struct engine *e, const struct command *c, struct reply *r)
 {
     struct hash128 key = payment_key(e, c->payment_refunded.payment);
@@ -198,11 +241,12 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
         total = t.amount;
     }
     now.payment_refunded.amount = known_total(&t, total);
+    int64_t claim = as_of_ms != 0 && format_in_force(e, 6) ? next_claim(e, &now, &t) : 0;
     bool lower = as_of_ms != 0 && total < t.amount;
     enum result result = lower ? regain(e, &now, &t, r) : payment_refund_total(e, &now, r);
     if (as_of_ms != 0 && counts && (result == RESULT_OK || result == RESULT_NOT_FOUND)) {
         t = (struct refund_total){key, total, as_of_ms, t.beside};
-        total_put(e, &t);
+        total_put(e, &t, claim);
         lower_note(e, key, total);
     }
     return result;
@@ -213,5 +257,10 @@ enum result payment_refund(struct engine *e, const struct command *c, struct rep
     if (!format_in_force(e, 2)) {
         return RESULT_INVALID;
     }
-    return format_in_force(e, 3) ? payment_refund_dated(e, c, r) : payment_refund_total(e, c, r);
+    enum result result =
+        format_in_force(e, 3) ? payment_refund_dated(e, c, r) : payment_refund_total(e, c, r);
+    if (!result_is_try_again(result)) {
+        payment_end_hold(e, c->payment_refunded.order, c->payment_refunded.payment);
+    }
+    return result;
 }

@@ -10,6 +10,8 @@
 #include "engine/orders/order_settle.h"
 #include "engine/payments/hand_over.h"
 #include "engine/payments/payment_part.h"
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
 
 struct hash128 payment_key(const struct engine *e, struct str id)
 {
@@ -56,7 +58,36 @@ void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t t
     due_heap_put(&e->returned, slot, (int64_t)p->returned);
 }
 
-void returnable_add(struct engine *e, const struct intent *in, enum result why, int64_t refunded)
+static enum payment_review find_review(const struct engine *e, uint32_t order,
+                                       const struct command *c)
+{
+    uint64_t id = c->payment.order;
+    if (order != 0) {
+        uint8_t status = order_at(e, order)->status;
+        struct hash128 key = key_of_order(e, order);
+        bool has_money =
+            status == ORDER_PAID || status == ORDER_REFUND_DUE || status == ORDER_REFUNDED;
+        bool unknown = has_money && (key.low | key.high) == 0 &&
+                       order_id_index(id) < format_2_since(e) && payment_fits(e, order, c);
+        return unknown ? REVIEW_PAYMENT_UNKNOWN : REVIEW_NONE;
+    }
+    if (engine_may_have_lost(e, id)) {
+        return REVIEW_ORDER_LOST;
+    }
+    bool deleted = id != 0 && (engine_may_have_forgotten(e, id) || engine_may_have_pruned(e, id));
+    return deleted ? REVIEW_ORDER_DELETED : REVIEW_NONE;
+}
+
+uint8_t returnable_why(const struct engine *e, uint32_t order, const struct command *c,
+                       enum result result)
+{
+    bool can_doubt = result == RESULT_NOT_FOUND || result == RESULT_ORDER_NOT_PAYABLE;
+    enum payment_review review =
+        can_doubt && format_in_force(e, 6) ? find_review(e, order, c) : REVIEW_NONE;
+    return review != REVIEW_NONE ? (uint8_t)(RETURNABLE_REVIEW + review) : (uint8_t)result;
+}
+
+void returnable_add(struct engine *e, const struct intent *in, uint8_t why, int64_t refunded)
 {
     const struct command *c = &in->command;
     if (slab_full(e, TABLE_RETURNABLE)) {
@@ -72,7 +103,7 @@ void returnable_add(struct engine *e, const struct intent *in, enum result why, 
     p->paid_ms = c->payment.paid_ms;
     memcpy(p->currency, c->payment.currency, CURRENCY_SIZE);
     p->shard = event_at(e, event_newest(e))->shard;
-    p->result = (uint8_t)why;
+    p->result = why;
     p->unreadable = payment_note_put(e, c->payment.unreadable);
     p->id_size = (uint8_t)c->key.len;
     memcpy(p->id, c->key.ptr, c->key.len);
@@ -102,8 +133,45 @@ uint64_t payment_corrected_order(const struct engine *e, struct hash128 key)
     return is_spent(e, slot) ? returnable_at(e, slot)->order : 0;
 }
 
+/* The payment is to be returned, and was reported for this order. */
+static uint32_t find_listed_for(const struct engine *e, struct str id, uint64_t order)
+{
+    uint32_t slot = returnable_find(e, payment_key(e, id));
+    return slot != 0 && returnable_at(e, slot)->order == order ? slot : 0;
+}
+
+/* The payment that paid an order under format 1 was reported again, and listed because the order had no payment ID. */
+static bool is_listed_by_mistake(const struct engine *e, uint32_t listed, enum order_status status)
+{
+    return listed != 0 && returnable_at(e, listed)->result != RESULT_OK &&
+           (status == ORDER_PAID || status == ORDER_REFUNDED) && format_in_force(e, 6);
+}
+
+enum result payment_check_recall(const struct engine *e, const struct order_view *row)
+{
+    if (row->payment.len == 0 || !format_in_force(e, 6)) {
+        return RESULT_OK;
+    }
+    uint32_t listed = find_listed_for(e, row->payment, row->id);
+    if (is_listed_by_mistake(e, listed, row->status)) {
+        return event_room(e) >= 1 ? RESULT_OK : RESULT_BACKLOG_FULL;
+    }
+    bool is_older_than_list = order_id_index(row->id) < format_2_since(e);
+    bool agrees = row->status == ORDER_REFUND_DUE ? listed != 0 || is_older_than_list
+                                                  : listed == 0 || row->status == ORDER_REFUNDED;
+    return agrees ? RESULT_OK : RESULT_INVALID;
+}
+
 void payment_recalled(struct engine *e, uint32_t order, struct str id)
 {
+    const struct order *o = order_at(e, order);
+    uint32_t listed = find_listed_for(e, id, o->id);
+    if (is_listed_by_mistake(e, listed, (enum order_status)o->status)) {
+        if (returnable_at(e, listed)->refunded > 0) {
+            return; /* only the list knows that a part went back, so a person settles it */
+        }
+        returnable_correct(e, listed, o->id);
+    }
     order_payment_edit(e, order)->key = payment_key(e, id);
 }
 

@@ -9,10 +9,28 @@ static inline bool command_reports_payment(const struct command *c)
     return c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
 }
 
-/* Why a payment is to be returned: "LATE", or a refusal's code. */
-static inline struct str returnable_reason(uint8_t result)
+_Static_assert(RESULT_MAX < RETURNABLE_REVIEW, "one byte holds either");
+
+/* The next three functions read returnable.result, and event.result of an event about such a payment. */
+static inline enum payment_review returnable_review(uint8_t why)
 {
-    return result == RESULT_OK ? STR_LITERAL("LATE") : str_from(result_code((enum result)result));
+    bool has_review = why > RETURNABLE_REVIEW && why != RETURNABLE_SPENT;
+    return has_review ? (enum payment_review)(why - RETURNABLE_REVIEW) : REVIEW_NONE;
+}
+
+static inline enum result returnable_result(uint8_t why)
+{
+    enum payment_review review = returnable_review(why);
+    if (review == REVIEW_NONE) {
+        return (enum result)why;
+    }
+    return review == REVIEW_PAYMENT_UNKNOWN ? RESULT_ORDER_NOT_PAYABLE : RESULT_NOT_FOUND;
+}
+
+/* "LATE", or a refusal's code. */
+static inline struct str returnable_reason(uint8_t why)
+{
+    return why == RESULT_OK ? STR_LITERAL("LATE") : str_from(result_code(returnable_result(why)));
 }
 
 static inline bool is_listed(const struct engine *e)
@@ -60,14 +78,21 @@ void payment_refunded(struct engine *e, uint32_t returnable, struct str by);
 enum result payment_find_late(struct engine *e, const struct returnable *p, uint32_t *order,
                               struct reply *r);
 bool payment_list_is_full(const struct engine *e);
+/* Whether an order can come back with the payment that its row names: RESULT_OK, RESULT_BACKLOG_FULL, or RESULT_INVALID if
+ * the list contradicts the row. */
+enum result payment_check_recall(const struct engine *e, const struct order_view *row);
 /* An order that came back had this payment. */
 void payment_recalled(struct engine *e, uint32_t order, struct str id);
+/* What to store as the reason of a payment that gets this result: the result, or a reason for review in its place. order: 0 if
+ * there is none. */
+uint8_t returnable_why(const struct engine *e, uint32_t order, const struct command *c,
+                       enum result result);
 struct hash128 payment_key(const struct engine *e, struct str id);
 /* It leaves the list: one event. total: what went back of it. */
 void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t total);
 /* Lists the payment of this command, of which the newest event tells. What went back of it is
  * `refunded`: all of it, and it needs no attention any more. */
-void returnable_add(struct engine *e, const struct intent *in, enum result why, int64_t refunded);
+void returnable_add(struct engine *e, const struct intent *in, uint8_t why, int64_t refunded);
 /* The payment is reported anew: the first report is over, and what went back of it counts for the new one.
  * paid: the order that it pays now, or 0. */
 void returnable_correct(struct engine *e, uint32_t slot, uint64_t paid);

@@ -83,7 +83,9 @@ struct scalars {
     uint64_t event_oldest;  /* ring: kept from here on; see event_queue.c; since format 3 */
     uint64_t audit_entries; /* so many were made: see audit_log.c; since format 4 */
     uint64_t revoked;       /* so many credentials are; since format 4 */
-    uint64_t reserved[53];
+    /* Restores have lost log entries between these two, and none outside; since format 6. */
+    uint64_t lost_after, lost_before;
+    uint64_t reserved[51];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 
@@ -605,13 +607,15 @@ struct returnable {
     char currency[4];
     uint32_t link;
     uint16_t shard; /* of that event */
-    uint8_t result; /* why; RESULT_OK: it came too late; RETURNABLE_SPENT */
+    uint8_t result; /* why; RESULT_OK: it came too late; RETURNABLE_SPENT, RETURNABLE_REVIEW */
     uint8_t id_size;
     uint32_t unreadable; /* a payment_note, as of that event */
     char id[KEY_SIZE_MAX];
 };
 _Static_assert(sizeof(struct returnable) == 216, "no padding");
 #define RETURNABLE_SPENT UINT8_MAX /* a corrected report had it pay an order after all */
+/* Plus an enum payment_review, which implies the refusal. Also in event.result. Since format 6. */
+#define RETURNABLE_REVIEW 240
 
 /* What went back of a payment that is not known: see payment_refund.c. */
 struct refund_note {
@@ -631,6 +635,11 @@ struct refund_total {
 };
 _Static_assert(sizeof(struct refund_total) == 40, "no padding");
 #define REFUND_TOTALS(r) ((r)->orders_max < REFUND_TOTALS_MAX ? (r)->orders_max : REFUND_TOTALS_MAX)
+
+/* Of a total that is disputed, in the slot of its record: see payment_regain.c. Since format 6. */
+struct refund_claim {
+    int64_t amount; /* the shop's own refunds of the order, which were not all executed; 0: none */
+};
 
 #define RETURNS_LIMIT(r) ((r)->orders_max < RETURNS_MAX ? (r)->orders_max : RETURNS_MAX)
 /* With those that were returned: as many stay known, at least. */

@@ -85,6 +85,7 @@
     SIDE(57, SKU_KEPT,      sku_kept,      32, SKU, 6) \
     SIDE(58, ORDER_WRITTEN_OFF, order_written_off, 8, ORDER, 6) \
     SIDE(59, SALE_SUCCESSIONS, sale_successions, 64, SALE, 6) \
+    SIDE(60, REFUND_CLAIM,  refund_claim,  64, REFUND_TOTAL, 6) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

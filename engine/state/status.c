@@ -87,6 +87,13 @@ bool engine_may_have_pruned(const struct engine *e, uint64_t order)
            order_id_shard(order) < e->root->shards;
 }
 
+bool engine_may_have_lost(const struct engine *e, uint64_t order)
+{
+    uint64_t index = order_id_index(order);
+    return engine_initialized(e) && index > scalars_at(e, 0)->lost_after &&
+           index < scalars_at(e, 0)->lost_before && order_id_shard(order) < e->root->shards;
+}
+
 const uint8_t *engine_cluster_id(const struct engine *e)
 {
     return e->root->cluster_id;

@@ -30,6 +30,8 @@ bool engine_can_set_database(const struct engine *e, bool none);
 bool engine_may_have_forgotten(const struct engine *e, uint64_t order);
 /* An order that is not here is as old as orders that were pruned from PostgreSQL: it may have been one. */
 bool engine_may_have_pruned(const struct engine *e, uint64_t order);
+/* An order that is not here has an id from a time that a restore has lost. Restores are known since format 6. */
+bool engine_may_have_lost(const struct engine *e, uint64_t order);
 /* The state was restored from a backup (engine_rebase), and its time has not moved since. No rule of the state machine
  * depends on this: the leader acts on it (server/group/hold.h). */
 bool engine_is_on_hold(const struct engine *e);

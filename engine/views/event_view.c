@@ -131,6 +131,7 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
         const struct event_refund *part = event_refund_at(e, event_slot(e, sequence));
         out->payment = text_get(e, v->text);
         out->reason = returnable_reason(v->result);
+        out->review = returnable_review(v->result);
         out->refund.amount = part->amount;
         out->refund.total_amount = part->total_amount;
         return;
@@ -160,6 +161,7 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
     }
     if (out->kind == EVENT_PAYMENT_REJECTED) {
         out->reason = returnable_reason(v->result);
+        out->review = returnable_review(v->result);
     }
 }
 

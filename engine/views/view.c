@@ -232,6 +232,7 @@ static void view_return(const struct engine *e, uint32_t slot, struct return_vie
         .paid_ms = p->paid_ms,
         .refunded_amount = p->refunded,
         .unreadable = payment_note_get(e, p->unreadable),
+        .review = str_from(payment_review_code(returnable_review(p->result))),
     };
     memcpy(out->currency, p->currency, sizeof out->currency);
 }

@@ -217,13 +217,9 @@ void problem_send(struct exchange *x, enum problem p, const char *field, const c
     problem_end(x, &w, p);
 }
 
-void problem_send_forgotten(struct exchange *x, bool pruned)
+void problem_send_gone_order(struct exchange *x, const char *detail)
 {
-    const struct reply forgotten = {.result = RESULT_NOT_FOUND, .detail = SUBJECT_FORGOTTEN_ORDER};
-    struct json_writer w = problem_begin(x, PROBLEM_NOT_FOUND,
-                                         pruned ? "The order was not found. It may have existed, "
-                                                  "but orders of that age have been deleted."
-                                                : problem_says_of(&forgotten).detail);
+    struct json_writer w = problem_begin(x, PROBLEM_NOT_FOUND, detail);
     json_put(&w, "subject", text, STR_LITERAL("order"));
     problem_end(x, &w, PROBLEM_NOT_FOUND);
 }

@@ -21,9 +21,8 @@ void response_send_tagged(struct exchange *x, struct str tag);
 void problem_send(struct exchange *x, enum problem p, const char *field, const char *detail);
 /* 404 for a thing that does not exist: "sku", "order"; NULL: not named. */
 void problem_send_missing(struct exchange *x, const char *subject);
-/* An order that may have existed: the cluster has no database that would know, or orders of its time were
- * pruned. */
-void problem_send_forgotten(struct exchange *x, bool pruned);
+/* An order that is not found, but may have existed. */
+void problem_send_gone_order(struct exchange *x, const char *detail);
 void problem_send_fault(struct exchange *x, const struct json_fault *fault);
 /* Try-again problems, with Retry-After. */
 void problem_send_retry(struct exchange *x, enum problem p, const char *detail,

@@ -13,6 +13,31 @@ const char *reply_subject_name(uint32_t subject)
     return subject < ARRAY_COUNT(names) ? names[subject] : NULL;
 }
 
+#define CHECK_FIRST " Check your own records before you refund it."
+
+static const struct {
+    const char *code, *advice;
+} reviews[] = {
+    [REVIEW_NONE] = {"", ""},
+    [REVIEW_ORDER_LOST] = {"ORDER_LOST", "The order was probably lost in a restore, and this "
+                                         "payment may have paid it." CHECK_FIRST},
+    [REVIEW_ORDER_DELETED] = {"ORDER_DELETED", "Orders of that age have been deleted, and this "
+                                               "payment may have paid one." CHECK_FIRST},
+    [REVIEW_PAYMENT_UNKNOWN] = {"PAYMENT_UNKNOWN",
+                                "The order was paid under data format 1, which kept no payment "
+                                "IDs, so this may be the same payment." CHECK_FIRST},
+};
+
+const char *payment_review_code(enum payment_review review)
+{
+    return reviews[review].code;
+}
+
+const char *payment_review_advice(enum payment_review review)
+{
+    return reviews[review].advice;
+}
+
 void reply_encode(const struct reply *r, uint8_t out[static REPLY_SIZE])
 {
     memcpy(out, r, sizeof *r);

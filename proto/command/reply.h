@@ -60,6 +60,18 @@ enum has_parts_refusal { HAS_PARTS_NO_STOCK = 1, HAS_PARTS_NO_LINE = 2 };
  * decided, so they must not see its `available`, at no replay either. */
 #define REPLY_STOCK_HIDDEN     16u
 #define REPLY_AVAILABLE_HIDDEN 32u
+#define REPLY_REVIEW_SHIFT     6 /* the two highest bits are an enum payment_review */
+
+/* Why a payment on the list of payments to refund may have paid an order all the same, so that a person must check it before
+ * it is refunded. Since format 6. Storage values. */
+enum payment_review {
+    REVIEW_NONE = 0,
+    REVIEW_ORDER_LOST = 1,      /* in a restore */
+    REVIEW_ORDER_DELETED = 2,   /* it was pruned, or forgotten by a cluster without a database */
+    REVIEW_PAYMENT_UNKNOWN = 3, /* the order was paid under format 1, which kept no payment ID */
+};
+const char *payment_review_code(enum payment_review review);   /* "ORDER_LOST"; "" for none */
+const char *payment_review_advice(enum payment_review review); /* sentences; "" for none */
 
 /* The answer to one command. Fields that do not apply are zero. What an HTTP body is made of
  * (everything but index, time and the stock witness) is the same at every replay. */
@@ -94,6 +106,11 @@ struct reply {
      * SUBJECT_PAYMENT): what went back of its `amount`. */
     int64_t refunded_amount;
 };
+
+static inline enum payment_review reply_review(const struct reply *r)
+{
+    return (enum payment_review)(r->flags >> REPLY_REVIEW_SHIFT);
+}
 
 /* Encoded as it is in memory, little-endian, and with room for a field more. */
 #define REPLY_SIZE 144

@@ -47,6 +47,8 @@ REPLACED_BY = Field("replaced_by", "order_id", "r->token", about="the order that
 # The order of this user that waits for payment.
 UNPAID = (Field("order_id", "order_id", "r->order"), Field("pay_by", "date-time", "r->pay_by_ms", "r->order != 0"))
 PAYMENT_STATE = Field("payment_state", "string", about="when confirming a payment: to_return, returned or not_recorded")
+REVIEW_REASON = Field("review_reason", "string",
+                      about="when confirming a payment: why it may have paid the order; do not refund it automatically")
 RETRY = Field("retry_after_ms", "integer", "PROBLEM_RETRY_MS")
 RETRY_BY_HAND = Field("retry_after_ms", "integer")
 
@@ -87,7 +89,7 @@ REQUEST = (
     Problem("STALE_TIMESTAMP", 401, "The signed timestamp is too far from the current time"),
     Problem("FORBIDDEN", 403, "The caller does not have permission", Says("The order belongs to another user."), result=4),
     Problem("NOT_FOUND", 404, "The resource was not found", Says("The requested resource does not exist."), result=3,
-            fields=(Field("subject", "string", "reply_subject_name(r->detail)"), LINE, PAYMENT_STATE), cases={
+            fields=(Field("subject", "string", "reply_subject_name(r->detail)"), LINE, PAYMENT_STATE, REVIEW_REASON), cases={
                 "r->detail == SUBJECT_FORGOTTEN_ORDER":
                     Says("The order was not found, but it may have existed. This cluster has no database, and removes "
                          "finished orders from memory to make room for new ones."),
@@ -238,7 +240,7 @@ STATE = (
                     Says("The SKU has only {units} units, including those that are reserved or sold.",
                          ctl="holdfastctl sku get SKU")}, result=15),
     Problem("ORDER_NOT_PAYABLE", 409, "The order can no longer be paid", Says(ctl=SHOW_ORDER),
-            fields=(ORDER_STATUS, REPLACED_BY, PAYMENT_STATE), result=16),
+            fields=(ORDER_STATUS, REPLACED_BY, PAYMENT_STATE, REVIEW_REASON), result=16),
     Problem("AMOUNT_MISMATCH", 422, "The amount does not match the order",
             Says("", "`amount` and `currency` are what the order costs."), fields=(*MONEY, PAYMENT_STATE), result=17),
     Problem("ORDER_NOT_CANCELLABLE", 409, "The order can no longer be cancelled", Says(ctl=SHOW_ORDER),

@@ -276,6 +276,7 @@ static const struct record_field payment[] = {
     {PAYMENT("order_id", order, SHOW_ORDER | SHOW_FILLED)},
     {PAYMENT("received_at", received_ms, SHOW_TIME)},
     {PAYMENT("paid_at", paid_ms, SHOW_TIME | SHOW_FILLED)},
+    {PAYMENT("review_reason", review, SHOW_FILLED)},
     /* what nobody can read has none of them */
     {PAYMENT(NULL, amount, SHOW_PLAIN)},
     {PAYMENT(NULL, currency, SHOW_PLAIN)},

@@ -100,6 +100,7 @@ struct return_view {
     int64_t refunded_amount; /* of the amount: a part that went back already */
     char currency[4];
     struct str unreadable; /* what the platform wrote and nobody can read */
+    struct str review;     /* payment_review_code */
 };
 
 /* A credential that is refused. */

@@ -225,7 +225,7 @@ bool recalls_answered(struct recalls *r, struct submit_work *work)
         want(x); /* it came back and left once more since it was read */
     } else {
         r->figures.refused_total++;
-        if (reply.result != RESULT_CAPACITY) {
+        if (reply.result != RESULT_CAPACITY && reply.result != RESULT_BACKLOG_FULL) {
             report_unfit(x);
             reply.result = RESULT_ARCHIVED;
         }

@@ -116,6 +116,8 @@ static void keep_root(void *ctx, const struct engine_block *block)
     r->changed.data = r->root;
 }
 
+_Static_assert(RESTORE_INDEX_GAP >= RESTORE_GAP_MIN, "the engine recognizes a restore by its gap");
+
 uint64_t restore_first_index(const struct snapshot_header *h)
 {
     struct replica_position old;

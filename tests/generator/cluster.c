@@ -77,14 +77,18 @@ bool generator_recall(struct generator *g, uint64_t order, struct command *c)
     return o->status != ORDER_PENDING_PAYMENT;
 }
 
-/* The order's row was changed by hand. The engine accepts three such changes that engine_check then reports, and released formats
- * are final, so these are left out:
+/* The order's row was changed by hand. Formats before 6 accept three such changes that engine_check then reports, and
+ * released formats are final, so these are left out there:
  * - another status for an order that was replaced;
  * - a change to or from refund_due for an order with a payment;
  * - before format 5, a change to expired or cancelled for an order with a payment. */
 static void change_status(struct generator *g, struct order_view *o)
 {
     enum order_status status = (enum order_status)below(g, ORDER_REFUNDED + 1);
+    if (g->format >= 6) {
+        o->status = status;
+        return;
+    }
     if (o->replaced_by != 0 && status != ORDER_NONE) {
         return;
     }

@@ -1,6 +1,8 @@
 /* payments: what a payment platform reports: payments, their progress, refunds and disputes. */
 #include <string.h>
 
+#include "engine/checkpoint.h"
+#include "proto/record/order_id.h"
 #include "tests/generator/internal.h"
 
 static void use_payment_scope(struct generator *g, struct command *c)
@@ -12,9 +14,9 @@ static void use_payment_scope(struct generator *g, struct command *c)
 
 /* ---- payments ---- */
 
-/* Under format 1 the ID is one that later payments rarely repeat, because of a known fault. The engine does not remember which
- * payment paid an order under format 1. If that payment is reported again after the format was raised and the answer has expired,
- * it is listed as one to return. Once the order has been recalled, engine_check reports this.
+/* Under format 1 the ID is one that later payments rarely repeat, because of a known fault of formats 2 to 5. The engine
+ * does not remember which payment paid an order under format 1. If that payment is reported again after the answer has expired,
+ * it is listed as one to return. Once the order has been recalled, engine_check reports this. In format 6, repeat_payment does so.
  * The same happens if one ID is used in two scopes, which no gateway does. */
 void pay_order(struct generator *g, const struct order_view *o, struct command *c)
 {
@@ -66,6 +68,8 @@ static void make_report(struct generator *g, const struct order_view *o, struct 
 {
     if (one_in(g, 12)) {
         c->payment.order = below(g, 3);
+    } else if (g->index >= RESTORE_GAP_MIN && one_in(g, 6)) {
+        c->payment.order = order_id_make(RESTORE_GAP_MIN, 0, 0); /* it was lost */
     }
     if (one_in(g, 2)) {
         c->payment.paid_ms = some_time(g, -(int64_t)g->population.timeout_ms, 20);
@@ -87,8 +91,24 @@ static bool has_changed_extras(const struct order_view *o)
     return o->extras_version != 0;
 }
 
+/* The platform repeats the payment that an order has, under whichever format it paid. */
+static bool repeat_payment(struct generator *g, struct command *c)
+{
+    struct order_view o;
+    if (!find_order(g, PAID | REFUNDED, one_in(g, 3), NULL, &o) || o.payment.len == 0) {
+        return false;
+    }
+    c->scope = STR_LITERAL("pay");
+    pay_order(g, &o, c);
+    c->key = o.payment;
+    return true;
+}
+
 void make_payment(struct generator *g, struct command *c)
 {
+    if (g->format >= 6 && one_in(g, 12) && repeat_payment(g, c)) {
+        return;
+    }
     struct order_view o;
     if (!uses(g, 6, 2) || !find_order(g, UNPAID | EXPIRED, false, has_changed_extras, &o)) {
         o = some_order(g, one_in(g, 5) ? UNPAID | EXPIRED : UNPAID);
@@ -168,6 +188,9 @@ static void make_dispute(struct generator *g, struct command *c)
     bool won = first.status == ORDER_REFUNDED && !one_in(g, 4);
     c->payment_refunded.amount = won ? below(g, 2) : first.amount;
     c->payment_refunded.reason = STR_LITERAL("dispute");
+    if (g->format >= 6 && one_in(g, 2)) {
+        c->payment_refunded.reason = STR_LITERAL("chargeback");
+    }
     c->payment_refunded.as_of_ms = g->now_ms + 20;
 }
 

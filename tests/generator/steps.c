@@ -56,12 +56,30 @@ static uint32_t tell_wait_for_two(struct generator *g, struct command *out)
     return count;
 }
 
+/* A payment that was under way arrives with the wrong amount, and is returned. */
+static uint32_t tell_wrong_debit(struct generator *g, const struct order_view *unpaid,
+                                 struct command *out)
+{
+    generator_command(g, COMMAND_PAYMENT_APPLY, &out[1]);
+    pay_order(g, unpaid, &out[1]);
+    out[1].payment.amount = unpaid->amount / 2;
+    generator_command(g, COMMAND_PAYMENT_PROGRESS, &out[0]);
+    out[0].payment_progress.order = unpaid->id;
+    out[0].payment_progress.payment = out[1].key;
+    generator_command(g, COMMAND_PAYMENT_RETURNED, &out[2]);
+    out[2].payment_returned.payment = out[1].key;
+    return 3;
+}
+
 /* The buyer begins several payments for one order, and some of them fail. */
 static uint32_t tell_many_attempts(struct generator *g, struct command *out)
 {
     struct order_view unpaid;
     if (g->format < 5 || !find_order(g, UNPAID, false, NULL, &unpaid)) {
         return 0;
+    }
+    if (g->format >= 6 && one_in(g, 2)) {
+        return tell_wrong_debit(g, &unpaid, out);
     }
     uint32_t first = below(g, PAYMENT_ATTEMPTS);
     for (uint32_t i = 0; i < GENERATOR_STEP_MAX; i++) {

@@ -320,6 +320,7 @@ static void check_outbox(PGconn *c, const struct event_source *s, uint64_t count
     PGresult *r = pg_fixture_query(c, text_cstring(&sql));
     text_close(&sql);
     assert_int_equal(PQntuples(r), count);
+    json_t *payments = json_object(); /* by order */
     for (int i = 0; i < PQntuples(r); i++) {
         struct event_view v;
         event_source_read(s, (uint64_t)i + 1, &v);
@@ -340,6 +341,11 @@ static void check_outbox(PGconn *c, const struct event_source *s, uint64_t count
         json_t *there = json_loads(PQgetvalue(r, i, 8), JSON_REJECT_DUPLICATES, NULL);
         json_t *expected = expected_payload(&v);
         assert_non_null(there);
+        if (v.kind == EVENT_ORDER_REFUNDED || v.kind == EVENT_ORDER_PARTIALLY_REFUNDED) {
+            json_object_set(expected, "payment", json_object_get(payments, id));
+        } else if (v.kind == EVENT_ORDER_PAID || v.kind == EVENT_ORDER_REFUND_DUE) {
+            json_object_set(payments, id, json_object_get(expected, "payment"));
+        }
         if (!json_equal(there, expected)) {
             char *text = json_dumps(expected, 0);
             fail_msg("outbox %d:\n  there    %s\n  expected %s", i + 1, PQgetvalue(r, i, 8), text);
@@ -347,6 +353,7 @@ static void check_outbox(PGconn *c, const struct event_source *s, uint64_t count
         json_decref(there);
         json_decref(expected);
     }
+    json_decref(payments);
     PQclear(r);
 }
 

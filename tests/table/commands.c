@@ -285,6 +285,11 @@ static void read_recall(struct scenario *s, struct command *c)
         c->order_recall.order.lines[0].sku = sku.len > 0 ? sku : c->order_recall.order.lines[0].sku;
         struct str payment = text_option(s, "payment");
         c->order_recall.order.payment = payment.len > 0 ? payment : c->order_recall.order.payment;
+        for (enum order_status is = ORDER_PENDING_PAYMENT; is <= ORDER_REFUNDED; is++) {
+            if (str_equal(text_option(s, "status"), str_from(order_status_name(is)))) {
+                c->order_recall.order.status = is;
+            }
+        }
     }
 }
 

@@ -111,6 +111,9 @@ static bool reply_field(const struct scenario *s, char *const *of, const char *n
         return str_copy(out, VALUE_SIZE,
                         str_from(order_status_name((enum order_status)r->order_status)));
     }
+    if (strcmp(name, "review") == 0) {
+        return str_copy(out, VALUE_SIZE, str_from(payment_review_code(reply_review(r))));
+    }
     if (strcmp(name, "phase") == 0) {
         return str_copy(out, VALUE_SIZE, str_from(sale_phase_name((enum sale_phase)r->sale_phase)));
     }
@@ -371,6 +374,9 @@ static bool return_field(const struct scenario *s, char *const *of, const char *
     }
     if (strcmp(name, "currency") == 0) {
         return str_copy(out, VALUE_SIZE, str_from(v.currency));
+    }
+    if (strcmp(name, "review") == 0) {
+        return str_copy(out, VALUE_SIZE, v.review);
     }
     if (strcmp(name, "unreadable") == 0) {
         return str_copy(out, VALUE_SIZE, v.unreadable);

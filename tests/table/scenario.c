@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
 #include "engine/views.h"
 #include "tests/unit/engine/apply.h"
@@ -131,6 +132,9 @@ static void step(struct scenario *s)
         apply(s, NULL);
     } else if (strcmp(verb, "clock") == 0) { /* time passes; the next batch shows it */
         s->time_ms = word_number(s, word_at(s, 1));
+    } else if (strcmp(verb, "restore") == 0) {
+        s->index += RESTORE_GAP_MIN;
+        apply(s, NULL);
     } else if (strcmp(verb, "expect") == 0) {
         scenario_expect(s);
     } else if (strcmp(verb, "read") == 0) {

@@ -3,7 +3,7 @@
 storage/postgres/writer/persister_json.c writes the payloads, and the relay adds `type`.
 """
 from kinds import FLAG, INT, TEXT, TIME, Fields, Schema, field, list_of, one_of, record, schema_of
-from schemas import CHANGED_FIELDS, ORDER_FIELDS, STOCK_CHANGE_KIND, UNIT_COUNTS
+from schemas import CHANGED_FIELDS, ORDER_FIELDS, REVIEW, STOCK_CHANGE_KIND, UNIT_COUNTS
 
 EVERY: Fields = {
     "occurred_at!": TIME,
@@ -42,6 +42,7 @@ REFUND: Fields = {
     "restocked!": field(FLAG, "whether the units went back on sale"),
     **BY,
     "reason": TEXT,
+    "payment": field(TEXT, "for a refund: the id of the order's payment; absent if the order has none of its own"),
 }
 PAYMENT: Fields = {
     "payment!": field(TEXT, "the payment's id"),
@@ -55,6 +56,7 @@ PAYMENT_TO_RETURN: Fields = {
     **UNREADABLE,
     "order": field("OrderId", "the order that the platform named, if any"),
     "reason!": field(TEXT, "why the payment has to be returned: LATE or a refusal code"),
+    **REVIEW,
 }
 REPORTED: Fields = {"reported!": field(INT, "the sequence of the event that recorded the payment")}
 RETURNED: Fields = {
@@ -89,7 +91,7 @@ TYPES: dict[str, tuple[str, str, Fields]] = {
     "order.updated": ("pay_by, reference, note, extras, payment_pending, exchanges_closed or replaced_by changed", "Order", BY),
     "order.exchanged": ("A paid order gave back all its units; replaced_by is the new order", "Refund", {}),
     "order.exchange_placed": ("An exchange created this order, which is already paid", "Order", BY),
-    "payment.rejected": ("A payment could not pay its order", "Order", {**PAYMENT, **UNREADABLE, "reason": TEXT}),
+    "payment.rejected": ("A payment could not pay its order", "Order", {**PAYMENT, **UNREADABLE, "reason": TEXT, **REVIEW}),
     "payment.unmatched": ("A payment matched no order", "Return", {}),
     "payment.returned": ("A payment to refund was returned in full; the amounts are absent if that took one step", "Return",
                          {**REPORTED, **optional(RETURNED), "returned_by": TEXT}),

@@ -197,6 +197,8 @@ PAYMENT_EVENT: Fields = {
     "reason": field(TEXT, "for payment.refunded: the reason, such as chargeback", type=["string", "null"]),
 }
 PAYMENT_STATE = one_of("to_return", "returned")
+REVIEW: Fields = {"review_reason": field(TEXT, "why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or "
+                                         "PAYMENT_UNKNOWN; do not refund such a payment automatically")}
 
 DENIAL: Fields = {"user_id!": "Id", "denied!": FLAG, "reason": TEXT, "strikes": INT, "until": TIME}
 
@@ -442,6 +444,7 @@ SCHEMAS: dict[str, Schema] = {
                                  "for a refund: the total refunded from the order or, if state is present, from the payment"),
         "currency": "Currency",
         "currency_decimals": DECIMALS,
+        **REVIEW,
     }),
     "Payment": record({
         "payment_id!": TEXT,
@@ -455,6 +458,7 @@ SCHEMAS: dict[str, Schema] = {
         "received_at": TIME,
         "paid_at": TIME,
         "refunded_amount": field(INT, "the part of amount that is already refunded, if any"),
+        **REVIEW,
     }),
     "OrderPayments": record({
         "order_id!": "OrderId",

@@ -32,6 +32,9 @@ static struct payment_state state_of_refused(const struct command *c, const stru
     if (c->payment.amount == 0 && r->result != RESULT_OK) {
         return (struct payment_state){"not_recorded", "There is no money to refund."};
     }
+    if (reply_review(r) != REVIEW_NONE) {
+        return (struct payment_state){"to_return", payment_review_advice(reply_review(r))};
+    }
     return (struct payment_state){
         "to_return", "The payment is on the list of payments to refund. Refund it at your payment "
                      "platform, and then call POST /v1/payments/{payment}/returned."};
@@ -77,6 +80,7 @@ static void refuse(struct exchange *x, const struct command *c, const struct rep
         json_put(&w, "replaced_by", order_id, r->token);
     }
     json_put(&w, "payment_state", text, str_from(state.name));
+    payment_put_review(&w, r);
     problem_end(x, &w, p);
 }
 

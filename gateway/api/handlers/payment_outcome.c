@@ -40,6 +40,13 @@ void payment_outcome_end(struct exchange *x, struct json_writer *w)
     response_send(x, 200);
 }
 
+void payment_put_review(struct json_writer *w, const struct reply *r)
+{
+    if (reply_review(r) != REVIEW_NONE) {
+        json_put(w, "review_reason", text, str_from(payment_review_code(reply_review(r))));
+    }
+}
+
 void payment_ignore(struct exchange *x, const char *reason, const char *detail)
 {
     struct json_writer w = payment_outcome_begin(x, PAYMENT_IGNORED, reason, detail);

@@ -67,7 +67,9 @@ static void explain_extras(const struct exchange *x, const struct command *c, co
 static void explain_refusal(const struct exchange *x, const struct command *c,
                             const struct reply *r, char out[static PAYMENT_DETAIL_SIZE])
 {
-    if (r->result == RESULT_OK) {
+    if (reply_review(r) != REVIEW_NONE) {
+        snprintf(out, PAYMENT_DETAIL_SIZE, "%s", payment_review_advice(reply_review(r)));
+    } else if (r->result == RESULT_OK) {
         snprintf(out, PAYMENT_DETAIL_SIZE,
                  "The payment arrived after the deadline, and either the units are no longer "
                  "available or the sale accepts no late payments. Refund the payment.");
@@ -160,6 +162,7 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
         json_put(&w, "order_amount", int, r->amount);
         json_put(&w, "order_currency", text, str_from(r->currency));
     }
+    payment_put_review(&w, r);
     payment_outcome_end(x, &w);
 }
 

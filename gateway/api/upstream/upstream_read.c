@@ -95,6 +95,17 @@ static void answer_archive_away(struct exchange *x, const Holdfast__Response *r)
                        r->retry_after_ms);
 }
 
+static const char *explain_gone_order(const Holdfast__Response *r)
+{
+    const struct reply forgotten = {.result = RESULT_NOT_FOUND, .detail = SUBJECT_FORGOTTEN_ORDER};
+    if (r->may_be_lost) {
+        return "The order was not found. By its ID, it was probably lost in a restore.";
+    }
+    return r->may_be_pruned ? "The order was not found. It may have existed, but orders of that "
+                              "age have been deleted."
+                            : problem_says_of(&forgotten).detail;
+}
+
 static void answer_status(struct exchange *x, const Holdfast__Response *r)
 {
     char detail[256];
@@ -104,8 +115,8 @@ static void answer_status(struct exchange *x, const Holdfast__Response *r)
     }
     switch (r->status) {
     case HOLDFAST__STATUS__STATUS_NOT_FOUND:
-        if (r->may_be_forgotten || r->may_be_pruned) {
-            problem_send_forgotten(x, r->may_be_pruned);
+        if (r->may_be_forgotten || r->may_be_pruned || r->may_be_lost) {
+            problem_send_gone_order(x, explain_gone_order(r));
         } else {
             problem_send_missing(x, questions[x->read.what].subject);
         }

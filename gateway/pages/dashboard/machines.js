@@ -79,6 +79,8 @@ export function showMoney(payments) {
     const oldest = Math.min(...payments.map(p => Date.parse(p.received_at) || Infinity))
     $(".money").hidden = !payments.length
     put($(".money p"), count(payments.length, "payment") + (payments.length >= 500 ? " and more" : "") + (oldest < Infinity ? `, the oldest ${duration(now() - oldest)} ago` : ""))
+    const doubtful = payments.filter(p => p.review_reason).length
+    put($(".money .review"), doubtful ? `Check ${count(doubtful, "payment")} before you refund: the money may have paid an order that is no longer on record. Look for REVIEW in holdfastctl payment list.` : "")
     show($(".money ul"), sumsOf(payments).map(sum => make("li", { textContent: sum })))
 }
 

@@ -51,14 +51,19 @@ export class HoldfastSync {
     }
 
     /** Only holdfast's verdict on the payment ends "paying". After any other error, the payment may have counted. */
-    private confirm: Step = async (ctx, _order, link) => {
+    private confirm: Step = async (ctx, order, link) => {
         if (link.state !== "paying") return
-        const refusal = await this.holdfast.call("payOrder", { path: { order: link.reservationId! }, body: link.payment! })
+        const problem = await this.holdfast.call("payOrder", { path: { order: link.reservationId! }, body: link.payment! })
             .then(() => null, (error: unknown) => {
-                if (error instanceof HoldfastError && "payment_state" in error.problem) return error.code
+                if (error instanceof HoldfastError && "payment_state" in error.problem) return error.problem
                 throw error
             })
-        await this.db.getRepository(ctx, HoldfastLink).update(link.id, { state: refusal ? "refused" : "sold", refusal })
+        const links = this.db.getRepository(ctx, HoldfastLink)
+        if (problem && "review_reason" in problem) {
+            await links.update(link.id, { state: "review", refusal: String(problem.review_reason) })
+            return this.note(ctx, order, link, `The payment was neither settled nor returned. ${problem.detail}`)
+        }
+        await links.update(link.id, { state: problem ? "refused" : "sold", refusal: problem?.code ?? null })
     }
 
     /** Settles, voids or refunds. A failure leaves its trace on the payment, and `report` tells the staff. */

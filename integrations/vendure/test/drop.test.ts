@@ -3,7 +3,7 @@ import { HoldfastError } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
 import { after, afterEach, before, test } from "node:test"
-import { admin, Browser, ctl, holdfast, network, platform, start, stop, synchronized } from "./shop.js"
+import { admin, Browser, ctl, holdfast, network, platform, pruneOldOrder, relink, start, stop, synchronized } from "./shop.js"
 import {
     available, Buyer, cancelUnit, change, createDrop, createVariant, includeTaxInPrices, lateBuyer, refund, ship,
 } from "./steps.js"
@@ -346,4 +346,17 @@ test("no payment is left to refund, and the audit is clean", async () => {
     assert.deepEqual((await holdfast.call("listPayments", { query: { state: "to_return" } })).items, [])
     const checks: { ok: boolean }[] = await ctl("audit")
     assert.ok(checks.length > 0 && checks.every(check => check.ok), JSON.stringify(checks))
+})
+
+test("a payment for an order that holdfast has deleted is left to the staff", async () => {
+    await ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    await pruneOldOrder()
+    const buyer = await Buyer.atPayment(await createDrop(1))
+    network.loseRequests = "/pay"
+    await buyer.pay("direct: true")
+    await relink(buyer.reservation, "0000000000001")
+    network.loseRequests = ""
+    await buyer.noted(/neither settled nor returned/)
+    await assert.rejects(ship(buyer), /HOLDFAST_NOT_SOLD/)
+    assert.deepEqual(platform.get(buyer.code), ["charge 12490"])
 })

@@ -118,6 +118,8 @@ static void order_cb(void *ctx, struct archive_answer *answer)
         response.message = "not found";
         response.may_be_pruned = !r->owner->group->engine_absent &&
                                  engine_may_have_pruned(r->owner->group->engine, r->order);
+        response.may_be_lost = !r->owner->group->engine_absent &&
+                               engine_may_have_lost(r->owner->group->engine, r->order);
         order_read_respond(r, &response);
     } else {
         const struct order_view *order = &answer->orders[0];

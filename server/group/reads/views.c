@@ -232,9 +232,11 @@ static void answer_one(struct answer *a, const struct resource *r)
     union view view;
     if (!get(a->engine, a->request, &view)) {
         refuse(a, HOLDFAST__STATUS__STATUS_NOT_FOUND, "not found");
-        a->response->may_be_forgotten =
-            a->request->body_case == HOLDFAST__REQUEST__BODY_GET_ORDER &&
-            engine_may_have_forgotten(a->engine, a->request->get_order->id);
+        if (a->request->body_case == HOLDFAST__REQUEST__BODY_GET_ORDER) {
+            uint64_t id = a->request->get_order->id;
+            a->response->may_be_forgotten = engine_may_have_forgotten(a->engine, id);
+            a->response->may_be_lost = engine_may_have_lost(a->engine, id);
+        }
         return;
     }
     void **items = arena_alloc(a->arena, sizeof items[0]);

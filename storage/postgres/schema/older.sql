@@ -26,7 +26,8 @@ ALTER TABLE IF EXISTS holdfast.payments
     ADD COLUMN IF NOT EXISTS returned_at timestamptz,
     ADD COLUMN IF NOT EXISTS returned_by text,
     ADD COLUMN IF NOT EXISTS unreadable text,
-    ADD COLUMN IF NOT EXISTS refunded_amount bigint NOT NULL DEFAULT 0;
+    ADD COLUMN IF NOT EXISTS refunded_amount bigint NOT NULL DEFAULT 0,
+    ADD COLUMN IF NOT EXISTS review_reason text;
 ALTER TABLE IF EXISTS holdfast.pruned
     ADD COLUMN IF NOT EXISTS gone_through bigint NOT NULL DEFAULT 0;
 

@@ -121,6 +121,7 @@ CREATE TABLE IF NOT EXISTS holdfast.payments (
     returned_by     text,              -- 'corrected': it was reported anew, as another row
     unreadable      text,              -- what the platform wrote, if it could not be read (docs/guides/payments.md)
     refunded_amount bigint NOT NULL DEFAULT 0, -- of a payment that must be returned: how much went back
+    review_reason   text,              -- why it may have paid its order after all
     PRIMARY KEY (sequence, shard)
 ) PARTITION BY LIST (shard);
 CREATE INDEX IF NOT EXISTS payments_order ON holdfast.payments (order_id);

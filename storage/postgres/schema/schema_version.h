@@ -16,6 +16,7 @@ enum schema_version {
     SCHEMA_TEXTS = 30, /* holdfast.put_texts */
     SCHEMA_SINKS_SUSPECT = 32,
     SCHEMA_TOTALS = 32, /* holdfast.put_totals */
+    SCHEMA_REVIEW = 33, /* payments.review_reason */
 };
 
 #endif

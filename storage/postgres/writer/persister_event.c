@@ -164,6 +164,7 @@ size_t persister_event_write(const struct event_view *e, void *block)
         .lapsed = e->lapsed,
         .rehearsal = e->rehearsal,
         .has_texts = e->has_texts,
+        .review = (uint8_t)e->review,
         .pay_by_ms = e->use_by_ms,
         .sequence = e->sequence,
         .index = e->index,

@@ -42,6 +42,7 @@ struct persister_event {
     bool restocked;
     bool has_texts; /* the order has, or had, more texts than its reference */
     uint8_t lines_count;
+    uint8_t review; /* enum payment_review */
     char order_currency[4], paid_currency[4];
     uint64_t sequence, index;
     int64_t time_ms;

@@ -16,7 +16,7 @@
 
 /* Names and punctuation, five times and numbers, and an escape of six bytes for each byte of text.
  */
-#define PAYLOAD_FIXED_SIZE 768
+#define PAYLOAD_FIXED_SIZE 832
 #define FIELD_FIXED_SIZE   96 /* the name of an optional field, and a number */
 #define LINE_SIZE          (144 + 6 * ID_SIZE_MAX)
 
@@ -146,6 +146,10 @@ static char *put_order_id(char *at, uint64_t order)
 static char *put_report(char *at, const struct persister_event *e)
 {
     at = e->paid_ms != 0 ? put_time(PUT(at, ",\"paid_at\":"), e->paid_ms) : at;
+    if (e->review != REVIEW_NONE) {
+        at = put_plain(PUT(at, ",\"review_reason\":"),
+                       str_from(payment_review_code((enum payment_review)e->review)));
+    }
     return e->unreadable.len == 0 ? at : put_text(PUT(at, ",\"unreadable\":"), e->unreadable);
 }
 

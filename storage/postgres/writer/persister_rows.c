@@ -561,8 +561,8 @@ static void put_payment_more(struct persister_rows *r, const struct persister_ev
     if (event_is_about_payment(e->kind)) {
         need_migration(r, SCHEMA_PAYMENTS);
     }
-    if (!returned && e->unreadable.len > 0) {
-        need_migration(r, SCHEMA_UNREADABLE);
+    if (!returned && (e->unreadable.len > 0 || e->review != REVIEW_NONE)) {
+        need_migration(r, e->review != REVIEW_NONE ? SCHEMA_REVIEW : SCHEMA_UNREADABLE);
         text_appendf(&r->later, "SELECT holdfast.keep_unreadable(%" PRIu64 ", %u);", e->sequence,
                      e->shard);
     }

@@ -344,6 +344,7 @@ def test_no_id_is_used_twice(shop):
     host = shop.set_up()
     first_export = host.export("first-export")
     with host.running():
+        host.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         host.open_sale()
         orders = host.sell(1)
         backup = host.copy_backup("copy")
@@ -381,6 +382,9 @@ def test_no_id_is_used_twice(shop):
     with host.running():
         assert host.available() == UNITS - 3
         tokens.append(sell())
+        for lost in orders[1], orders[3]:  # by the first restore, and by a later one
+            host.ctl("order", "get", lost, status=REFUSED, says="lost in a restore")
+        assert "restore" not in host.ctl("order", "get", "0000000000001", status=REFUSED).stderr
     assert orders == sorted(set(orders)), orders
     assert tokens == sorted(set(tokens)), tokens
 

@@ -283,6 +283,48 @@ def test_closed_order_in_postgresql():
     assert rows(events) == ["order.exchange_placed|true", "order.updated|"]
 
 
+def test_returned_payment_ends_its_hold():
+    open_sale("debit", "--offer", "shirt=1000", "--pending-payment-timeout", "120h")
+    order = place("debit", "ed")
+    assert report("begun", order["order_id"], "p-ed", type="payment.pending")["pay_by"] > order["pay_by"]
+    assert report("short", order["order_id"], "p-ed", 990)["outcome"] == "rejected"
+    report("back", order["order_id"], "p-ed", type="payment.refunded", refunded_amount=990)
+    assert http("GET", f"/v1/orders/{order['order_id']}")["pay_by"] == order["pay_by"]
+    audit()
+
+
+def test_won_dispute_keeps_the_claim():
+    order = place("spring", "ida")["order_id"]
+    report("paid-ida", order, "p-ida")
+    ctl("order", "refund", order, "--amount", "400")
+    for as_of, total in (1_700_000_001, 1000), (1_700_000_002, 0):
+        answer = report(f"total-{total}", order, "p-ida", type="payment.refunded", refunded_amount=total, as_of=as_of)
+    assert (answer["status"], answer["refunded_amount"]) == ("paid", 400), answer
+    audit()
+    assert rows(f"""SELECT payload ->> 'refunded_now', payload ->> 'payment' FROM holdfast.outbox
+                    WHERE aggregateid = '{order}' AND type LIKE '%refunded' ORDER BY sequence""") == [
+        "400|p-ida", "600|p-ida", "-600|p-ida"]
+
+
+def test_payment_of_a_pruned_order_needs_a_review():
+    old = "0000000000001"
+    assert "review_reason" not in report("before", old, "p-typo")
+    rows("""INSERT INTO holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, created_index,
+                                         changed_index, currency, sale_id, user_id)
+            VALUES (1, 1, 'expired', 2, 1000, '2020-01-01', '2020-01-01', '2020-01-01', 0, 0, 'EUR', 'past', 'old')""")
+    assert ctl("order", "prune", "--older-than", "1y", "--yes")["orders"] == 1
+    answer = report("after", old, "p-old")
+    assert (answer["outcome"], answer["reason"], answer["review_reason"]) == ("unmatched", "NOT_FOUND", "ORDER_DELETED"), answer
+    problem = http("POST", f"/v1/orders/{old}/pay", {"payment_id": "p-old", "amount": 1000, "currency": "EUR"}, status=404)
+    assert (problem["payment_state"], problem["review_reason"]) == ("to_return", "ORDER_DELETED"), problem
+    for listed in http("GET", "/v1/payments?state=to_return")["items"], ctl("payment", "list"):
+        assert {p["payment_id"]: p["review_reason"] for p in listed if p.get("review_reason")} == {"p-old": "ORDER_DELETED"}
+    audit()
+    assert rows("""SELECT payment_id, review_reason, payload ->> 'review_reason'
+                   FROM holdfast.payments JOIN holdfast.outbox USING (sequence, shard)
+                   WHERE outcome = 'unmatched' ORDER BY sequence""") == ["p-typo||", "p-old|ORDER_DELETED|ORDER_DELETED"]
+
+
 if __name__ == "__main__":
     with demo():
         sell()

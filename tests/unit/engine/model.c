@@ -536,6 +536,10 @@ void model_init(struct model *m, const struct command *init)
 
 void model_begin_batch(struct model *m, uint64_t index, int64_t time_ms)
 {
+    if (m->format >= 6 && index >= m->index + (1ull << 32)) {
+        m->lost_after = m->lost_before == 0 ? m->index : m->lost_after;
+        m->lost_before = index;
+    }
     m->index = index;
     m->time = time_ms > m->time ? time_ms : m->time;
     model_trim(m);

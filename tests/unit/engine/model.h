@@ -133,8 +133,9 @@ struct model_order {
     uint64_t replaces, replaced_by;
     char currency[4];
     uint64_t last_event;
-    struct str payment;   /* its id, since format 2; ptr NULL: none */
-    struct extras extras; /* labels are constants of the generator's */
+    struct str payment;     /* its id, since format 2; ptr NULL: none */
+    struct str row_payment; /* as PostgreSQL has it, also under format 1 */
+    struct extras extras;   /* labels are constants of the generator's */
     bool had_extras;
     uint64_t extras_version;
     uint64_t paid_with;
@@ -179,6 +180,7 @@ struct model_return {
     int64_t amount, received, paid;
     char currency[4];
     enum result why; /* OK: it came too late */
+    enum payment_review review;
     struct str unreadable;
     uint32_t shard;
     bool gone;        /* from the list */
@@ -199,7 +201,7 @@ struct model_refund_note {
 /* What the platform said last of a payment, with a time. */
 struct model_refund_total {
     struct str payment;
-    int64_t amount, as_of, beside;
+    int64_t amount, as_of, beside, claim;
 };
 
 enum strike_state { STRIKE_COUNTS, STRIKE_BEHIND_DENIAL, STRIKE_GONE };
@@ -244,6 +246,7 @@ struct model_event {
     char note[KEY_SIZE_MAX + 1];
     struct str unreadable; /* a constant of the generator's */
     uint64_t payment_order, reported;
+    enum payment_review review;
     int64_t total; /* of the order, then; likewise: */
     int extras;    /* 1 + the index in model.extras; 0: none */
     bool had_extras, payment_pending, exchanges_closed;
@@ -306,6 +309,7 @@ struct model {
     bool no_database;
     uint64_t forgotten; /* orders that left since */
     uint64_t pruned_before;
+    uint64_t lost_after, lost_before; /* the indexes around all restores */
     struct model_slots order_slots, user_slots, member_slots, answer_slots, lease_slots;
     int about_sale, about_sku; /* of the command being applied */
     int64_t waived;            /* by it, if it is an exchange */

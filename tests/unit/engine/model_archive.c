@@ -19,6 +19,21 @@ static bool is_forgotten(const struct model *m, uint64_t order)
     return m->no_database && m->forgotten > 0 && can_exist(m, order);
 }
 
+enum payment_review model_review_of_unknown(struct model *m, uint64_t id)
+{
+    if (m->format < 6 || id == 0) {
+        return REVIEW_NONE;
+    }
+    uint64_t index = order_id_index(id);
+    if (m->lost_after < index && index < m->lost_before && can_exist(m, id)) {
+        m->reached[PATH_REVIEW_LOST]++;
+        return REVIEW_ORDER_LOST;
+    }
+    bool deleted = is_pruned(m, id) || is_forgotten(m, id);
+    m->reached[PATH_REVIEW_DELETED] += deleted;
+    return deleted ? REVIEW_ORDER_DELETED : REVIEW_NONE;
+}
+
 /* PostgreSQL may have it, unless it said no, or no event has left the queue yet: then no order has
  * left memory. */
 enum result model_unknown_order(struct model *m, uint64_t id, struct reply *r)
@@ -66,6 +81,9 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     }
     struct model_order *o = &m->orders[order];
     CHECK(o->status == (enum order_status)q->status && o->version == q->version);
+    if (model_is_listed_by_mistake(m, order, q->payment) && model_room(m) < 1) {
+        return RESULT_BACKLOG_FULL;
+    }
     if (m->users[o->user].slot == 0 && m->user_slots.live == m->limits.users_max) {
         return model_full(r, LIMIT_USERS);
     }

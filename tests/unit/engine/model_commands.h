@@ -70,6 +70,7 @@ struct model_pair {
 };
 enum result model_find_pair(struct model *m, int order, struct model_pair *out, struct reply *r);
 /* model_progress.c */
+bool model_end_hold(struct model *m, uint64_t order, struct str payment);
 enum result model_payment_progress(struct model *m, const struct command *c, struct reply *r);
 /* Refuses to change an order for which a payment is under way. */
 enum result model_check_not_held(const struct model_order *o, struct reply *r);
@@ -98,6 +99,8 @@ uint8_t model_payment_flags(const struct model *m, const struct command *c);
 /* The report of a charge of which no money was taken, or of a basket that costs nothing. */
 bool model_is_no_money(const struct model *m, const struct command *c);
 /* A recalled order had this payment; empty: none. */
+/* Whether the order's row names a payment that is to be returned although it paid that order. */
+bool model_is_listed_by_mistake(const struct model *m, int order, struct str id);
 void model_payment_recalled(struct model *m, int order, struct str id);
 /* The payment that came too late for this order, and is still to be returned; -1: none. */
 int model_return_of(const struct model *m, int order);
@@ -127,6 +130,8 @@ bool model_condition_holds(struct model *m, const struct command *c, struct repl
 /* model_payment_refund.c */
 enum result model_payment_refund(struct model *m, const struct command *c, struct reply *r);
 /* What went back of the payment that the command reports, as far as that was said before. */
+/* The payment was returned, pays another order, or was refunded by as much as this order costs. */
+bool model_payment_is_gone(struct model *m, struct str payment, const struct model_order *o);
 int64_t model_refunded_before(struct model *m, const struct command *c);
 enum result model_refund_paid(struct model *m, int order, int64_t total, struct reply *r);
 /* Before the limit of what is remembered of refunds goes up. */
@@ -149,6 +154,7 @@ enum result model_deny(struct model *m, const struct command *c, struct reply *r
 enum result model_not_found(struct reply *r, enum reply_subject subject);
 enum result model_full(struct reply *r, enum engine_limit limit);
 /* No such order in memory: it does not exist, or PostgreSQL may have it. */
+enum payment_review model_review_of_unknown(struct model *m, uint64_t id);
 enum result model_unknown_order(struct model *m, uint64_t id, struct reply *r);
 enum result model_unknown_late_order(struct model *m, uint64_t id, struct reply *r);
 

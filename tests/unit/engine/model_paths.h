@@ -19,6 +19,11 @@
     X(HOLD_EXPIRED, "payment: failed late")                                                        \
     X(HOLD_EXTENDED, "payment: extended")                                                          \
     X(ATTEMPT_FORGOTTEN, "payment: forgotten")                                                     \
+    X(HOLD_RETURNED, "payment: gone")                                                              \
+    X(CLAIM_KEPT, "dispute: claim kept")                                                           \
+    X(REVIEW_LOST, "review: lost")                                                                 \
+    X(REVIEW_DELETED, "review: deleted")                                                           \
+    X(REVIEW_UNKNOWN, "review: unknown payment")                                                   \
     X(EXCHANGE_UNPAID, "exchange: unpaid")                                                         \
     X(EXCHANGE_BY_BUYER, "exchange: by buyer")                                                     \
     X(EXCHANGE_HANDED_OVER, "exchange: hand-over")                                                 \

@@ -49,6 +49,19 @@ static void note(struct model *m, const struct command *c)
     }
 }
 
+bool model_payment_is_gone(struct model *m, struct str payment, const struct model_order *o)
+{
+    if (m->format < 6) {
+        return false;
+    }
+    int known = model_find_payment(m, payment);
+    if (known >= 0) {
+        return m->returns[known].gone;
+    }
+    const struct model_refund_note *n = find_note(m, payment);
+    return n != NULL && n->amount >= o->amount && strcmp(n->currency, o->currency) == 0;
+}
+
 int64_t model_refunded_before(struct model *m, const struct command *c)
 {
     int64_t amount = 0;
@@ -351,7 +364,10 @@ static enum result regain_order(struct model *m, const struct command *c, int or
 {
     struct model_order *o = &m->orders[order];
     int64_t again = came_again(was, c->payment_refunded.amount, before, o->amount);
-    again = again < o->refunded ? again : o->refunded;
+    int64_t claim = find_total(m, c->payment_refunded.payment)->claim;
+    int64_t beyond_claim = within(0, was - before, o->amount) - claim;
+    m->reached[PATH_CLAIM_KEPT] += beyond_claim < again;
+    again = within(0, again < beyond_claim ? again : beyond_claim, o->refunded);
     if (strcmp(o->currency, c->payment_refunded.currency) != 0) {
         model_order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
@@ -462,7 +478,30 @@ static enum result regain(struct model *m, const struct command *c, struct model
     return result;
 }
 
-enum result model_payment_refund(struct model *m, const struct command *c, struct reply *r)
+/* What the shop had refunded, and the platform had not, when a dispute came. It counts until the total falls to it. */
+static int64_t claim_after(struct model *m, const struct command *c,
+                           const struct model_refund_total *t)
+{
+    struct money money;
+    struct reply unused = {0};
+    int64_t was = t->amount + t->beside, now = c->payment_refunded.amount;
+    (void)find_money(m, c, now < was ? ORDER_REFUNDED : ORDER_PAID, &money, &unused);
+    if (money.anew < 0 && money.order < 0) {
+        return t->claim;
+    }
+    const struct model_order *o = &m->orders[money.anew >= 0 ? money.anew : money.order];
+    int64_t before = money.anew >= 0 ? money.before : 0;
+    was = within(0, was - before, o->amount);
+    now = within(0, now - before, o->amount);
+    bool dispute =
+        now > o->refunded || str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
+    if (now > was && dispute && o->refunded > was) {
+        return (t->claim > 0 && t->claim < was ? t->claim : was) + o->refunded - was;
+    }
+    return now < was && now <= t->claim ? 0 : t->claim;
+}
+
+static enum result apply_total(struct model *m, const struct command *c, struct reply *r)
 {
     const struct model_refund_total *known = find_total(m, c->payment_refunded.payment);
     struct model_refund_total t = {.payment = c->payment_refunded.payment};
@@ -472,6 +511,7 @@ enum result model_payment_refund(struct model *m, const struct command *c, struc
     bool newest = as_of > t.as_of || (as_of == t.as_of && total > t.amount);
     total = as_of != 0 && !newest ? t.amount : total;
     now.payment_refunded.amount = total + t.beside;
+    t.claim = m->format >= 6 && as_of != 0 ? claim_after(m, &now, &t) : 0;
     enum result result =
         as_of != 0 && total < t.amount ? regain(m, &now, &t, r) : refund_total(m, &now, r);
     if (as_of == 0 || !newest || (result != RESULT_OK && result != RESULT_NOT_FOUND)) {
@@ -485,6 +525,15 @@ enum result model_payment_refund(struct model *m, const struct command *c, struc
     struct model_refund_note *n = find_note(m, t.payment);
     if (n != NULL && n->amount > total) {
         n->amount = total;
+    }
+    return result;
+}
+
+enum result model_payment_refund(struct model *m, const struct command *c, struct reply *r)
+{
+    enum result result = apply_total(m, c, r);
+    if (!result_is_try_again(result)) {
+        model_end_hold(m, c->payment_refunded.order, c->payment_refunded.payment);
     }
     return result;
 }

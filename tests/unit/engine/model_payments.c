@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "proto/record/currency.h"
+#include "proto/record/order_id.h"
 #include "proto/record/shard.h"
 
 /* ---- strikes ---- */
@@ -122,12 +123,6 @@ int model_return_of(const struct model *m, int order)
                                                                    : -1;
 }
 
-void model_payment_recalled(struct model *m, int order, struct str id)
-{
-    struct model_order *o = &m->orders[order];
-    o->payment = id.len > 0 ? id : (struct str){NULL, 0};
-}
-
 static const char *reason_of(enum result why)
 {
     return why == RESULT_OK ? "LATE" : result_code(why);
@@ -145,6 +140,7 @@ static struct model_event *payment_event(struct model *m, enum event_kind kind,
     v->paid = p->paid;
     v->payment_order = p->order;
     v->reported = p->reported;
+    v->review = p->review;
     return v;
 }
 
@@ -176,6 +172,30 @@ static void return_correct(struct model *m, int payment, uint64_t paid)
     p->order = paid;
     if (paid == 0) {
         return_forget(m, p);
+    }
+}
+
+bool model_is_listed_by_mistake(const struct model *m, int order, struct str id)
+{
+    const struct model_order *o = &m->orders[order];
+    int listed = m->format >= 6 && id.len > 0 ? find_return(m, id) : -1;
+    return listed >= 0 && m->returns[listed].order == o->id &&
+           m->returns[listed].why != RESULT_OK &&
+           (o->status == ORDER_PAID || o->status == ORDER_REFUNDED);
+}
+
+void model_payment_recalled(struct model *m, int order, struct str id)
+{
+    struct model_order *o = &m->orders[order];
+    o->payment = id.len > 0 ? id : (struct str){NULL, 0};
+    if (!model_is_listed_by_mistake(m, order, id)) {
+        return;
+    }
+    int listed = find_return(m, id);
+    if (m->returns[listed].refunded > 0) {
+        o->payment = (struct str){NULL, 0};
+    } else {
+        return_correct(m, listed, o->id);
     }
 }
 
@@ -259,6 +279,7 @@ enum result model_payment_returned(struct model *m, const struct command *c, str
     char by[KEY_SIZE_MAX + 1];
     str_copy(by, sizeof by, c->payment_returned.by);
     model_return_settle(m, payment, by, p->amount);
+    model_end_hold(m, p->order, p->id);
     return RESULT_OK;
 }
 
@@ -346,6 +367,7 @@ static void to_return(struct model *m, const struct command *c, enum result why,
     *p = (struct model_return){.id = c->key, .order = c->payment.order, .why = why};
     p->reported = m->events_next - 1;
     p->shard = m->events[p->reported - 1].shard;
+    p->review = m->events[p->reported - 1].review;
     p->amount = c->payment.amount;
     p->received = m->time;
     p->paid = c->payment.paid_ms;
@@ -403,6 +425,7 @@ static void list_unmatched(struct model *m, const struct command *c, int64_t ref
     v->shard = shard_of_user(c->key, m->shards);
     describe(v, c, "NOT_FOUND");
     v->payment_order = c->payment.order;
+    v->review = model_review_of_unknown(m, c->payment.order);
     to_return(m, c, RESULT_NOT_FOUND, refunded);
 }
 
@@ -451,7 +474,15 @@ static void take_extras(struct model *m, struct model_order *o, const struct com
     }
 }
 
-enum result model_payment_apply(struct model *m, const struct command *c, struct reply *r)
+/* It got its money under format 1. */
+static bool lacks_payment_id(const struct model *m, const struct model_order *o)
+{
+    bool has_money =
+        o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
+    return has_money && o->payment.ptr == NULL && order_id_index(o->id) < m->raised;
+}
+
+static enum result pay(struct model *m, const struct command *c, struct reply *r)
 {
     int order = model_settle(m, c->payment.order);
     int known = model_find_payment(m, c->key);
@@ -548,12 +579,18 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         take_extras(m, o, c);
         model_set_status(m, order, accepted ? ORDER_PAID : ORDER_REFUND_DUE);
         o->payment = m->format >= 2 ? c->key : o->payment;
+        o->row_payment = c->key;
     }
     enum event_kind kind = refusal != RESULT_OK ? EVENT_PAYMENT_REJECTED
                            : accepted           ? EVENT_ORDER_PAID
                                                 : EVENT_ORDER_REFUND_DUE;
-    describe(model_add_order_event(m, kind, order), c,
-             refusal != RESULT_OK ? result_code(refusal) : "");
+    struct model_event *v = model_add_order_event(m, kind, order);
+    describe(v, c, refusal != RESULT_OK ? result_code(refusal) : "");
+    if (m->format >= 6 && refusal == RESULT_ORDER_NOT_PAYABLE && matches &&
+        lacks_payment_id(m, o)) {
+        m->reached[PATH_REVIEW_UNKNOWN]++;
+        v->review = REVIEW_PAYMENT_UNKNOWN;
+    }
     bool spared = refusal == RESULT_AMOUNT_MISMATCH && m->format >= 5; /* the buyer did pay */
     o->spared = o->spared || spared;
     if (spared || (refusal == RESULT_OK && expired && (accepted || sent_in_time))) {
@@ -567,4 +604,23 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         CHECK(model_refund_paid(m, order, refunded, r) == RESULT_OK);
     }
     return pay_reply(m, o, refusal, r);
+}
+
+enum result model_payment_apply(struct model *m, const struct command *c, struct reply *r)
+{
+    int known = model_find_payment(m, c->key);
+    uint64_t first_order = known >= 0 ? m->returns[known].order : 0;
+    enum result result = pay(m, c, r);
+    if (result_is_try_again(result) || result == RESULT_IDEMPOTENCY_KEY_REUSED) {
+        return result;
+    }
+    int listed = find_return(m, c->key);
+    if (listed >= 0) {
+        r->flags |= (uint8_t)(m->returns[listed].review << REPLY_REVIEW_SHIFT);
+    }
+    model_end_hold(m, first_order, c->key);
+    if (model_end_hold(m, c->payment.order, c->key)) {
+        r->order_status = (uint8_t)m->orders[model_find_order(m, c->payment.order)].status;
+    }
+    return result;
 }

@@ -51,6 +51,32 @@ static void begin_or_end_hold(struct model *m, int order, int64_t timeout, const
     }
 }
 
+static bool is_waiting(const struct model_order *o)
+{
+    bool any = false;
+    for (int i = 0; i < o->attempts_count; i++) {
+        any = any || !o->attempts[i].failed;
+    }
+    return any;
+}
+
+bool model_end_hold(struct model *m, uint64_t id, struct str payment)
+{
+    int order = model_find_order(m, id);
+    struct model_order *o = &m->orders[order >= 0 ? order : 0];
+    if (order < 0 || !o->held || o->status != ORDER_PENDING_PAYMENT || o->pay_by <= m->time ||
+        !model_payment_is_gone(m, payment, o) || model_room(m) < 1) {
+        return false;
+    }
+    note_attempt(m, o, payment, true);
+    o->held = is_waiting(o);
+    if (!o->held) {
+        m->reached[PATH_HOLD_RETURNED]++;
+        begin_or_end_hold(m, order, 0, &(struct command){.scope = STR_LITERAL("pay")});
+    }
+    return !o->held;
+}
+
 enum result model_payment_progress(struct model *m, const struct command *c, struct reply *r)
 {
     int order = model_settle(m, c->payment_progress.order);
@@ -67,11 +93,10 @@ enum result model_payment_progress(struct model *m, const struct command *c, str
         r->token = o->replaced_by;
         return RESULT_ORDER_NOT_PAYABLE;
     }
-    note_attempt(m, &next, c->payment_progress.payment, c->payment_progress.failed);
-    next.held = false;
-    for (int i = 0; i < next.attempts_count; i++) {
-        next.held = next.held || !next.attempts[i].failed;
-    }
+    struct str payment = c->payment_progress.payment;
+    note_attempt(m, &next, payment,
+                 c->payment_progress.failed || model_payment_is_gone(m, payment, o));
+    next.held = is_waiting(&next);
     bool changes = next.held != o->held;
     if (changes && !model_room_beside_margin(m, 1)) {
         return RESULT_BACKLOG_FULL;

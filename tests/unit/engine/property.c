@@ -144,6 +144,9 @@ static void one_batch(struct run *r)
                          : one_in(r, 60) ? 10000 /* what lasts is reported */
                                          : below(r, 4);
     r->index += 1 + below(r, 3);
+    if (r->model->format >= 6 && one_in(r, 60)) {
+        r->index += 1ull << 32; /* a restore */
+    }
     int64_t batch_time =
         one_in(r, 10) && r->random.time_ms > 50 ? r->random.time_ms - 50 : r->random.time_ms;
     model_begin_batch(r->model, r->index, batch_time);

@@ -41,7 +41,8 @@ struct ctl {
     int64_t now_ms;       /* the cluster's time when it was first needed: now, +10s; 0: not yet */
     struct text resolved; /* relative times as they were resolved: " --opens 2026-…" */
     uint32_t credential_kind; /* of the session; 0: it has the cluster key */
-    bool has_changed; /* a step of this command is done: no message may say that nothing was */
+    bool has_changed;   /* a step of this command is done: no message may say that nothing was */
+    bool order_is_lost; /* the order that was last not found has an id that a restore has lost */
     bool has_author;
     char author
         [BY_SIZE_MAX +

@@ -535,7 +535,8 @@ static void say_not_found(const struct ctl *ctl)
     char list[64];
     const char *path = ctl->arguments.command->path;
     int len = (int)strcspn(path, " ");
-    ctl_say("not found");
+    ctl_say("not found%s",
+            ctl->order_is_lost ? ": by its id, the order was probably lost in a restore" : "");
     snprintf(list, sizeof list, "%.*s list", len, path);
     if (ctl_find_command(list) != NULL) {
         ctl_hint("holdfastctl %s", list);
@@ -589,6 +590,7 @@ enum ctl_exit ctl_find(struct ctl *ctl, const struct ctl_question *q, Holdfast__
     } else if (*response == NULL) {
         say_unreachable(ctl);
     } else if ((*response)->status == HOLDFAST__STATUS__STATUS_NOT_FOUND) {
+        ctl->order_is_lost = (*response)->may_be_lost;
         rv = CTL_OK;
     } else if ((*response)->archive_away) {
         ctl_print_problem(ctl, PROBLEM_ARCHIVE_AWAY);

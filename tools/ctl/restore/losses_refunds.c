@@ -274,6 +274,9 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     bool returned = losses_is_type(event, "payment.returned");
     bool in_part = losses_is_type(event, "payment.partially_returned");
     const char *state = ": return it at the payment platform";
+    if (losses_text(event, "review_reason")[0] != '\0') {
+        state = ", unless it paid one that is gone: check your own records before you return it";
+    }
     if (returned) {
         state = ", and was returned";
     } else if (in_part) {

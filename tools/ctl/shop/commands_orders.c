@@ -222,12 +222,15 @@ static const struct ctl_command rows[] = {
 
     {"payment list", "list payments to refund",
      "Lists the payments that must be refunded. These payments arrived too late, had the wrong\n"
-     "amount, were for an order that was cancelled or already paid, or matched no order.",
+     "amount, were for an order that was cancelled or already paid, or matched no order.\n"
+     "\n"
+     "A payment with a review reason may have paid its order after all. Check your own records\n"
+     "before you refund it.",
      "holdfastctl payment list\n",
      OPTIONS(LIST_OPTIONS),
      READS(LIST_PAYMENTS,
            "payment_id=PAYMENT, amount:money, currency, refunded_amount:money=REFUNDED, reason, "
-           "order_id=ORDER, received_at=RECEIVED, paid_at=SENT, unreadable")},
+           "order_id=ORDER, received_at=RECEIVED, paid_at=SENT, unreadable, review_reason=REVIEW")},
     {"payment returned", "mark a payment as refunded",
      "Removes a payment from the list of payments to refund. If an order was waiting for this\n"
      "refund, its status becomes refunded. Repeating the command has no effect.\n"

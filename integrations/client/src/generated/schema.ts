@@ -2524,6 +2524,8 @@ export interface components {
              * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
              */
             currency_decimals?: number;
+            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            review_reason?: string;
         };
         Payment: {
             payment_id: string;
@@ -2550,6 +2552,8 @@ export interface components {
              * @description the part of amount that is already refunded, if any
              */
             refunded_amount?: number;
+            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            review_reason?: string;
         };
         /** @description oldest first */
         OrderPayments: {
@@ -3172,6 +3176,8 @@ export interface components {
             /** @description an API key's name, ctl for holdfastctl, platform for the payment platform; absent if the buyer acted */
             by?: string;
             reason?: string;
+            /** @description for a refund: the id of the order's payment; absent if the order has none of its own */
+            payment?: string;
             /** Format: date-time */
             occurred_at: string;
             /** Format: int64 */
@@ -3200,6 +3206,8 @@ export interface components {
             order?: components["schemas"]["OrderId"];
             /** @description why the payment has to be returned: LATE or a refusal code */
             reason: string;
+            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            review_reason?: string;
             /** Format: date-time */
             occurred_at: string;
             /** Format: int64 */
@@ -3405,6 +3413,8 @@ export interface components {
             /** @description the original text of fields that could not be parsed */
             unreadable?: string;
             reason?: string;
+            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            review_reason?: string;
         } & {
             /**
              * @description discriminator enum property added by openapi-typescript
@@ -3722,6 +3732,8 @@ export interface components {
             line?: number;
             /** @description when confirming a payment: to_return, returned or not_recorded */
             payment_state?: string;
+            /** @description when confirming a payment: why it may have paid the order; do not refund it automatically */
+            review_reason?: string;
         } & {
             /**
              * @description discriminator enum property added by openapi-typescript
@@ -4326,6 +4338,8 @@ export interface components {
             replaced_by?: components["schemas"]["OrderId"];
             /** @description when confirming a payment: to_return, returned or not_recorded */
             payment_state?: string;
+            /** @description when confirming a payment: why it may have paid the order; do not refund it automatically */
+            review_reason?: string;
         } & {
             /**
              * @description discriminator enum property added by openapi-typescript

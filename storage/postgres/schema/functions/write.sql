@@ -153,11 +153,11 @@ BEGIN
         WHERE p.sequence = of_sequence AND p.shard = of_shard;
 END $$;
 
--- The outbox has the event already, in the same transaction.
+-- Fills the columns that few payments have. The outbox has the event already, in the same transaction.
 CREATE OR REPLACE FUNCTION holdfast.keep_unreadable(of_sequence bigint, of_shard integer) RETURNS void
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 BEGIN
-    UPDATE holdfast.payments p SET unreadable = x.payload ->> 'unreadable'
+    UPDATE holdfast.payments p SET unreadable = x.payload ->> 'unreadable', review_reason = x.payload ->> 'review_reason'
         FROM holdfast.outbox x
         WHERE x.sequence = of_sequence AND x.shard = of_shard AND p.sequence = of_sequence AND p.shard = of_shard;
 END $$;
@@ -229,12 +229,19 @@ $$;
 
 -- The event and its refund are one transaction, whatever version of the persister writes it. Some writers insert an order that is
 -- refunded already, and do not say how much it gave back: the event does, in the same transaction and after the order's row.
+-- The nodes keep only a hash of a payment's ID, so the event gets that ID here. A BEFORE trigger would slow down every COPY.
 CREATE OR REPLACE FUNCTION holdfast.keep_refund() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
     refunded_order bigint := holdfast.order_id(NEW.aggregateid);
 BEGIN
     INSERT INTO holdfast.refunds SELECT (holdfast.refund_of(NEW)).* ON CONFLICT DO NOTHING;
+    UPDATE holdfast.outbox x SET payload = x.payload || jsonb_build_object('payment', p.payment_id)
+        FROM (SELECT y.payment_id FROM holdfast.payments y
+              WHERE y.order_id = refunded_order AND y.shard = NEW.shard AND y.outcome IN ('paid', 'refund_due')
+                AND y.sequence < NEW.sequence
+              ORDER BY y.sequence DESC LIMIT 1) p
+        WHERE x.sequence = NEW.sequence AND x.shard = NEW.shard AND NOT x.payload ? 'payment';
     IF NEW.type = 'order.refunded' THEN
         UPDATE holdfast.orders o SET refunded_amount = o.amount
             WHERE o.id = refunded_order AND o.shard = NEW.shard AND o.status = 'refunded'

@@ -76,6 +76,7 @@ void compare_events(struct run *r)
             EXPECT(r, str_equal(v->sale, x->sale < 0 ? none : m->sales[x->sale].now.id), "event");
             EXPECT(r, v->paid_ms == x->paid && str_equal(v->note, str_from(x->note)), "event");
             EXPECT(r, str_equal(v->unreadable, x->unreadable), "event");
+            EXPECT(r, v->review == x->review, "event");
             EXPECT(r, v->payment_order == x->payment_order && v->reported == x->reported, "event");
             EXPECT(r, x->order < 0 || v->order.id == m->orders[x->order].id, "event");
             if (x->order >= 0) {

@@ -66,6 +66,8 @@ void compare_returns(struct run *r)
             EXPECT(r, v->received_ms == p->received && v->paid_ms == p->paid,
                    "a payment to return");
             EXPECT(r, str_equal(v->unreadable, p->unreadable), "a payment to return");
+            EXPECT(r, str_equal(v->review, str_from(payment_review_code(p->review))),
+                   "a payment to return");
         }
     } while (cursor != 0);
     EXPECT(r, left == 0, "payments to return");

@@ -34,7 +34,8 @@ static bool read_order(void *context, uint64_t id, struct order_view *q)
     q->sale = m->sales[o->sale].now.id;
     q->user = m->users[o->user].id;
     memcpy(q->texts, o->texts, sizeof q->texts);
-    q->payment = o->payment;
+    /* Older formats cannot recall a payment of format 1 that is on the list by now. */
+    q->payment = o->payment.ptr == NULL && m->format >= 6 ? o->row_payment : o->payment;
     memcpy(q->currency, o->currency, 4);
     q->amount = o->amount;
     q->from_line = o->from_line;
