@@ -302,11 +302,13 @@ static void receive_result(struct driver *d, uint64_t from_id, struct raft_messa
         }
         step_message(d, from_id, &renamed);
     }
+    uint64_t match = driver_match_index(d, from_id);
     step_message(d, from_id, message);
-    if (d->leading && result->rejected == 0 && result->term == d->leading_term) {
-        /* As it says itself: the core's match never falls, and a peer that has lost its disk would
-         * have passed its ticket before it has begun. Then its rejections get no second name,
-         * and it waits for the timeout. */
+    if (d->leading && result->rejected == 0 && result->term == d->leading_term &&
+        result->last_log_index > match) {
+        /* For the core, an install ends only when the match index rises, and that index never falls.
+         * So a peer that has lost its disk keeps its ticket until it has more than before the loss.
+         * Without a ticket, its rejections get no second name, and it waits for the timeout. */
         install_tickets_matched(&d->tickets, from_id, result->last_log_index, d->cache.last,
                                 d->config.trailing_entries);
     }

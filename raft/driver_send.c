@@ -206,13 +206,17 @@ static void emit(struct driver *d, uint64_t to_id, const struct message_out *m)
 /* N13: what may still go to a peer the core counts as next − match. A peer that lost its disk makes
  * next fall below match, which never falls; the difference wraps, and the core sends that peer
  * heartbeats without entries for as long as it leads. So these carry what the peer lacks, one
- * message at a time; once next is above match again the core goes on by itself. */
+ * message at a time; once next is above match again the core goes on by itself. The same applies
+ * to a peer that has installed a snapshot at its match index, which the core does not count as progress. */
 static unsigned entries_below_match(const struct driver *d, const struct raft_message *message)
 {
     const struct raft_append_entries *args = &message->append_entries;
     uint64_t prev = args->prev_log_index;
-    if (args->n_entries > 0 || prev >= driver_match_index(d, message->server_id) ||
-        log_cache_get(&d->cache, prev + 1) == NULL || !driver_guarded(d, DRIVER_GUARD_REFILL)) {
+    uint64_t match = driver_match_index(d, message->server_id);
+    bool installs = install_tickets_core_index(&d->tickets, message->server_id) != 0;
+    bool has_lost = prev < match || (prev == match && installs);
+    if (args->n_entries > 0 || !has_lost || log_cache_get(&d->cache, prev + 1) == NULL ||
+        !driver_guarded(d, DRIVER_GUARD_REFILL)) {
         return args->n_entries;
     }
     unsigned count = 0;

@@ -249,6 +249,72 @@ static void test_lost_disk_installs_twice(void **state)
     world_destroy(w);
 }
 
+/* The leader commits entries with node 2. Returns the index of the last one. */
+static uint64_t commit_entries(struct world *w, unsigned count)
+{
+    struct request request = {0};
+    for (unsigned i = 0; i < count; i++) {
+        request.status = 1;
+        assert_int_equal(driver_submit(w->driver, w->now_ms, &request.submit, "x", 1, submit_cb),
+                         0);
+        make_durable(w);
+        receive_result(w, 2, 2, 0, request.submit.index);
+        assert_int_equal(request.status, REPLICA_OK);
+    }
+    return w->applied;
+}
+
+/* For two seconds, node 3 answers as a follower whose log ends at `stored`. Returns where it ends then. */
+static uint64_t follow(struct world *w, uint64_t stored)
+{
+    for (uint64_t end_ms = w->now_ms + 2000; w->now_ms < end_ms;) {
+        w->sent_count = 0;
+        w->now_ms += DRIVER_TICK_MS;
+        driver_tick(w->driver, w->now_ms);
+        receive_result(w, 2, 2, 0, w->applied);
+        for (size_t i = 0; i < w->sent_count; i++) {
+            const struct sent *m = &w->sent[i];
+            if (m->to != 3 || !m->core || m->raft.type != RAFT_APPEND_ENTRIES) {
+                continue;
+            }
+            uint64_t prev = m->raft.append_entries.prev_log_index;
+            if (prev > stored) {
+                receive_result(w, 3, 2, prev, stored);
+            } else {
+                stored = prev + m->records > stored ? prev + m->records : stored;
+                receive_result(w, 3, 2, 0, prev + m->records);
+            }
+        }
+    }
+    return stored;
+}
+
+/* N13: a peer that has lost its disk installs a checkpoint that has no more than the peer had before. */
+static void test_install_below_the_match_index_is_continued(void **state)
+{
+    (void)state;
+    for (unsigned had_more = 0; had_more < 2; had_more++) {
+        for (unsigned later_checkpoints = 0; later_checkpoints < 2; later_checkpoints++) {
+            struct world *w = ready_leader(0);
+            commit_entries(w, 20);
+            uint64_t installed = publish_checkpoint(w).index;
+            uint64_t had = commit_entries(w, had_more);
+            receive_result(w, 3, 2, 0, had);
+            uint64_t last = commit_entries(w, 2);
+
+            receive_result(w, 3, 2, last, 0); /* the disk is lost */
+            receive_result(w, 3, 2, had, 0);
+            assert_int_equal(count_sent(w, RAFT_INSTALL_SNAPSHOT), 1);
+            if (later_checkpoints > 0) {
+                publish_checkpoint(w);
+            }
+            receive_result(w, 3, 2, 0, installed);
+            assert_int_equal(follow(w, installed), last);
+            world_destroy(w);
+        }
+    }
+}
+
 int main(void)
 {
     log_init("test_driver_checkpoints", LOG_LEVEL_ERROR);
@@ -260,6 +326,7 @@ int main(void)
         cmocka_unit_test(test_failed_install_waits),
         cmocka_unit_test(test_failed_install_is_offered_again),
         cmocka_unit_test(test_lost_disk_installs_twice),
+        cmocka_unit_test(test_install_below_the_match_index_is_continued),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
