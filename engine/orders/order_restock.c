@@ -7,11 +7,12 @@
  *     the units count as sold again ──▶ the named ones are restocked ──▶ the others are written off again
  *
  * Clearing a rehearsal restocks all of them, and also those of partial refunds and exchanges. Only orders of a rehearsal keep
- * count of the latter. They stay in memory for as long as their sale can be cleared, so a recall need not know the count. */
+ * count of the latter, at most WRITE_OFFS_MAX of them. They stay in memory for as long as their sale can be cleared, so a recall need not know the count. */
 #include "engine/orders/order_restock.h"
 
 #include "engine/event_queue.h"
 #include "engine/orders/demand.h"
+#include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
@@ -78,6 +79,24 @@ static void demand_of_units(const struct engine *e, uint32_t slot, const uint32_
     }
 }
 
+/* The order's record, which it takes if it has none. 0: all records are in use. */
+static uint32_t take_write_off(struct engine *e, uint32_t slot)
+{
+    if (order_details_at(e, slot)->write_off != 0) {
+        return order_details_at(e, slot)->write_off;
+    }
+    for (uint16_t i = 1; i <= WRITE_OFFS_MAX; i++) {
+        uint64_t holder = write_off_at(e, i)->order;
+        uint32_t holder_slot = holder != 0 ? order_find(e, holder) : 0;
+        if (holder_slot == 0 || order_details_at(e, holder_slot)->write_off != i) {
+            *write_off_edit(e, i) = (struct write_off){.order = order_at(e, slot)->id};
+            edit_details(e, slot)->write_off = i;
+            return i;
+        }
+    }
+    return 0;
+}
+
 void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units, bool ends_order)
 {
     const struct order *o = order_at(e, slot);
@@ -88,21 +107,23 @@ void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units
     demand_of_units(e, slot, units, &d);
     for (uint32_t i = 0; i < d.count; i++) {
         if (sku_more_at(e, d.item[i].sku)->missing > 0) {
-            order_written_off_edit(e, slot)->were_missing = 1;
+            edit_details(e, slot)->were_missing = 1;
         }
     }
-    for (uint32_t i = 0; i < o->lines_count && !ends_order; i++) {
-        order_written_off_edit(e, slot)->units[i] += units[i];
+    uint32_t record = ends_order || d.count == 0 ? 0 : take_write_off(e, slot);
+    for (uint32_t i = 0; i < o->lines_count && record != 0; i++) {
+        write_off_edit(e, record)->units[i] += units[i];
     }
 }
 
 static bool restock_counted(struct engine *e, uint32_t slot, const struct command *c)
 {
-    struct demand d;
-    demand_of_units(e, slot, order_written_off_at(e, slot)->units, &d);
-    if (d.count == 0) {
+    uint32_t record = order_details_at(e, slot)->write_off;
+    if (record == 0) {
         return true;
     }
+    struct demand d;
+    demand_of_units(e, slot, write_off_at(e, record)->units, &d);
     if (!event_room_for(e, d.count)) {
         return false;
     }
@@ -117,13 +138,14 @@ static bool restock_counted(struct engine *e, uint32_t slot, const struct comman
                                                   .order = order_at(e, slot)->id});
         }
     }
-    *order_written_off_edit(e, slot) = (struct order_written_off){0};
+    *write_off_edit(e, record) = (struct write_off){0};
+    edit_details(e, slot)->write_off = 0;
     return true;
 }
 
 bool order_restock_rehearsed(struct engine *e, uint32_t slot, struct str scope, struct str reason)
 {
-    if (!format_in_force(e, 6) || order_written_off_at(e, slot)->were_missing != 0) {
+    if (!format_in_force(e, 6) || order_details_at(e, slot)->were_missing != 0) {
         return true;
     }
     const struct command c = {

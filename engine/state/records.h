@@ -412,21 +412,24 @@ struct order_more {
 };
 _Static_assert(sizeof(struct order_more) == 16, "no padding");
 
-/* Of an order in a rehearsal, see order_restock.c. Since format 6. */
-struct order_written_off {
-    uint32_t units[ORDER_LINES_MAX]; /* by partial refunds and by an exchange */
-    uint32_t were_missing; /* some were missing from the stock already, so none is restocked */
-    uint32_t unused;
+/* What partial refunds and an exchange wrote off of an order in a rehearsal, see order_restock.c. Since format 6. */
+#define WRITE_OFFS_MAX 1024
+struct write_off {
+    uint64_t order; /* the record is free unless this order is in memory and refers to it */
+    uint32_t units[ORDER_LINES_MAX];
 };
-_Static_assert(sizeof(struct order_written_off) == 8 + 4 * ORDER_LINES_MAX, "no padding");
+_Static_assert(sizeof(struct write_off) == 8 + 4 * ORDER_LINES_MAX, "no padding");
 
 /* What few orders have, see order_details.c. */
 struct order_details {
     int64_t placed_pay_by_ms;       /* the deadline that it began with; 0: it was never extended */
     uint64_t replaces, replaced_by; /* ids of the orders before and after it; 0: none */
     uint32_t newer, older;          /* orders in memory with the same reference */
-    uint8_t exchanges_closed;       /* 1: its buyer cannot exchange it; since format 6 */
-    uint8_t unused[6];
+    /* Since format 6: */
+    uint8_t exchanges_closed; /* 1: its buyer cannot exchange it */
+    uint8_t were_missing;     /* 1: a rehearsal wrote off units that were missing already */
+    uint16_t write_off;       /* the slot of its struct write_off, or 0 */
+    uint8_t unused[3];
     uint8_t reference_size;
     char reference[REFERENCE_SIZE_MAX];
 };

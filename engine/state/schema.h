@@ -83,7 +83,7 @@
     SIDE(55, SKU_MAKEUP,    sku_makeup,    16, SKU, 5) \
     SIDE(56, ENTRY_HOLD,    entry_hold,    64, MEMBER, 5) \
     SIDE(57, SKU_KEPT,      sku_kept,      32, SKU, 6) \
-    SIDE(58, ORDER_WRITTEN_OFF, order_written_off, 8, ORDER, 6) \
+    KEPT(58, WRITE_OFF,     write_off,     8, WRITE_OFFS_MAX + 1, 6) \
     SIDE(59, SALE_SUCCESSIONS, sale_successions, 64, SALE, 6) \
     SIDE(60, REFUND_CLAIM,  refund_claim,  64, REFUND_TOTAL, 6) \
     TEST_TABLES(KEPT, SLAB, SIDE)

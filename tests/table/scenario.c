@@ -59,6 +59,19 @@ static void apply(struct scenario *s, const struct command *c)
     verify(s);
 }
 
+/* A name that is given again stands for the new order. */
+static void set_name(struct scenario *s, const char *name, uint64_t order)
+{
+    int i = 0;
+    while (i < s->names_count && strcmp(s->names[i].name, name) != 0) {
+        i++;
+    }
+    CHECK(i < NAMES_MAX);
+    str_copy(s->names[i].name, sizeof s->names[i].name, str_from(name));
+    s->names[i].order = order;
+    s->names_count += i == s->names_count ? 1 : 0;
+}
+
 static void command_step(struct scenario *s)
 {
     int arrow = 0;
@@ -74,9 +87,7 @@ static void command_step(struct scenario *s)
     const char *name = word_option(s, "as");
     apply(s, &c);
     if (name != NULL) {
-        CHECK(s->names_count < NAMES_MAX);
-        str_copy(s->names[s->names_count].name, 32, str_from(name));
-        s->names[s->names_count++].order = s->reply.order;
+        set_name(s, name, s->reply.order);
     }
     s->words_count = count;
     const char *wanted = arrow + 1 < count ? s->words[arrow + 1] : "OK";
@@ -119,9 +130,7 @@ static void turn_step(struct scenario *s)
         v.order == 0) {
         scenario_fail(s, "has had no turn", word_at(s, 2));
     }
-    CHECK(s->names_count < NAMES_MAX);
-    str_copy(s->names[s->names_count].name, 32, str_from(word_option(s, "as")));
-    s->names[s->names_count++].order = v.order;
+    set_name(s, word_option(s, "as"), v.order);
 }
 
 static void step(struct scenario *s)
@@ -150,26 +159,29 @@ static void step(struct scenario *s)
     s->steps++;
 }
 
-/* A line: one step, or the same one several times. Steps change their words. */
+/* A line: steps with ";" between them, once or several times. Steps change their words. */
 static void run_line(struct scenario *s, const char *line)
 {
     for (int64_t done = 0, times = 1; done < times; done++) {
         char copy[LINE_SIZE];
         str_copy(copy, sizeof copy, str_from(line));
-        s->words_count = 0;
-        for (char *w = strtok(copy, " \t\r\n"); w != NULL; w = strtok(NULL, " \t\r\n")) {
-            CHECK(s->words_count < WORDS_MAX);
-            s->words[s->words_count++] = w;
+        for (char *rest = copy; rest != NULL;) {
+            s->words_count = 0;
+            char *text = strsep(&rest, ";");
+            for (char *w = strtok(text, " \t\r\n"); w != NULL; w = strtok(NULL, " \t\r\n")) {
+                CHECK(s->words_count < WORDS_MAX);
+                s->words[s->words_count++] = w;
+            }
+            if (s->words_count == 0) {
+                return;
+            }
+            if (strcmp(s->words[0], "repeat") == 0) {
+                times = word_number(s, word_at(s, 1));
+                s->words_count -= 2;
+                memmove(s->words, s->words + 2, (size_t)s->words_count * sizeof s->words[0]);
+            }
+            step(s);
         }
-        if (s->words_count == 0) {
-            return;
-        }
-        if (strcmp(s->words[0], "repeat") == 0) {
-            times = word_number(s, word_at(s, 1));
-            s->words_count -= 2;
-            memmove(s->words, s->words + 2, (size_t)s->words_count * sizeof s->words[0]);
-        }
-        step(s);
     }
 }
 
