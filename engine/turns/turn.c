@@ -114,9 +114,31 @@ static struct turn find_kept(const struct engine *e, uint32_t part, uint32_t las
 
 /* ---- whose turn it is ---- */
 
-/* The first member of a queue whose request fits the free units that are not kept; 0: none. */
-static uint32_t first_of_queue(const struct engine *e, uint32_t sku, uint32_t sale)
+/* One search asks for the same part again for each kit that shares it, so it remembers the answers of find_kept. */
+#define SEARCH_SLOTS 32
+struct search {
+    const struct engine *engine;
+    struct {
+        uint32_t part, sale;
+    } asked[SEARCH_SLOTS];
+    struct turn kept[SEARCH_SLOTS];
+};
+
+static struct turn search_kept(struct search *s, uint32_t part, uint32_t sale)
 {
+    uint32_t i = part % SEARCH_SLOTS;
+    if (s->asked[i].part != part || s->asked[i].sale != sale) {
+        s->asked[i].part = part;
+        s->asked[i].sale = sale;
+        s->kept[i] = find_kept(s->engine, part, sale);
+    }
+    return s->kept[i];
+}
+
+/* The first member of a queue whose request fits the free units that are not kept; 0: none. */
+static uint32_t first_of_queue(struct search *s, uint32_t sku, uint32_t sale)
+{
+    const struct engine *e = s->engine;
     int64_t units = units_on_offer(e, sku, sale, STOCK_FREE);
     if (waiting_first(e, waiting_queue(sku, sale), units) == 0) {
         return 0;
@@ -124,14 +146,15 @@ static uint32_t first_of_queue(const struct engine *e, uint32_t sku, uint32_t sa
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
         int64_t free = units_of_part(e, p, sale_offer(e, sale, sku), STOCK_FREE);
-        units = smaller(units, part_makes(p, turn_spare(find_kept(e, p.sku, sale), free)));
+        units = smaller(units, part_makes(p, turn_spare(search_kept(s, p.sku, sale), free)));
     }
     return waiting_first(e, waiting_queue(sku, sale), units);
 }
 
 /* The same among all queues for a part. */
-static uint32_t first_of_part(const struct engine *e, uint32_t part)
+static uint32_t first_of_part(struct search *s, uint32_t part)
 {
+    const struct engine *e = s->engine;
     uint32_t first = 0;
     for (uint32_t sale = waiting_next_sale(e, part, 0); sale != 0 && first == 0;
          sale = waiting_next_sale(e, part, sale)) {
@@ -139,33 +162,35 @@ static uint32_t first_of_part(const struct engine *e, uint32_t part)
             continue;
         }
         for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
-            first = waiting_earlier(e, first, first_of_queue(e, sku, sale));
+            first = waiting_earlier(e, first, first_of_queue(s, sku, sale));
         }
     }
     return first;
 }
 
 /* An entry for a kit must be first for all its parts. Returns the earliest entry that it would otherwise pass, or itself. */
-static uint32_t first_of_rivals(const struct engine *e, uint32_t member)
+static uint32_t first_of_rivals(struct search *s, uint32_t member)
 {
+    const struct engine *e = s->engine;
     uint32_t sku = line_entry_at(e, member)->sku;
     uint32_t first = member;
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
-        first = waiting_earlier(e, first, first_of_part(e, sku_part(e, sku, i).sku));
+        first = waiting_earlier(e, first, first_of_part(s, sku_part(e, sku, i).sku));
     }
     return first;
 }
 
 struct turn turn_find(const struct engine *e, uint32_t part)
 {
-    uint32_t member = first_of_part(e, part);
+    struct search search = {.engine = e};
+    uint32_t member = first_of_part(&search, part);
     if (member == 0) {
         return find_kept(e, part, UINT32_MAX);
     }
     uint32_t settled = 0;
     while (member != settled && sku_parts_count(e, line_entry_at(e, member)->sku) > 1) {
         settled = member;
-        member = first_of_rivals(e, member);
+        member = first_of_rivals(&search, member);
     }
     return (struct turn){.member = member};
 }
@@ -173,8 +198,9 @@ struct turn turn_find(const struct engine *e, uint32_t part)
 bool turn_is_owed(const struct engine *e, uint32_t sale)
 {
     const struct sale *s = sale_at(e, sale);
+    struct search search = {.engine = e};
     for (uint32_t i = 0; i < s->offers_count; i++) {
-        if (first_of_queue(e, s->offer_skus[i], sale) != 0) {
+        if (first_of_queue(&search, s->offer_skus[i], sale) != 0) {
             return true;
         }
     }
