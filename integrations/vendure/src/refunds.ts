@@ -37,7 +37,7 @@ export async function reportRefunds(holdfast: Holdfast, order: Order, reservatio
     const restock = order.fulfillments!.every(fulfillment => fulfillment.state === "Cancelled")
     if (lines.length > 0 && (sold.status === "paid" || restock)) {
         const cancellation = { lines, restock, reason: "cancelled in Vendure" }
-        await refund({ ...cancellation, amount: missingAmount(order, sold) }).catch((error: unknown) => {
+        await refund({ ...cancellation, amount: 0 }).catch((error: unknown) => {
             if (!(error instanceof HoldfastError && error.code === "UNSUPPORTED")) throw error
             // Before data format 6, units can be refunded only together with their price.
             return refund(cancellation)
