@@ -27,6 +27,7 @@
 #include "engine/orders/refund_plan.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
@@ -43,6 +44,7 @@ struct exchange {
     uint64_t user_hash;  /* of a hand-over */
     int64_t held_price;  /* of the units that the old order holds */
     int64_t waived;      /* the difference that the shop does not collect */
+    int64_t profit;      /* what a buyer would get beyond the payment, other than by a swap */
     bool even;           /* the new units take over the price of the old ones */
     bool keeps_units;    /* an order line stays */
     struct order_request q;               /* the new order */
@@ -211,16 +213,40 @@ static struct side sum_side(const struct engine *e, const struct order_request *
     return side;
 }
 
-/* Counts the parts, so that a pack of three is three units. */
-static bool gains_units(const struct engine *e, const struct order_request *q)
+/* What one order has more of than the other. It counts parts, so that a pack of three is three units. */
+struct surplus {
+    uint32_t skus;
+    int64_t parts, of_one_part;
+};
+
+static struct surplus find_surplus(const struct engine *e, const struct order_line *lines,
+                                   uint32_t count, const struct order_line *others,
+                                   uint32_t others_count)
 {
-    struct demand d;
-    int64_t gain = 0;
-    order_request_demand(e, q, &d);
-    for (uint32_t i = 0; i < d.count; i++) {
-        gain += d.item[i].wanted - d.item[i].held;
+    struct surplus s = {0};
+    for (const struct order_line *l = lines; l < lines + count; l++) {
+        int64_t units = l->quantity;
+        for (uint32_t i = 0; i < others_count; i++) {
+            units -= others[i].sku == l->sku ? others[i].quantity : 0;
+        }
+        s.skus += units > 0 ? 1 : 0;
+        for (uint32_t i = 0; units > 0 && i < sku_parts_count(e, l->sku); i++) {
+            int64_t parts = units * sku_part(e, l->sku, i).quantity;
+            s.parts += parts;
+            s.of_one_part = parts > s.of_one_part ? parts : s.of_one_part;
+        }
     }
-    return gain > 0;
+    return s;
+}
+
+/* One SKU replaces one other, and nothing is gained. With more SKUs, cheap ones could hide a gain, or prices could be shifted
+ * to the order line that is refunded later. */
+static bool is_swap(const struct engine *e, const struct order_request *q)
+{
+    struct surplus given = find_surplus(e, q->held, q->held_count, q->line, q->count);
+    struct surplus taken = find_surplus(e, q->line, q->count, q->held, q->held_count);
+    return given.skus == 1 && taken.skus == 1 && taken.parts <= given.parts &&
+           taken.of_one_part <= given.of_one_part;
 }
 
 /* In an even exchange the new units take over the price of the old ones, in proportion to their own. */
@@ -239,7 +265,7 @@ static void take_over_prices(const struct engine *e, struct order_request *q, st
     }
 }
 
-/* A buyer must not turn a rise in price into more units. An order's waived difference lowers the refund of all its order lines
+/* A buyer must not turn a rise in price or a waiver into more units. An order's waived difference lowers the refund of all its order lines
  * alike, so beside one that stays, a waiver lowers the prices of the new ones instead. */
 static void compare_prices(const struct engine *e, struct exchange *x)
 {
@@ -248,8 +274,9 @@ static void compare_prices(const struct engine *e, struct exchange *x)
     const struct side taken = sum_side(e, q, q->line, q->count);
     bool costs_the_same = taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
                           taken.price_today == given.price_today;
-    bool profits = format_in_force(e, 6) && x->by_buyer && taken.price_today > given.price &&
-                   gains_units(e, q);
+    int64_t unpaid = taken.price_today - order_credit_for(e, x->old, given.price);
+    bool profits = format_in_force(e, 6) && x->by_buyer && unpaid > 0 && !is_swap(e, q);
+    x->profit = profits ? unpaid : 0;
     bool is_waived = x->command->order_exchange.waive_difference && taken.price > given.price;
     x->keeps_units = taken.units < q->units;
     x->even = x->paid && ((costs_the_same && !profits) || (is_waived && x->keeps_units));
@@ -334,6 +361,7 @@ static enum result check_user(const struct engine *e, const struct exchange *x, 
 static enum result check_price(const struct engine *e, const struct exchange *x, struct reply *r)
 {
     int64_t difference = x->even ? 0 : x->q.amount - x->held_price;
+    difference = x->profit > 0 ? x->profit : difference;
     bool refused = x->by_buyer
                        ? difference != 0
                        : x->paid && difference > 0 && !x->command->order_exchange.waive_difference;

@@ -67,7 +67,7 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
                                 .order = order_at(e, slot)->id};
     struct demand d;
     plan_demand(e, p, &d);
-    if (!c->order_refund.restock && !p->were_gone) {
+    if (!c->order_refund.restock && !p->were_gone && d.count > 0) {
         order_note_write_off(e, slot, p->units, p->whole);
     }
     for (uint32_t i = 0; i < d.count; i++) {
@@ -368,6 +368,20 @@ static void refund_pair(struct engine *e, struct order_pair pair, const struct p
     }
 }
 
+/* The units that the last refund writes off can come back, by a restock or with the money. Missing ones must not, so since
+ * format 6 they leave the order in a step before it. This moves them from *p to *missing. */
+static void split_off_missing(const struct engine *e, uint32_t holder, struct plan *p,
+                              struct plan *missing)
+{
+    plan_nothing(e, holder, missing);
+    for (uint32_t i = 0; p->whole && format_in_force(e, 6) && i < p->count; i++) {
+        missing->units[i] = order_units_missing(e, p->left[i].sku, p->units[i]);
+        p->units[i] -= missing->units[i];
+        p->left[i].quantity -= missing->units[i];
+        p->first = p->first && missing->units[i] == 0;
+    }
+}
+
 enum result order_refund(struct engine *e, const struct command *c, struct reply *r)
 {
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
@@ -400,13 +414,22 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
         return refusal;
     }
     uint32_t returnable = payment_to_return(e, slot);
-    uint32_t events = (returnable != 0 || pair.money != pair.units ? 2u : 1u) +
-                      count_entries(e, &p, paid && !c->order_refund.restock);
+    bool writes_off = paid && !c->order_refund.restock;
+    struct plan missing = {.count = 0};
+    if (writes_off) {
+        split_off_missing(e, pair.units, &p, &missing);
+    }
+    uint32_t events =
+        (returnable != 0 || pair.money != pair.units ? 2u : 1u) + count_entries(e, &p, writes_off);
+    events += plan_units(&missing) > 0 ? 1 + count_entries(e, &missing, true) : 0;
     if (!event_room_for(e, events)) {
         return RESULT_BACKLOG_FULL;
     }
 
     /* Must succeed from here. */
+    if (plan_units(&missing) > 0) {
+        order_apply_refund(e, pair.units, &missing, c);
+    }
     if (pair.money == pair.units) {
         order_apply_refund(e, slot, &p, c);
     } else {

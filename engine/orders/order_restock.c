@@ -16,8 +16,20 @@
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
+
+uint32_t order_units_missing(const struct engine *e, uint32_t sku, uint32_t units)
+{
+    int64_t most = 0;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        int64_t incomplete = (sku_more_at(e, p.sku)->missing + p.quantity - 1) / p.quantity;
+        most = incomplete > most ? incomplete : most;
+    }
+    return most < units ? (uint32_t)most : units;
+}
 
 bool order_restock_is_meant(const struct engine *e, const struct command *c, uint32_t slot)
 {
@@ -103,16 +115,17 @@ void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units
     if ((o->marks & ORDER_REHEARSED) == 0 || !format_in_force(e, 6)) {
         return;
     }
-    struct demand d;
-    demand_of_units(e, slot, units, &d);
-    for (uint32_t i = 0; i < d.count; i++) {
-        if (sku_more_at(e, d.item[i].sku)->missing > 0) {
-            edit_details(e, slot)->were_missing = 1;
-        }
+    if (ends_order) {
+        edit_details(e, slot)->ended_unstocked = 1;
+        return;
     }
-    uint32_t record = ends_order || d.count == 0 ? 0 : take_write_off(e, slot);
-    for (uint32_t i = 0; i < o->lines_count && record != 0; i++) {
-        write_off_edit(e, record)->units[i] += units[i];
+    struct order_line lines[ORDER_LINES_MAX];
+    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
+        uint32_t present = units[i] - order_units_missing(e, lines[i].sku, units[i]);
+        uint32_t record = present > 0 ? take_write_off(e, slot) : 0;
+        if (record != 0) {
+            write_off_edit(e, record)->units[i] += present;
+        }
     }
 }
 
@@ -145,7 +158,7 @@ static bool restock_counted(struct engine *e, uint32_t slot, const struct comman
 
 bool order_restock_rehearsed(struct engine *e, uint32_t slot, struct str scope, struct str reason)
 {
-    if (!format_in_force(e, 6) || order_details_at(e, slot)->were_missing != 0) {
+    if (!format_in_force(e, 6)) {
         return true;
     }
     const struct command c = {
@@ -154,8 +167,8 @@ bool order_restock_rehearsed(struct engine *e, uint32_t slot, struct str scope, 
         return false;
     }
     uint32_t entries = order_count_restorable(e, slot);
-    if (entries == 0) {
-        return true;
+    if (entries == 0 || order_details_at(e, slot)->ended_unstocked == 0) {
+        return true; /* staff have added the units of a refund before format 6 by hand */
     }
     if (!event_room_for(e, 2 + (int64_t)entries)) {
         return false;

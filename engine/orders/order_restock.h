@@ -4,6 +4,9 @@
 
 #include "engine/orders/order.h"
 
+/* How many of these units of a SKU are missing from the stock, or lack a part. Writing them off removes nothing that could come
+ * back. */
+uint32_t order_units_missing(const struct engine *e, uint32_t sku, uint32_t units);
 /* Whether an ORDER_REFUND only restocks, and the order is already refunded. */
 bool order_restock_is_meant(const struct engine *e, const struct command *c, uint32_t slot);
 /* Applies such a command. */

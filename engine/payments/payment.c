@@ -37,6 +37,7 @@
 #include "engine/sales/denial.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
+#include "engine/turns/turn.h"
 #include "proto/record/currency.h"
 #include "proto/record/shard.h"
 
@@ -86,8 +87,18 @@ static int64_t sent_ms(const struct engine *e, uint32_t slot, const struct comma
     return can_be ? paid : now;
 }
 
-/* A late payment takes its units again when all of them are still free. */
-static bool units_still_free(const struct engine *e, const struct order *o, uint32_t sale)
+static bool is_within_user_limits(const struct engine *e, const struct order *o, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    const struct member *m = member_at(e, o->member);
+    return m->orders < s->orders_per_user_max &&
+           (s->units_per_user_max == 0 ||
+            (uint64_t)m->units + order_units(e, o) <= s->units_per_user_max);
+}
+
+/* A late payment takes its units again when all of them are still free. yields: it leaves those that entries wait for. */
+static bool units_still_free(const struct engine *e, const struct order *o, uint32_t sale,
+                             bool yields)
 {
     if (order_units(e, o) > UINT32_MAX - member_at(e, o->member)->units) {
         return false; /* beyond what can be counted */
@@ -100,7 +111,9 @@ static bool units_still_free(const struct engine *e, const struct order *o, uint
         demand_want(e, &d, lines[i], offer != NULL ? offer->oversell_allowance : 0);
     }
     for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
-        if (sku_at(e, i->sku)->available - i->wanted < -(int64_t)i->allowance) {
+        int64_t awaited = yields ? turn_units_awaited(e, i->sku) : 0;
+        int64_t lowest = awaited > 0 ? awaited : -(int64_t)i->allowance;
+        if (sku_at(e, i->sku)->available - i->wanted < lowest) {
             return false;
         }
     }
@@ -115,7 +128,7 @@ static void revive(struct engine *e, uint32_t slot)
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
         stock_sell(e, lines[i].sku, lines[i].quantity);
     }
-    struct member *m = member_edit(e, o->member); /* its limits are not asked: the money is here */
+    struct member *m = member_edit(e, o->member);
     m->orders++;
     m->units += order_units(e, o);
     order_set_status(e, slot, ORDER_PAID);
@@ -225,7 +238,10 @@ static struct judgement judge(const struct engine *e, uint32_t slot, const struc
     bool sent_in_time = is_listed(e) && sent_ms(e, slot, c) < o->pay_by_ms;
     bool accepts =
         sent_in_time || sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
-    bool accepted = accepts && units_still_free(e, o, e->about.sale);
+    /* Otherwise a buyer could collect expired orders, and pay them whenever units are free. */
+    bool yields = !sent_in_time && format_in_force(e, 6);
+    bool accepted = accepts && units_still_free(e, o, e->about.sale, yields) &&
+                    (!yields || is_within_user_limits(e, o, e->about.sale));
     return (struct judgement){.accepted = accepted, .forgiven = sent_in_time || accepted};
 }
 

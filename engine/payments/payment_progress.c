@@ -19,6 +19,7 @@
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
+#include "engine/payments/hand_over.h"
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/returnable.h"
 #include "engine/state/derived.h"
@@ -112,7 +113,7 @@ static bool is_gone(const struct engine *e, struct str id, const struct order *o
 bool payment_end_hold(struct engine *e, uint64_t order, struct str id)
 {
     static const struct command nobody = {.scope = {"", 0}};
-    uint32_t slot = order != 0 ? order_find(e, order) : 0;
+    uint32_t slot = order != 0 ? order_find(e, hand_over_follow(e, order, NULL)) : 0;
     const struct order *o = order_at(e, slot);
     /* The event uses the margin that the queue keeps for payments. */
     if (slot == 0 || !order_has_payment_pending(o) || o->pay_by_ms <= e->root->time_ms ||

@@ -35,7 +35,7 @@ uint32_t refund_total_find(const struct engine *e, struct hash128 key)
 }
 
 /* Puts it in the place of the payment's last one, a free one, or that of the oldest. */
-static void total_put(struct engine *e, const struct refund_total *t, int64_t claim)
+static void total_put(struct engine *e, const struct refund_total *t, struct refund_claim claim)
 {
     uint32_t slot = refund_total_find(e, t->key);
     if (slot == 0) {
@@ -44,15 +44,15 @@ static void total_put(struct engine *e, const struct refund_total *t, int64_t cl
         map_insert(&e->refund_totals, t->key.low, slot);
     }
     *refund_total_edit(e, slot) = *t;
-    if (refund_claim_at(e, slot)->amount != claim) {
-        refund_claim_edit(e, slot)->amount = claim;
+    if (memcmp(refund_claim_at(e, slot), &claim, sizeof claim) != 0) {
+        *refund_claim_edit(e, slot) = claim;
     }
 }
 
-static int64_t claim_of(const struct engine *e, const struct command *c)
+static struct refund_claim claim_of(const struct engine *e, const struct command *c)
 {
     uint32_t total = refund_total_find(e, payment_key(e, c->payment_refunded.payment));
-    return refund_claim_at(e, total)->amount;
+    return *refund_claim_at(e, total);
 }
 
 /* What a total comes to for money of which `before` does not count. */
@@ -81,7 +81,8 @@ static enum result regain_of_order(struct engine *e, const struct command *c, ui
     const struct order *o = order_at(e, slot);
     int64_t refunded = refunded_of(e, slot);
     int64_t stays = part_of(c->payment_refunded.amount, before, o->amount);
-    stays = stays > claim_of(e, c) ? stays : claim_of(e, c);
+    int64_t claim = claim_of(e, c).amount;
+    stays = stays > claim ? stays : claim;
     int64_t again = part_of(part_of(was, before, o->amount), stays, refunded);
     if (memcmp(o->currency, c->payment_refunded.currency, CURRENCY_SIZE) != 0) {
         order_reply(o, r);
@@ -202,11 +203,13 @@ static void lower_note(struct engine *e, struct hash128 key, int64_t total)
 }
 
 /* The buyer's claim once the total of c has replaced *t. It must be called before the order changes. */
-static int64_t next_claim(struct engine *e, const struct command *c, const struct refund_total *t)
+static struct refund_claim next_claim(struct engine *e, const struct command *c,
+                                      const struct refund_total *t)
 {
     struct refunded_money money;
     struct reply unused = e->blank;
-    int64_t claim = claim_of(e, c), was = known_total(t, t->amount);
+    struct refund_claim claim = claim_of(e, c);
+    int64_t was = known_total(t, t->amount);
     enum order_status status = c->payment_refunded.amount < was ? ORDER_REFUNDED : ORDER_PAID;
     (void)payment_find_refunded(e, c, status, &money, &unused);
     uint32_t slot = money.anew != 0 ? money.anew : money.order;
@@ -217,17 +220,20 @@ static int64_t next_claim(struct engine *e, const struct command *c, const struc
     int64_t reported = part_of(was, before, order_at(e, slot)->amount);
     int64_t total = part_of(c->payment_refunded.amount, before, order_at(e, slot)->amount);
     if (total < reported) {
-        return total > claim ? claim : 0; /* the dispute is over when only the claim is left */
+        claim.disputed = part_of(claim.disputed, reported - total, INT64_MAX);
+        bool is_over = total <= claim.amount; /* only the claim is left */
+        return is_over ? (struct refund_claim){0} : claim;
     }
     int64_t recorded = refunded_of(e, slot);
     bool is_dispute =
         total > recorded || str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
-    if (total == reported || recorded <= reported || !is_dispute) {
+    if (total == reported || !is_dispute) {
         return claim;
     }
-    /* What a dispute has taken already is not the shop's refund. */
-    int64_t disputed = claim > 0 && claim < reported ? reported - claim : 0;
-    return recorded - disputed;
+    int64_t by_shop = part_of(recorded, claim.disputed, INT64_MAX);
+    claim.amount = recorded > reported ? by_shop : claim.amount;
+    claim.disputed = (total > recorded ? total : recorded) - by_shop;
+    return claim;
 }
 
 enum result payment_refund_dated(struct engine *e, const struct command *c, struct reply *r)
@@ -241,7 +247,10 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
         total = t.amount;
     }
     now.payment_refunded.amount = known_total(&t, total);
-    int64_t claim = as_of_ms != 0 && format_in_force(e, 6) ? next_claim(e, &now, &t) : 0;
+    struct refund_claim claim = {0};
+    if (as_of_ms != 0 && format_in_force(e, 6)) {
+        claim = next_claim(e, &now, &t);
+    }
     bool lower = as_of_ms != 0 && total < t.amount;
     enum result result = lower ? regain(e, &now, &t, r) : payment_refund_total(e, &now, r);
     if (as_of_ms != 0 && counts && (result == RESULT_OK || result == RESULT_NOT_FOUND)) {

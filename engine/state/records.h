@@ -427,7 +427,7 @@ struct order_details {
     uint32_t newer, older;          /* orders in memory with the same reference */
     /* Since format 6: */
     uint8_t exchanges_closed; /* 1: its buyer cannot exchange it */
-    uint8_t were_missing;     /* 1: a rehearsal wrote off units that were missing already */
+    uint8_t ended_unstocked;  /* 1: it is of a rehearsal, and its last refund wrote units off */
     uint16_t write_off;       /* the slot of its struct write_off, or 0 */
     uint8_t unused[3];
     uint8_t reference_size;
@@ -642,6 +642,7 @@ _Static_assert(sizeof(struct refund_total) == 40, "no padding");
 /* Of a total that is disputed, in the slot of its record: see payment_regain.c. Since format 6. */
 struct refund_claim {
     int64_t amount; /* the shop's own refunds of the order, which were not all executed; 0: none */
+    int64_t disputed; /* the part of the order's refunded amount that disputes have taken */
 };
 
 #define RETURNS_LIMIT(r) ((r)->orders_max < RETURNS_MAX ? (r)->orders_max : RETURNS_MAX)

@@ -13,7 +13,7 @@ struct engine;
 
 #define WORDS_MAX   96
 #define NAMES_MAX   64
-#define ARCHIVE_MAX 512 /* orders */
+#define ARCHIVE_MAX 1100 /* orders */
 
 /* An order as PostgreSQL would have it. */
 struct archived_order {

@@ -126,7 +126,7 @@ struct model_order {
         uint32_t written_off; /* in a rehearsal, by other refunds and by an exchange */
         int64_t price;
     } lines[ORDER_LINES_MAX];
-    bool were_missing; /* in a rehearsal, it wrote off units while some were missing */
+    bool ended_unstocked; /* in a rehearsal of format 6, its last refund wrote units off */
     int64_t amount, refunded, created, pay_by, changed, due;
     ORDER_TEXT_MEMBERS; /* constants of the generator's */
     struct command_price price;
@@ -201,7 +201,7 @@ struct model_refund_note {
 /* What the platform said last of a payment, with a time. */
 struct model_refund_total {
     struct str payment;
-    int64_t amount, as_of, beside, claim;
+    int64_t amount, as_of, beside, claim, disputed;
 };
 
 enum strike_state { STRIKE_COUNTS, STRIKE_BEHIND_DENIAL, STRIKE_GONE };

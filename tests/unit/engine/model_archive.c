@@ -98,7 +98,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     o->gone = false;
     o->keyless = true;
     o->was_free = false; /* PostgreSQL does not tell */
-    o->held = o->spared = o->restorable = o->were_missing = false;
+    o->held = o->spared = o->restorable = o->ended_unstocked = false;
     o->had_extras = o->extras.count > 0 || o->extras_version != 0;
     for (uint32_t i = 0; i < q->lines_count; i++) {
         o->restorable = o->restorable || q->lines[i].consumed > 0;

@@ -213,15 +213,32 @@ static int64_t price_of(const struct model *m, const struct model_order *o, bool
     return price;
 }
 
-static int64_t count_parts(const struct model *m, const struct model_order *o)
+/* One SKU grows and one shrinks, by no fewer parts in all and of one kind. */
+static bool is_swap(const struct model *m, const struct exchange *x)
 {
-    struct model_units units = {0};
-    int64_t count = 0;
-    model_units_add_order(m, &units, o);
-    for (int i = 0; i < units.count; i++) {
-        count += units.of[units.skus[i]];
+    int64_t skus[2] = {0}, parts[2] = {0}, most[2] = {0}, price;
+    for (int sku = 0; sku < m->skus_count; sku++) {
+        int64_t change = (int64_t)units_held(&x->next, sku, &price) -
+                         units_held(&m->orders[x->old], sku, &price);
+        int side = change > 0;
+        skus[side] += change != 0;
+        for (int part = 0; part < m->skus_count; part++) {
+            int64_t units = (change > 0 ? change : -change) * m->skus[sku].takes[part];
+            parts[side] += units;
+            most[side] = units > most[side] ? units : most[side];
+        }
     }
-    return count;
+    return skus[0] == 1 && skus[1] == 1 && parts[1] <= parts[0] && most[1] <= most[0];
+}
+
+/* What the new units of a buyer cost today beyond what was paid for the old ones. A swap is free. */
+static int64_t profit_of(const struct model *m, const struct exchange *x)
+{
+    struct model_order both[2];
+    find_changes(m, x, both);
+    int64_t paid = model_credit_for(&m->orders[x->old], price_of(m, &both[0], false));
+    int64_t profit = price_of(m, &both[1], true) - paid;
+    return m->format >= 6 && x->by_buyer && profit > 0 && !is_swap(m, x) ? profit : 0;
 }
 
 static bool keeps_units(const struct model *m, const struct exchange *x)
@@ -242,8 +259,7 @@ static bool is_even(const struct model *m, const struct exchange *x)
         today > price_of(m, &both[0], false)) {
         return true;
     }
-    if (m->format >= 6 && x->by_buyer && count_parts(m, &both[1]) > count_parts(m, &both[0]) &&
-        today > price_of(m, &both[0], false)) {
+    if (profit_of(m, x) > 0) {
         return false;
     }
     return x->paid && model_order_units(&both[1]) > 0 && today >= 0 &&
@@ -271,6 +287,7 @@ static void take_over_prices(const struct model *m, struct exchange *x)
 static enum result check_price(const struct model *m, const struct exchange *x, struct reply *r)
 {
     int64_t more = is_even(m, x) ? 0 : model_goods(&x->next) - x->held_price;
+    more = profit_of(m, x) > 0 ? profit_of(m, x) : more;
     bool unpaid_part = x->paid && more > 0 && !x->command->order_exchange.waive_difference;
     if (unpaid_part || (x->by_buyer && more != 0)) {
         r->amount = more;

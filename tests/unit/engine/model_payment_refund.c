@@ -479,15 +479,14 @@ static enum result regain(struct model *m, const struct command *c, struct model
 }
 
 /* What the shop had refunded, and the platform had not, when a dispute came. It counts until the total falls to it. */
-static int64_t claim_after(struct model *m, const struct command *c,
-                           const struct model_refund_total *t)
+static void update_claim(struct model *m, const struct command *c, struct model_refund_total *t)
 {
     struct money money;
     struct reply unused = {0};
     int64_t was = t->amount + t->beside, now = c->payment_refunded.amount;
     (void)find_money(m, c, now < was ? ORDER_REFUNDED : ORDER_PAID, &money, &unused);
     if (money.anew < 0 && money.order < 0) {
-        return t->claim;
+        return;
     }
     const struct model_order *o = &m->orders[money.anew >= 0 ? money.anew : money.order];
     int64_t before = money.anew >= 0 ? money.before : 0;
@@ -495,10 +494,15 @@ static int64_t claim_after(struct model *m, const struct command *c,
     now = within(0, now - before, o->amount);
     bool dispute =
         now > o->refunded || str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
-    if (now > was && dispute && o->refunded > was) {
-        return (t->claim > 0 && t->claim < was ? t->claim : was) + o->refunded - was;
+    if (now > was && dispute) {
+        int64_t own = within(0, o->refunded - t->disputed, o->amount);
+        t->claim = o->refunded > was ? own : t->claim;
+        t->disputed = within(o->refunded, now, o->amount) - own;
+    } else if (now < was && now <= t->claim) {
+        t->claim = t->disputed = 0;
+    } else if (now < was) {
+        t->disputed = within(0, t->disputed - (was - now), INT64_MAX);
     }
-    return now < was && now <= t->claim ? 0 : t->claim;
 }
 
 static enum result apply_total(struct model *m, const struct command *c, struct reply *r)
@@ -511,7 +515,9 @@ static enum result apply_total(struct model *m, const struct command *c, struct 
     bool newest = as_of > t.as_of || (as_of == t.as_of && total > t.amount);
     total = as_of != 0 && !newest ? t.amount : total;
     now.payment_refunded.amount = total + t.beside;
-    t.claim = m->format >= 6 && as_of != 0 ? claim_after(m, &now, &t) : 0;
+    if (m->format >= 6 && as_of != 0) {
+        update_claim(m, &now, &t);
+    }
     enum result result =
         as_of != 0 && total < t.amount ? regain(m, &now, &t, r) : refund_total(m, &now, r);
     if (as_of == 0 || !newest || (result != RESULT_OK && result != RESULT_NOT_FOUND)) {

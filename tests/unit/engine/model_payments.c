@@ -419,6 +419,22 @@ static bool still_free(const struct model *m, const struct model_order *o)
     return true;
 }
 
+/* Since format 6, money that was sent too late passes neither waiting entries nor the user's limits. */
+static bool passes_nobody(const struct model *m, const struct model_order *o)
+{
+    struct model_units wanted = {0};
+    struct reply unused = {0};
+    model_units_add_order(m, &wanted, o);
+    for (int i = 0; i < wanted.count; i++) {
+        int part = wanted.skus[i];
+        int64_t awaited = model_units_awaited(m, part);
+        if (awaited > 0 && wanted.of[part] + awaited > model_available(m, part)) {
+            return false;
+        }
+    }
+    return model_check_limits(m, o, NULL, &unused) == RESULT_OK;
+}
+
 static void list_unmatched(struct model *m, const struct command *c, int64_t refunded)
 {
     struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
@@ -538,7 +554,8 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     bool believed = c->payment.paid_ms != 0 && c->payment.paid_ms >= first->created - 300000 &&
                     c->payment.paid_ms <= m->time;
     bool sent_in_time = m->format >= 2 && believed && c->payment.paid_ms < o->pay_by;
-    bool policy = m->sales[o->sale].now.late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
+    bool policy = m->sales[o->sale].now.late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE &&
+                  (m->format < 6 || passes_nobody(m, o));
     bool accepted =
         refusal == RESULT_OK && (pending || ((policy || sent_in_time) && still_free(m, o)));
     int64_t refunded = model_refunded_before(m, c);

@@ -62,7 +62,8 @@ static bool is_waiting(const struct model_order *o)
 
 bool model_end_hold(struct model *m, uint64_t id, struct str payment)
 {
-    int order = model_find_order(m, id);
+    uint64_t unknown;
+    int order = model_find_order(m, model_follow_hand_over(m, id, &unknown));
     struct model_order *o = &m->orders[order >= 0 ? order : 0];
     if (order < 0 || !o->held || o->status != ORDER_PENDING_PAYMENT || o->pay_by <= m->time ||
         !model_payment_is_gone(m, payment, o) || model_room(m) < 1) {

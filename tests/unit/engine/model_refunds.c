@@ -120,6 +120,19 @@ static struct model_units units_gone(const struct model *m, const struct model_o
     return gone;
 }
 
+/* Of so many units, those that lack a part. */
+static uint32_t units_missing(const struct model *m, int sku, uint32_t units)
+{
+    int64_t lost = 0;
+    for (int part = 0; part < m->skus_count; part++) {
+        int64_t takes = m->skus[sku].takes[part], missing = m->skus[part].missing;
+        if (takes > 0 && lost * takes < missing) {
+            lost = missing / takes + (missing % takes != 0);
+        }
+    }
+    return lost < units ? (uint32_t)lost : units;
+}
+
 void model_note_write_off(struct model *m, int order, uint32_t line, uint32_t units,
                           bool ends_order)
 {
@@ -127,12 +140,11 @@ void model_note_write_off(struct model *m, int order, uint32_t line, uint32_t un
     if (m->format < 6 || !o->rehearsed) {
         return;
     }
-    struct model_units parts = {0};
-    model_units_add(m, &parts, o->lines[line].sku, units);
-    for (int i = 0; i < parts.count; i++) {
-        o->were_missing = o->were_missing || m->skus[parts.skus[i]].missing > 0;
+    if (ends_order) {
+        o->ended_unstocked = o->ended_unstocked || units > 0;
+    } else {
+        o->lines[line].written_off += units - units_missing(m, o->lines[line].sku, units);
     }
-    o->lines[line].written_off += ends_order ? 0 : units;
 }
 
 static void give_back(struct model *m, int order, const struct plan *p, const struct command *c)
@@ -238,9 +250,20 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         return refusal;
     }
     int due = model_return_of(m, order);
-    int entries = m->format >= 2 ? units_gone(m, &m->orders[pair.units], &p, c).count : 0;
+    const struct model_order *holder = &m->orders[pair.units];
+    struct plan missing = {0};
+    bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;
+    for (uint32_t i = 0; splits && i < holder->lines_count; i++) {
+        missing.units[i] = units_missing(m, holder->lines[i].sku, p.units[i]);
+        p.units[i] -= missing.units[i];
+    }
+    int entries = m->format >= 2 ? units_gone(m, holder, &p, c).count : 0;
+    entries += plan_units(&missing) > 0 ? 1 + units_gone(m, holder, &missing, c).count : 0;
     if (!model_room_beside_margin(m, (due >= 0 || pair.money != pair.units ? 2 : 1) + entries)) {
         return RESULT_BACKLOG_FULL;
+    }
+    if (plan_units(&missing) > 0) {
+        give_back(m, pair.units, &missing, c);
     }
     if (pair.money == pair.units) {
         give_back(m, order, &p, c);
@@ -390,7 +413,7 @@ bool model_restock_rehearsed(struct model *m, int order, const struct command *c
 {
     struct model_order *o = &m->orders[order];
     const struct str nobody = STR_LITERAL("");
-    if (m->format < 6 || o->were_missing) {
+    if (m->format < 6) {
         return true;
     }
     struct model_units parts = {0};
@@ -412,7 +435,7 @@ bool model_restock_rehearsed(struct model *m, int order, const struct command *c
         m->reached[PATH_CLEARED_WRITE_OFF]++;
     }
     int entries = units_restored(m, o).count;
-    if (entries == 0) {
+    if (entries == 0 || !o->ended_unstocked) {
         return true;
     }
     if (!model_room_beside_margin(m, 2 + entries)) {
