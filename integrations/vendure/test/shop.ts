@@ -5,7 +5,6 @@ import * as vendure from "@vendure/core"
 import { once } from "node:events"
 import http from "node:http"
 import type { AddressInfo } from "node:net"
-import pg from "pg"
 import { HoldfastPlugin } from "../src/index.js"
 import { HoldfastLink } from "../src/link.js"
 
@@ -128,16 +127,7 @@ export async function synchronized(orderId: string): Promise<void> {
     await until(`the order ${orderId} to be synchronized`, () => links.existsBy({ orderId, due: 0 }))
 }
 
-/** Prunes an old order with the ID 0000000000001, which it first adds to the database. */
-export async function pruneOldOrder(): Promise<void> {
-    const db = new pg.Client(cluster.postgresUrl("holdfast"))
-    await db.connect()
-    await db.query(`INSERT INTO holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at,
-            created_index, changed_index, currency, sale_id, user_id)
-        VALUES (1, 1, 'expired', 2, 1000, '2020-01-01', '2020-01-01', '2020-01-01', 0, 0, 'EUR', 'past', 'old')`)
-        .finally(() => db.end())
-    await ctl("order", "prune", "--older-than", "1y", "--yes")
-}
+export const pruneOldOrder = () => cluster.pruneOldOrder()
 
 /** Makes Vendure's order refer to another order of holdfast. */
 export async function relink(reservationId: string, to: string): Promise<void> {

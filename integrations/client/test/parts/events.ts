@@ -75,6 +75,14 @@ async function unpaidOrders(cluster: Cluster): Promise<void> {
     await admin.call("paymentReturned", { path: { payment: "late" } })
 }
 
+async function fieldsOfFormat6(cluster: Cluster): Promise<void> {
+    await cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    const { order_id } = await cluster.admin.placeOrder((await cluster.sale("closed", 1))("ann"))
+    const body = { extras: [{ label: "Delivery", amount: 490 }], exchanges_closed: true }
+    await cluster.admin.call("patchOrder", { path: { order: order_id }, body })
+    await report(cluster, "succeeded", { payment_id: "pruned", order_id: await cluster.pruneOldOrder(), amount: PRICE })
+}
+
 async function eligibilities(cluster: Cluster): Promise<void> {
     await cluster.sale("invited", 5, { eligibility_required: true })
     const path = { sale: "invited" }
@@ -103,7 +111,7 @@ export function events(cluster: Cluster): void {
     test("every type and every field is sent as openapi.json describes it", async () => {
         const added = await cluster.ctl("webhook", "add", "all", (await listening).url, "--from-start")
         secret = (added as { secret: string }).secret
-        for (const scenario of [delivery, eligibilities, paidOrders, paymentsToReturn, unpaidOrders]) {
+        for (const scenario of [delivery, eligibilities, paidOrders, paymentsToReturn, unpaidOrders, fieldsOfFormat6]) {
             await scenario(cluster)
         }
         await cluster.ctl("webhook", "test", "all")
