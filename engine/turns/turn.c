@@ -3,8 +3,10 @@
  * An entry fits if every part of its SKU has enough free units, counting the oversell allowance of its own offer. The earliest
  * entry that fits has its turn; entries of older sales are earlier.
  *
- * A sale with line_hold_ms keeps free units for its first entry that does not fit, but that free and unpaid units together
- * could fill. The time belongs to the units, not to the entry: it begins when they come back, or when the sale opens or is
+ * A sale with line_hold_ms keeps free units for its first entry that free and unpaid units together could fill. It does so for
+ * a kit even if that fits already, because another of its parts may be kept for an earlier entry.
+ *
+ * The time belongs to the units, not to the entry: it begins when they come back, or when the sale opens or is
  * drawn. Units that have been on sale are not kept again, so nothing that buyers do to the waiting line renews it. */
 #include "engine/turns/turn.h"
 
@@ -84,8 +86,9 @@ static struct turn keep_for(const struct engine *e, uint32_t part, uint32_t sale
     t.kept_for = member;
     t.kept_units = smaller(t.kept_units, smaller(free, entry_units(e, member, part)));
     t.spare_units = free - t.kept_units;
-    bool fits = x->quantity <= units_on_offer(e, x->sku, sale, STOCK_FREE);
-    if (fits || t.kept_units <= 0 || t.kept_until_ms >= sale_at(e, sale)->closes_ms) {
+    bool is_due = sku_parts_count(e, x->sku) == 1 &&
+                  x->quantity <= units_on_offer(e, x->sku, sale, STOCK_FREE);
+    if (is_due || t.kept_units <= 0 || t.kept_until_ms >= sale_at(e, sale)->closes_ms) {
         return (struct turn){.member = 0};
     }
     return t;
@@ -135,20 +138,31 @@ static struct turn search_kept(struct search *s, uint32_t part, uint32_t sale)
     return s->kept[i];
 }
 
-/* The first member of a queue whose request fits the free units that are not kept; 0: none. */
+/* How many units of a SKU the free units make that are not kept for others than this member, which may be 0. */
+static int64_t units_not_kept(struct search *s, uint32_t sku, uint32_t sale, uint32_t member)
+{
+    const struct engine *e = s->engine;
+    int64_t units = INT64_MAX;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        struct turn kept = search_kept(s, p.sku, sale);
+        int64_t free = units_of_part(e, p, sale_offer(e, sale, sku), STOCK_FREE);
+        units =
+            smaller(units, part_makes(p, kept.kept_for == member ? free : turn_spare(kept, free)));
+    }
+    return units;
+}
+
+/* The first member of a queue whose request fits the free units that are not kept for others; 0: none. */
 static uint32_t first_of_queue(struct search *s, uint32_t sku, uint32_t sale)
 {
     const struct engine *e = s->engine;
-    int64_t units = units_on_offer(e, sku, sale, STOCK_FREE);
-    if (waiting_first(e, waiting_queue(sku, sale), units) == 0) {
-        return 0;
+    uint32_t first =
+        waiting_first(e, waiting_queue(sku, sale), units_on_offer(e, sku, sale, STOCK_FREE));
+    if (first == 0 || line_entry_at(e, first)->quantity <= units_not_kept(s, sku, sale, first)) {
+        return first;
     }
-    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
-        struct stock_part p = sku_part(e, sku, i);
-        int64_t free = units_of_part(e, p, sale_offer(e, sale, sku), STOCK_FREE);
-        units = smaller(units, part_makes(p, turn_spare(search_kept(s, p.sku, sale), free)));
-    }
-    return waiting_first(e, waiting_queue(sku, sale), units);
+    return waiting_first(e, waiting_queue(sku, sale), units_not_kept(s, sku, sale, 0));
 }
 
 /* The same among all queues for a part. */

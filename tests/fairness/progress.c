@@ -91,8 +91,11 @@ static struct holds find_holds(const struct fairness *f, const struct entry *ent
         const struct entry *x = &f->entries[i];
         const struct request *r = &x->request;
         if (!entry_is_active(x) || r->hold_ms == 0 || request_need(r, pool) == NULL ||
-            request_fits(r, taken) || (entry != NULL && entry_precedes(entry, x))) {
+            (entry != NULL && entry_precedes(entry, x))) {
             continue;
+        }
+        if (request_fits(r, taken) && (entry == NULL || entry == x || r->count == 1)) {
+            continue; /* a kit that fits may wait for another hold, which is checked for it */
         }
         holds.any = true;
         if (request_is_fillable(r, taken)) {

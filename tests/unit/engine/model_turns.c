@@ -72,7 +72,8 @@ static struct model_turn keep_in_sale(const struct model *m, int sale, int part)
             first = i;
         }
     }
-    if (first < 0 || has_enough(m, first, false)) {
+    if (first < 0 ||
+        (m->skus[m->members[first].entry.sku].parts_count == 1 && has_enough(m, first, false))) {
         return none;
     }
     const struct model_sku *s = &m->skus[part];
@@ -104,7 +105,7 @@ static bool fits(const struct model *m, int member)
     for (int part = 0; enough && part < m->skus_count; part++) {
         if (wanted(m, member, part) > 0) {
             struct model_turn t = keep(m, part, m->members[member].sale);
-            enough = t.kept_for < 0 || wanted(m, member, part) <= t.spare;
+            enough = t.kept_for < 0 || t.kept_for == member || wanted(m, member, part) <= t.spare;
         }
     }
     return enough;
