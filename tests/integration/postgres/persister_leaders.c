@@ -314,6 +314,7 @@ static void test_an_older_schema(void **unused)
     PGconn *c = create_older("older", url, sizeof url);
     struct event_source source;
     event_source_init_upgraded(&source, seed + 12, SHARDS, 4000, 2001);
+    source.before_migration = 2000;
     struct node n;
     node_create(&n, &source, url);
     n.available = 2000;
@@ -361,6 +362,7 @@ static void test_migration_beside_a_backup(void **unused)
     PGconn *c = create_older("backup", url, sizeof url), *backup = pg_fixture_connect(url);
     struct event_source source;
     event_source_init_upgraded(&source, seed + 17, SHARDS, 3000, 3001);
+    source.before_migration = 2000;
     struct node n;
     node_create(&n, &source, url);
     n.available = 1000;
@@ -402,6 +404,7 @@ static void test_refunds_around_a_migration(void **unused)
     PGconn *c = create_older("refunds", url, sizeof url);
     struct event_source source;
     event_source_init_upgraded(&source, seed + 15, SHARDS, 6000, 6001);
+    source.before_migration = 4000;
     struct node n;
     node_create(&n, &source, url);
     n.available = 2000;

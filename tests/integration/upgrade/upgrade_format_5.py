@@ -64,6 +64,13 @@ def expect_format_6(shop: Shop) -> None:
     assert enter(shop, f"kits{OLD_PART}", "hopeful", f"kit{OLD_PART}")["state"] == "ordered"
 
 
+def expect_same_views(before: dict[str, dict], after: dict[str, dict]) -> None:
+    """The raise changes nothing that is shown, except that the units of an order that was charged back can be restocked."""
+    lines = [line for view in after.values() if view.get("status") == "refunded" for line in view["lines"]]
+    assert sum(line.pop("restockable", 0) for line in lines) > 0
+    assert after == before, [(view, after[path]) for path, view in before.items() if view != after[path]]
+
+
 def write_with_leader(shop: Shop, build: pathlib.Path) -> None:
     c = shop.cluster
     move(c, [node for node in c.nodes if node.build == build])
@@ -100,7 +107,7 @@ def main() -> None:
             expect_format_5(shop)
             before = format_5.views(c, OLD_PART)
             raise_format(c, load, old, new)
-            assert format_5.views(c, OLD_PART) == before
+            expect_same_views(before, format_5.views(c, OLD_PART))
             expect_format_6(shop)
         load.check()
         c.check_digests()
