@@ -206,7 +206,8 @@ def _causes(case, events, result):
     allowed = set().union(*(UNSURE.get(c.op, set()) for c in doubtful)) | {"order.expired"}
     for event in events:
         p = event["payload"]
-        name = (event["type"], event["aggregateid"], event["log_index"], p.get("payment"))
+        reported = None if event["type"] in REFUNDS else p.get("payment")  # a refund names a payment that came earlier
+        name = (event["type"], event["aggregateid"], event["log_index"], reported)
         if wanted.get(name):
             cause = wanted[name].pop()
             if cause.op == "place" and (p["amount"], p["user"], p["sale"]) != \
