@@ -37,8 +37,8 @@ class TheAudit(Case):
         CLUSTER.ctl("order", "pay", late, "--idempotency-key", "again", status=None)  # rejected: an event, too
         j("audit")
 
-    def audit(self, status):
-        return {(v["check"], v["subject"]): v for v in CLUSTER.ctl_json("audit", status=status)}
+    def audit(self, status, *options):
+        return {(v["check"], v["subject"]): v for v in CLUSTER.ctl_json("audit", *options, status=status)}
 
     def green(self):
         verdicts = self.audit(OK)
@@ -180,12 +180,20 @@ class TheAudit(Case):
                     "INSERT INTO holdfast.eligibilities SELECT * FROM public.saved", "eligibilities")
 
     def test_a_moved_watermark(self):
-        self.save("watermark", f"shard = {self.id('w')} & 1023")
         undo = ("UPDATE holdfast.watermark w SET sequence = s.sequence FROM public.saved s WHERE w.shard = s.shard")
-        self.tamper(f"UPDATE holdfast.watermark SET sequence = 0 WHERE shard = {self.id('w')} & 1023", undo,
-                    "watermarks")
-        self.tamper(f"UPDATE holdfast.watermark SET sequence = sequence + 1000000 "
-                    f"WHERE shard = {self.id('w')} & 1023", undo, "watermarks")
+
+        def verdict(sequence):
+            """None after an election: the new leader's persister fails on the watermark, and the audit reports only that."""
+            self.save("watermark", f"shard = {self.id('w')} & 1023")
+            CLUSTER.sql(f"UPDATE holdfast.watermark SET sequence = {sequence} WHERE shard = {self.id('w')} & 1023")
+            try:
+                verdicts = self.audit(FAILURE, "--wait", "3s")
+            finally:
+                CLUSTER.sql(undo)
+            self.green()
+            return verdicts.get(("watermarks", "PostgreSQL"))
+        for sequence in ("0", "sequence + 1000000"):
+            self.assertIs((verdict(sequence) or verdict(sequence))["ok"], False)
 
     def test_sinks(self):
         self.expect(OK, "webhook", "add", "a-sink", "http://127.0.0.1:9/")
