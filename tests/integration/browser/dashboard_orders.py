@@ -83,11 +83,23 @@ def wait_for_result(driver, text):
     eventually(driver, lambda: text in text_of(driver, ".find p"), f"nobody says “{text}”")
 
 
+def check_older_format(driver, c):
+    """Format 5 cannot take units back without their money."""
+    order = c.ctl_json("order", "place", "show", "--user", "gus", "--line", "child=2")["id"]
+    c.ctl("order", "pay", order)
+    look_up(driver, order, "paid")
+    choose(driver, "Refund…", "1", "0")
+    confirm(driver, "Refund €0.00")
+    assert "newer data format" in confirm(driver, "OK")
+    assert c.ctl_json("sku", "get", "seat")["sold"] == 2
+    check_log(driver, "status of 501")
+
+
 def check_refunds(driver, c):
     def state():
         found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "programme")
         return found["status"], found["refunded_amount"], sku["sold"], sku["available"]
-    order = c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme=4")["id"]
+    order = c.ctl_json("order", "place", "show", "--user", "fay", "--line", "programme=4")["id"]
     c.ctl("order", "pay", order)
     look_up(driver, order, "paid")
     assert "decimal places" in choose(driver, "Refund…", "1", "1.234")
@@ -96,24 +108,18 @@ def check_refunds(driver, c):
     fill(driver, "1", "")
     confirm(driver, "Refund", "yes")
     wait_for_result(driver, "Now refund €5.00")
-    choose(driver, "Refund…", "1", "0")
-    confirm(driver, "Refund €0.00")
-    assert "newer data format" in confirm(driver, "OK")
-    assert state() == ("paid", 500, 3, 4)
-
-    c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
-    eventually(driver, lambda: driver.find_elements(By.CSS_SELECTOR, ".found button"), "the order is not shown again")
+    assert state() == ("paid", 500, 4, 3)
     choose(driver, "Refund…", "1", "0")
     assert "gets no money back" in confirm(driver, "Refund €0.00", "yes")
     wait_for_result(driver, "No money goes back")
-    assert (state(), facts(driver)["Taken back"]) == (("paid", 500, 2, 5), "2 × programme")
+    assert (state(), facts(driver)["Taken back"]) == (("paid", 500, 3, 4), "2 × programme")
     choose(driver, "Refund…", "0", "1,1")
     confirm(driver, "Refund €1.10")
     wait_for_result(driver, "Now refund €1.10")
     choose(driver, "Refund…", "2", "9")
     confirm(driver, "Refund €9.00", "no")
     wait_for_card(driver, order, "paid, without units")
-    assert state() == ("paid", 1510, 0, 5)
+    assert state() == ("paid", 1510, 1, 4)
     choose(driver, "Refund…")
     confirm(driver, "Refund €4.90")
     wait_for_card(driver, order, "refunded")
@@ -129,11 +135,11 @@ def check_restock(driver, c):
     fill(driver, "1")
     confirm(driver, "Restock")
     wait_for_result(driver, "Back on sale")
-    assert c.ctl_json("sku", "get", "programme")["available"] == 4
+    assert c.ctl_json("sku", "get", "programme")["available"] == 3
     choose(driver, "Restock…")
     confirm(driver, "Restock")
     eventually(driver, lambda: text_of(driver, ".found .soft") == "It was refunded in full.", "units can still be restocked")
-    assert c.ctl_json("sku", "get", "programme")["available"] == 5
+    assert c.ctl_json("sku", "get", "programme")["available"] == 4
 
 
 def check_exchanges(driver, c):
@@ -165,10 +171,10 @@ def check_exchanges(driver, c):
 
 
 def check_paid_orders(driver, c):
-    """One order was paid and exchanged twice. A sale that shows the second order's unit as sold is up to date."""
+    """Two orders were paid, and one of them exchanged twice. A sale that shows the third order's unit as sold is up to date."""
     c.ctl("order", "pay", c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme")["id"])
-    eventually(driver, lambda: "6 left" in text_of(driver, ".sale .parts"), "the second order is not shown")
-    assert text_of(driver, ".sale dd") == "2"
+    eventually(driver, lambda: "6 left" in text_of(driver, ".sale .parts"), "the third order is not shown")
+    assert text_of(driver, ".sale dd") == "3"
 
 
 def check_payment_under_way(driver, c):
@@ -182,7 +188,6 @@ def check_payment_under_way(driver, c):
 def main(build):
     with Cluster(build, nodes=1) as c, browser() as driver:
         c.stage.wait_ready()
-        c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         c.stage.put_sku("seat", 100)
         c.stage.put_sku("programme", 7)
         for sku in ("adult", "child"):
@@ -195,13 +200,15 @@ def main(build):
         driver.find_element(By.CSS_SELECTOR, ".key input").send_keys(c.stage.keys["support"] + Keys.ENTER)
         eventually(driver, lambda: "Child: 100 left" in text_of(driver, ".sales"), "an offer with parts is not listed")
         assert text_of(driver, ".sale .parts") == "7 left"
+        check_log(driver, "DOM] Password forms")
+        check_older_format(driver, c)
+        c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         check_exchanges(driver, c)
         check_payment_under_way(driver, c)
         check_paid_orders(driver, c)
-        check_log(driver, "DOM] Password forms")
         check_refunds(driver, c)
         check_restock(driver, c)
-        check_log(driver, "status of 501")
+        check_log(driver, "favicon")
     print("ok")
 
 

@@ -703,8 +703,9 @@ def test_draw(cluster, driver, shop):
     open_both(buyers, "lots", "enter_draw")
     press_both(buyers, "draw")
     with leader_killed(cluster):
-        cluster.wait("the draw is near", lambda: stage.call(
-            "PATCH", "/v1/sales/lots", {"draws_at": at(1)}, who="admin", listener="admin").status == 200)
+        closing = {"draws_at": at(-5)}  # past for Bob too, whose page corrects its clock with each quicker answer
+        cluster.wait("entries are closed", lambda: stage.call(
+            "PATCH", "/v1/sales/lots", closing, who="admin", listener="admin").status == 200)
         for buyer in buyers.values():
             come_back(buyer, "drawing")
         cluster.wait("the list is sealed", lambda: stage.call("GET", "/v1/sales/lots/draw").json["state"] == "sealed")
