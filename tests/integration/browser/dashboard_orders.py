@@ -91,7 +91,8 @@ def check_older_format(driver, c):
     choose(driver, "Refund…", "1", "0")
     confirm(driver, "Refund €0.00")
     assert "newer data format" in confirm(driver, "OK")
-    assert c.ctl_json("sku", "get", "seat")["sold"] == 2
+    found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "seat")
+    assert (found["status"], found["refunded_amount"], sku["sold"], sku["available"]) == ("paid", 0, 2, 98)
     check_log(driver, "status of 501")
 
 

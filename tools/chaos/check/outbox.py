@@ -204,9 +204,16 @@ def _causes(case, events, result):
             wanted.setdefault((*expected, e.index, e.key if e.op == "pay" else None), []).append(e)
     first, possible = _possible(effects + first_attempts(effects, events))
     allowed = set().union(*(UNSURE.get(c.op, set()) for c in doubtful)) | {"order.expired"}
+    payments = set()  # (order, payment)
     for event in events:
         p = event["payload"]
-        reported = None if event["type"] in REFUNDS else p.get("payment")  # a refund names a payment that came earlier
+        reported = p.get("payment")
+        if event["type"] in ("order.paid", "order.refund_due"):
+            payments.add((event["aggregateid"], reported))
+        elif event["type"] in REFUNDS and reported is not None:
+            if (p.get("paid_with") or event["aggregateid"], reported) not in payments:
+                result.wrong(f"event {event['sequence']} refunds {reported}, which is not the order's payment")
+            reported = None  # it is not the key of the call that caused the refund
         name = (event["type"], event["aggregateid"], event["log_index"], reported)
         if wanted.get(name):
             cause = wanted[name].pop()
