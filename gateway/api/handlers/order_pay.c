@@ -44,8 +44,8 @@ static const char *cause_of(const struct reply *r)
 {
     switch ((int)r->result) {
     case RESULT_OK:
-        return "The payment arrived after the deadline, and either the units are no longer "
-               "available or the sale accepts no late payments.";
+        return "The payment arrived after the deadline, and the sale's stock, waiting line, "
+               "limits or `late_payment` setting prevent accepting it.";
     case RESULT_NOT_FOUND:
         return "No order has this ID.";
     case RESULT_AMOUNT_MISMATCH:

@@ -71,8 +71,8 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
         snprintf(out, PAYMENT_DETAIL_SIZE, "%s", payment_review_advice(reply_review(r)));
     } else if (r->result == RESULT_OK) {
         snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "The payment arrived after the deadline, and either the units are no longer "
-                 "available or the sale accepts no late payments. Refund the payment.");
+                 "The payment arrived after the deadline, and the sale's stock, waiting line, "
+                 "limits or `late_payment` setting prevent accepting it. Refund the payment.");
     } else if (r->result == RESULT_NOT_FOUND) {
         bool by_reference =
             (x->faults & (PAYMENT_REFERENCE_UNKNOWN | PAYMENT_REFERENCE_SHARED)) != 0;
