@@ -2,3 +2,4 @@
 # has the state that an upgrade finds. Not installed. In Python: support/first_format.py
 first_format = executable('holdfastd', files('../../server/main.c', '../../server/group/beginning.c'),
   c_args: '-DBEGINNING_FORMAT=FORMAT_INITIAL', dependencies: [server_dep])
+subdir('5')

@@ -314,12 +314,12 @@ def come_back(buyer, *states):
         time.sleep(0.3)
 
 
-def run(names, sign_in=False):
+def run(names, sign_in=False, holdfastd=None):
     """Runs the tests among a module's names, or those that the command line has behind BUILD, on one cluster.
 
-    sign_in: the gateway has a sign-in-url.
+    sign_in: the gateway has a sign-in-url. holdfastd: another program for the nodes.
     """
-    cluster = Cluster(harness.build())
+    cluster = Cluster(harness.build(), holdfastd=holdfastd)
     shop = Shop(cluster.stage)
     cluster.stage.options = shop.options + (["--sign-in-url", f"{shop.url}/sign-in?sale={{sale}}"] if sign_in else [])
     with cluster, browsers, browser() as driver:

@@ -1,14 +1,16 @@
-"""Clusters in data format 1, as an upgrade finds them: a new one of the real holdfastd is in the newest released format.
-tests/first_format/meson.build makes the program."""
+"""Clusters in data format 1 or 5, as an upgrade finds them: a new one of the real holdfastd is in the newest released format.
+tests/first_format/meson.build makes the programs."""
 import os
 import pathlib
 
+FOLDERS = {1: "tests/first_format", 5: "tests/first_format/5"}
 
-def folder(build: str | os.PathLike[str]) -> pathlib.Path:
+
+def folder(build: str | os.PathLike[str], data_format: int = 1) -> pathlib.Path:
     """For `demo up --bin`."""
-    return pathlib.Path(build) / "tests/first_format"
+    return pathlib.Path(build) / FOLDERS[data_format]
 
 
-def program(build: str | os.PathLike[str]) -> pathlib.Path:
+def program(build: str | os.PathLike[str], data_format: int = 1) -> pathlib.Path:
     """holdfastd: for cluster.holdfastd before the cluster starts, or a stage's node_path."""
-    return folder(build) / "holdfastd"
+    return folder(build, data_format) / "holdfastd"

@@ -7,7 +7,7 @@ import {
     alertsOf, assertOutcome, beforeExpiry, cancel, holdOf, type Outcome, recordRefund, warehouseRows,
 } from "./support/purchases.js"
 
-const shop = await Shop.start({ config: { stripe: { promotion_codes: true } } })
+const shop = await Shop.start({ format5: true, config: { stripe: { promotion_codes: true } } })
 after(() => shop.stop())
 shop.stripe.webhooks.disturb({ seed: 1, delayMs: 30 })
 const sale = await shop.createSale({ prices: { 42: 12_000, 43: 12_000, sandal: 9000 } })

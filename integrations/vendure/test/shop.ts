@@ -89,6 +89,7 @@ async function listen(server: http.Server): Promise<number> {
 export async function start(): Promise<void> {
     await cluster.up({
         nodes: 3,
+        format5: true,
         gatewayConfig: [`sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}`, `checkout-url = ${SHOP}/holdfast/checkout?order={token}`],
     })
     const { key } = await ctl("key", "add", "vendure", "shop")

@@ -11,6 +11,7 @@ from selenium.webdriver.support.ui import Select
 
 import harness
 import axe
+import first_format
 from buyers import browser, check_log
 from cluster import Cluster
 from dashboard import eventually, press_with_keys, resize, text_of
@@ -187,7 +188,7 @@ def check_payment_under_way(driver, c):
 
 
 def main(build):
-    with Cluster(build, nodes=1) as c, browser() as driver:
+    with Cluster(build, nodes=1, holdfastd=first_format.program(build, 5)) as c, browser() as driver:
         c.stage.wait_ready()
         c.stage.put_sku("seat", 100)
         c.stage.put_sku("programme", 7)

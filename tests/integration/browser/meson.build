@@ -6,11 +6,11 @@ test('gateway_browser', needs,
 # Buyers at the sale page. One test: /usr/bin/python3 tests/integration/browser/sale_page.py build test_answer_is_lost
 foreach name : ['page', 'looks', 'brand', 'return', 'orders']
   test('sale-' + name, needs, args: [in_browser, files('sale_' + name + '.py'), meson.project_build_root()],
-    suite: 'browser', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
+    suite: 'browser', timeout: 600, depends: [format_5, holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 test('dashboard', needs, args: [in_browser, files('dashboard.py')], suite: 'main', priority: 1, timeout: 300)
 test('dashboard-orders', needs, args: [in_browser, files('dashboard_orders.py'), meson.project_build_root()],
-  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, format_5, holdfastctl])
 test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
   timeout: 300)
 test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],

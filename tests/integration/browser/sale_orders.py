@@ -9,6 +9,7 @@ import uuid
 
 import harness  # noqa: F401
 import axe
+import first_format
 from buyers import STRANGE_TITLE, Buyer, check_log, come_back, orders_of, put_sale, run
 from clients.times import at
 
@@ -403,4 +404,4 @@ def test_closed_order_has_no_exchange(cluster, driver, shop):
 
 
 if __name__ == "__main__":
-    run(globals())
+    run(globals(), holdfastd=first_format.program(harness.build(), 5))

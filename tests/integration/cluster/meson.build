@@ -34,7 +34,7 @@ test('backup-restore', find_program('python3'), args: [files('backup_restore.py'
 
 # What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_preorders_pause_their_sale
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
-  depends: [holdfastd, first_format, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # The continuous backup. One test: tests/integration/cluster/backup_service.py build Service.test_gap_and_damage
 test('backup-service', find_program('python3'), args: [files('backup_service.py'), meson.project_build_root()],

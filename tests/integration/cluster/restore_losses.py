@@ -35,6 +35,8 @@ class Losses(unittest.TestCase):
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
         if "first_format" in self.id():
             self.cluster.holdfastd = first_format.program(BUILD)
+        elif "units_and_money" in self.id():  # loses the raise to format 6
+            self.cluster.holdfastd = first_format.program(BUILD, 5)
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")

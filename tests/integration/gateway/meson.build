@@ -27,7 +27,7 @@ endforeach
 # Extras, payments under way, exchanges and parts, with the examples of their guides.
 foreach name : ['order_totals', 'order_exchanges']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])
+    suite: 'main', timeout: 300, depends: [first_format, format_5, holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
 test('gateway_https', find_program('python3'), args: [files('gateway_https.py'), holdfast_gateway, holdfastd],
@@ -36,7 +36,7 @@ test('gateway_https', find_program('python3'), args: [files('gateway_https.py'),
 # They measure memory and time, which thread sanitizers change.
 foreach name : ['gateway_shares', 'gateway_hot_sales', 'gateway_refuses']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: name == 'gateway_refuses' ? 'main' : 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, faultclock])
+    suite: name == 'gateway_refuses' ? 'main' : 'cluster', timeout: 300, depends: [format_5, holdfast_gateway, holdfastd, faultclock])
 endforeach
 
 # Again, over HTTPS with two workers.
@@ -44,7 +44,7 @@ foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_shares', 'gateway_
   test(name + '-https-workers', find_program('python3'),
     args: [files(name + '.py'), holdfast_gateway, holdfastd, '--https-workers'],
     suite: name == 'gateway_http' ? 'main' : 'cluster', timeout: 300,
-    depends: [first_format, holdfast_gateway, holdfastd, faultclock])
+    depends: [first_format, format_5, holdfast_gateway, holdfastd, faultclock])
 endforeach
 
 # Debian's Python has python3-jsonschema.

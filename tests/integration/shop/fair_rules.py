@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 import harness
+import first_format
 from clients.demo_shop import after_adoption, audit, http, open_sale, place, report, sell
 from demo_cluster import DEMO, ENVIRONMENT, ctl, demo, rows
 from processes import wait
@@ -326,6 +327,6 @@ def test_payment_of_a_pruned_order_needs_a_review():
 
 
 if __name__ == "__main__":
-    with demo():
+    with demo("--bin", first_format.folder(harness.build(), 5)):
         sell()
         harness.run_tests(globals())

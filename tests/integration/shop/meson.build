@@ -32,7 +32,7 @@ test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson
 
 # Refunds and payments weeks later. One test: tests/integration/shop/recalled_orders.py build test_leader_killed_in_the_middle
 test('recalled-orders', find_program('python3'), args: [files('recalled_orders.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
+  depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
 # Old rows go, and the audit stays green. One test: tests/integration/shop/retention.py build Retention.test_3_erase
 test('retention', find_program('python3'), args: [files('retention.py'), meson.project_build_root()],
@@ -56,4 +56,4 @@ test('shop-system', find_program('python3'), args: [files('shop_system.py'), mes
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('fair-rules', find_program('python3'), args: [files('fair_rules.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
+  depends: [format_5, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

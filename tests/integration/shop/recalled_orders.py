@@ -9,6 +9,7 @@ import time
 import unittest
 
 import harness
+import first_format
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
@@ -19,9 +20,9 @@ PATIENCE_S = 90  # on a busy machine
 
 
 class RecalledOrders(unittest.TestCase):
-    def start(self, nodes, *options):
+    def start(self, nodes, *options, holdfastd=None):
         self.cluster, self.server, self.url = self.enterContext(
-            cluster_with_postgres(BUILD, "--shards", "4", *options, nodes=nodes))
+            cluster_with_postgres(BUILD, "--shards", "4", *options, nodes=nodes, holdfastd=holdfastd))
         self.time = TimeJump(BUILD, self.cluster)
 
     def short_sale(self, units, **changes):
@@ -105,7 +106,8 @@ class RecalledOrders(unittest.TestCase):
     def test_dispute_won_weeks_later(self):
         """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
         then."""
-        self.start(1, "--idempotency-retention", "2s")  # no restart: one process recalls the order several times
+        # No restart: one process recalls the order several times.
+        self.start(1, "--idempotency-retention", "2s", holdfastd=first_format.program(BUILD, 5))
         self.short_sale(100)
         order = self.order("u", quantity=2)
         order_id, amount = order["order_id"], order["amount"]
