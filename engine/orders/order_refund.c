@@ -374,8 +374,11 @@ static void split_off_missing(const struct engine *e, uint32_t holder, struct pl
                               struct plan *missing)
 {
     plan_nothing(e, holder, missing);
-    for (uint32_t i = 0; p->whole && format_in_force(e, 6) && i < p->count; i++) {
-        missing->units[i] = order_units_missing(e, p->left[i].sku, p->units[i]);
+    if (!p->whole || !format_in_force(e, 6)) {
+        return;
+    }
+    order_units_missing(e, p->left, p->units, p->count, missing->units);
+    for (uint32_t i = 0; i < p->count; i++) {
         p->units[i] -= missing->units[i];
         p->left[i].quantity -= missing->units[i];
         p->first = p->first && missing->units[i] == 0;

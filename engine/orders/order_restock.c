@@ -20,15 +20,22 @@
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 
-uint32_t order_units_missing(const struct engine *e, uint32_t sku, uint32_t units)
+void order_units_missing(const struct engine *e, const struct order_line *lines,
+                         const uint32_t *units, uint32_t count, uint32_t *missing)
 {
-    int64_t most = 0;
-    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
-        struct stock_part p = sku_part(e, sku, i);
-        int64_t incomplete = (sku_more_at(e, p.sku)->missing + p.quantity - 1) / p.quantity;
-        most = incomplete > most ? incomplete : most;
+    for (uint32_t i = 0; i < count; i++) {
+        int64_t most = 0;
+        for (uint32_t k = 0; k < sku_parts_count(e, lines[i].sku); k++) {
+            struct stock_part p = sku_part(e, lines[i].sku, k);
+            int64_t left = sku_more_at(e, p.sku)->missing;
+            for (uint32_t earlier = 0; earlier < i; earlier++) {
+                left -= (int64_t)missing[earlier] * sku_part_quantity(e, lines[earlier].sku, p.sku);
+            }
+            int64_t incomplete = (left + p.quantity - 1) / p.quantity;
+            most = incomplete > most ? incomplete : most;
+        }
+        missing[i] = most < units[i] ? (uint32_t)most : units[i];
     }
-    return most < units ? (uint32_t)most : units;
 }
 
 bool order_restock_is_meant(const struct engine *e, const struct command *c, uint32_t slot)
@@ -120,8 +127,11 @@ void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units
         return;
     }
     struct order_line lines[ORDER_LINES_MAX];
-    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
-        uint32_t present = units[i] - order_units_missing(e, lines[i].sku, units[i]);
+    uint32_t missing[ORDER_LINES_MAX];
+    uint32_t count = order_lines(e, o, lines);
+    order_units_missing(e, lines, units, count, missing);
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t present = units[i] - missing[i];
         uint32_t record = present > 0 ? take_write_off(e, slot) : 0;
         if (record != 0) {
             write_off_edit(e, record)->units[i] += present;

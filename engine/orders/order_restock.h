@@ -4,9 +4,10 @@
 
 #include "engine/orders/order.h"
 
-/* How many of these units of a SKU are missing from the stock, or lack a part. Writing them off removes nothing that could come
- * back. */
-uint32_t order_units_missing(const struct engine *e, uint32_t sku, uint32_t units);
+/* For each order line, how many of its `units` are missing from the stock, or lack a part. Writing them off removes nothing
+ * that could come back. A missing part counts for one order line only. */
+void order_units_missing(const struct engine *e, const struct order_line *lines,
+                         const uint32_t *units, uint32_t count, uint32_t *missing);
 /* Whether an ORDER_REFUND only restocks, and the order is already refunded. */
 bool order_restock_is_meant(const struct engine *e, const struct command *c, uint32_t slot);
 /* Applies such a command. */

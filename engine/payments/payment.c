@@ -38,6 +38,7 @@
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/turns/turn.h"
+#include "engine/turns/turns.h"
 #include "proto/record/currency.h"
 #include "proto/record/shard.h"
 
@@ -96,7 +97,19 @@ static bool is_within_user_limits(const struct engine *e, const struct order *o,
             (uint64_t)m->units + order_units(e, o) <= s->units_per_user_max);
 }
 
-/* A late payment takes its units again when all of them are still free. yields: it leaves those that entries wait for. */
+/* How many of the free units of a part the waiting entries leave to a late payment. While its sale sells, it gets what a new
+ * order would get. Otherwise it leaves all that entries wait for, also in sales that have not opened. */
+static int64_t units_left_by_entries(const struct engine *e, uint32_t sale, uint32_t part,
+                                     int64_t free)
+{
+    if (sale_gives_turns(e, sale)) {
+        return sku_at(e, part)->waited != 0 ? turns_leave(e, part, free) : free;
+    }
+    int64_t awaited = turn_units_awaited(e, part);
+    return awaited > 0 ? sku_at(e, part)->available - awaited : free;
+}
+
+/* A late payment takes its units again when all of them are still free. yields: waiting entries come first. */
 static bool units_still_free(const struct engine *e, const struct order *o, uint32_t sale,
                              bool yields)
 {
@@ -111,9 +124,8 @@ static bool units_still_free(const struct engine *e, const struct order *o, uint
         demand_want(e, &d, lines[i], offer != NULL ? offer->oversell_allowance : 0);
     }
     for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
-        int64_t awaited = yields ? turn_units_awaited(e, i->sku) : 0;
-        int64_t lowest = awaited > 0 ? awaited : -(int64_t)i->allowance;
-        if (sku_at(e, i->sku)->available - i->wanted < lowest) {
+        int64_t free = sku_at(e, i->sku)->available + i->allowance;
+        if (i->wanted > (yields ? units_left_by_entries(e, sale, i->sku, free) : free)) {
             return false;
         }
     }

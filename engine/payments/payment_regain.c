@@ -225,14 +225,15 @@ static struct refund_claim next_claim(struct engine *e, const struct command *c,
         return is_over ? (struct refund_claim){0} : claim;
     }
     int64_t recorded = refunded_of(e, slot);
-    bool is_dispute =
-        total > recorded || str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
-    if (total == reported || !is_dispute) {
+    bool is_chargeback = str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
+    if (total == reported || (total <= recorded && !is_chargeback)) {
         return claim;
     }
     int64_t by_shop = part_of(recorded, claim.disputed, INT64_MAX);
     claim.amount = recorded > reported ? by_shop : claim.amount;
-    claim.disputed = (total > recorded ? total : recorded) - by_shop;
+    if (is_chargeback || claim.disputed > 0) { /* else it may be a refund at the platform */
+        claim.disputed = (total > recorded ? total : recorded) - by_shop;
+    }
     return claim;
 }
 

@@ -117,25 +117,32 @@ static struct turn find_kept(const struct engine *e, uint32_t part, uint32_t las
 
 /* ---- whose turn it is ---- */
 
-/* One search asks for the same part again for each kit that shares it, so it remembers the answers of find_kept. */
+/* One search asks for the same part again for each kit that shares it, so it remembers the answers of find_kept that it has
+ * used last. */
 #define SEARCH_SLOTS 32
 struct search {
     const struct engine *engine;
-    struct {
+    uint64_t questions;
+    struct search_slot {
         uint32_t part, sale;
-    } asked[SEARCH_SLOTS];
-    struct turn kept[SEARCH_SLOTS];
+        uint64_t last_question;
+        struct turn kept;
+    } slots[SEARCH_SLOTS];
 };
 
 static struct turn search_kept(struct search *s, uint32_t part, uint32_t sale)
 {
-    uint32_t i = part % SEARCH_SLOTS;
-    if (s->asked[i].part != part || s->asked[i].sale != sale) {
-        s->asked[i].part = part;
-        s->asked[i].sale = sale;
-        s->kept[i] = find_kept(s->engine, part, sale);
+    struct search_slot *oldest = s->slots;
+    s->questions++;
+    for (struct search_slot *slot = s->slots; slot < s->slots + SEARCH_SLOTS; slot++) {
+        if (slot->part == part && slot->sale == sale) {
+            slot->last_question = s->questions;
+            return slot->kept;
+        }
+        oldest = slot->last_question < oldest->last_question ? slot : oldest;
     }
-    return s->kept[i];
+    *oldest = (struct search_slot){part, sale, s->questions, find_kept(s->engine, part, sale)};
+    return oldest->kept;
 }
 
 /* How many units of a SKU the free units make that are not kept for others than this member, which may be 0. */

@@ -174,13 +174,12 @@ uint32_t model_line_units(const struct command_line *lines, uint32_t count, uint
 
 /* An unpaid order ends because its user, or somebody else, says so. */
 void model_give_up(struct model *m, int order, const struct command *c);
-/* All that is left of an order goes back, its units on sale. */
-/* Before these units of an order line leave the stock. ends_order: with the refund that ends the order. */
-void model_note_write_off(struct model *m, int order, uint32_t line, uint32_t units,
-                          bool ends_order);
+/* Before these units of each order line leave the stock. ends_order: with the refund that ends the order. */
+void model_note_write_off(struct model *m, int order, const uint32_t *units, bool ends_order);
 /* Restocks what the order of a rehearsal wrote off. Returns false if there is no room for the events. */
 bool model_restock_rehearsed(struct model *m, int order, const struct command *c,
                              struct str reason);
+/* All that is left of an order goes back, its units on sale. */
 void model_refund_rest(struct model *m, int order, const struct command *c, struct str reason);
 /* The strike for an order that was not paid is taken back. */
 void model_forgive(struct model *m, int order);

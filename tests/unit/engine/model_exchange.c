@@ -361,12 +361,13 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     int order = add_paid_order(m, x, credit < needed ? credit : needed);
     const struct model_order *o = &m->orders[order];
     struct refund_view back = {.total_amount = old->refunded};
+    uint32_t written_off[ORDER_LINES_MAX] = {0};
     for (uint32_t i = 0; i < old->lines_count; i++) {
-        model_note_write_off(m, x->old, i, x->kept.lines[i].refunded - old->lines[i].refunded,
-                             false);
+        written_off[i] = x->kept.lines[i].refunded - old->lines[i].refunded;
         back.quantity[i] = (int32_t)(old->lines[i].quantity - old->lines[i].refunded);
         back.total_quantity[i] = old->lines[i].refunded = old->lines[i].quantity;
     }
+    model_note_write_off(m, x->old, written_off, false);
     old->replaced_by = first->replaced_by = o->id;
     model_consume(m, c, gone, old->id, c->order_exchange.by, STR_LITERAL("exchange"));
     model_set_status(m, x->old, ORDER_PAID);

@@ -115,6 +115,8 @@ struct model_turn {
 struct model_turn model_find_turn(const struct model *m, int part);
 /* What a buyer's own exchange must leave. */
 int64_t model_units_awaited(const struct model *m, int part);
+/* Whether the sale is open, published, and drawn if it is a draw. */
+bool model_sells(const struct model *m, int sale);
 
 /* ---- model_payments.c ---- */
 

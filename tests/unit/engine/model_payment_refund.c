@@ -492,12 +492,11 @@ static void update_claim(struct model *m, const struct command *c, struct model_
     int64_t before = money.anew >= 0 ? money.before : 0;
     was = within(0, was - before, o->amount);
     now = within(0, now - before, o->amount);
-    bool dispute =
-        now > o->refunded || str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
-    if (now > was && dispute) {
+    bool named = str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
+    if (now > was && (now > o->refunded || named)) {
         int64_t own = within(0, o->refunded - t->disputed, o->amount);
         t->claim = o->refunded > was ? own : t->claim;
-        t->disputed = within(o->refunded, now, o->amount) - own;
+        t->disputed = named || t->disputed > 0 ? within(o->refunded, now, o->amount) - own : 0;
     } else if (now < was && now <= t->claim) {
         t->claim = t->disputed = 0;
     } else if (now < was) {

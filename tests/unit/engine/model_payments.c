@@ -427,7 +427,12 @@ static bool passes_nobody(const struct model *m, const struct model_order *o)
     model_units_add_order(m, &wanted, o);
     for (int i = 0; i < wanted.count; i++) {
         int part = wanted.skus[i];
-        int64_t awaited = model_units_awaited(m, part);
+        int64_t free = model_available(m, part) + model_allowance(m, o, part);
+        bool sells = model_sells(m, o->sale);
+        if (sells && wanted.of[part] > model_left_by_entries(m, part, free)) {
+            return false;
+        }
+        int64_t awaited = sells ? 0 : model_units_awaited(m, part);
         if (awaited > 0 && wanted.of[part] + awaited > model_available(m, part)) {
             return false;
         }

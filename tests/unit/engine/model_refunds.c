@@ -120,30 +120,36 @@ static struct model_units units_gone(const struct model *m, const struct model_o
     return gone;
 }
 
-/* Of so many units, those that lack a part. */
-static uint32_t units_missing(const struct model *m, int sku, uint32_t units)
+/* Of so many units, those that lack a part. *counted: the missing parts that earlier order lines account for. */
+static uint32_t units_missing(const struct model *m, int sku, uint32_t units,
+                              struct model_units *counted)
 {
     int64_t lost = 0;
     for (int part = 0; part < m->skus_count; part++) {
-        int64_t takes = m->skus[sku].takes[part], missing = m->skus[part].missing;
+        int64_t takes = m->skus[sku].takes[part];
+        int64_t missing = m->skus[part].missing - counted->of[part];
         if (takes > 0 && lost * takes < missing) {
             lost = missing / takes + (missing % takes != 0);
         }
     }
-    return lost < units ? (uint32_t)lost : units;
+    lost = lost < units ? lost : units;
+    for (int part = 0; part < m->skus_count; part++) {
+        counted->of[part] += lost * m->skus[sku].takes[part];
+    }
+    return (uint32_t)lost;
 }
 
-void model_note_write_off(struct model *m, int order, uint32_t line, uint32_t units,
-                          bool ends_order)
+void model_note_write_off(struct model *m, int order, const uint32_t *units, bool ends_order)
 {
     struct model_order *o = &m->orders[order];
-    if (m->format < 6 || !o->rehearsed) {
-        return;
-    }
-    if (ends_order) {
-        o->ended_unstocked = o->ended_unstocked || units > 0;
-    } else {
-        o->lines[line].written_off += units - units_missing(m, o->lines[line].sku, units);
+    struct model_units counted = {0};
+    for (uint32_t i = 0; m->format >= 6 && o->rehearsed && i < o->lines_count; i++) {
+        if (ends_order) {
+            o->ended_unstocked = o->ended_unstocked || units[i] > 0;
+        } else {
+            o->lines[i].written_off +=
+                units[i] - units_missing(m, o->lines[i].sku, units[i], &counted);
+        }
     }
 }
 
@@ -159,8 +165,9 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
             paid || m->format < 2 ? (int32_t)p->units[i] : 0; /* else they are on sale already */
         refund.total_quantity[i] = o->lines[i].refunded += p->units[i];
         o->lines[i].consumed = p->whole && gone.count > 0 ? p->units[i] : 0;
-        model_note_write_off(m, order, i, gone.count > 0 && !p->were_gone ? p->units[i] : 0,
-                             p->whole);
+    }
+    if (gone.count > 0 && !p->were_gone) {
+        model_note_write_off(m, order, p->units, p->whole);
     }
     o->restorable = m->format >= 5;
     for (int i = 0; p->were_gone && i < gone.count; i++) {
@@ -252,9 +259,10 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
     int due = model_return_of(m, order);
     const struct model_order *holder = &m->orders[pair.units];
     struct plan missing = {0};
+    struct model_units counted = {0};
     bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;
     for (uint32_t i = 0; splits && i < holder->lines_count; i++) {
-        missing.units[i] = units_missing(m, holder->lines[i].sku, p.units[i]);
+        missing.units[i] = units_missing(m, holder->lines[i].sku, p.units[i], &counted);
         p.units[i] -= missing.units[i];
     }
     int entries = m->format >= 2 ? units_gone(m, holder, &p, c).count : 0;

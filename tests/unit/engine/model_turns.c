@@ -23,10 +23,14 @@ static bool is_undrawn(const struct model *m, int sale)
     return m->sales[sale].now.allocation == ALLOCATION_DRAW && m->sales[sale].stage != DRAW_DONE;
 }
 
+bool model_sells(const struct model *m, int sale)
+{
+    return model_phase(m, sale) == SALE_OPEN && !m->sales[sale].now.draft && !is_undrawn(m, sale);
+}
+
 static bool is_served(const struct model *m, int member)
 {
-    int sale = m->members[member].sale;
-    return model_phase(m, sale) == SALE_OPEN && !m->sales[sale].now.draft && !is_undrawn(m, sale);
+    return model_sells(m, m->members[member].sale);
 }
 
 static bool is_earlier(const struct model *m, int a, int b)
