@@ -43,11 +43,6 @@ void driver_checkpoint_abandoned(struct driver *d)
     d->checkpoint_running = false;
 }
 
-static uint64_t match_of(const void *ctx, uint64_t peer_id)
-{
-    return driver_match_index(ctx, peer_id);
-}
-
 /* The oldest index behind which a connected peer needs entries, UINT64_MAX when nobody does. A spare
  * gets none. */
 static uint64_t oldest_laggard(const struct driver *d)
@@ -93,7 +88,7 @@ static uint64_t trailing_entries(const struct driver *d, uint64_t index)
     if (d->leading) {
         laggard = smaller(entries_down_to(index, oldest_laggard(d)),
                           trailing * DRIVER_TRAILING_FACTOR_MAX);
-        promised = smaller(promised, install_tickets_oldest(&d->tickets, match_of, d));
+        promised = smaller(promised, install_tickets_oldest(&d->tickets));
     }
     uint64_t affordable = log_cache_index_within(&d->cache, d->config.catch_up_log_size);
     promised = larger(promised, affordable);

@@ -293,6 +293,10 @@ static void receive_result(struct driver *d, uint64_t from_id, struct raft_messa
 {
     struct raft_append_entries_result *result = &message->append_entries_result;
     uint64_t asked = install_tickets_core_index(&d->tickets, from_id);
+    if (d->leading && result->term == d->leading_term) {
+        install_tickets_set_stored(&d->tickets, from_id,
+                                   result->rejected == 0 ? result->last_log_index : 0);
+    }
     if (d->leading && result->rejected > 0 && asked > 0 && result->rejected != asked &&
         result->term == d->leading_term && driver_guarded(d, DRIVER_GUARD_INSTALL_RETRY)) {
         struct raft_message renamed = *message;

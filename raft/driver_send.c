@@ -231,6 +231,22 @@ static unsigned entries_below_match(const struct driver *d, const struct raft_me
     return count;
 }
 
+/* N13: until an install has ended for the core, its heartbeats follow its snapshot. So this moves one behind the entries that
+ * the peer has stored since. Otherwise the peer would get the same entries again and again. */
+static void skip_stored_entries(const struct driver *d, struct raft_message *message)
+{
+    struct raft_append_entries *args = &message->append_entries;
+    uint64_t stored = install_tickets_stored(&d->tickets, message->server_id);
+    if (args->n_entries > 0 || stored <= args->prev_log_index) {
+        return;
+    }
+    const struct log_cache_entry *entry = log_cache_get(&d->cache, stored);
+    if (entry != NULL) {
+        args->prev_log_index = stored;
+        args->prev_log_term = entry->record->term;
+    }
+}
+
 /* A run of entries of any size goes out in messages of bounded size, which the receiver takes for
  * several AppendEntries in order. */
 static void send_entries(struct driver *d, const struct raft_message *message)
@@ -295,7 +311,8 @@ static void send_append(struct driver *d, const struct raft_message *message)
     struct raft_append_entries *args = &append.append_entries;
     struct driver_peer *peer = driver_peer(d, message->server_id);
     args->entries = NULL;
-    args->n_entries = entries_below_match(d, message);
+    skip_stored_entries(d, &append);
+    args->n_entries = entries_below_match(d, &append);
     if (peer == NULL) {
         send_entries(d, &append);
         return;

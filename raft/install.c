@@ -29,6 +29,7 @@ void install_tickets_give(struct install_tickets *t, uint64_t peer_id,
     t->tickets[place].peer_id = peer_id;
     t->tickets[place].core_index = core_index;
     t->tickets[place].given_ms = now_ms;
+    t->tickets[place].stored = 0;
     memmove(&t->tickets[place].ticket, ticket, sizeof *ticket);
 }
 
@@ -42,6 +43,20 @@ uint64_t install_tickets_core_index(const struct install_tickets *t, uint64_t pe
 {
     size_t i = find(t, peer_id);
     return i < ARRAY_COUNT(t->tickets) ? t->tickets[i].core_index : 0;
+}
+
+void install_tickets_set_stored(struct install_tickets *t, uint64_t peer_id, uint64_t index)
+{
+    size_t i = find(t, peer_id);
+    if (i < ARRAY_COUNT(t->tickets)) {
+        t->tickets[i].stored = index;
+    }
+}
+
+uint64_t install_tickets_stored(const struct install_tickets *t, uint64_t peer_id)
+{
+    size_t i = find(t, peer_id);
+    return i < ARRAY_COUNT(t->tickets) ? t->tickets[i].stored : 0;
 }
 
 void install_tickets_matched(struct install_tickets *t, uint64_t peer_id, uint64_t match_index,
@@ -74,14 +89,12 @@ void install_tickets_clear(struct install_tickets *t)
     memset(t, 0, sizeof *t);
 }
 
-uint64_t install_tickets_oldest(const struct install_tickets *t,
-                                uint64_t (*match)(const void *ctx, uint64_t peer_id),
-                                const void *ctx)
+uint64_t install_tickets_oldest(const struct install_tickets *t)
 {
     uint64_t oldest = UINT64_MAX;
     for (size_t i = 0; i < ARRAY_COUNT(t->tickets); i++) {
         if (t->tickets[i].peer_id != 0) {
-            uint64_t has = match(ctx, t->tickets[i].peer_id);
+            uint64_t has = t->tickets[i].stored;
             uint64_t index = t->tickets[i].ticket.position.index;
             index = has > index ? has : index;
             oldest = index < oldest ? index : oldest;

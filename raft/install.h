@@ -38,6 +38,7 @@ struct install_tickets {
         uint64_t peer_id;    /* 0: free */
         uint64_t core_index; /* what the core asked to be sent; may be above the ticket's */
         uint64_t given_ms;
+        uint64_t stored; /* by the peer's last answer; 0 after a rejection */
         struct replica_ticket ticket;
     } tickets[REPLICA_MEMBERS_MAX];
 };
@@ -51,6 +52,10 @@ const struct replica_ticket *install_tickets_find(const struct install_tickets *
                                                   uint64_t peer_id);
 /* core_index of the peer's ticket, 0 when it has none. */
 uint64_t install_tickets_core_index(const struct install_tickets *t, uint64_t peer_id);
+/* Up to which index the peer has stored entries, by its last answer; 0: it rejected entries. Only a peer with a ticket has
+ * this index. Unlike the core's match index, it can fall. */
+void install_tickets_set_stored(struct install_tickets *t, uint64_t peer_id, uint64_t index);
+uint64_t install_tickets_stored(const struct install_tickets *t, uint64_t peer_id);
 /* The peer has stored entries up to match_index: forgets its ticket when it has what the core asked
  * for, and no more than `close` of last_index is missing. Until then what it replays is kept for
  * it. */
@@ -61,10 +66,8 @@ void install_tickets_expire(struct install_tickets *t, uint64_t now_ms, uint64_t
                             bool (*is_there)(const void *ctx, uint64_t peer_id), const void *ctx);
 void install_tickets_clear(struct install_tickets *t);
 /* The smallest index behind which entries are kept for a ticket: its own, or what its peer has if
- * that is more (match: by peer id). UINT64_MAX when there is none. */
-uint64_t install_tickets_oldest(const struct install_tickets *t,
-                                uint64_t (*match)(const void *ctx, uint64_t peer_id),
-                                const void *ctx);
+ * that is more. UINT64_MAX when there is none. */
+uint64_t install_tickets_oldest(const struct install_tickets *t);
 
 enum install_phase { INSTALL_IDLE, INSTALL_PULLING, INSTALL_DRAINING };
 

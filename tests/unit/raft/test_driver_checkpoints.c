@@ -255,6 +255,7 @@ static uint64_t commit_entries(struct world *w, unsigned count)
     struct request request = {0};
     for (unsigned i = 0; i < count; i++) {
         request.status = 1;
+        w->sent_count = 0;
         assert_int_equal(driver_submit(w->driver, w->now_ms, &request.submit, "x", 1, submit_cb),
                          0);
         make_durable(w);
@@ -293,12 +294,14 @@ static uint64_t follow(struct world *w, uint64_t stored)
 static void test_install_below_the_match_index_is_continued(void **state)
 {
     (void)state;
-    for (unsigned had_more = 0; had_more < 2; had_more++) {
+    const unsigned had_more[] = {0, 1, 2 * MESSAGE_ENTRIES_MAX + 100};
+    for (size_t i = 0; i < ARRAY_COUNT(had_more); i++) {
         for (unsigned later_checkpoints = 0; later_checkpoints < 2; later_checkpoints++) {
             struct world *w = ready_leader(0);
+            w->driver->config.catch_up_log_size = 1 << 24;
             commit_entries(w, 20);
             uint64_t installed = publish_checkpoint(w).index;
-            uint64_t had = commit_entries(w, had_more);
+            uint64_t had = commit_entries(w, had_more[i]);
             receive_result(w, 3, 2, 0, had);
             uint64_t last = commit_entries(w, 2);
 
