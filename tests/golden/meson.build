@@ -15,9 +15,10 @@ endforeach
 lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c', 'stories_format_3.c',
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
-foreach format : ['1', '2', '3', '4', '5']
+foreach format : ['1', '2', '3', '4', '5', '6']
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
+test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
 test('golden-data', find_program('python3'), args: [files('check.py'), meson.project_build_root(), golden_paths],
