@@ -97,12 +97,12 @@ static bool is_within_user_limits(const struct engine *e, const struct order *o,
             (uint64_t)m->units + order_units(e, o) <= s->units_per_user_max);
 }
 
-/* How many of the free units of a part the waiting entries leave to a late payment. While its sale sells, it gets what a new
- * order would get. Otherwise it leaves all that entries wait for, also in sales that have not opened. */
-static int64_t units_left_by_entries(const struct engine *e, uint32_t sale, uint32_t part,
+/* How many of the free units of a part the waiting entries leave to a late payment. If its buyer can order the same again, it
+ * gets what that order would get. Otherwise it leaves all that entries wait for, also in sales that have not opened. */
+static int64_t units_left_by_entries(const struct engine *e, bool can_order, uint32_t part,
                                      int64_t free)
 {
-    if (sale_gives_turns(e, sale)) {
+    if (can_order) {
         return sku_at(e, part)->waited != 0 ? turns_leave(e, part, free) : free;
     }
     int64_t awaited = turn_units_awaited(e, part);
@@ -119,13 +119,16 @@ static bool units_still_free(const struct engine *e, const struct order *o, uint
     struct order_line lines[ORDER_LINES_MAX];
     struct demand d;
     d.count = 0;
+    const struct user *buyer = user_at(e, member_at(e, o->member)->user);
+    bool can_order = yields && sale_gives_turns(e, sale) && !user_denied(e, buyer);
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
         const struct offer *offer = sale_offer(e, sale, lines[i].sku);
+        can_order = can_order && offer != NULL;
         demand_want(e, &d, lines[i], offer != NULL ? offer->oversell_allowance : 0);
     }
     for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
         int64_t free = sku_at(e, i->sku)->available + i->allowance;
-        if (i->wanted > (yields ? units_left_by_entries(e, sale, i->sku, free) : free)) {
+        if (i->wanted > (yields ? units_left_by_entries(e, can_order, i->sku, free) : free)) {
             return false;
         }
     }

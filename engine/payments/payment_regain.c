@@ -231,7 +231,8 @@ static struct refund_claim next_claim(struct engine *e, const struct command *c,
     }
     int64_t by_shop = part_of(recorded, claim.disputed, INT64_MAX);
     claim.amount = recorded > reported ? by_shop : claim.amount;
-    if (is_chargeback || claim.disputed > 0) { /* else it may be a refund at the platform */
+    bool is_platform_refund = !is_chargeback && c->payment_refunded.reason.len > 0;
+    if (!is_platform_refund || claim.disputed > 0) {
         claim.disputed = (total > recorded ? total : recorded) - by_shop;
     }
     return claim;

@@ -189,7 +189,7 @@ static void make_dispute(struct generator *g, struct command *c)
     c->payment_refunded.amount = won ? below(g, 2) : first.amount;
     c->payment_refunded.reason = STR_LITERAL("dispute");
     if (g->format >= 6 && one_in(g, 2)) {
-        c->payment_refunded.reason = STR_LITERAL("chargeback");
+        c->payment_refunded.reason = one_in(g, 2) ? STR_LITERAL("chargeback") : STR_LITERAL("");
     }
     c->payment_refunded.as_of_ms = g->now_ms + 20;
 }

@@ -496,7 +496,8 @@ static void update_claim(struct model *m, const struct command *c, struct model_
     if (now > was && (now > o->refunded || named)) {
         int64_t own = within(0, o->refunded - t->disputed, o->amount);
         t->claim = o->refunded > was ? own : t->claim;
-        t->disputed = named || t->disputed > 0 ? within(o->refunded, now, o->amount) - own : 0;
+        bool may_be_won = named || c->payment_refunded.reason.len == 0 || t->disputed > 0;
+        t->disputed = may_be_won ? within(o->refunded, now, o->amount) - own : 0;
     } else if (now < was && now <= t->claim) {
         t->claim = t->disputed = 0;
     } else if (now < was) {

@@ -425,10 +425,13 @@ static bool passes_nobody(const struct model *m, const struct model_order *o)
     struct model_units wanted = {0};
     struct reply unused = {0};
     model_units_add_order(m, &wanted, o);
+    bool sells = model_sells(m, o->sale) && !model_user_denied(m, o->user);
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        sells = sells && model_offer_of(m, o->sale, o->lines[i].sku) >= 0;
+    }
     for (int i = 0; i < wanted.count; i++) {
         int part = wanted.skus[i];
         int64_t free = model_available(m, part) + model_allowance(m, o, part);
-        bool sells = model_sells(m, o->sale);
         if (sells && wanted.of[part] > model_left_by_entries(m, part, free)) {
             return false;
         }

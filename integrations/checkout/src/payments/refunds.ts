@@ -106,7 +106,7 @@ export class Refunds {
         const outcome = await this.service.holdfast.reportPayment({
             type: "payment.refunded", payment_id: this.payment.id, order_id: this.row.order_id, refunded_amount: total,
             currency: this.payment.currency, as_of: await nextReportTime(this.db, this.row),
-            ...this.withdrawn > 0 && { reason: "chargeback" },
+            ...total > 0 && { reason: this.withdrawn > 0 ? "chargeback" : "refund" },
         }, this.service.config.holdfast.payment_secret_file.newest)
         if (outcome.outcome === "ignored" && outcome.reason !== "NOT_FOUND") {
             throw new Error(`holdfast ignores the refunds of ${this.payment.id}: ${outcome.detail ?? outcome.reason}`)
