@@ -25,7 +25,7 @@ Fields of a call, by op (what HTTP needs and checkers ask, nothing more):
     exchange     order, lines, user, waive, restock dispute         order, payment, total, as_of, currency, reason
 
 `place` and `pay` may have extras too. Every write has a key, and perhaps repeat_of (id of the call whose key it is).
-An `exchange` also has format (the data format in force), and buyer if that user sends it with a token.
+An `exchange` and a `dispute` also have format (the data format in force). An `exchange` has buyer if that user sends it with a token.
 A `progress` is a payment.pending or payment.failed event, and a `dispute` a payment.refunded event.
 
 Fields of a return: status (ok | refused | unknown), code ("OK", or the problem's), attempts, http,

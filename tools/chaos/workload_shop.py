@@ -210,7 +210,7 @@ class Clerk:
         order = self.recent(self.shop.paid)
         if order is None or not order.payment or not self.becomes_reporter(order):
             return None
-        payment = {"order": order.id, "payment": order.payment, "currency": CURRENCY}
+        payment = {"order": order.id, "payment": order.payment, "currency": CURRENCY, "format": self.shop.data_format}
 
         def report(total: int) -> Call:
             number = next(self.shop.numbers)

@@ -18,6 +18,7 @@ class Shop(Model):
     def __init__(self) -> None:
         super().__init__()
         self.totals: dict[str, tuple[int, int]] = {}  # payment: as_of and total of its newest report
+        self.claims: dict[str, int] = {}  # payment: what the shop had refunded when its dispute began
 
     def _extras(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
         order, refusal = self._known(call, earliest)
@@ -139,10 +140,15 @@ class Shop(Model):
         changes = [(self.totals, call["payment"], newest)] if newest != before else []
         was, now = min(before[1], order.amount), min(newest[1], order.amount)
         state, refunded = order.status, order.refunded
-        if now < was:
-            state, refunded = PAID, max(refunded - (was - now), 0)
+        claim = self.claims.get(call["payment"], 0)
+        if now < was and now <= claim and claim > 0:
+            changes.append((self.claims, call["payment"], 0))
+        if max(now, claim) < was:
+            state, refunded = PAID, max(refunded - (was - max(now, claim)), 0)
             changes += self._in_turn(self._regain(number, refunded, index))
         elif now > refunded:
+            if call.get("format", 5) >= 6 and refunded > was:  # It stays recorded when the dispute is won.
+                changes.append((self.claims, call["payment"], refunded))
             money, units = self._pair(number)
             whole = now == order.amount
             items = self.orders[units].left if whole else ()
