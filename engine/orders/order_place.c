@@ -246,8 +246,8 @@ void order_request_demand(const struct engine *e, const struct order_request *q,
 }
 
 /* The units of a part that this order can take. */
-static int64_t units_free(const struct engine *e, const struct order_request *q, uint32_t part,
-                          uint32_t allowance)
+static inline int64_t units_free(const struct engine *e, const struct order_request *q,
+                                 uint32_t part, uint32_t allowance)
 {
     int64_t free = sku_at(e, part)->available + allowance;
     if (free <= 0) {

@@ -24,6 +24,7 @@
 #include "engine/engine.h"
 #include "engine/state/state.h"
 #include "proto/command/batch.h"
+#include "proto/format.h"
 
 #define CHUNK_BATCHES 64
 #define CHUNK_SIZE    (CHUNK_BATCHES * (size_t)BATCH_SIZE_MAX)
@@ -141,6 +142,7 @@ static void set_up(void)
         .expiries_per_batch_max = 1000,
         .idempotency_retention_ms = 86400000};
     add(&c);
+    add(&(struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {FORMAT_RELEASED}});
     char id[32], key[32], sale[32];
     for (uint64_t i = 0; i < skus; i++) {
         memset(&c, 0, sizeof c);
