@@ -35,6 +35,7 @@
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/turns/turn.h"
@@ -97,6 +98,15 @@ static bool is_within_user_limits(const struct engine *e, const struct order *o,
             (uint64_t)m->units + order_units(e, o) <= s->units_per_user_max);
 }
 
+/* Whether the sale would take a new order from this member now. */
+static bool admits_buyer(const struct engine *e, uint32_t sale, uint32_t member)
+{
+    const struct member *m = member_at(e, member);
+    bool eligible = !sale_needs_right(e, sale) ||
+                    ((m->flags & MEMBER_GRANTED) != 0 && eligibility_in_time(e, member));
+    return eligible && sale_gives_turns(e, sale) && !user_denied(e, user_at(e, m->user));
+}
+
 /* How many of the free units of a part the waiting entries leave to a late payment. If its buyer can order the same again, it
  * gets what that order would get. Otherwise it leaves all that entries wait for, also in sales that have not opened. */
 static int64_t units_left_by_entries(const struct engine *e, bool can_order, uint32_t part,
@@ -119,11 +129,10 @@ static bool units_still_free(const struct engine *e, const struct order *o, uint
     struct order_line lines[ORDER_LINES_MAX];
     struct demand d;
     d.count = 0;
-    const struct user *buyer = user_at(e, member_at(e, o->member)->user);
-    bool can_order = yields && sale_gives_turns(e, sale) && !user_denied(e, buyer);
+    bool can_order = yields && admits_buyer(e, sale, o->member);
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
         const struct offer *offer = sale_offer(e, sale, lines[i].sku);
-        can_order = can_order && offer != NULL;
+        can_order = can_order && offer != NULL && lines[i].quantity <= offer->units_per_order_max;
         demand_want(e, &d, lines[i], offer != NULL ? offer->oversell_allowance : 0);
     }
     for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {

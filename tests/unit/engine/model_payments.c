@@ -420,15 +420,17 @@ static bool still_free(const struct model *m, const struct model_order *o)
 }
 
 /* Since format 6, money that was sent too late passes neither waiting entries nor the user's limits. */
-static bool passes_nobody(const struct model *m, const struct model_order *o)
+static bool passes_nobody(struct model *m, const struct model_order *o)
 {
     struct model_units wanted = {0};
     struct reply unused = {0};
     model_units_add_order(m, &wanted, o);
-    bool sells = model_sells(m, o->sale) && !model_user_denied(m, o->user);
+    bool sells = model_sells(m, o->sale);
     for (uint32_t i = 0; i < o->lines_count; i++) {
         sells = sells && model_offer_of(m, o->sale, o->lines[i].sku) >= 0;
     }
+    const uint32_t mention[ORDER_LINES_MAX] = {0};
+    sells = sells && model_check_user(m, o, NULL, mention, &unused) == RESULT_OK;
     for (int i = 0; i < wanted.count; i++) {
         int part = wanted.skus[i];
         int64_t free = model_available(m, part) + model_allowance(m, o, part);
