@@ -120,7 +120,10 @@ def test_stripe(translate: Any) -> None:
     expect(tell(translate(stripe("refund.updated", 23, **refund, amount=200, status="succeeded"))), outcome="ignored")
     canceled = stripe("refund.updated", 24, **refund, amount=200, status="canceled")
     expect(tell(translate(canceled)), outcome="refunded", refunded_amount=0)
-    expect(tell(translate(stripe("charge.dispute.funds_withdrawn", 30, **dispute, status="needs_response"))), status="refunded")
+    expect(translate(canceled), reason="refund")
+    withdrawn = translate(stripe("charge.dispute.funds_withdrawn", 30, **dispute, status="needs_response"))
+    expect(withdrawn, reason="chargeback")
+    expect(tell(withdrawn), status="refunded")
     expect(tell(translate(stripe("charge.dispute.funds_reinstated", 40, **dispute, status="won"))), status="paid")
     expect_order(order, status="paid", refunded_amount=0)
 
@@ -154,6 +157,8 @@ def test_adyen(translate: Any, module: dict[str, Any]) -> None:
                                  (22, "CHARGEBACK_REVERSED", "paid"), (23, "SECOND_CHARGEBACK", "refunded"),
                                  (24, "PREARBITRATION_WON", "paid")):
         expect(tell(translate(adyen(kind, second, "DIS1", "PSP1", merchantReference=order))), status=status)
+    lost = translate(adyen("PREARBITRATION_LOST", 25, "DIS1", "PSP1", merchantReference=order))
+    expect(lost, reason="chargeback")
     for number, (kind, more) in enumerate((("CANCELLATION", {}), ("CANCEL_OR_REFUND", {"modification.action": "cancel"}),
                                            ("CANCEL_OR_REFUND", {"modification.action": "refund"}))):
         order = place("spring", f"taken-back-{number}")["order_id"]
@@ -252,6 +257,7 @@ def test_paypal(translate: Any) -> None:
     reversal = paypal("PAYMENT.CAPTURE.REVERSED", 20, id="REV1", status="COMPLETED",
                       amount={"currency_code": "EUR", "value": "5.00"}, links=up("captures/CAP9"))
     expect(tell(translate(reversal)), status="refunded", refunded_amount=1000)
+    expect(translate(reversal), reason="chargeback")
     resolved = {"dispute_id": "PP-D-1", "status": "RESOLVED", "dispute_amount": {"currency_code": "EUR", "value": "5.00"},
                 "disputed_transactions": [{"seller_transaction_id": "CAP9"}]}
     for outcome, status in (("RESOLVED_BUYER_FAVOUR", None), ("RESOLVED_SELLER_FAVOUR", "paid")):
