@@ -6,8 +6,8 @@ handed over, disputes of payments that paid no order, and in data format 6 a wai
 from collections.abc import Iterator
 from typing import Any
 
-from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, not_kept, summed, total,
-                         was_exchanged)
+from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, in_parts, not_kept, summed,
+                         total, was_exchanged)
 
 Fields = dict[str, Any]
 Steps = Iterator[list[Any]]
@@ -80,6 +80,8 @@ class Shop(Model):
         if number in self.orders:
             return self._answer("OK", order="a new ID, not an existing one")
         goods, held = sale.price(items), sale.price(old.left)
+        if "buyer" in call and call.get("format", 5) >= 6 and (gain := self._gain(old, items)) > 0:
+            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=gain)
         needs_waiver = goods > held and old.status == PAID and not call["waive"]
         if needs_waiver or ("buyer" in call and goods != held):
             return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=goods - held)
@@ -99,6 +101,17 @@ class Shop(Model):
         back = min(self._paid_for(first, credit - used), first.amount - first.refunded)
         return self._answer("OK", self._in_turn(self._exchange_paid(number, new, back, call["restock"], index)), items[0][0],
                             order=number, amount=0, state=PAID, paid_with=money, refunded_now=back)
+
+    def _gain(self, old: Any, items: Items) -> int:
+        """What the new order lines cost beyond what was paid, unless one SKU replaces one other without gaining parts."""
+        given, taken = not_kept(old.left, items), not_kept(items, old.left)
+        if len(given) == len(taken) == 1:
+            before, after = in_parts(given, self.parts).values(), in_parts(taken, self.parts).values()
+            if sum(after) <= sum(before) and max(after) <= max(before):
+                return 0
+        price = self.sales[old.sale].price
+        staying = price([(sku, n) for sku, n in items if n <= dict(old.left).get(sku, 0)])
+        return int(price(items) - staying - self._credit_for(old, price(old.left) - staying))
 
     def _refuse_exchange(self, call: Fields, old: Any, wanted: list[tuple[str, int, int]], user: str) -> Any:
         if old.status == PENDING and old.progress == "pending":
@@ -137,7 +150,7 @@ class Shop(Model):
             return self._answer("a dispute of a payment that has paid its order")
         before = self.totals.get(call["payment"], (0, 0))
         newest = max(before, (call["as_of"], call["total"]))
-        changes = [(self.totals, call["payment"], newest)] if newest != before else []
+        changes: list[Any] = [(self.totals, call["payment"], newest)] if newest != before else []
         was, now = min(before[1], order.amount), min(newest[1], order.amount)
         state, refunded = order.status, order.refunded
         claim = self.claims.get(call["payment"], 0)
