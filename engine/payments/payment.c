@@ -98,7 +98,7 @@ static bool is_within_user_limits(const struct engine *e, const struct order *o,
             (uint64_t)m->units + order_units(e, o) <= s->units_per_user_max);
 }
 
-/* Whether the sale would take a new order from this member now. */
+/* Whether the sale is open, and this member eligible and not denied. */
 static bool admits_buyer(const struct engine *e, uint32_t sale, uint32_t member)
 {
     const struct member *m = member_at(e, member);

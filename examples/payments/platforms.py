@@ -54,7 +54,6 @@ class Ledger:
             CREATE TABLE IF NOT EXISTS payments (id PRIMARY KEY, order_id, paid_at);
             CREATE TABLE IF NOT EXISTS moves (payment, id, at, amount, PRIMARY KEY (payment, id));
             CREATE INDEX IF NOT EXISTS moves_by_id ON moves (id);
-            CREATE TABLE IF NOT EXISTS disputes (payment, id, PRIMARY KEY (payment, id));
             CREATE TABLE IF NOT EXISTS adyen_captures (payment PRIMARY KEY, amount);
             CREATE TABLE IF NOT EXISTS adyen_disputes (payment PRIMARY KEY, latest)""")
 
@@ -89,21 +88,15 @@ class Ledger:
         self.db.execute("INSERT INTO moves VALUES (?, ?, ?, ?) ON CONFLICT (payment, id) DO UPDATE"
                         " SET at = excluded.at, amount = excluded.amount WHERE excluded.at >= at", (payment, move, at, amount))
 
-    def dispute(self, payment: str, move: str, at: float, amount: float) -> None:
-        """Stores a move that is a dispute."""
-        self.db.execute("INSERT OR IGNORE INTO disputes VALUES (?, ?)", (payment, move))
-        self.move(payment, move, at, amount)
-
-    def refunded(self, payment: str, currency: str) -> Event | None:
+    def refunded(self, payment: str, currency: str, is_dispute: bool = False) -> Event | None:
         """Reports the total of a payment's moves. holdfast keeps it if the payment itself has not arrived yet."""
         if self.order(payment) == OTHER_BUSINESS:
             return None
         # Negative moves are Stripe's failed refunds. Its total, the move "refunds", already allows for the earlier ones.
         since = self.value("SELECT at FROM moves WHERE payment = ? AND id = 'refunds'", payment)
         total = self.value("SELECT sum(amount) FROM moves WHERE payment = ? AND (amount >= 0 OR at > ?)", payment, since)
-        disputed = self.value("SELECT sum(amount) FROM moves NATURAL JOIN disputes WHERE payment = ?", payment)
         return {"type": "payment.refunded", "payment_id": payment, "order_id": self.order(payment),
-                "refunded_amount": max(total or 0, 0), "currency": currency, "reason": "chargeback" if disputed else "refund",
+                "refunded_amount": max(total or 0, 0), "currency": currency, "reason": "chargeback" if is_dispute else "refund",
                 "as_of": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")}
 
 
@@ -124,10 +117,10 @@ def translate_stripe(ledger: Ledger, event: Event) -> Event | None:
                           " SET at = min(at, excluded.at)", (payment, thing["id"], at, -thing["amount"]))
     elif kind in ("charge.dispute.funds_withdrawn", "charge.dispute.funds_reinstated"):
         payment = thing["charge"]
-        ledger.dispute(payment, thing["id"], at, thing["amount"] if kind.endswith("withdrawn") else 0)
+        ledger.move(payment, thing["id"], at, thing["amount"] if kind.endswith("withdrawn") else 0)
     else:
         return None
-    return ledger.refunded(payment, thing["currency"])
+    return ledger.refunded(payment, thing["currency"], kind.startswith("charge.dispute."))
 
 
 def stripe_refund_total(charge: Event, api_version: str | None) -> int:
@@ -155,7 +148,7 @@ def translate_adyen(ledger: Ledger, item: Event) -> Event | None:
         return adyen_payment(ledger, item, payment, paid_when_authorised)
     if kind in ADYEN_DISPUTE_LOST + ADYEN_DISPUTE_WON:
         payment, move = adyen_dispute(ledger, item)
-        ledger.dispute(payment, move, at, amount if kind in ADYEN_DISPUTE_LOST else 0)
+        ledger.move(payment, move, at, amount if kind in ADYEN_DISPUTE_LOST else 0)
     elif kind == "REFUND" or kind in ("CANCELLATION", "TECHNICAL_CANCEL") and paid_when_authorised:
         ledger.move(payment, move, at, amount)
     elif kind in ("REFUND_FAILED", "REFUNDED_REVERSED"):
@@ -164,7 +157,7 @@ def translate_adyen(ledger: Ledger, item: Event) -> Event | None:
         ledger.move(payment, "capture", at, amount)
     else:
         return None
-    return ledger.refunded(payment, item["amount"]["currency"])
+    return ledger.refunded(payment, item["amount"]["currency"], kind in ADYEN_DISPUTE_LOST + ADYEN_DISPUTE_WON)
 
 
 def adyen_payment(ledger: Ledger, item: Event, payment: str, paid_when_authorised: bool) -> Event | None:
@@ -218,16 +211,13 @@ def translate_paypal(ledger: Ledger, event: Event) -> Event | None:
         return ledger.succeeded(thing["id"], paypal_units(thing["amount"]), thing["amount"]["currency_code"])
     elif kind in ("PAYMENT.CAPTURE.REFUNDED", "PAYMENT.CAPTURE.REVERSED", "PAYMENT.REFUND.FAILED"):
         payment = parent or thing["id"]
-        amount = 0 if kind.endswith("FAILED") else abs(paypal_units(thing["amount"]))
-        if kind.endswith("REVERSED"):
-            ledger.dispute(payment, "reversal", at, amount)
-        else:
-            ledger.move(payment, thing["id"], at, amount)
-        return ledger.refunded(payment, thing["amount"]["currency_code"])
+        ledger.move(payment, "reversal" if kind.endswith("REVERSED") else thing["id"], at,
+                    0 if kind.endswith("FAILED") else abs(paypal_units(thing["amount"])))
+        return ledger.refunded(payment, thing["amount"]["currency_code"], kind.endswith("REVERSED"))
     elif kind == "CUSTOMER.DISPUTE.RESOLVED" and thing.get("dispute_outcome", {}).get("outcome_code") in PAYPAL_DISPUTE_WON:
         payment = thing["disputed_transactions"][0]["seller_transaction_id"]
         ledger.move(payment, "reversal", at, 0)
-        return ledger.refunded(payment, thing["dispute_amount"]["currency_code"])
+        return ledger.refunded(payment, thing["dispute_amount"]["currency_code"], is_dispute=True)
     return None
 
 

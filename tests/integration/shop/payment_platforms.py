@@ -258,6 +258,7 @@ def test_paypal(translate: Any) -> None:
                       amount={"currency_code": "EUR", "value": "5.00"}, links=up("captures/CAP9"))
     expect(tell(translate(reversal)), status="refunded", refunded_amount=1000)
     expect(translate(reversal), reason="chargeback")
+    expect(translate(refund), reason="refund")  # also while money is disputed
     resolved = {"dispute_id": "PP-D-1", "status": "RESOLVED", "dispute_amount": {"currency_code": "EUR", "value": "5.00"},
                 "disputed_transactions": [{"seller_transaction_id": "CAP9"}]}
     for outcome, status in (("RESOLVED_BUYER_FAVOUR", None), ("RESOLVED_SELLER_FAVOUR", "paid")):
