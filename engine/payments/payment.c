@@ -107,8 +107,8 @@ static bool admits_buyer(const struct engine *e, uint32_t sale, uint32_t member)
     return eligible && sale_gives_turns(e, sale) && !user_denied(e, user_at(e, m->user));
 }
 
-/* How many of the free units of a part the waiting entries leave to a late payment. If its buyer can order the same again, it
- * gets what that order would get. Otherwise it leaves all that entries wait for, also in sales that have not opened. */
+/* How many of the free units of a part the waiting entries leave to a late payment. While the sale admits its buyer and its order
+ * lines, it gets what a new order would. Otherwise it leaves all that entries wait for, also in unopened sales. */
 static int64_t units_left_by_entries(const struct engine *e, bool can_order, uint32_t part,
                                      int64_t free)
 {

@@ -12,7 +12,8 @@
  *
  * A refund that the shop has recorded is the buyer's claim until the platform executes it. A higher total executes it, unless that
  * total is a dispute: it exceeds what was recorded, or its reason is "chargeback". Since format 6 the claim is kept beside such a
- * total, and is still recorded when the dispute is won.
+ * total, and is still recorded when the dispute is won. A total with another reason is a refund at the platform, so it joins the
+ * claim if a dispute follows.
  *
  * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
  * payment that is not among them changes nothing, like one without a time: the shop may have recorded

@@ -6,7 +6,7 @@
 import datetime
 import json
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from cluster import Cluster
 
@@ -159,19 +159,24 @@ def write_line(shop: Shop) -> None:
     shop.wait_for(draw, "state", "done")
 
 
-def views(cluster: Cluster, part: int) -> dict[str, dict]:
-    """All that is in memory, so that it needs no database."""
+def read_views(cluster: Cluster, part: int, paths: list[str], sales: Sequence[str]) -> dict[str, dict]:
+    """The answers for these paths, and all orders of these sales."""
     stage = cluster.stage
-    sales = "missing changes short claims draft rehearsed cleared line full drawn to-draw".split()
-    paths = [f"/v1/skus/{sku}{part}" for sku in "CML"] + [f"/v1/sales/{sale}{part}" for sale in sales]
-    paths += [f"/v1/sales/{sale}{part}/entries" for sale in ("line", "full", "drawn")]
-    paths += [f"/v1/sales/drawn{part}/draw", f"/v1/sales/drawn{part}/draw/entries"]
-    paths += [f"/v1/sales/claims{part}/eligibilities/invited", "/v1/payments?state=to_return"]
     seen = {path: stage.expect(200, "GET", path, who="admin", listener="admin").json for path in paths}
     for sale in sales:
         for order in stage.expect(200, "GET", f"/v1/orders?sale_id={sale}{part}", who="backend").json["items"]:
             seen["/v1/orders/" + order["order_id"]] = order
     return seen
+
+
+def views(cluster: Cluster, part: int) -> dict[str, dict]:
+    """All that is in memory, so that it needs no database."""
+    sales = "missing changes short claims draft rehearsed cleared line full drawn to-draw".split()
+    paths = [f"/v1/skus/{sku}{part}" for sku in "CML"] + [f"/v1/sales/{sale}{part}" for sale in sales]
+    paths += [f"/v1/sales/{sale}{part}/entries" for sale in ("line", "full", "drawn")]
+    paths += [f"/v1/sales/drawn{part}/draw", f"/v1/sales/drawn{part}/draw/entries"]
+    paths += [f"/v1/sales/claims{part}/eligibilities/invited", "/v1/payments?state=to_return"]
+    return read_views(cluster, part, paths, sales)
 
 
 def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:

@@ -3,7 +3,7 @@ import time
 from collections.abc import Callable
 
 from cluster import Cluster
-from format_2 import MONTH_MS, Shop, at
+from format_2 import MONTH_MS, Shop, at, read_views
 
 
 def write_invitations(shop: Shop) -> None:
@@ -63,13 +63,8 @@ def write_notes(shop: Shop) -> None:
 
 
 def views(cluster: Cluster, part: int) -> dict[str, dict]:
-    stage, sales = cluster.stage, "members asked invited money gift notes".split()
-    seen = {f"/v1/sales/{sale}{part}": stage.expect(200, "GET", f"/v1/sales/{sale}{part}", who="admin", listener="admin").json
-            for sale in sales}
-    for sale in sales:
-        for order in stage.expect(200, "GET", f"/v1/orders?sale_id={sale}{part}", who="backend").json["items"]:
-            seen["/v1/orders/" + order["order_id"]] = order
-    return seen
+    sales = "members asked invited money gift notes".split()
+    return read_views(cluster, part, [f"/v1/sales/{sale}{part}" for sale in sales], sales)
 
 
 def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:

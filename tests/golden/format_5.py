@@ -3,7 +3,7 @@ import time
 from collections.abc import Callable
 
 from cluster import Cluster
-from format_2 import MONTH_MS, Shop
+from format_2 import MONTH_MS, Shop, read_views
 
 DELIVERY = {"label": "Delivery", "amount": 490}
 VOUCHER = {"label": "Gutschein für Oma", "amount": -100}
@@ -102,14 +102,9 @@ def write_line_hold(shop: Shop) -> None:
 
 
 def views(cluster: Cluster, part: int) -> dict[str, dict]:
-    stage = cluster.stage
     paths = [f"/v1/skus/{sku}{part}" for sku in ("S", "XL", "XS", "kit", "pack", "seat")]
     paths += [f"/v1/sales/{sale}{part}" for sale in SALES] + [f"/v1/sales/pairs{part}/entries"]
-    seen = {path: stage.expect(200, "GET", path, who="admin", listener="admin").json for path in paths}
-    for sale in SALES:
-        for order in stage.expect(200, "GET", f"/v1/orders?sale_id={sale}{part}", who="backend").json["items"]:
-            seen["/v1/orders/" + order["order_id"]] = order
-    return seen
+    return read_views(cluster, part, paths, SALES)
 
 
 def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:

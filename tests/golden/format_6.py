@@ -5,7 +5,7 @@ import uuid
 from collections.abc import Callable
 
 from cluster import Cluster
-from format_2 import MONTH_MS, Shop, at
+from format_2 import MONTH_MS, Shop, at, read_views
 from format_5 import DELIVERY, VOUCHER, change, line, paid_order, put_sale, stock
 
 SKUS = ("cap", "scarf", "ticket", "quota", "early", "set")
@@ -104,14 +104,9 @@ def write_waiting_kits(shop: Shop) -> None:
 
 
 def views(cluster: Cluster, part: int) -> dict[str, dict]:
-    stage = cluster.stage
     paths = [f"/v1/skus/{sku}{part}" for sku in SKUS] + [f"/v1/sales/{sale}{part}" for sale in SALES]
     paths += [f"/v1/sales/{sale}{part}/entries" for sale in ("quotas", "sets")] + [f"/v1/denylist/suspended{part}"]
-    seen = {path: stage.expect(200, "GET", path, who="admin", listener="admin").json for path in paths}
-    for sale in SALES:
-        for order in stage.expect(200, "GET", f"/v1/orders?sale_id={sale}{part}", who="backend").json["items"]:
-            seen["/v1/orders/" + order["order_id"]] = order
-    return seen
+    return read_views(cluster, part, paths, SALES)
 
 
 def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
