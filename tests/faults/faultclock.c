@@ -53,7 +53,9 @@ static int64_t true_ns(clockid_t id)
 
 static int64_t error_at(const struct error *e, int64_t now_ns)
 {
-    return e->gained_ns + (now_ns - e->since_ns) / 1000000 * e->ppm;
+    /* To the nanosecond, or a slow clock would step back once a millisecond. */
+    int64_t passed_ns = now_ns - e->since_ns;
+    return e->gained_ns + passed_ns / 1000000 * e->ppm + passed_ns % 1000000 * e->ppm / 1000000;
 }
 
 static void set_rate(struct error *e, int64_t ppm, int64_t now_ns)
@@ -128,7 +130,8 @@ static int64_t told_ns(clockid_t id)
     if (looked_ns == 0 || now_ns - looked_ns >= RELOAD_NS) {
         reload(now_ns);
     }
-    int64_t told = true_ns(id);
+    /* The time and its error come from one reading, because the thread can be delayed between two. */
+    int64_t told = id == CLOCK_MONOTONIC || id == CLOCK_MONOTONIC_COARSE ? now_ns : true_ns(id);
     if (is_wall(id)) {
         told += (wall_ms + suspended_ms) * 1000000 + error_at(&wall_rate, now_ns);
     } else {

@@ -69,6 +69,11 @@ class TheClock(unittest.TestCase):
         _, kept = self.errors()
         self.assertGreaterEqual(kept[1] + 1, monotonic[0])
 
+    def test_a_slow_clock_never_steps_back(self):
+        self.clock.set(monotonic_ppm=-200000)
+        program = "import time\ntimes = [time.monotonic_ns() for _ in range(50000)]\nassert times == sorted(times)"
+        subprocess.run([sys.executable, "-c", program], env=self.clock.environment, check=True)
+
     def test_a_word_that_is_none(self):
         self.clock.control.write_text("wal=3\n")
         with contextlib.suppress(BrokenPipeError):  # it may have looked at its clock already
