@@ -49,7 +49,7 @@ def test(folder, package):
     run(READY.format("root.pem"))
 
     # certbot forgets a domain that was corrected.
-    run("echo '127.0.0.1 www.example' >> /etc/hosts; holdfastctl setup --domain www.example --yes")
+    run("holdfastctl setup --domain www.example --yes")
     run(READY.format("root.pem").replace("shop.example", "www.example"))
     run("holdfastctl setup --domain shop.example --yes")
     assert "www.example" not in run("certbot certificates")

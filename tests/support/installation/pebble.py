@@ -1,4 +1,4 @@
-"""pebble in the place of Let's Encrypt, on a host (hosts.py) that is also shop.example."""
+"""pebble in the place of Let's Encrypt, on a host (hosts.py) that is also shop.example and www.example."""
 import json
 
 import hosts
@@ -19,7 +19,8 @@ def start_pebble(host: hosts.Host) -> None:
     authority = Authority(host.root / "root/authority")
     authority.issue(str(host.root / "root/pebble.pem"), str(host.root / "root/pebble.key"))
     host.write("/root/pebble.json", json.dumps(CONFIGURATION))
-    host.write("/etc/hosts", f"127.0.0.1 localhost shop.example\n{host.address} {host.name}\n")
+    # pebble caches this file for some seconds, so every name must be there before it starts.
+    host.write("/etc/hosts", f"127.0.0.1 localhost shop.example www.example\n{host.address} {host.name}\n")
     configure_certbot(host)
     done = host.run("""
         cp authority/authority.pem /etc/ssl/certs/ca-certificates.crt
