@@ -277,7 +277,7 @@ struct sim {
     /* all wall clocks together; before the last step */
     int64_t clock_step_ms, clock_step_before_ms;
     uint64_t clock_stepped_us;
-    bool clock_base_known, clock_stamped;
+    bool clock_stamped;
     uint64_t clock_exposed_ns; /* what wrong clocks gained where nobody could notice */
     /* Stamped time less the truth: at the last anchors, a ring; and the most. */
     int64_t clock_bases_ms[SIM_CLOCK_BASES], clock_floor_ms;

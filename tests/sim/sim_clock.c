@@ -198,6 +198,8 @@ static void note_anchor(struct sim_node *n)
         s->stats.clock_goes_on++;
         return;
     }
+    /* The next stamp cannot stand for this anchor: it may come from a former leader that is cut off. */
+    s->clock_bases_ms[s->clock_bases++ % SIM_CLOCK_BASES] = error_ms;
     if (n->clock.anchor == CLOCK_ANCHOR_FLOOR) {
         s->stats.clock_floors++;
         if (error_ms >
@@ -205,7 +207,6 @@ static void note_anchor(struct sim_node *n)
             sim_violation(s, "node %u goes on %lld ms too early from what it heard", n->index + 1,
                           (long long)(error_ms - s->clock_floor_ms));
         }
-        s->clock_base_known = false;
         return;
     }
     s->stats.clock_anchors++;
@@ -218,7 +219,6 @@ static void note_anchor(struct sim_node *n)
         sim_violation(s, "node %u begins the cluster's time %lld ms from where honest clocks are",
                       n->index + 1, (long long)(error_ms - s->clock_step_ms));
     }
-    s->clock_base_known = false; /* the next stamp says where time is now */
 }
 
 static void became_leader(struct sim_node *n)
@@ -442,10 +442,7 @@ int64_t sim_clock_stamp(struct sim_node *n)
     }
     int64_t time_ms = cluster_clock_now_ms(&n->clock, mono_ns(n));
     int64_t error_ms = time_ms - EPOCH_MS - (int64_t)(s->now_us / 1000);
-    if (!s->clock_base_known) {
-        s->clock_base_known = s->clock_stamped = true;
-        s->clock_bases_ms[s->clock_bases++ % SIM_CLOCK_BASES] = error_ms;
-    }
+    s->clock_stamped = true;
     if (error_ms > s->clock_floor_ms || s->clock_floor_ms == 0) {
         s->clock_floor_ms = error_ms;
     }
