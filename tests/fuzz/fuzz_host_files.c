@@ -104,10 +104,10 @@ void fuzz_one(const uint8_t *data, size_t size)
     struct reader r = reader_init(data, size);
     uint32_t kind = fuzz_below(&r, AS_COUNT);
     struct str rest = fuzz_rest(&r);
-    char *text = strndup(rest.ptr, rest.len);
-    CHECK(text != NULL);
-    checks[kind](text);
-    free(text);
+    struct text text = TEXT_INIT;
+    text_append(&text, rest.ptr, rest.len);
+    checks[kind](text_cstring(&text));
+    text_close(&text);
 }
 
 void fuzz_seeds(void)
