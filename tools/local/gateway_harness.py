@@ -349,7 +349,7 @@ class Stage(Holdfastctl):
                                                 "lines": [{"sku": sku, "quantity": quantity}]},
                          who="backend", key=key, reset=reset, wire=wire)
 
-    def pay(self, order, event, amount, currency="EUR"):
+    def pay(self, order, event, amount, currency="EUR", **fields):
         body = json.dumps({"type": "payment.succeeded", "order_id": order, "amount": amount,
-                           "currency": currency}).encode()
+                           "currency": currency, **fields}).encode()
         return self.call("POST", "/v1/payments/events", body, headers=self.signature(event, body))

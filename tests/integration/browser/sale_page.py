@@ -242,8 +242,8 @@ def test_two_tabs(cluster, driver, shop):
 
 
 def test_paid_and_asked_again(cluster, driver, shop):
-    """A payment is reported after the time to pay, and its buyer has ordered again: they hear that the first order is paid
-    before they pay the second, and cancel it."""
+    """A payment that was sent in time is reported after the time to pay, and its buyer has ordered again: they hear that the
+    first order is paid before they pay the second, and cancel it."""
     stage = cluster.stage
     put_sale(cluster, "late", payment_timeout_ms=1000, orders_per_user_max=1)
     first = stage.expect(201, "POST", "/v1/orders", {"sale_id": "late", "lines": [{"sku": "A", "quantity": 1}]},
@@ -257,7 +257,8 @@ def test_paid_and_asked_again(cluster, driver, shop):
     buyer.wait("open")
     buyer.press()
     buyer.wait("pending")
-    assert stage.pay(first["order_id"], "evt-late", first["amount"], first["currency"]).json["outcome"] == "paid"
+    payment = stage.pay(first["order_id"], "evt-late", first["amount"], first["currency"], paid_at=first["created_at"])
+    assert payment.json["outcome"] == "paid", payment.body
     cluster.wait("the page tells of the first order", lambda: f"You have paid order {first['order_id']}" in buyer.text(".lead"))
     assert "second order" in buyer.text("[role=alert]"), "it was not spoken"
     buyer.node(".more").click()
