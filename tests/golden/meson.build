@@ -26,7 +26,7 @@ test('golden-data', find_program('python3'), args: [files('check.py'), meson.pro
 test('golden-database', find_program('python3'), args: [files('database.py'), meson.project_build_root(), golden_paths],
   suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 # One script of requests and commands, and what the release answered that format1-4bd068a is of.
-foreach data_format : ['1', '2', '3', '4', '5']
+foreach data_format : ['1', '2', '3', '4', '5', '6']
   test('golden-programs-format' + data_format, find_program('python3'),
     args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
     suite: 'main', timeout: 180, depends: [first_format, holdfast_gateway, holdfastctl])

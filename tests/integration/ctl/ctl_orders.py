@@ -158,7 +158,7 @@ def audit_log(s):
         return [e for e in reversed(s.json("viewer", "audit-log --all")) if e["action"] == action and e["outcome"] == "OK"]
 
     waived, cheaper, *_, unpaid = entries("order.exchange")
-    assert (waived["who"], waived["amount"]) == ("sam", None), waived
+    assert (waived["who"], waived["amount"]) == ("sam", 1000), waived
     assert waived["reason"] == "difference waived; not restocked; for silk=1", waived
     assert (cheaper["user_id"], cheaper["amount"], cheaper["reason"]) == ("dan", 500, "for kids=1"), cheaper
     assert s.json("support", f"order get {cheaper['order_id']}")["replaced_by"] == cheaper["about"], cheaper

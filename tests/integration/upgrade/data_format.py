@@ -21,7 +21,7 @@ from earlier_build import SKIPPED, build_of
 from skips import require_postgres, skip_part
 
 BUILD = harness.build()
-NEWEST, NEEDED = 5, 32  # the newest format, and the last migration that it needs
+NEWEST, NEEDED = 6, 33  # the newest format, and the last migration that it needs
 RAISE = ("cluster", "format", "raise", "--to", str(NEWEST), "--yes")
 
 

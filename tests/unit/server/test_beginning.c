@@ -196,7 +196,7 @@ static void test_newest_released_format(void **state)
     struct stage s;
     lead(&s, FORMAT_NEWEST, FORMAT_RELEASED, false);
     assert_true(turn(&s, BEGUN_MS));
-    expect(&s, FORMAT_RELEASED, "begins in data format 5");
+    expect(&s, FORMAT_RELEASED, "begins in data format 6");
 }
 
 static void test_an_older_member(void **state)
@@ -237,7 +237,7 @@ static void test_a_database_that_is_being_migrated(void **state)
     assert_non_null(strstr(said, "migrate up"));
     databases.format = FORMAT_RELEASED;
     assert_true(turn(&s, BEGUN_MS + 1000));
-    expect(&s, FORMAT_RELEASED, "begins in data format 5");
+    expect(&s, FORMAT_RELEASED, "begins in data format 6");
 }
 
 static void test_a_database_without_the_schema(void **state)
