@@ -28,7 +28,7 @@ from gateway_harness import Answer  # noqa: E402
 from private_pg import PrivatePostgres  # noqa: E402
 from programs_script import COMMANDS, GIFTS, LOCAL_COMMANDS, REQUESTS  # noqa: E402
 
-FORMATS = ("1", "2", "3", "4", "5")
+FORMATS = ("1", "2", "3", "4", "5", "6")
 HEADERS = ("allow", "cache-control", "content-type", "etag", "holdfast-stock", "idempotency-replayed", "location",
            "preference-applied", "retry-after", "www-authenticate")
 ROLES = ("admin", "backend", "viewer", "payments")  # that there were
@@ -41,21 +41,21 @@ LIBRARY_MESSAGE = re.compile(r"Failed to connect to .*")  # in a recording: libc
 RECORDED = "a signed payment event is answered with 200 once it is recorded: `outcome` says what became of it"
 GIFT = "an order that costs nothing is paid at once"
 DIFFERENCES = {
-    "version": ("12345", "it is a later one"),
-    "the same sale": ("12345", "201 is for a sale that was made just now"),
-    "one sale for its admin": ("2345", "who sees more than the public may not share a cache with it"),
-    "window over": ("12345", "the sale is not closed: the time to get rights is over"),
-    "other amount": ("12345", RECORDED),
-    "other currency": ("12345", RECORDED),
-    "paid twice": ("12345", RECORDED),
-    "pay what is refunded": ("12345", RECORDED),
-    "payment of no order": ("2345", RECORDED),
-    "free": ("2345", GIFT),
-    "free again": ("2345", GIFT),
-    "free 2": ("2345", GIFT),
-    "free 3": ("2345", GIFT),
-    "refund a free order": ("2345", GIFT),
-    "read a free order": ("2345", GIFT),
+    "version": ("123456", "it is a later one"),
+    "the same sale": ("123456", "201 is for a sale that was made just now"),
+    "one sale for its admin": ("23456", "who sees more than the public may not share a cache with it"),
+    "window over": ("123456", "the sale is not closed: the time to get rights is over"),
+    "other amount": ("123456", RECORDED),
+    "other currency": ("123456", RECORDED),
+    "paid twice": ("123456", RECORDED),
+    "pay what is refunded": ("123456", RECORDED),
+    "payment of no order": ("23456", RECORDED),
+    "free": ("23456", GIFT),
+    "free again": ("23456", GIFT),
+    "free 2": ("23456", GIFT),
+    "free 3": ("23456", GIFT),
+    "refund a free order": ("23456", GIFT),
+    "read a free order": ("23456", GIFT),
     "cancel a free order": ("2", "format 2 cannot cancel what is paid"),
     "cancel it again": ("2", "likewise"),
 }

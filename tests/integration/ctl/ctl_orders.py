@@ -54,10 +54,10 @@ def guide(s):
             printed = s.run({"sku": "warehouse", "sale": "manager", "order": "gateway"}[command.split()[0]], command).stdout
 
     s.run("manager", "sale put tea --allocation line --offer tea-set=3900,oversell=2")
-    assert s.json("gateway", "line enter tea dan tea-set", REFUSED)["code"] == "SKU_HAS_PARTS"
     s.run("gateway", "order place tea --user dan --line tea-set=6")
     assert s.json("warehouse", "sku get saucer")["available"] == -4
     assert s.json("gateway", "order place tea --user eve --line tea-set", REFUSED)["code"] == "SOLD_OUT"
+    assert s.json("gateway", "line enter tea eve tea-set")["state"] == "waiting"
 
 
 def extras(s):
