@@ -38,6 +38,7 @@ endif
 
 # Given parts, all from Debian packages (tools/setup installs them).
 libuv = dependency('libuv', version: '>=1.44')
+libnghttp2 = dependency('libnghttp2', version: '>=1.52')
 liburing = dependency('liburing', version: '>=2.3')
 libsodium = dependency('libsodium')
 libcrypto = dependency('libcrypto', version: '>=3.0')

@@ -27,7 +27,7 @@ pages_c = custom_target('pages', output: 'page_files.c',
     find_program('esbuild'), find_program('zopfli'), meson.current_source_dir() / 'pages', '@OUTPUT@'])
 
 # Without what only the API needs: http/ links alone.
-gateway_http_deps = [base, proto, net, libuv, libllhttp, liburing, libxxhash, libssl, libcrypto, libsodium]
+gateway_http_deps = [base, proto, net, libuv, libllhttp, libnghttp2, liburing, libxxhash, libssl, libcrypto, libsodium]
 gateway_http_lib = static_library('gateway_http',
   'http/budget.c',
   'http/connection.c',
@@ -35,6 +35,9 @@ gateway_http_lib = static_library('gateway_http',
   'http/connection_tls.c',
   'http/connection_write.c',
   'http/handshakes.c',
+  'http/http2.c',
+  'http/http2_request.c',
+  'http/http2_response.c',
   'http/http_authority.c',
   'http/http_chunked.c',
   'http/http_exchange.c',

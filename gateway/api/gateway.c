@@ -148,7 +148,7 @@ static void closed(struct http_server *s, const uint8_t address[static PEER_ADDR
 {
     bool by_us = why == HTTP_END_IDLE || why == HTTP_END_UNREAD || why == HTTP_END_DISPLACED ||
                  why == HTTP_END_NO_ROOM || why == HTTP_END_PROXY || why == HTTP_END_BUFFERS ||
-                 why == HTTP_END_TLS;
+                 why == HTTP_END_TLS || why == HTTP_END_HTTP2;
     if (by_us) {
         access_log_connection(container_of(s, struct gateway, http)->access_log, address,
                               http_end_name(why));

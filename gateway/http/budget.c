@@ -41,12 +41,15 @@ static void set_charge(struct connection *c, size_t size)
 
 void budget_charge(struct connection *c)
 {
+    size_t session = c->http2 != NULL ? http2_buffered_size(c->http2) : 0;
     if (c->state == CONNECTION_CLOSING) {
         set_charge(c, 0);
     } else if (!c->dirty) { /* otherwise its answers are about to be written */
-        set_charge(c, c->kept_memory + c->held_size + c->unread_size + c->hello_size +
+        set_charge(c, c->kept_memory + c->held_size + c->unread_size + c->hello_size + session +
                           (c->tls != NULL ? tls_session_buffered_size(c->tls) : 0) +
                           (c->reading != NULL ? budget_exchange_size(c->reading) : 0));
+    } else if (session > c->charge) { /* a write does not free what waits for a window */
+        set_charge(c, session);
     }
 }
 

@@ -1,7 +1,8 @@
 /* budget: one limit, limits.buffers_max, for the memory that the server holds on behalf of clients.
  *
  * A connection is charged for what waits on its client: the request that is being read, bytes that
- * are not parsed yet, an incomplete TLS handshake or record, and answers that could not be written.
+ * are not parsed yet, an incomplete TLS handshake or record, answers that could not be written,
+ * and whatever an HTTP/2 session holds beyond an idle one.
  * The owner limits how many requests run, so a running one is charged only for a head or body that outgrew its exchange. Such bodies
  * can use half of the budget, since closing their connections would not free them.
  *

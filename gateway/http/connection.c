@@ -1,5 +1,5 @@
 /* Owns: the socket, reading, the time limits, the end. Accepting: connection_accept.c. Decrypting:
- * connection_tls.c. Writing: connection_write.c.
+ * connection_tls.c. Writing: connection_write.c. HTTP/2: http2.c.
  *
  *     state        event                        → state         function
  *     OPEN         bytes                          OPEN          connection_feed
@@ -83,6 +83,9 @@ static enum wait_kind wait_kind_now(const struct connection *c)
     if (c->proxy_header != NULL) {
         return WAIT_HEAD;
     }
+    if (c->http2 != NULL && http2_wait_kind(c->http2) != WAIT_IDLE) {
+        return http2_wait_kind(c->http2);
+    }
     if (c->reading != NULL) {
         return c->parser.phase == HTTP_PHASE_BODY ? WAIT_BODY : WAIT_HEAD;
     }
@@ -150,6 +153,10 @@ void connection_release(struct http_exchange *x, bool written)
 
 void connection_abandon(struct connection *c)
 {
+    if (c->http2 != NULL) {
+        http2_destroy(c->http2);
+        c->http2 = NULL;
+    }
     if (c->reading != NULL) {
         connection_release(c->reading, false);
         c->reading = NULL;
@@ -195,8 +202,8 @@ void connection_close(struct connection *c, enum http_end why)
         s->callbacks->closed(s, c->address, why);
     }
     peers_leave(s->peers, c);
-    if (c->stream != NULL) {
-        s->callbacks->stream_closed(c->stream);
+    if (c->stream.owner != NULL) {
+        s->callbacks->stream_closed(c->stream.owner);
     }
     connection_abandon(c);
     uv_close((uv_handle_t *)&c->tcp, close_cb);
@@ -343,6 +350,7 @@ static void head_complete(struct connection *c)
         c->last = true;
         enqueue(c, x);
         x->close = true;
+        x->request.is_unfinished = true;
         c->server->callbacks->message_complete(x);
     } else if (x->request.expect_continue && c->first == NULL && !c->writing &&
                x->request.content_length <= x->request.body_limit) {
@@ -350,7 +358,7 @@ static void head_complete(struct connection *c)
     }
 }
 
-static void message_complete(struct http_exchange *x)
+void connection_run(struct http_exchange *x)
 {
     if (x->request.head.size > HTTP_HEAD_INLINE) {
         budget_keep(x, x->request.head.capacity);
@@ -365,18 +373,24 @@ static void message_complete(struct http_exchange *x)
     }
 }
 
+bool connection_answers_fit(const struct connection *c)
+{
+    const struct http_server *s = c->server;
+    uint64_t size_max = s->limits.pipeline_max * HTTP_ANSWER_SIZE;
+    if (s->connections_count >= CONNECTION_CROWD && size_max > CONNECTION_CROWD_ANSWERS_SIZE) {
+        size_max = CONNECTION_CROWD_ANSWERS_SIZE;
+    }
+    return !c->writing && c->answers_size < size_max;
+}
+
 /* False: so much is under way for this connection that its further requests wait, as bytes. */
 static bool may_run(const struct connection *c)
 {
     const struct http_server *s = c->server;
-    uint64_t most = s->limits.pipeline_max, size_max = most * HTTP_ANSWER_SIZE;
-    if (s->connections_count >= CONNECTION_CROWD && size_max > CONNECTION_CROWD_ANSWERS_SIZE) {
-        size_max = CONNECTION_CROWD_ANSWERS_SIZE;
-    }
     if (c->kept_memory > 0 && budget_is_tight(s)) {
         return false;
     }
-    return !c->writing && c->queued < most && (c->queued == 0 || c->answers_size < size_max);
+    return c->queued < s->limits.pipeline_max && connection_answers_fit(c);
 }
 
 static void refuse_proxy(struct connection *c, const char *why)
@@ -463,7 +477,7 @@ void connection_feed(struct connection *c, const char *data, size_t size)
             /* At the end of the process the requests that have come are still run, and none that comes later. */
             c->last = !x->request.keep_alive || (s->draining && (had_begun || size == 0));
             enqueue(c, x);
-            message_complete(x);
+            connection_run(x);
         }
     }
     c->feeding = false;
@@ -598,12 +612,17 @@ static void timed_out(struct connection *c)
     enum wait_kind kind = c->waiting;
     if (c->proxy_header != NULL) {
         refuse_proxy(c, "it did not arrive in time");
+    } else if (kind == WAIT_STREAMS) {
+        wait_leave(c);
+        connection_mark_dirty(c); /* the flush checks their deadlines */
+    } else if (kind == WAIT_HEAD && c->http2 != NULL && http2_wait_kind(c->http2) == WAIT_HEAD) {
+        connection_close(c, HTTP_END_HTTP2);
     } else if (kind == WAIT_HEAD && c->reading == NULL) {
         connection_close(c, HTTP_END_TLS);
     } else if (kind == WAIT_HEAD || kind == WAIT_BODY) {
         refuse_and_end(c, 408, NULL,
                        kind == WAIT_HEAD ? "The request headers did not arrive in time."
-                                         : "The request body did not arrive in time.");
+                                         : HTTP_BODY_TOO_LATE);
         connection_choose_wait(c);
     } else {
         connection_close(c, kind == WAIT_IDLE    ? HTTP_END_IDLE
@@ -617,7 +636,7 @@ void connections_tick(struct http_server *s)
     const uint64_t limits[WAIT_KINDS] = {
         [WAIT_IDLE] = s->limits.idle_timeout_ms, [WAIT_HEAD] = s->limits.head_timeout_ms,
         [WAIT_BODY] = s->limits.body_timeout_ms, [WAIT_WRITE] = s->limits.write_timeout_ms / 4 + 1,
-        [WAIT_LINGER] = CONNECTION_LINGER_MS,
+        [WAIT_LINGER] = CONNECTION_LINGER_MS,    [WAIT_STREAMS] = HTTP_TICK_MS,
     };
     uint64_t now = uv_now(s->loop);
     for (int kind = 0; kind < WAIT_KINDS; kind++) {

@@ -1,8 +1,10 @@
 /* connection: one socket. Reads requests, has them run, writes the answers in the order of the
- * requests, whatever the order in which they become ready. Within http/ only. */
+ * requests, whatever the order in which they become ready. If TLS has negotiated HTTP/2, http2.h
+ * has the requests instead. Within http/ only. */
 #ifndef GATEWAY_CONNECTION_H
 #define GATEWAY_CONNECTION_H
 
+#include "gateway/http/http2.h"
 #include "gateway/http/http_exchange.h"
 #include "gateway/http/http_server.h"
 #include "gateway/http/peers.h"
@@ -31,6 +33,12 @@ enum connection_security {
     SECURITY_MISSING, /* plain HTTP where HTTPS is required: its first request is refused */
 };
 
+/* A response without an end: http_stream.h. */
+struct http_stream {
+    struct connection *connection;
+    void *owner;
+};
+
 struct connection {
     uv_tcp_t tcp;
     struct listener *listener;
@@ -53,6 +61,7 @@ struct connection {
     char *hello;             /* received bytes that wait for the handshake's next turn */
     size_t hello_size;
     struct handshake_turn turn;
+    struct http2 *http2; /* NULL: HTTP/1.1, or the connection is no longer OPEN */
     struct http_parser parser;
     struct http_exchange *reading;      /* the request that is being read; NULL between two */
     struct http_exchange *first, *tail; /* to be answered, in order; reading is not among them */
@@ -61,7 +70,7 @@ struct connection {
     size_t kept_memory;        /* of the queued exchanges: budget_keep */
     size_t charge;             /* its part of the server's buffered_size */
     struct http_client client; /* of its latest request */
-    void *stream;              /* the owner's, while STREAMING */
+    struct http_stream stream; /* while STREAMING */
     char *held; /* bytes not parsed yet: the pipeline is full or an answer waits to be taken */
     size_t held_size;
     size_t writing_size; /* bytes of the write under way, from the buffers of exchanges */
@@ -109,7 +118,7 @@ void connection_close(struct connection *c, enum http_end why);
 void connection_evict(struct connection *c);
 /* Writes a few constant bytes as far as the socket takes them now. No answer may be waiting. */
 void connection_write_constant(struct connection *c, struct str bytes);
-/* Sends what TLS has left to say, as far as the socket takes it now. Nothing can follow. */
+/* Sends what HTTP/2 and TLS have left to say, as far as the socket takes it now. Nothing can follow. */
 void connection_write_tls_end(struct connection *c);
 /* The next flush writes what the connection has, and goes on reading. */
 void connection_mark_dirty(struct connection *c);
@@ -118,6 +127,10 @@ void connection_pause(struct connection *c);
 void connection_resume(struct connection *c);
 /* Parses plain or decrypted bytes. */
 void connection_feed(struct connection *c, const char *data, size_t size);
+/* Hands a complete request to the owner, if the budget has room for its body. */
+void connection_run(struct http_exchange *x);
+/* Whether the responses that are expected or unwritten leave room for another. */
+bool connection_answers_fit(const struct connection *c);
 /* The client will send nothing more. */
 void connection_read_ended(struct connection *c);
 /* Takes received bytes of a connection whose security is not SECURITY_PLAIN. */

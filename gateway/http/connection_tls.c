@@ -3,7 +3,8 @@
  *
  * Happy path: connection_tls_receive keeps the bytes of the handshake and queues the connection
  * (handshakes.h) → connections_shake_hands gives them to the session → the reply is flushed like any
- * response → once the session is established, bytes are decrypted as they arrive → connection_feed.
+ * response → once the session is established, bytes are decrypted as they arrive → connection_feed
+ * or http2_receive.
  *
  * A connection that has sent nothing is idle and has no session. From its first byte, the handshake
  * is treated like the head of a request: it has the same timeout, its memory counts against the
@@ -17,6 +18,20 @@
 #include "gateway/http/budget.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/listener.h"
+
+/* A client that does not read its responses gets no further requests read. */
+static void feed_http2(struct connection *c, const struct out *plain)
+{
+    http2_receive(c->http2, plain->data, plain->size);
+    if (http2_state(c->http2) == HTTP2_FAILED) {
+        connection_close(c, HTTP_END_HTTP2);
+        return;
+    }
+    if (c->writing) {
+        connection_pause(c);
+    }
+    connection_choose_wait(c);
+}
 
 static void decrypt(struct connection *c, struct str input)
 {
@@ -34,12 +49,19 @@ static void decrypt(struct connection *c, struct str input)
     if (!was_established && tls_session_is_established(c->tls)) {
         s->handshakes_done[tls_session_is_resumed(c->tls)]++;
         connection_restart_wait(c);
+        if (tls_session_is_http2(c->tls)) {
+            c->http2 = http2_create(c);
+        }
     }
     if (tls_session_has_output(c->tls)) {
         connection_mark_dirty(c);
     }
     s->bytes_in += s->decrypted.size;
-    connection_feed(c, s->decrypted.data, s->decrypted.size);
+    if (c->http2 != NULL) {
+        feed_http2(c, &s->decrypted);
+    } else {
+        connection_feed(c, s->decrypted.data, s->decrypted.size);
+    }
     if (result == TLS_CLOSED && c->state != CONNECTION_CLOSING) {
         connection_read_ended(c);
     }

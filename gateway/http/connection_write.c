@@ -40,6 +40,9 @@ void connection_answered(struct connection *c, struct http_exchange *x)
     x->answer_size = size;
     budget_keep(x, budget_exchange_size(x));
     c->server->unflushed_size += x->kept_memory;
+    if (x->http2_stream != NULL) {
+        http2_answered(x->http2_stream);
+    }
     connection_mark_dirty(c);
     if (c->writing) {
         budget_charge(c);
@@ -62,6 +65,16 @@ void connection_write_constant(struct connection *c, struct str bytes)
     }
 }
 
+static void encrypt_goaway(struct connection *c, struct out *wire)
+{
+    char memory[128];
+    struct out frames;
+    out_init(&frames, memory, sizeof memory);
+    http2_send_goaway(c->http2, &frames);
+    (void)tls_session_write(c->tls, (struct str){frames.data, (uint32_t)frames.size}, wire);
+    out_close(&frames);
+}
+
 void connection_write_tls_end(struct connection *c)
 {
     if (c->tls == NULL || c->writing) {
@@ -70,6 +83,9 @@ void connection_write_tls_end(struct connection *c)
     char memory[512];
     struct out wire;
     out_init(&wire, memory, sizeof memory);
+    if (c->http2 != NULL) {
+        encrypt_goaway(c, &wire);
+    }
     tls_session_shutdown(c->tls, &wire);
     if (wire.size > 0) {
         (void)try_write(c, wire.data, wire.size);
@@ -125,12 +141,12 @@ static bool advance(struct connection *c, size_t size)
         connection_release(x, true);
         if (stream != NULL) {
             c->state = CONNECTION_STREAMING;
-            c->stream = stream;
+            c->stream = (struct http_stream){.connection = c, .owner = stream};
             connection_abandon(c); /* the requests behind it; further ones are never read */
             free(c->held);
             c->held = NULL;
             c->held_size = 0;
-            c->server->callbacks->stream_opened(c, stream);
+            c->server->callbacks->stream_opened(&c->stream, stream);
             return false;
         }
         if (close) {
@@ -279,9 +295,25 @@ static void record_add(struct record *r, const struct out *part, size_t skip)
     }
 }
 
-/* Appends TLS's own output and the answers that are ready. Returns the plain size of these. */
+static void encrypt_frames(struct connection *c, struct out *wire)
+{
+    char memory[TLS_RECORD_SIZE];
+    struct out frames;
+    out_init(&frames, memory, sizeof memory);
+    http2_send(c->http2, &frames, UNREAD_SIZE_MAX);
+    c->server->bytes_out += frames.size;
+    (void)tls_session_write(c->tls, (struct str){frames.data, (uint32_t)frames.size}, wire);
+    out_close(&frames);
+}
+
+/* Appends TLS's own output and the answers that are ready. Returns the plain size of those whose
+ * exchanges wait for the write, which those of HTTP/2 never do. */
 static size_t encrypt_answers(struct connection *c, struct out *wire)
 {
+    if (c->http2 != NULL) {
+        encrypt_frames(c, wire);
+        return 0;
+    }
     struct record r;
     r.session = c->tls;
     r.wire = wire;
@@ -347,6 +379,26 @@ static int write_encrypted(struct connection *c)
     return result;
 }
 
+/* All frames are written, or the socket is full. */
+static void advance_http2(struct connection *c)
+{
+    enum http2_state state = http2_state(c->http2);
+    if (state == HTTP2_FAILED) {
+        connection_close(c, HTTP_END_HTTP2);
+    } else if (c->writing) {
+        connection_choose_wait(c);
+    } else if (c->ended) {
+        connection_close(c, HTTP_END_CALLER);
+    } else if (state == HTTP2_FINISHED) {
+        connection_linger(c);
+        connection_abandon(c);
+    } else {
+        http2_advance(c->http2);
+        connection_resume(c);
+        connection_choose_wait(c);
+    }
+}
+
 static void connection_flush(struct connection *c)
 {
     int result = 1;
@@ -354,6 +406,10 @@ static void connection_flush(struct connection *c)
         result = c->tls != NULL ? write_encrypted(c) : write_plain(c);
     }
     if (result < 0) {
+        return;
+    }
+    if (c->http2 != NULL) {
+        advance_http2(c);
         return;
     }
     connection_feed_held(c);

@@ -19,6 +19,7 @@
 #define HTTP_ANSWER_SIZE  512 /* of an ordinary answer; --pipeline-max times this may be unread */
 
 struct connection;
+struct http2_stream;
 struct http_server;
 struct listener;
 
@@ -33,9 +34,10 @@ struct http_client {
 
 struct http_exchange {
     struct http_server *server;
-    const struct listener *listener; /* where the request came in */
-    struct connection *connection;   /* NULL: it does not hold the exchange any more */
-    struct http_exchange *next;      /* of the connection's queue, or of the pool */
+    const struct listener *listener;   /* where the request came in */
+    struct connection *connection;     /* NULL: it does not hold the exchange any more */
+    struct http2_stream *http2_stream; /* valid while `connection` is; NULL: HTTP/1.1 */
+    struct http_exchange *next;        /* of the connection's queue, or of the pool */
     unsigned held;
     uint64_t started_ns;
     uint8_t address[PEER_ADDRESS_SIZE]; /* of the connection */
@@ -46,7 +48,7 @@ struct http_exchange {
     int status;          /* of the answer; 0: none yet */
     size_t status_place; /* in http_statuses */
     bool answered;       /* head and body are complete: they leave when it is their turn */
-    bool close;          /* the connection ends after this answer */
+    bool close;          /* an HTTP/1.1 connection ends after this answer */
     bool head_only;      /* the body is measured, not sent */
     bool endless; /* set by the owner for a HEAD: GET would get a stream, which has no length */
     struct out head, fields, body;

@@ -427,7 +427,7 @@ static enum http_event feed_head(struct http_parser *p, const char *data, size_t
 
 /* ---- the body ---- */
 
-static void append_body(struct http_request *r, const char *data, size_t size)
+void http_request_append_body(struct http_request *r, const char *data, size_t size)
 {
     r->body_received += size;
     if (!r->discards_body) {
@@ -457,11 +457,11 @@ static enum http_event feed_chunked(struct http_parser *p, const char *data, siz
             return HTTP_MORE;
         case HTTP_CHUNKED_SIZE:
             if (p->chunked.left > r->body_limit - r->body_received) {
-                return refuse_body(p, 413, "The body is larger than this route accepts.");
+                return refuse_body(p, 413, HTTP_BODY_TOO_LARGE);
             }
             break;
         case HTTP_CHUNKED_DATA:
-            append_body(r, piece.ptr, piece.len);
+            http_request_append_body(r, piece.ptr, piece.len);
             break;
         case HTTP_CHUNKED_END:
             p->phase = HTTP_PHASE_COMPLETE;
@@ -483,7 +483,7 @@ static enum http_event feed_body(struct http_parser *p, const char *data, size_t
 {
     struct http_request *r = p->request;
     if (r->has_length && r->content_length > r->body_limit) {
-        refuse(p, 413, "The body is larger than this route accepts.");
+        refuse(p, 413, HTTP_BODY_TOO_LARGE);
         return HTTP_REFUSED;
     }
     if (r->chunked) {
@@ -491,7 +491,7 @@ static enum http_event feed_body(struct http_parser *p, const char *data, size_t
     }
     size_t left = (size_t)r->content_length - r->body_received;
     size_t n = size < left ? size : left;
-    append_body(r, data, n);
+    http_request_append_body(r, data, n);
     *taken += n;
     if (n < left) {
         return HTTP_MORE;

@@ -25,6 +25,9 @@
 #define HTTP_BODY_INLINE     1024
 #define HTTP_REPEATED_MAX    8 /* further values of list fields, kept */
 
+#define HTTP_BODY_TOO_LARGE "The body is larger than this route accepts."
+#define HTTP_BODY_TOO_LATE  "The request body did not arrive in time."
+
 enum http_field {
     FIELD_HOST,
     FIELD_CONTENT_LENGTH,
@@ -73,6 +76,7 @@ struct http_request {
     size_t body_limit;
     size_t body_received; /* bytes, also those that were discarded */
     bool discards_body;
+    bool is_unfinished; /* it is answered although more of it may follow */
     struct out head, content; /* as far as they have come */
     size_t head_scanned;
 
@@ -87,6 +91,8 @@ struct http_request {
 
 void http_request_init(struct http_request *r);
 void http_request_close(struct http_request *r); /* frees what outgrew the inline memory */
+/* Does not check body_limit. */
+void http_request_append_body(struct http_request *r, const char *data, size_t size);
 /* Frees the body as far as it has come. The rest is parsed and counted, but not kept. */
 void http_request_discard_body(struct http_request *r);
 

@@ -16,7 +16,7 @@ const char *http_end_name(enum http_end why)
 {
     static const char *const names[HTTP_ENDS] = {
         "caller",  "lost",     "answered",     "idle",    "unread", "displaced",
-        "no_room", "stopping", "proxy_header", "buffers", "tls"};
+        "no_room", "stopping", "proxy_header", "buffers", "tls",    "http2"};
     return names[why];
 }
 

@@ -5,7 +5,7 @@
  *     head_complete      its head is there: may set request.body_limit and client
  *     message_complete   all of it is there: answer now, or hold the exchange and answer later
  *     refuse             it cannot be read, or there is no memory for it (503): answer it
- *     abandoned          the connection was closed before the answer was written
+ *     abandoned          the connection or HTTP/2 stream was closed before the answer was written
  *     end                nobody holds the exchange any more
  *
  * Everything runs on the loop's thread. No callback is made from within a call of the owner's, but
@@ -29,6 +29,7 @@
 struct connection;
 struct http_exchange;
 struct http_server;
+struct http_stream;
 struct listener;
 struct peers;
 struct socket_batch;
@@ -47,6 +48,7 @@ enum http_end {
     HTTP_END_PROXY,     /* it did not begin as the proxy's connections must */
     HTTP_END_BUFFERS,   /* its memory was needed: budget.h */
     HTTP_END_TLS,       /* a TLS error, or a handshake or record that did not arrive in time */
+    HTTP_END_HTTP2, /* an HTTP/2 error, a flood, or a header block that did not arrive in time */
     HTTP_ENDS
 };
 const char *http_end_name(enum http_end why); /* "idle" */
@@ -64,7 +66,7 @@ struct http_callbacks {
     void (*abandoned)(struct http_exchange *x);
     void (*end)(struct http_exchange *x);
     /* Of answers without an end: http_stream.h. NULL if x->stream is never set. */
-    void (*stream_opened)(struct connection *c, void *stream);
+    void (*stream_opened)(struct http_stream *opened, void *stream);
     void (*stream_ready)(void *stream);
     void (*stream_closed)(void *stream);
     /* A connection from this address is closed. NULL: nobody wants to know. */
@@ -84,8 +86,9 @@ struct http_limits {
     uint64_t
         connections_max;   /* of all listeners: a further one takes an idle one's place (peers.h) */
     uint64_t requests_max; /* being read, run or answered: overload_answer */
-    uint64_t pipeline_max; /* of one connection: further bytes wait in the kernel */
-    uint64_t buffers_max;  /* bytes held for all clients together: budget.h */
+    uint64_t
+        pipeline_max; /* of one connection: further requests wait, in the kernel or the client */
+    uint64_t buffers_max;     /* bytes held for all clients together: budget.h */
     uint64_t head_timeout_ms; /* from the first byte of a request to the end of its head: 408 */
     uint64_t body_timeout_ms; /* from there to the end of its body: 408 */
     uint64_t idle_timeout_ms; /* between requests: closed */
@@ -95,7 +98,15 @@ struct http_limits {
 
 /* Connections that wait for the same kind of thing, longest first. The limit is the same for all of
  * a list, so the order of entering is the order of expiry and nothing is sorted. */
-enum wait_kind { WAIT_IDLE, WAIT_HEAD, WAIT_BODY, WAIT_WRITE, WAIT_LINGER, WAIT_KINDS };
+enum wait_kind {
+    WAIT_IDLE,
+    WAIT_HEAD,
+    WAIT_BODY,
+    WAIT_WRITE,
+    WAIT_LINGER,
+    WAIT_STREAMS, /* of HTTP/2, which have deadlines of their own */
+    WAIT_KINDS
+};
 struct wait_list {
     struct connection *first, *last;
 };

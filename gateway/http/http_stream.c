@@ -1,4 +1,4 @@
-/* Owns: writing to connections whose answer has no end.
+/* Owns: writing to HTTP/1.1 connections whose answer has no end. HTTP/2: http2_response.c.
  *
  * Failure modes: the socket is full → the rest is kept and libuv writes it; nothing more is taken meanwhile. The
  * caller does not go on taking it → closed (write_watch.h). A broken connection is noticed by reading. */
@@ -23,7 +23,7 @@ static void rest_written_cb(uv_write_t *request, int status)
         return;
     }
     connection_choose_wait(c);
-    c->server->callbacks->stream_ready(c->stream);
+    c->server->callbacks->stream_ready(c->stream.owner);
 }
 
 static void send_bytes(struct connection *c, struct str bytes)
@@ -47,8 +47,12 @@ static void send_bytes(struct connection *c, struct str bytes)
     }
 }
 
-bool http_stream_write(struct connection *c, struct str bytes)
+bool http_stream_write(struct http_stream *stream, struct str bytes)
 {
+    struct connection *c = stream->connection;
+    if (c->http2 != NULL) {
+        return http2_events_write(stream, bytes);
+    }
     CHECK(c->state == CONNECTION_STREAMING);
     if (c->writing) {
         return false;
@@ -68,7 +72,11 @@ bool http_stream_write(struct connection *c, struct str bytes)
     return true;
 }
 
-void http_stream_end(struct connection *c)
+void http_stream_end(struct http_stream *stream)
 {
-    connection_close(c, HTTP_END_STOPPING);
+    if (stream->connection->http2 != NULL) {
+        http2_events_end(stream);
+    } else {
+        connection_close(stream->connection, HTTP_END_STOPPING);
+    }
 }

@@ -19,6 +19,8 @@ static const struct option table[] = {
      0, 0, true},
     {"tls-key-file", 0, OPTION_TEXT, &given.tls_key_file, NULL, "FILE",
      "PEM file with the private key of --tls-cert-file; reloaded when it changes", 0, 0, true},
+    {"http2", 0, OPTION_FLAG, &given.http2, NULL, NULL,
+     "offer HTTP/2 to HTTPS clients, so that a browser needs only one connection", 0, 0, true},
     {"listen-redirect", 0, OPTION_TEXT, &given.listen_redirect, NULL, "ADDR",
      "address of a plain HTTP listener that redirects all requests to HTTPS", 0, 0},
     {"acme-dir", 0, OPTION_TEXT, &given.acme_dir, NULL, "DIR",

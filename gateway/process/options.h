@@ -16,6 +16,7 @@ struct given {
     const char *listen, *listen_admin, *listen_monitoring, *log_level, *log_format;
     const char *words_dir, *time_zone, *sign_in_url;
     const char *tls_cert_file, *tls_key_file, *listen_redirect, *acme_dir;
+    bool http2;
     uint64_t hsts_ms;
     struct option_list nodes, picture_hosts;
     const char *workers;

@@ -140,8 +140,12 @@ static struct tls_server *open_certificate(void)
 {
     const struct tls_server *current = held.tls != NULL ? held.tls : served_tls;
     bool has_valid = current != NULL && tls_server_expires_ms(current) > clock_wall_ms();
-    return tls_server_open(given.tls_cert_file, given.tls_key_file,
-                           given.acme_dir != NULL && !has_valid);
+    struct tls_server *tls = tls_server_open(given.tls_cert_file, given.tls_key_file,
+                                             given.acme_dir != NULL && !has_valid);
+    if (tls != NULL && given.http2) {
+        tls_server_offer_http2(tls);
+    }
+    return tls;
 }
 
 /* Sets *tls, to NULL if the options ask for plain HTTP. Returns 0, or -1 after logging. */

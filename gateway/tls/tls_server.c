@@ -30,6 +30,10 @@
 #define GROUPS_HYBRID  "X25519MLKEM768:" GROUPS
 #define SECURITY_LEVEL 2 /* 112 bits, as in RSA keys of 2048 bits */
 
+/* For ALPN, in the order of preference, each behind its length. */
+#define PROTOCOLS       "\x08http/1.1\x08http/1.0"
+#define PROTOCOLS_HTTP2 "\x02h2" PROTOCOLS
+
 /* ACME clients renew when a third of the lifetime, or 30 days, remain. */
 #define EXPIRY_MARGIN_FRACTION 5
 #define EXPIRY_MARGIN_MAX_MS   (14 * 86400000ll)
@@ -43,6 +47,7 @@ struct versions {
 struct tls_server {
     char *paths[2]; /* the chain and the key */
     SSL_CTX *context;
+    const char *protocols;
     int64_t expires_ms, warn_from_ms; /* on the wall clock */
     uint64_t next_warning_ms;
     uint64_t next_poll_ms;
@@ -65,16 +70,14 @@ static struct versions read_versions(const struct tls_server *t)
     return v;
 }
 
-/* A client that offers neither protocol would not understand the responses. */
+/* A client that offers none of the protocols would not understand the responses. */
 static int select_protocol_cb(SSL *ssl, const unsigned char **chosen, unsigned char *chosen_size,
-                              const unsigned char *offered, unsigned offered_size, void *unused)
+                              const unsigned char *offered, unsigned offered_size, void *ours)
 {
-    static const unsigned char ours[] = "\x08http/1.1\x08http/1.0";
     unsigned char *match;
     (void)ssl;
-    (void)unused;
-    if (SSL_select_next_proto(&match, chosen_size, ours, sizeof ours - 1, offered, offered_size) !=
-        OPENSSL_NPN_NEGOTIATED) {
+    if (SSL_select_next_proto(&match, chosen_size, ours, (unsigned)strlen(ours), offered,
+                              offered_size) != OPENSSL_NPN_NEGOTIATED) {
         return SSL_TLSEXT_ERR_ALERT_FATAL;
     }
     *chosen = match;
@@ -95,8 +98,18 @@ static SSL_CTX *create_context(void)
                                SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
     /* An idle connection keeps no record buffers, and no handshake tries to build a chain. */
     SSL_CTX_set_mode(c, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
-    SSL_CTX_set_alpn_select_cb(c, select_protocol_cb, NULL);
     return c;
+}
+
+static void offer_protocols(struct tls_server *t, const char *protocols)
+{
+    t->protocols = protocols;
+    SSL_CTX_set_alpn_select_cb(t->context, select_protocol_cb, (void *)(uintptr_t)protocols);
+}
+
+void tls_server_offer_http2(struct tls_server *t)
+{
+    offer_protocols(t, PROTOCOLS_HTTP2);
 }
 
 static void warn_of_expiry(struct tls_server *t, uint64_t monotonic_ms)
@@ -126,6 +139,7 @@ static bool load(struct tls_server *t, const struct versions *versions, bool acc
     tickets_enable(next, clock_monotonic_ms());
     SSL_CTX_free(t->context);
     t->context = next;
+    offer_protocols(t, t->protocols);
     t->expires_ms = info->expires_ms;
     int64_t margin_ms = (info->expires_ms - info->begins_ms) / EXPIRY_MARGIN_FRACTION;
     t->warn_from_ms =
@@ -149,6 +163,7 @@ struct tls_server *tls_server_open(const char *chain_path, const char *key_path,
 {
     struct certificate_info info;
     struct tls_server *t = check_calloc(1, sizeof *t);
+    t->protocols = PROTOCOLS;
     t->paths[0] = check_strdup(chain_path);
     t->paths[1] = check_strdup(key_path);
     struct versions versions = read_versions(t);

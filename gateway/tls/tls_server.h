@@ -14,6 +14,8 @@ struct tls_server;
 /* Copies the paths. Returns NULL after logging why the certificate or the key cannot be used. */
 struct tls_server *tls_server_open(const char *chain_path, const char *key_path,
                                    bool accepts_expired);
+/* Lets clients choose HTTP/2 by ALPN. */
+void tls_server_offer_http2(struct tls_server *t);
 /* Sessions that have begun go on. NULL is allowed. */
 void tls_server_close(struct tls_server *t);
 

@@ -245,6 +245,14 @@ bool tls_session_is_resumed(const struct tls_session *t)
     return SSL_session_reused(t->ssl) == 1;
 }
 
+bool tls_session_is_http2(const struct tls_session *t)
+{
+    const unsigned char *protocol;
+    unsigned size;
+    SSL_get0_alpn_selected(t->ssl, &protocol, &size);
+    return str_equal((struct str){(const char *)protocol, size}, STR_LITERAL("h2"));
+}
+
 bool tls_session_has_output(const struct tls_session *t)
 {
     return t->waiting.size > 0;

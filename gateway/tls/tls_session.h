@@ -41,6 +41,7 @@ void tls_session_shutdown(struct tls_session *t, struct out *wire);
 bool tls_session_has_replied(const struct tls_session *t);
 bool tls_session_is_established(const struct tls_session *t);
 bool tls_session_is_resumed(const struct tls_session *t);
+bool tls_session_is_http2(const struct tls_session *t);
 bool tls_session_has_output(const struct tls_session *t);
 /* Whether the client owes the rest of the handshake or of a record. */
 bool tls_session_is_incomplete(const struct tls_session *t);

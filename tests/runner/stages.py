@@ -83,7 +83,7 @@ STAGES = {
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
         Run(names=("gateway_http", "gateway_http-https-workers", "gateway_behaviour", "gateway_tls", "gateway_certificates",
-                   "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
+                   "gateway_http2", "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),

@@ -171,6 +171,12 @@ class Stage(Holdfastctl):
         self.tls = self.authority.client_context()
         self.tls.set_ecdh_curve("prime256v1")  # the host may prefer a group that costs a further round trip
 
+    def http2_context(self):
+        """For http2_client.Http2."""
+        context = self.authority.client_context()
+        context.set_alpn_protocols(["h2"])
+        return context
+
     def secrets(self):
         """All that another process needs to be this stage: JSON."""
         return {"keys": self.keys, "user": self.user_secret, "payment": self.payment_secret.hex(),

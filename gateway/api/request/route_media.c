@@ -185,7 +185,7 @@ bool route_read_content_type(struct exchange *x)
 void route_settle_content_type(struct exchange *x)
 {
     const char *field, *detail;
-    if (!x->content_open) {
+    if (!x->content_open || x->http.request.is_unfinished) {
         return;
     }
     enum problem p = content_problem(x, x->http.request.body_received > 0, &field, &detail);

@@ -26,9 +26,9 @@
 
 struct sale_listener {
     struct channel *channel;
-    struct connection *connection; /* NULL: not opened yet */
-    uint64_t event;                /* the last one it got, by its number */
-    uint64_t client;               /* whose share it counts in */
+    struct http_stream *stream; /* NULL: not opened yet */
+    uint64_t event;             /* the last one it got, by its number */
+    uint64_t client;            /* whose share it counts in */
     struct sale_listener *prev, *next;
 };
 
@@ -72,7 +72,7 @@ static void serve(struct sale_listener *l)
 {
     struct channel *ch = l->channel;
     if (l->event != ch->event &&
-        http_stream_write(l->connection, (struct str){ch->text.data, (uint32_t)ch->text.size})) {
+        http_stream_write(l->stream, (struct str){ch->text.data, (uint32_t)ch->text.size})) {
         l->event = ch->event;
     } /* else stream_ready will see that it lacks one */
 }
@@ -123,7 +123,7 @@ static void write_event(struct channel *ch, const struct out *sale, uint64_t ver
 static void end_streams(struct channel *ch)
 {
     while (ch->first != NULL) {
-        http_stream_end(ch->first->connection);
+        http_stream_end(ch->first->stream);
     }
 }
 
@@ -201,7 +201,7 @@ static void send_heartbeats(struct channel *ch)
         if (ch->beat == NULL) {
             return;
         }
-        (void)http_stream_write(ch->beat->connection, STR_LITERAL(":\n\n"));
+        (void)http_stream_write(ch->beat->stream, STR_LITERAL(":\n\n"));
         ch->beat = ch->beat->next;
     }
 }
@@ -333,12 +333,12 @@ void sale_events_abandon(void *listener)
     free(l);
 }
 
-void sale_events_opened(struct connection *c, void *listener)
+void sale_events_opened(struct http_stream *stream, void *listener)
 {
     struct sale_listener *l = listener;
     struct channel *ch = l->channel;
     struct sale_events *e = ch->owner;
-    l->connection = c;
+    l->stream = stream;
     l->next = ch->first;
     if (l->next != NULL) {
         l->next->prev = l;

@@ -25,7 +25,7 @@ uint64_t sale_events_listeners(const struct sale_events *e);
 void sale_events_abandon(void *listener);
 
 /* Callbacks of the HTTP server: gateway/http/http_stream.h. */
-void sale_events_opened(struct connection *c, void *listener);
+void sale_events_opened(struct http_stream *stream, void *listener);
 void sale_events_ready(void *listener);
 void sale_events_closed(void *listener);
 

@@ -1,6 +1,8 @@
 """Runs the table http_cases.json against a real gateway and a real node.
 
-    gateway_http.py GATEWAY NODE [--https-workers] [NAME …]        only the cases with these names
+    gateway_http.py GATEWAY NODE [--https-workers] [--http2] [NAME …]        only the cases with these names
+
+--http2 needs --https-workers, and leaves out the cases that are about the syntax or the connections of HTTP/1.1.
 
 Each case is one connection. Its fields:
     name        what is shown when it fails
@@ -148,8 +150,15 @@ def check_links(stage, case, answer):
         assert found.status == (503 if place.endswith("/changes") else 200), found.body  # there is no PostgreSQL
 
 
+def connect(stage, listener):
+    if "--http2" not in stage.options:
+        return stage.connect(listener)
+    from clients.http2_wire import Http2Wire
+    return Http2Wire(stage.ports[listener], stage.http2_context())
+
+
 def run_case(stage, case, answers, description):
-    with stage.connect(case.get("to", "public")) as wire:
+    with connect(stage, case.get("to", "public")) as wire:
         wire.send(bytes_of(stage, case))
         if case.get("half"):
             wire.end()
@@ -179,8 +188,8 @@ def run_case(stage, case, answers, description):
     assert stage.call("GET", "/livez").status == 200, "the gateway is dead"
 
 
-def run_table(gateway, node, cases):
-    with Stage(gateway, node, ("--head-timeout", "1s", "--body-timeout", "1s")) as stage:
+def run_table(gateway, node, cases, options):
+    with Stage(gateway, node, ("--head-timeout", "1s", "--body-timeout", "1s", *options)) as stage:
         stage.start()
         names, answers = set_the_stage(stage), {}
         description = openapi_schema.Description(stage.call("GET", "/openapi.json").json)
@@ -192,12 +201,16 @@ def main():
     gateway, node, only = arguments()
     cases = json.loads(pathlib.Path(__file__).with_name("http_cases.json").read_text(encoding="utf-8"))
     assert len({c["name"] for c in cases}) == len(cases), "two cases have the same name"
+    options = ["--http2"] if "--http2" in only else []
+    if options:
+        only.remove("--http2")
+        cases = [c for c in cases if "raw" not in c and not c.get("closed") and "Transfer-Encoding" not in c.get("headers", {})]
     cases = [c for c in cases if not only or c["name"] in only]
     assert cases, "there is no such case"
     for program, data_format in ((node, None), (first_format.program(pathlib.Path(node).resolve().parents[1]), 1)):
         chosen = [c for c in cases if c.get("format") == data_format]
         if chosen:
-            run_table(gateway, program, chosen)
+            run_table(gateway, program, chosen, options)
 
 
 if __name__ == "__main__":

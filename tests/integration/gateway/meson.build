@@ -47,7 +47,12 @@ foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_shares', 'gateway_
     depends: [first_format, format_5, holdfast_gateway, holdfastd, faultclock])
 endforeach
 
-# Debian's Python has python3-jsonschema.
+# Debian's Python has python3-h2 and python3-jsonschema.
+test('gateway_http-http2', find_program('/usr/bin/python3'),
+  args: [files('gateway_http.py'), holdfast_gateway, holdfastd, '--https-workers', '--http2'],
+  suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
+test('gateway_http2', find_program('/usr/bin/python3'), args: [files('gateway_http2.py'), holdfast_gateway, holdfastd],
+  suite: ['main', 'threads'], timeout: 300, depends: [holdfast_gateway, holdfastd])
 test('openapi_sale', find_program('/usr/bin/python3'),
   args: [files('openapi_sale.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])

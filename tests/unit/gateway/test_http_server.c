@@ -74,10 +74,10 @@ static void count_ended(struct http_exchange *x)
     ended++;
 }
 
-static struct connection *stream; /* that is open */
+static struct http_stream *stream; /* that is open */
 static unsigned streams_ready, streams_closed;
 
-static void stream_opened(struct connection *c, void *number)
+static void stream_opened(struct http_stream *c, void *number)
 {
     assert_ptr_equal(number, &streams_ready);
     stream = c;
