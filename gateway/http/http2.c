@@ -25,11 +25,14 @@
 /* Beyond a new session's memory, which is free of charge: two header tables of ordinary fields. */
 #define IDLE_TABLES_SIZE 16384
 
+/* Clients open so many before they have read the settings: RFC 9113 §6.5.2. */
+#define STREAMS_MIN 100
+
 #define FRAME_LENGTH_SIZE 3     /* at the beginning of a frame's header */
 #define FRAME_BUFFER_SIZE 16384 /* at least, of the one that a session allocates for sending */
 
 #define CREDITS_BASE         1000 /* the most that a client can have, plus those for its streams */
-#define CREDITS_PER_STREAM   4    /* for each of limits.pipeline_max */
+#define CREDITS_PER_STREAM   4    /* for each that it may open */
 #define CREDITS_PER_RESPONSE 16
 #define CREDIT_CONTENT_SIZE  64  /* bytes that earn one credit */
 #define CREDIT_MS            100 /* time that earns one */
@@ -94,9 +97,14 @@ size_t http2_buffered_size(const struct http2 *h)
 
 /* ---- credits ---- */
 
+static uint32_t streams_max(const struct http_server *s)
+{
+    return s->limits.pipeline_max > STREAMS_MIN ? (uint32_t)s->limits.pipeline_max : STREAMS_MIN;
+}
+
 static int64_t credits_max(const struct http2 *h)
 {
-    return CREDITS_BASE + CREDITS_PER_STREAM * (int64_t)h->connection->server->limits.pipeline_max;
+    return CREDITS_BASE + CREDITS_PER_STREAM * (int64_t)streams_max(h->connection->server);
 }
 
 static void earn(struct http2 *h, uint64_t credits)
@@ -426,7 +434,7 @@ static void create_session(struct http2 *h)
 struct http2 *http2_create(struct connection *c)
 {
     const nghttp2_settings_entry settings[] = {
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, (uint32_t)c->server->limits.pipeline_max},
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max(c->server)},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, RECEIVE_WINDOW_SIZE},
     };
     struct http2 *h = check_calloc(1, sizeof *h);

@@ -76,7 +76,7 @@ struct http_request {
     size_t body_limit;
     size_t body_received; /* bytes, also those that were discarded */
     bool discards_body;
-    bool is_unfinished; /* it is answered although more of it may follow */
+    bool is_unfinished;       /* it is answered although more of it may follow */
     struct out head, content; /* as far as they have come */
     size_t head_scanned;
 

@@ -181,7 +181,7 @@ def test_event_streams_share_the_connection(stage):
 def test_streams_count_against_the_share_of_their_client(stage):
     stage.restart("--requests-max", "40", "--body-timeout", "10m")
     with connect(stage, "127.0.0.2") as greedy, connect(stage, "127.0.0.3") as other:
-        assert is_served(greedy) and greedy.session.remote_settings.max_concurrent_streams == 64
+        assert is_served(greedy) and greedy.session.remote_settings.max_concurrent_streams == 100
         numbers = [greedy.begin("POST", "/v1/orders", order_of(stage, "greedy")[0], has_body=True) for _ in range(60)]
         greedy.flush()
         assert greedy.answer(numbers[-1]).status in (429, 503)
