@@ -189,7 +189,7 @@ class HoldfastSale extends HTMLElement {
         const wait_ms = !this.words || answer.status !== 200 ? this.takeFailure(run, answer)
             : user ? this.takeState(run, answer) : await this.takeSale(run, answer)
         if (run !== this.run) return
-        this.askIn(wait_ms)
+        this.askIn(Math.min(wait_ms, this.reconnectIn()))
         this.hearResume()
         if (answer.status === 200) this.askPage()
     }
@@ -207,6 +207,13 @@ class HoldfastSale extends HTMLElement {
         } else {
             this.stream = this.stream?.close()
         }
+    }
+
+    /* The gateway closes idle connections, and a crowd that reconnected at the opening would make it wait for their handshakes.
+     * So each page asks at a random moment of the last minute. */
+    reconnectIn() {
+        const left_ms = Date.parse(this.run.data?.sale?.opens_at) - this.clock.now()
+        return left_ms > 60000 ? left_ms - 10000 - Math.random() * 45000 : Infinity
     }
 
     askIn(wait_ms) {
