@@ -5,8 +5,6 @@
  * Asserted: the decrypted responses equal those of a plain connection, however the data is divided
  * into records, the records into reads, and the responses into writes. After garbage they may end
  * early. Nothing but a refusal is sent unencrypted, and all memory is given back to the budget. */
-#define OPENSSL_SUPPRESS_DEPRECATED /* for RAND_set_rand_method, whose successor is a whole provider */
-#include <openssl/rand.h>
 #include <stdio.h>
 
 #include "tests/fuzz/fuzz.h"
@@ -44,22 +42,10 @@ struct caller {
 };
 
 static struct tls_server *server;
-static uint64_t random_state;
-
-/* The size of a signature or a ticket depends on random numbers, and must depend on the input only. */
-static int random_bytes(unsigned char *to, int size)
-{
-    for (int i = 0; i < size; i++) {
-        random_state = random_state * 6364136223846793005u + 1442695040888963407u;
-        to[i] = (unsigned char)(random_state >> 56);
-    }
-    return 1;
-}
 
 void fuzz_begin(void)
 {
-    static const RAND_METHOD method = {.bytes = random_bytes};
-    CHECK(RAND_set_rand_method(&method) == 1);
+    tls_client_fix_random();
     http_world_begin();
     server = tls_client_open_server(fuzz_directory());
 }
@@ -184,7 +170,7 @@ void fuzz_one(const uint8_t *data, size_t size)
     s.garbage = fuzz_str(&r, reader_u8(&r));
     s.data = fuzz_rest(&r);
 
-    random_state = 0;
+    tls_client_fix_random();
     int version = (s.flags & OLD_VERSION) != 0 ? TLS1_2_VERSION : TLS1_3_VERSION;
     struct caller c = {.script = &s, .client = tls_client_create(version)};
     CHECK((s.flags & RETRY) == 0 || SSL_set1_groups_list(c.client, "P-521:P-256") == 1);

@@ -419,7 +419,8 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     for (unsigned i = 0; g->http.connections_count > 0 || g->http.requests_count > 0; i++) {
         CHECK(i < 4000);
         if (i == 3000 && g->http.connections != NULL &&
-            g->http.connections->state == CONNECTION_STREAMING) {
+            (g->http.connections->state == CONNECTION_STREAMING ||
+             g->http.connections->http2 != NULL)) {
             memory_uv_give(tcp, NULL, 0); /* a stream has no limit */
         }
         memory_uv_now_ms += HTTP_TICK_MS;

@@ -20,6 +20,7 @@ fuzz_targets = [
   ['handshake', [net, libsodium], '400000', '512', []],
   ['host_files', [ctl_dep], '20000', '512', []],
   ['http', [gateway_dep, server_dep, engine_test_dep], '8000', '4096', http_world],
+  ['http2', [gateway_dep, server_dep, engine_test_dep], '400', '2048', [http_world, '../unit/gateway/tls_client.c']],
   ['ids', [net], '1000000', '96', []],
   ['json', [gateway_dep, server_dep, engine_test_dep], '3000', '2048', http_world],
   ['jwks', [gateway_dep], '50000', '2048', []],

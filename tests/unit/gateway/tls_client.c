@@ -1,12 +1,32 @@
 /* See tls_client.h. */
+#define OPENSSL_SUPPRESS_DEPRECATED /* for RAND_set_rand_method, whose successor is a whole provider */
 #include "tests/unit/gateway/tls_client.h"
 
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/rand.h>
 #include <stdio.h>
 
 #include "base/check.h"
+
+static uint64_t random_state;
+
+static int random_bytes(unsigned char *to, int size)
+{
+    for (int i = 0; i < size; i++) {
+        random_state = random_state * 6364136223846793005u + 1442695040888963407u;
+        to[i] = (unsigned char)(random_state >> 56);
+    }
+    return 1;
+}
+
+void tls_client_fix_random(void)
+{
+    static const RAND_METHOD method = {.bytes = random_bytes};
+    CHECK(RAND_set_rand_method(&method) == 1);
+    random_state = 0;
+}
 
 struct tls_server *tls_client_open_server(const char *directory)
 {

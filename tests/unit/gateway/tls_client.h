@@ -7,6 +7,9 @@
 #include "base/text.h"
 #include "gateway/tls/tls_session.h"
 
+/* OpenSSL's random numbers begin the same sequence again, and with them the sizes of signatures and tickets. */
+void tls_client_fix_random(void);
+
 /* Writes a self-signed certificate into the directory, and opens a server with it. */
 struct tls_server *tls_client_open_server(const char *directory);
 
