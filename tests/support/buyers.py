@@ -5,8 +5,10 @@ The shop verifies order tokens with the code of docs/guides/checkout.md, and rep
 import contextlib
 import functools
 import http.server
+import os
 import pathlib
 import re
+import subprocess
 import threading
 import time
 import urllib.parse
@@ -222,6 +224,15 @@ def browser(language="en-GB", font_px=16, scripts=True):
         yield driver
     finally:
         driver.quit()
+
+
+def trust(cluster):
+    """Browsers that start from now on accept the certificate of this cluster's gateway. It needs certutil."""
+    os.environ["HOME"] = cluster.path("home")
+    store = pathlib.Path(os.environ["HOME"], ".pki/nssdb")
+    store.mkdir(parents=True)
+    for words in ["-N", "--empty-password"], ["-A", "-t", "C,,", "-n", "test", "-i", cluster.stage.authority.file]:
+        subprocess.run(["certutil", "-d", f"sql:{store}", *words], check=True)
 
 
 def put_sale(cluster, sale, **changes):

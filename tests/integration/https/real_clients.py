@@ -5,13 +5,12 @@
 import contextlib
 import json
 import os
-import pathlib
 import subprocess
 import urllib.request
 
 import harness
 import hosts
-from buyers import Buyer, browser, check_log, orders_of, put_sale
+from buyers import Buyer, browser, check_log, orders_of, put_sale, trust
 from cluster import Cluster
 from processes import PATIENCE_S
 
@@ -20,11 +19,16 @@ NODE = """
 const [url, headers, body] = process.argv.slice(1)
 fetch(url, {method: "POST", headers: JSON.parse(headers), body}).then(response => console.log(response.status))"""
 
+NODE_HTTP2 = """
+const [url, headers, body] = process.argv.slice(1), session = require("node:http2").connect(url)
+session.request({":method": "POST", ":path": "/v1/orders", ...JSON.parse(headers)})
+    .on("response", head => console.log(head[":status"])).on("end", () => session.close()).resume().end(body)"""
+
 
 @contextlib.contextmanager
-def shop():
+def shop(*more):
     """A gateway on the ports 443 and 80, with an open sale."""
-    options = ["--listen", "127.0.0.1:443", "--listen-redirect", "127.0.0.1:80", "--hsts", "1d", "--workers", "2"]
+    options = ["--listen", "127.0.0.1:443", "--listen-redirect", "127.0.0.1:80", "--hsts", "1d", "--workers", "2", *more]
     with Cluster(BUILD, nodes=1, gateway_options=options, https=True) as cluster:
         cluster.stage.put_sku("A", 100)
         put_sale(cluster, "launch")
@@ -65,6 +69,30 @@ def test_node():
         assert len(orders_of(cluster, "launch", "ann")) == 1
 
 
+def test_http2():
+    run("ip", "address", "add", "127.0.0.2/8", "dev", "lo")  # without a second address, nghttp refuses to use IPv4
+    with shop("--http2") as cluster:
+        authority, url = cluster.stage.authority.file, "https://127.0.0.1/v1/orders"
+
+        def as_options(user):
+            headers, body = order(cluster, user)
+            return [f"-H{name}: {value}" for name, value in headers.items()], body
+
+        for user, how, version in ("ann", [], "2"), ("bob", ["--tls-max", "1.2"], "2"), ("eve", ["--http1.1"], "1.1"):
+            headers, body = as_options(user)
+            assert run("curl", "-sS", "--cacert", authority, "-o", os.devnull, "-d", body, "-w", "%{http_code} %{http_version}",
+                       *headers, *how, url) == f"201 {version}"
+        headers, body = as_options("ida")
+        assert json.loads(run("nghttp", *headers, "--expect-continue", "-d", "-", url, text=body))["user_id"] == "ida"
+        headers, body = order(cluster, "joe")
+        assert run("node", "-e", NODE_HTTP2, "https://127.0.0.1", json.dumps(headers), body,
+                   NODE_EXTRA_CA_CERTS=authority) == "201\n"
+        assert all(len(orders_of(cluster, "launch", user)) == 1 for user in ("ann", "bob", "eve", "ida", "joe"))
+        said = run("h2load", "-n", "20000", "-c", "4", "-m", "100", "https://127.0.0.1/v1/sales/launch",
+                   "https://127.0.0.1/s/launch")
+        assert "Application protocol: h2" in said and "status codes: 20000 2xx" in said, said
+
+
 def test_python():
     with shop() as cluster:
         headers, body = order(cluster, "ann")
@@ -92,11 +120,7 @@ def test_openssl():
 def test_chromium():
     """A buyer follows a link with http://, and orders on the sale page."""
     with shop() as cluster:
-        os.environ["HOME"] = cluster.path("home")
-        store = pathlib.Path(os.environ["HOME"], ".pki/nssdb")
-        store.mkdir(parents=True)
-        run("certutil", "-d", f"sql:{store}", "-N", "--empty-password")
-        run("certutil", "-d", f"sql:{store}", "-A", "-t", "C,,", "-n", "test", "-i", cluster.stage.authority.file)
+        trust(cluster)
         with browser() as driver:
             buyer = Buyer(driver, cluster.stage)
             driver.get(f"http://127.0.0.1/s/launch?utm_source=mail#token={cluster.stage.user_token('ann')}")
