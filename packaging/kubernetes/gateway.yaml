@@ -54,8 +54,8 @@ spec:
             periodSeconds: 2
           # For the default limits of a gateway with HTTPS: see docs/operations/sizing.md.
           resources:
-            requests: {cpu: "1", memory: 1Gi}
-            limits: {memory: 1Gi}
+            requests: {cpu: "1", memory: 1280Mi}
+            limits: {memory: 1280Mi}
           volumeMounts:
             - {name: config, mountPath: /etc/holdfast, readOnly: true}
       volumes:

@@ -95,7 +95,7 @@ static void test_2_gb_hold_10000_units_for_100000_buyers(void **state)
     assert_true(l.orders_max >= 2 * 10000);
     assert_true(l.events_max >= 3 * 10000);
     assert_string_equal(
-        s.summary, "room for 20,000 orders and 110,000 users in memory, and 4,096 connections");
+        s.summary, "room for 20,000 orders and 110,000 users in memory, and 2,304 connections");
 }
 
 static uint64_t number_before(const char *text, const char *words)
@@ -143,6 +143,7 @@ static void expect_fits(const struct machine *m, const struct sizes *s)
     struct footprint node = node_of(s);
     assert_true(footprint_memory(&node, FILLING_LARGEST) +
                     footprint_state(&node.limits, FILLING_LARGEST) + gateway_memory(s->gateway) +
+                    value_of(s->gateway, "connections-max") * 16 * KIB + /* HTTP/2 */
                     gateway_memory(s->admin) + others <=
                 m->memory_bytes);
     assert_true(footprint_disk(&node, FILLING_LARGEST) <= m->disk_bytes / 2);

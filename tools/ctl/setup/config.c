@@ -98,6 +98,7 @@ static void config_gateway(const struct setup *s, struct text *t)
     text_appendf(t, "listen = :%u\n", s->port);
     append_file(s, "tls-cert-file", SETUP_CERTIFICATE, t);
     append_file(s, "tls-key-file", SETUP_CERTIFICATE, t);
+    text_appendf(t, "http2 = true\n");
     if (config_redirects(s)) {
         text_appendf(t, "listen-redirect = :80\nacme-dir = " SETUP_ACME_DIR "\n");
     }

@@ -25,6 +25,7 @@
 #define GATEWAY_SIZE    (45 * MIB)
 #define WORKER_SIZE     (16 * MIB) /* each but the first */
 #define CONNECTION_SIZE (20 * KIB) /* with HTTPS, and the kernel's socket */
+#define HTTP2_SIZE      (16 * KIB) /* in addition */
 #define REQUEST_SIZE    (13 * KIB)
 
 #define WORKER_CONNECTIONS_MAX 32768 /* the units allow each worker twice as many open files */
@@ -52,12 +53,12 @@ struct size {
      .orders_max = (orders), .idempotency_max = (idempotency), .leases_max = (leases), .events_max = (events)}
 static const struct size ladder[] = {
     /*            SKUs  sales    users   orders  idempot.  leases   events   log and disk                      gateway */
-    { 1, LIMITS(  2000,   100,   10000,    4000,    30000,   1000,    8000),  8,   8,  5000,  512,  32,  256, {1,   1024,   512,  16}},
-    { 2, LIMITS( 10000,   500,  110000,   20000,   400000,   2000,   40000), 16,  16, 10000,  512,  32,  512, {1,   4096,  2048,  32}},
-    { 4, LIMITS( 50000,  2000,  250000,  100000,  1000000,  20000,  150000), 32,  32, 20000, 1024,  64, 1024, {2,  12288,  4096,  64}},
-    { 8, LIMITS(100000,  5000,  600000,  300000,  2400000,  50000,  450000), 64,  64, 50000, 2048, 128, 1024, {4,  16384, 16384, 128}},
-    {16, LIMITS(100000, 10000, 1500000,  750000,  5000000, 100000, 1000000), 64, 128, 50000, 4096, 256, 1024, {8,  32768, 16384, 256}},
-    {32, LIMITS(100000, 10000, 3000000, 2000000, 10000000, 100000, 2000000), 64, 256, 50000, 8192, 512, 1024, {16, 65536, 32768, 512}},
+    { 1, LIMITS(  2000,   100,   10000,    4000,    30000,   1000,    8000),  8,   8,  5000,  512,  32,  256, {1,    576,   512,  16}},
+    { 2, LIMITS( 10000,   500,  110000,   20000,   400000,   2000,   40000), 16,  16, 10000,  512,  32,  512, {1,   2304,  2048,  32}},
+    { 4, LIMITS( 50000,  2000,  250000,  100000,  1000000,  20000,  150000), 32,  32, 20000, 1024,  64, 1024, {2,   7680,  4096,  64}},
+    { 8, LIMITS(100000,  5000,  600000,  300000,  2400000,  50000,  450000), 64,  64, 50000, 2048, 128, 1024, {4,  12288, 16384, 128}},
+    {16, LIMITS(100000, 10000, 1500000,  750000,  5000000, 100000, 1000000), 64, 128, 50000, 4096, 256, 1024, {8,  28672, 16384, 256}},
+    {32, LIMITS(100000, 10000, 3000000, 2000000, 10000000, 100000, 2000000), 64, 256, 50000, 8192, 512, 1024, {16, 57344, 32768, 512}},
 };
 /* clang-format on */
 
@@ -100,7 +101,8 @@ static uint64_t memory_needed(const struct size *size)
     struct footprint node = node_of(size);
     return SYSTEM_SIZE + POSTGRES_SIZE + RELAY_SIZE + footprint_memory(&node, FILLING_LARGEST) +
            BACKUP_SIZE + footprint_state(&size->limits, FILLING_LARGEST) +
-           gateway_memory(&size->gateway) + gateway_memory(&admin_gateway);
+           gateway_memory(&size->gateway) + size->gateway.connections * HTTP2_SIZE +
+           gateway_memory(&admin_gateway);
 }
 
 /* The database and the backup grow with the shop's history, not with the limits. They start with as much as the node. */
