@@ -2,7 +2,8 @@ import { randomUUID } from "node:crypto"
 import { baseOf, targetOf } from "./address.js"
 import { OutcomeUnknownError } from "./errors.js"
 import { routes } from "./generated/routes.js"
-import { send, type Request } from "./send.js"
+import { http2Transport } from "./http2.js"
+import { fetchTransport, send, type Request, type Transport } from "./send.js"
 import type {
     Arguments, CallOptions, CommonOptions, Item, ListId, ListOptions, OperationId, ResponseBody, Schemas,
 } from "./types.js"
@@ -23,6 +24,8 @@ export interface HoldfastOptions {
     token?: string | undefined
     /** For one call with all its retries. Default: 30 seconds. */
     timeoutMs?: number | undefined
+    /** All calls share one HTTP/2 connection. The gateway needs HTTPS and its option `http2`. */
+    http2?: boolean | undefined
 }
 
 interface AnyOptions extends CommonOptions {
@@ -39,9 +42,14 @@ export class Holdfast {
     readonly #base: string
     readonly #token: string | undefined
     readonly #timeoutMs: number
+    readonly #transport: Transport
 
-    constructor({ url, token, timeoutMs = TIMEOUT_MS }: HoldfastOptions) {
+    constructor({ url, token, timeoutMs = TIMEOUT_MS, http2 = false }: HoldfastOptions) {
         this.#base = baseOf(url)
+        if (http2 && !this.#base.startsWith("https:")) {
+            throw new TypeError("http2 needs a url that begins with https://")
+        }
+        this.#transport = http2 ? http2Transport(new URL(this.#base).origin) : fetchTransport
         this.#token = token?.trim()
         this.#timeoutMs = timeoutMs
         if (this.#token !== undefined && !/^[!-~]+$/.test(this.#token)) {
@@ -145,6 +153,7 @@ export class Holdfast {
             deadline: performance.now() + this.#timeoutMs,
             patienceMs: PATIENCE_MS + waitSeconds * 1000,
             signal: options.signal,
+            transport: this.#transport,
         }
     }
 }

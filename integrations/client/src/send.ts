@@ -10,8 +10,9 @@ const LONGEST_PAUSE_MS = 3000
 const EARLY_STATUSES = [401, 405, 406, 408, 413, 414, 415, 417, 429, 431]
 const EARLY_CODES = ["FORBIDDEN", "CLAIM_REQUIRED"]
 
-/** Node's codes for a certificate that it refuses. It does so before it sends the request. */
+/** Node's codes for a certificate that it refuses, and for a gateway without HTTP/2. No request has been sent then. */
 const UNTRUSTED = /^(CERT_|UNABLE_TO_(GET_ISSUER|VERIFY)_|(DEPTH_ZERO_)?SELF_SIGNED_|ERR_TLS_CERT_ALTNAME_INVALID$)/
+const NO_HTTP2 = "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL"
 
 export interface Request {
     operationId: string
@@ -28,6 +29,22 @@ export interface Request {
     signal?: AbortSignal
     /** Called before each attempt. */
     sign?: (headers: Headers, body: string) => void
+    transport: Transport
+}
+
+export interface Reply {
+    url: string
+    status: number
+    headers: Headers
+    text: string
+}
+
+/** Makes one attempt, and follows no redirect. */
+export type Transport = (request: Request, signal: AbortSignal) => Promise<Reply>
+
+export async function fetchTransport({ url, method, headers, body }: Request, signal: AbortSignal): Promise<Reply> {
+    const response = await fetch(url, { method, headers, body, redirect: "manual", signal })
+    return { url, status: response.status, headers: response.headers, text: await response.text() }
 }
 
 export interface Answer {
@@ -52,7 +69,7 @@ function parseObject(text: string): object | undefined {
     }
 }
 
-function isProblem(body: object | undefined, response: Response): body is Schemas["Problem"] {
+function isProblem(body: object | undefined, response: Reply): body is Schemas["Problem"] {
     return response.headers.get("content-type")?.startsWith("application/problem+json") === true &&
         body !== undefined && "code" in body && typeof body.code === "string" &&
         "status" in body && body.status === response.status
@@ -74,7 +91,7 @@ function judgeProblem(problem: Schemas["Problem"]): Failure {
 }
 
 /** A proxy or another server has answered. Unless it turned the request away, it may have passed it on. */
-function judgeForeign({ status, url }: Response): Failure {
+function judgeForeign({ status, url }: Reply): Failure {
     const what = status >= 300 && status < 400 ? "a redirect, which is not followed" : "not a response from holdfast"
     return {
         error: new Error(`status ${status} from ${new URL(url).origin} is ${what}`),
@@ -83,17 +100,17 @@ function judgeForeign({ status, url }: Response): Failure {
     }
 }
 
-function judge(response: Response, text: string): Answer | Failure {
-    const { status, headers } = response
+function judge(response: Reply): Answer | Failure {
+    const { status, headers, text } = response
     const body = parseObject(text)
-    if (response.ok && (body !== undefined || (text === "" && (status === 202 || status === 204)))) {
+    if (status >= 200 && status < 300 && (body !== undefined || (text === "" && (status === 202 || status === 204)))) {
         return { body, headers }
     }
     return { ...isProblem(body, response) ? judgeProblem(body) : judgeForeign(response), retryAfterMs: retryAfterMs(headers) }
 }
 
 async function attempt(request: Request): Promise<Answer | Failure> {
-    const { url, method, headers, body, signal } = request
+    const { url, headers, body, signal } = request
     request.sign?.(headers, body ?? "")
     const left = request.deadline - performance.now()
     const end = new AbortController()
@@ -101,14 +118,14 @@ async function attempt(request: Request): Promise<Answer | Failure> {
     const timer = setTimeout(abort, Math.max(1, request.repeatable ? Math.min(left, request.patienceMs) : left))
     signal?.addEventListener("abort", abort)
     try {
-        const response = await fetch(url, { method, headers, body, redirect: "manual", signal: end.signal })
-        return judge(response, await response.text())
+        return judge(await request.transport(request, end.signal))
     } catch (cause) {
         const reason = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause as Error
-        const words = reason.message || (reason as NodeJS.ErrnoException).code
+        const { code = "" } = reason as NodeJS.ErrnoException
+        const words = code === NO_HTTP2 ? "it does not offer HTTP/2" : reason.message || code
         const error = new Error(`no answer from ${new URL(url).origin}: ${words}`, { cause })
-        const untrusted = UNTRUSTED.test((reason as NodeJS.ErrnoException).code ?? "")
-        return { error, outcome: untrusted ? "not executed" : "unknown", transient: !untrusted }
+        const unsent = UNTRUSTED.test(code) || code === NO_HTTP2
+        return { error, outcome: unsent ? "not executed" : "unknown", transient: !unsent }
     } finally {
         clearTimeout(timer)
         signal?.removeEventListener("abort", abort)
